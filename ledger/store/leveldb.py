@@ -1,9 +1,9 @@
 """The store on disk: LevelDB through plyvel, or plyvel-next for newer Pythons (docs/design.md#storage).
 
-Promises: everything that `ledger.store.interface` promises. Every checksum is verified on every read. A batch is one
-record of LevelDB's log, so after a crash all of it is there, or nothing. If data cannot be read as it was written, the
-error is `UnknownDurableState`. If the disk is almost full, mounted read only, or the process has no free file
-descriptor, this is noticed before anything is written: `StoreUnavailable`.
+Promises: everything that `ledger.store.interface` promises. Every checksum is verified on every read of a file. A
+batch is one record of LevelDB's log, so after a crash all of it is there, or nothing. If data cannot be read as it was
+written, the error is `UnknownDurableState`. If the disk is almost full, mounted read only, or the process has no free
+file descriptor, this is noticed before anything is written: `StoreUnavailable`.
 
 Does not: repair anything except the last record of a log, which was not yet on the disk when the machine lost power
 (`ledger.store.leveldb_log`).
@@ -13,9 +13,10 @@ Three peculiarities of LevelDB, and what this module does:
 - After a failed write, nobody knows whether the record is in the log. A second sync could succeed although the data is
   lost. So the store raises `WriteFailed` for this and every later call, until it is closed and opened again. It does
   not close itself, because another thread may be reading.
-- If a table file is missing, LevelDB says that its keys do not exist. Execution would continue with that and sign the
-  result. But opening the file leaves an error number behind. If there is one, the key is searched again by an iterator,
-  which reports the fault.
+- LevelDB's own look-up of one key is never used; a cursor finds the key. That look-up says that the keys of a missing
+  table do not exist, and execution would sign what follows from that. And it has a table merged into those below it
+  after some hundred keys that were not in it. Every new statement is such a key, so the whole ledger would be rewritten
+  every few thousand statements.
 - LevelDB syncs a new log file but not its name. So the directory is synced too, before a synced write is acknowledged,
   whenever a file in it was created or deleted.
 
@@ -25,12 +26,11 @@ This is the only module of `ledger` that needs plyvel.
 from __future__ import annotations
 
 import contextlib
-import ctypes
 import errno
 import os
-import threading
+import secrets
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 from threading import Lock
 
@@ -42,12 +42,16 @@ except ImportError:  # on Python 3.13 and later the same binding goes by another
 from comity.ledger.errors import Misuse, UnknownDurableState, WriteFailed
 from comity.ledger.store.interface import Batch, Store, StoreUnavailable, check_batch
 from comity.ledger.store.leveldb_log import drop_torn_tail, has_hole
+from comity.ledger.store.recent_reads import RecentReads
 
 # Twice LevelDB's own: what is rewritten in the background grows with every level, and the levels with small buffers.
 WRITE_BUFFER_BYTES = 8 * 1024 * 1024
 BLOCK_CACHE_BYTES = 8 * 1024 * 1024
 MAX_OPEN_FILES = 256
-BLOOM_FILTER_BITS_PER_KEY = 10
+# None: cursors do not ask these filters.
+BLOOM_FILTER_BITS_PER_KEY = 0
+# Half of LevelDB's own: to find a key, a cursor verifies one block of every level.
+TABLE_BLOCK_BYTES = 2048
 # Below this much free space nothing is written: compaction needs room to finish what was already accepted.
 DISK_RESERVE_BYTES = 64 * 1024 * 1024
 # Two changes of a directory closer together than this may bear one time.
@@ -60,20 +64,14 @@ _NO_DESCRIPTOR = "Too many open files"
 # What LevelDB says of a table that ends before what is to be read in it.
 _CUT_SHORT = ".ldb: Invalid argument"
 
-_c = ctypes.PyDLL(None)
-# As Linux calls it, and as macOS does.
-_errno_location = getattr(_c, "__errno_location", None) or _c.__error
-_errno_location.restype = ctypes.POINTER(ctypes.c_int)
 
+def write_buffer_bytes() -> int:
+    """Another size each time, up to half as much again as the least.
 
-class _SystemError(threading.local):
-    """C's `errno`, of which every thread has its own: `at[0]`. Nothing resets it but whoever is interested."""
-
-    def __init__(self) -> None:
-        self.at = _errno_location()
-
-
-_system_error = _SystemError()
+    All validators write the same. With buffers of one size they would all merge their tables in the same second.
+    A larger buffer makes a table that overfills LevelDB's level 1 by itself, and is merged at once.
+    """
+    return WRITE_BUFFER_BYTES + secrets.randbelow(WRITE_BUFFER_BYTES // 2)
 
 
 class LevelDBStore:
@@ -87,7 +85,9 @@ class LevelDBStore:
         self._write_lock = Lock()
         self._flush_lock = Lock()
         self._path.mkdir(parents=True, exist_ok=True)
+        self._buffer_bytes = write_buffer_bytes()
         self._database = self._open()
+        self._recent = RecentReads()
         self._directory = os.open(self._path, os.O_RDONLY | os.O_DIRECTORY)
         self._directory_time_ns = 0
 
@@ -121,8 +121,9 @@ class LevelDBStore:
             str(self._path),
             create_if_missing=True,
             paranoid_checks=True,
-            write_buffer_size=WRITE_BUFFER_BYTES,
+            write_buffer_size=self._buffer_bytes,
             lru_cache_size=BLOCK_CACHE_BYTES,
+            block_size=TABLE_BLOCK_BYTES,
             max_open_files=MAX_OPEN_FILES,
             bloom_filter_bits=BLOOM_FILTER_BITS_PER_KEY,
             # Nearly all of it is hashes, signatures and keys: packing them costs more than executing a statement does.
@@ -130,17 +131,24 @@ class LevelDBStore:
         )
 
     def get(self, key: bytes) -> bytes | None:
-        if self._failed is not None:
-            raise self._closed()
+        self._check_usable()
+        return self._recent.get(key, self._read)
+
+    def _read(self, key: bytes) -> bytes | None:
+        return self._find(self._database, key)
+
+    def _find(self, source: plyvel.DB | plyvel._plyvel.Snapshot, key: bytes) -> bytes | None:
         try:
-            value: bytes | None = self._database.get(key, verify_checksums=True)
-        except (plyvel.CorruptionError, plyvel.IOError) as error:
-            raise self._unreadable(error) from error
-        except RuntimeError as error:
+            cursor = source.raw_iterator(verify_checksums=True)
+            try:
+                cursor.seek(key)
+                return cursor.value() if cursor.valid() and cursor.key() == key else None
+            finally:
+                cursor.close()
+        except (plyvel.IteratorInvalidError, RuntimeError) as error:
             raise self._closed() from error
-        if value is None and _system_error.at[0] == errno.ENOENT:
-            _confirm_missing(key, self.iterate)
-        return value
+        except plyvel.Error as error:
+            raise self._unreadable(error) from error
 
     def iterate(self, start: bytes, stop: bytes, reverse: bool = False) -> Iterator[tuple[bytes, bytes]]:
         if self._failed is not None:
@@ -190,7 +198,7 @@ class LevelDBStore:
             self._check_usable()
             self._check_disk(size_bytes)
             try:
-                with self._database.write_batch(transaction=True, sync=sync) as record:
+                with self._recent.writing(batch), self._database.write_batch(transaction=True, sync=sync) as record:
                     for key, value in batch.items():
                         if value is None:
                             record.delete(key)
@@ -228,7 +236,7 @@ class LevelDBStore:
         """Write what only the log holds into a table, so that reading every record reads all there is on the disk."""
         with self._flush_lock:
             self._check_usable()
-            self._check_disk(WRITE_BUFFER_BYTES)
+            self._check_disk(self._buffer_bytes)
             self._database.compact_range(start=_BEHIND_ALL_KEYS, stop=_BEHIND_ALL_KEYS)
 
     def _check_usable(self) -> None:
@@ -276,13 +284,6 @@ class LevelDBStore:
         return Misuse("the store is closed") if self._failed is None else self._failed_as(self._failed)
 
 
-def _confirm_missing(key: bytes, iterate: Callable[[bytes, bytes], Iterator[tuple[bytes, bytes]]]) -> None:
-    """Raise UnknownDurableState if a table is gone in which ``key`` might be."""
-    # It may have been left by anything that this thread did before; the next miss is not to pay for that again.
-    _system_error.at[0] = 0
-    next(iterate(key, key + b"\x00"), None)
-
-
 class _LevelDBView:
     """A `LevelDBStore` as it was when `view` was called. It ends with the store: closing that ends this."""
 
@@ -293,15 +294,7 @@ class _LevelDBView:
 
     def get(self, key: bytes) -> bytes | None:
         self._check_open()
-        try:
-            value: bytes | None = self._snapshot.get(key, verify_checksums=True)
-        except (plyvel.CorruptionError, plyvel.IOError) as error:
-            raise self._store._unreadable(error) from error
-        except RuntimeError as error:
-            raise self._store._closed() from error
-        if value is None and _system_error.at[0] == errno.ENOENT:
-            _confirm_missing(key, self.iterate)
-        return value
+        return self._store._find(self._snapshot, key)
 
     def iterate(self, start: bytes, stop: bytes, reverse: bool = False) -> Iterator[tuple[bytes, bytes]]:
         self._check_open()

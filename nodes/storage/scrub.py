@@ -39,6 +39,7 @@ from comity.nodes.ordering.raft_store import verify_log
 SLICE_BYTES = 256 * 1024
 _STEP_RECORDS = 64
 _LAST = b"\xff" * 9
+_NO_MORE = (b"", b"")
 RETRY_S = 10.0
 
 
@@ -83,6 +84,8 @@ def _entries(store: Store, chain: Chain) -> Iterator[Step]:
     frontier = Frontier()
     pending: list[bytearray] = [bytearray()]
     size = height = applied = 0
+    blocks = store.iterate(layout.BLOCK_AT, layout.BLOCK_AT + _LAST)
+    next_block, position = next(blocks, _NO_MORE)
     for index, raw in enumerate(chain.entries(0, head.size)):
         leaf = leaf_hash(raw)
         for level, completed in enumerate((leaf, *frontier.append(leaf))):
@@ -95,8 +98,7 @@ def _entries(store: Store, chain: Chain) -> Iterator[Step]:
                 if store.get(layout.tile_key(level, tile)) != bytes(pending[level]):
                     raise _wrong(f"tile {tile} of level {level} is not that of the entries")
                 pending[level].clear()
-        position = store.get(layout.block_at_key(index))
-        if position is not None:
+        if next_block == layout.block_at_key(index):
             record = BlockRecord.decode(raw)
             height += 1
             # Empty where the block was copied from others and not executed here.
@@ -106,6 +108,7 @@ def _entries(store: Store, chain: Chain) -> Iterator[Step]:
             if record.height != height:
                 raise _wrong(f"entry {index} is the record of block {record.height}, expected {height}")
             key, name = layout.numbered_key(layout.BLOCK_BY_HEIGHT, height), f"index of block {height}"
+            next_block, position = next(blocks, _NO_MORE)
         else:
             key, name = layout.STATEMENT + leaf, f"index of the statement at entry {index}"
         if index and store.get(key) != index.to_bytes(8, "big"):
@@ -164,6 +167,8 @@ def _state(store: Store, chain: Chain) -> Iterator[Step]:
     """Every page as it comes of the values, up to the root."""
     builder = StateBuilder(layout.STATE)
     pages = 0
+    # They come from the builder in the order in which they are stored.
+    values = store.iterate(layout.STATE + b"v", layout.STATE + b"w")
 
     def compare(writes: dict[bytes, bytes]) -> int:
         size = found = 0
@@ -171,7 +176,8 @@ def _state(store: Store, chain: Chain) -> Iterator[Step]:
             size += len(key) + len(value)
             if key.startswith(layout.STATE + b"p"):
                 found += 1
-            if store.get(key) != value:
+            stored = next(values, _NO_MORE) if key.startswith(layout.STATE + b"v") else (key, store.get(key))
+            if stored != (key, value):
                 raise _wrong(f"page {key.hex()} of the state is not that of its values")
         nonlocal pages
         pages += found

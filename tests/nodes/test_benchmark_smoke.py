@@ -94,6 +94,11 @@ def test_a_short_run_of_what_a_gateway_serves_reports_every_stage(tmp_path: Path
         assert 0 < report[stage]["ms"]["p50"] <= report[stage]["ms"]["p99"]
 
 
+def test_a_short_run_of_what_leveldb_writes_reports_both_ways_to_find_a_key() -> None:
+    report = report_of("rewriting", "--entries", "500", "--statements", "200", "--per-s", "2000")
+    assert min(report[way]["written_bytes"] for way in ("cursor", "own_look_up")) > 500
+
+
 def test_a_short_run_of_verifying_one_proof_reports_every_figure() -> None:
     report = report_of("verifying", "--entries", "500", "--runs", "1")
     for figure in ("proof_bytes", "command_processor_s", "command_clock_s", "library_us", "bare_check_us"):

@@ -206,7 +206,7 @@ def test_a_record_whose_table_is_gone_is_never_taken_for_one_that_never_was(tmp_
     store = LevelDBStore(tmp_path)
     for part in range(4):
         store.write({b"%d%06d" % (part, number): bytes(100) for number in range(20_000)})
-    store.flush()
+        store.flush()
     store.close()
     store = LevelDBStore(tmp_path)
     assert store.get(b"0") is None
@@ -230,12 +230,52 @@ def test_a_record_whose_table_is_gone_is_never_taken_for_one_that_never_was(tmp_
     store.close()
 
 
-def test_a_file_that_somebody_else_missed_is_not_held_against_the_store(tmp_path: Path) -> None:
+@pytest.mark.parametrize("through", ["store", "view"])
+def test_looking_for_keys_that_are_new_has_no_table_rewritten(tmp_path: Path, through: str) -> None:
     store = LevelDBStore(tmp_path)
-    store.write({b"a": b"1"})
-    assert not (tmp_path / "nothing").exists()
-    assert store.get(b"b") is None
+    for first in (0, 1):
+        store.write({b"%06d" % number: bytes(8) for number in range(first, 9000, 3)})
+        store.flush()
+    tables = sorted(tmp_path.glob("*.ldb"))
+    assert len(tables) == 2
+    reader = store if through == "store" else store.view()
+    assert {reader.get(b"%06d" % number) for number in range(2, 9000, 3)} == {None}
+    store.flush()  # waits for what LevelDB's thread has begun
+    reader.close()
     store.close()
+    assert sorted(tmp_path.glob("*.ldb")) == tables
+
+
+@pytest.mark.parametrize("fault", ["gone", "damaged"])
+def test_an_older_value_does_not_show_through_a_table_that_cannot_be_read(tmp_path: Path, fault: str) -> None:
+    store = LevelDBStore(tmp_path)
+    for value in (b"older", b"newer"):
+        store.write({b"a": value})
+        store.flush()
+    store.close()
+    store = LevelDBStore(tmp_path)
+    _, newer = sorted(tmp_path.glob("*.ldb"))
+    if fault == "gone":
+        newer.unlink()
+    else:
+        newer.write_bytes(newer.read_bytes().replace(b"newer", b"never"))
+    with pytest.raises(UnknownDurableState):
+        store.get(b"a")
+    store.close()
+
+
+def test_stores_that_are_written_alike_do_not_fill_their_buffers_at_the_same_write(tmp_path: Path) -> None:
+    def writes_to_fill(folder: Path) -> int:
+        store = LevelDBStore(folder)
+        first, count = newest_log(folder), 0
+        while newest_log(folder) == first:
+            count += 1
+            store.write({b"%d" % count: bytes(64 * 1024)}, sync=False)
+        store.close()
+        return count
+
+    first = writes_to_fill(tmp_path / "first")
+    assert any(writes_to_fill(tmp_path / str(number)) != first for number in range(6))
 
 
 def read_all(directory: Path) -> None:
@@ -344,7 +384,7 @@ def test_errors_of_the_database_never_come_out_raw(tmp_path: Path, monkeypatch: 
     class Broken:
         closed = False
 
-        def get(self, key: bytes, verify_checksums: bool) -> bytes:
+        def raw_iterator(self, verify_checksums: bool) -> None:
             raise plyvel.IOError("gone")
 
         def close(self) -> None:
