@@ -5,8 +5,10 @@ from __future__ import annotations
 import gc
 
 # So many more objects made than freed, and the collector looks at the new ones: with Python's 700 that is in the middle
-# of every few statements, when all of them are still in use. Full passes, at which everything waits, are rarer with it.
-YOUNG_OBJECTS = 20_000
+# of every few statements, when all of them are still in use. With 20,000 a pass keeps everything waiting for 30 ms.
+YOUNG_OBJECTS = 4_000
+# What survives is looked at once more in the next pass, while it is little. So many of these, and a full pass may come.
+PASSES_BEFORE_FULL = 250
 
 
 def leave_out_what_is_loaded() -> None:
@@ -16,4 +18,4 @@ def leave_out_what_is_loaded() -> None:
     """
     gc.collect()
     gc.freeze()
-    gc.set_threshold(YOUNG_OBJECTS, *gc.get_threshold()[1:])
+    gc.set_threshold(YOUNG_OBJECTS, 0, PASSES_BEFORE_FULL)

@@ -346,7 +346,8 @@ class Proposals:
             ):
                 left_s = self._proposed_s + self._interval_ms() / 1000 - self._clock.monotonic_s()
                 if left_s > 0:
-                    await asyncio.sleep(left_s)
+                    # Not all of it: it is less once the last block is executed.
+                    await asyncio.sleep(min(left_s, self._tuning.block_interval_ms / 1000))
                     continue
                 self._propose(self._take())
 
@@ -355,9 +356,12 @@ class Proposals:
 
         A block costs every validator some milliseconds whatever is in it: messages, a sync, a state root, signatures.
         So this time grows as the statements a second do, and the root is because the last block held what came in it.
+        Once all blocks are executed, the machines keep up: then half of the longest time is enough.
         """
-        crowded_ms = math.sqrt(self._last_count * CROWDED_MS_A_STATEMENT * self._tuning.block_interval_max_ms)
-        return max(self._tuning.block_interval_ms, min(crowded_ms, self._tuning.block_interval_max_ms))
+        tuning = self._tuning
+        crowded_ms = math.sqrt(self._last_count * CROWDED_MS_A_STATEMENT * tuning.block_interval_max_ms)
+        longest_ms = tuning.block_interval_max_ms if self._in_flight else tuning.block_interval_max_ms / 2
+        return max(tuning.block_interval_ms, min(crowded_ms, longest_ms))
 
     def _take(self) -> list[_Pending]:
         taken: list[_Pending] = []

@@ -12,7 +12,7 @@ from comity.api import collection
 
 collection.leave_out_what_is_loaded()
 passes = gc.get_stats()[0]["collections"]
-in_use = [[each] for each in range(10_000)]
+in_use = [[each] for each in range(3000)]
 print(gc.get_freeze_count() > 0, json in gc.get_objects(), gc.get_stats()[0]["collections"] - passes)
 del in_use
 """

@@ -283,6 +283,15 @@ async def test_when_statements_come_fast_blocks_come_less_often(statements: int,
     assert desk.proposals._interval_ms() == pytest.approx(interval_ms, rel=0.01)
 
 
+@pytest.mark.parametrize(("statements", "interval_ms"), [(1, 30), (4, 40), (25, 60), (400, 60)])
+async def test_a_leader_that_keeps_up_waits_half_of_the_longest_time_at_most(statements: int, interval_ms: int) -> None:
+    desk = Desk(tuning=Tuning())
+    desk.submit(*(b"%d" % number for number in range(statements)))
+    await desk.run(0.05)
+    desk.proposals.block_executed("kz-kgd-1", NOW_MS)
+    assert desk.proposals._interval_ms() == pytest.approx(interval_ms, rel=0.01)
+
+
 async def test_a_peer_that_forwards_what_it_did_not_check_is_named() -> None:
     desk = Desk()
     desk.proposals.forwarded("cn-gacc-1", [b"a", b"b", b"c"], 0)
