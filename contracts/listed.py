@@ -18,9 +18,10 @@ changes). Nothing that is hashed depends on it.
 from __future__ import annotations
 
 import datetime
-from collections import Counter
+from collections import defaultdict
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from functools import lru_cache
 from operator import attrgetter
 from typing import Any, NamedTuple
 
@@ -56,6 +57,7 @@ RECOGNISED = "recognised"
 OPEN, OVER = "open", "over"
 NUMBER_BYTES = 8
 HEADING_DIGITS = 4
+_DAY_S = 86_400
 _IN_TRADE = (ACCEPTED, UNDER_CONTROL, RELEASED, CLEARED)
 
 # Who is meant where a record says what it waits for, as roles of participants.
@@ -165,8 +167,8 @@ def shares_of(record: Any) -> tuple[Share, ...]:
     """
     if not isinstance(record, Declaration) or record.status not in _IN_TRADE:
         return ()
-    lodged = datetime.datetime.fromtimestamp(record.lodged_ms // 1000, datetime.UTC)
-    masses: Counter[str] = Counter()
+    month = _month_of(record.lodged_ms // 1000 // _DAY_S)
+    masses: defaultdict[str, int] = defaultdict(int)
     for goods in record.content.goods:
         masses[goods.hs[:HEADING_DIGITS]] += goods.mass_g
     listed = record.content.listed
@@ -175,9 +177,14 @@ def shares_of(record: Any) -> tuple[Share, ...]:
         masses[headings.pop() if len(headings) == 1 else SEVERAL] += listed.mass_g
     recognised = record.recognised()
     return tuple(
-        Share(f"{lodged:%Y-%m}", heading, record.home, record.partner, mass_g, mass_g if recognised else None)
+        Share(month, heading, record.home, record.partner, mass_g, mass_g if recognised else None)
         for heading, mass_g in sorted(masses.items())
     )
+
+
+@lru_cache(64)
+def _month_of(day: int) -> str:
+    return f"{datetime.datetime.fromtimestamp(day * _DAY_S, datetime.UTC):%Y-%m}"
 
 
 _MOVEMENT_DECIDES = attrgetter(

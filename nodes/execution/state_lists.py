@@ -119,7 +119,7 @@ class StateLists:
             return
         before = known[1] if known is not None else self._stored_rows(key)
         rows = rows_of(record, lambda ucr: self._declarant(ucr, changes))
-        after = tuple(sorted(_row_key(row, key) for row in rows))
+        after = tuple(sorted([_row_key(row, key) for row in rows]))
         self._changed[key] = (decides, after)
         if after == before:
             return
@@ -127,7 +127,7 @@ class StateLists:
             writes[row] = None
         for row in set(after).difference(before):
             writes[row] = b""
-        writes[ROWS_OF + key.encode()] = cbor.encode(list(after)) if after else None
+        writes[ROWS_OF + key.encode()] = cbor.encode(after) if after else None
 
     def _add_up(self, writes: dict[bytes, bytes | None], key: str, record: Any) -> None:
         """Take what a declaration added to the trade out of the sums, and put in what it adds now."""
@@ -255,12 +255,11 @@ class StateLists:
 
 
 def _group_and_sums(share: Share) -> list[bytes | int]:
-    return [_NUL.join(each.encode() for each in group_of(share)), *counts_of(share)]
+    return ["\x00".join(group_of(share)).encode(), *counts_of(share)]
 
 
 def _row_key(row: Row, key: str) -> bytes:
-    facets = _NUL.join(each.encode() for each in (row.list, *row.facets))
-    return ROW + facets + _NUL + row.order + key.encode()
+    return b"".join((ROW, "\x00".join((row.list, *row.facets)).encode(), _NUL, row.order, key.encode()))
 
 
 def _key_of(name: str, position: bytes) -> str:
