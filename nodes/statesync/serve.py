@@ -160,9 +160,10 @@ class SnapshotServer:
                 if piece is None:
                     self._log.info("snapshot_sent", peer=peer, size=descriptor.size)
                     return
-                took_s = loop.time() - began_s
+                read_s = loop.time()
                 yield piece
-                await asyncio.sleep(took_s * REST_FACTOR)
+                # To wait for the receiver is rest as well.
+                await asyncio.sleep(max(0.0, read_s + (read_s - began_s) * REST_FACTOR - loop.time()))
             raise FetchRefused(_SUPERSEDED)
         finally:
             if self._sessions.get(peer) is mine:

@@ -38,6 +38,7 @@ from comity.ledger.state.statemap import StateMap
 from comity.ledger.store.interface import MemoryStore, Store
 from comity.nodes.config import load_validator_config
 from comity.nodes.environment import Environment
+from comity.nodes.execution.log_index import LogIndex
 from comity.nodes.execution.record_index import index_keys
 from comity.nodes.membership.identity import load_identity
 from comity.nodes.ordering.raft_store import membership_from_bytes, membership_to_bytes
@@ -188,6 +189,7 @@ async def measure_network(processes: Processes, name: str, away: Path) -> dict[s
             shutil.rmtree(data)
             shutil.copytree(fresh, data)
             copy_ledger(processes.network, away, name)
+            os.sync()  # or the copy would go to the disk meanwhile
             back: dict[str, Any] = {}
 
             async def come_back(way: str = way, back: dict[str, Any] = back) -> None:
@@ -208,6 +210,15 @@ async def measure_network(processes: Processes, name: str, away: Path) -> dict[s
     return report
 
 
+def _index(ledger: Path) -> None:
+    """A validator that has run has its look-up index: else it would make all of it while it is measured."""
+    store = Environment().open_store(ledger)
+    index = LogIndex(store, Chain.open(store))
+    while index.catch_up():
+        pass
+    store.close()
+
+
 def run(entries: int, records: int, behind: int, rounds: int, directory: Path, *, network: bool) -> dict[str, Any]:
     report: dict[str, Any] = {
         **describe_commit(),
@@ -222,6 +233,9 @@ def run(entries: int, records: int, behind: int, rounds: int, directory: Path, *
     data = make_long_ledger(
         made, first.name, entries, records, progress, copy_at=entries - behind, copy=away / "ledger"
     )
+    progress("look-up indexes")
+    _index(data / "ledger")
+    _index(away / "ledger")
     report["one_process"] = measure_one_process(data, away / "ledger", first.config, directory / "back", rounds)
     if network:
         for each in others[:-1]:
