@@ -24,7 +24,7 @@ from comity.ledger.archive.files import read_file
 from comity.ledger.audit.archive_tree import ArchiveTree
 from comity.ledger.audit.chunks import Chunk, Task, harvest_keys
 from comity.ledger.audit.files import Edge, FileCheck, read_edge
-from comity.ledger.audit.kept_states import KeptStates, StateKeeper, enough_for_segments
+from comity.ledger.audit.kept_states import KeptStates, LastState, StateKeeper, enough_for_segments
 from comity.ledger.audit.processes import Processes
 from comity.ledger.audit.replay import BlockReplay, Replay, ReplayCheck, StateReader, UniqueCheck
 from comity.ledger.audit.report import AuditReport, Check, Fault, FaultList
@@ -172,19 +172,10 @@ class _Checks:
         self.blocks = ReplayCheck(audit.replay, audit.faults, joined, self.state, block_done)
         self.unique = UniqueCheck(audit.directory, size, audit.faults)
 
-    def resume(self, genesis: Genesis, together: Together, kept: KeptStates) -> None:
+    def resume(self, genesis: Genesis, together: Together, last: LastState) -> None:
         """Go on after what was executed side by side, from the whole state that is kept of there."""
         record = BlockRecord.decode(together.record)
-        try:
-            for batch in kept.records():
-                self.state.apply(batch)
-                if isinstance(self.state, RecordingState):
-                    self.state.begin()
-        except (Malformed, OSError) as error:
-            raise NotTogether(str(error), of_states=True) from error
-        if self.state.root != record.state_root:
-            why = f"the whole state after entry {together.end - 1} is not that which the log records there"
-            raise NotTogether(why, of_states=True)
+        last.finish(record.state_root)
         self.blocks.resume(genesis, together.end, record, together.statements, together.blocks)
 
     def close(self) -> None:
@@ -335,23 +326,29 @@ class _Audit:
                 replace(each, tasks=tuple(self._task(task.index, task.width) for task in each.tasks))
                 for each in kept.segments(self.directory, size, genesis, joined, self.observe is not None)
             ]
+            last = LastState(kept, kept.header, checks.state)
+
+            def segment_done(entries: int) -> None:
+                if self.progress is not None:
+                    self.progress(entries, size)
+                last.keep_pace(entries)
+
             try:
                 with closing(self.spread.execute(segments, keys, self.replay)) as outcomes:
-                    together.take(outcomes, checks.tree, checks.unique, self._tell_progress(size), self.observe)
+                    together.take(outcomes, checks.tree, checks.unique, segment_done, self.observe)
                 if self.faults != mark:
                     raise NotTogether("a tile is not that of the entries below it", of_states=False)
-                checks.resume(genesis, together, kept)
+                checks.resume(genesis, together, last)
                 return checks, together.end
             except NotTogether as error:
                 self.faults.back_to(mark)
                 checks.close()
                 kept.distrust(error)
+            finally:
+                last.close()
         if kept.writable and not enough_for_segments(size):
             kept.tell(f"no states are kept: the log has {size} entries, which one process executes as fast")
         return _Checks(self, size, joined), 0
-
-    def _tell_progress(self, size: int) -> Callable[[int], None]:
-        return lambda done: None if self.progress is None else self.progress(done, size)
 
     # --- from one audit to the next ----------------------------------------------------------------------------------
 

@@ -16,7 +16,7 @@ from __future__ import annotations
 
 import re
 import stat
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Generator, Iterable
 from contextlib import suppress
 from dataclasses import dataclass
 from itertools import pairwise
@@ -28,6 +28,7 @@ from comity.ledger.audit.hashed_file import HashedFile, new_file
 from comity.ledger.audit.saved import RECORDS_AT_ONCE
 from comity.ledger.audit.segments import NO_STATE, Segment, first_bundle, pack_part
 from comity.ledger.audit.side_by_side import NotTogether
+from comity.ledger.audit.state import AuditState
 from comity.ledger.audit.state_part import RecordingState
 from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, leaf_hash
@@ -147,7 +148,7 @@ class KeptStates:
             found.append(Segment(begin, end, tasks, part, genesis.encode(), tuple(joined), shown))
         return found
 
-    def records(self) -> Iterator[dict[str, bytes]]:
+    def records(self) -> Generator[dict[str, bytes], None, None]:
         """The whole state after the last segment, some thousand records at a time. Raises Malformed, OSError."""
         path = self.folder / STATES
         with self._plain(path).open("rb") as raw:
@@ -222,6 +223,48 @@ class KeptStates:
                 "too_large", f"header of {path} is too large: expected at most {MAX_HEADER_BYTES} bytes, got {length}"
             )
         return Header.decode(file.read(length))
+
+
+class LastState:
+    """Reads the whole state after the last segment into `state`, a share with each segment that is done.
+
+    All of it at the end would leave every other process idle, however many there are. Raises NotTogether.
+    """
+
+    def __init__(self, kept: KeptStates, header: Header, state: AuditState) -> None:
+        self._batches = kept.records()
+        self._header = header
+        self._state = state
+        self._records = 0
+
+    def keep_pace(self, entries: int) -> None:
+        """So many entries of the segments are done."""
+        while self._records * self._header.end < self._header.records * entries and self._read_some():
+            pass
+
+    def finish(self, root: bytes) -> None:
+        """Read the rest, and hold all of it against the root that the log records there."""
+        while self._read_some():
+            pass
+        if self._state.root != root:
+            why = f"the whole state after entry {self._header.end - 1} is not that which the log records there"
+            raise NotTogether(why, of_states=True)
+
+    def close(self) -> None:
+        self._batches.close()
+
+    def _read_some(self) -> bool:
+        try:
+            batch = next(self._batches, None)
+        except (Malformed, OSError) as error:
+            raise NotTogether(str(error), of_states=True) from error
+        if batch is None:
+            return False
+        self._state.apply(batch)
+        if isinstance(self._state, RecordingState):
+            self._state.begin()
+        self._records += len(batch)
+        return True
 
 
 class StateKeeper:

@@ -6,6 +6,7 @@ is killed, its work is done here. `ledger.audit.dask` does the same on a cluster
 
 from __future__ import annotations
 
+import gc
 import multiprocessing
 from collections import deque
 from collections.abc import Callable, Generator, Iterator, Sequence
@@ -22,6 +23,9 @@ MIN_PARALLEL_BUNDLES = 8
 MAX_PENDING_BUNDLES_PER_JOB = 4
 
 MAX_PENDING_SEGMENTS_PER_JOB = 2
+# So many new objects, and a worker collects garbage. Its records live long, and with Python's 700 it looks at them for
+# a twenty-fifth of its time.
+WORKER_YOUNG_OBJECTS = 20_000
 
 _worker_keys: list[KnownKeys] = []
 
@@ -30,6 +34,7 @@ Result = TypeVar("Result")
 
 
 def _start_worker(keys: dict[bytes, bytes]) -> None:
+    gc.set_threshold(WORKER_YOUNG_OBJECTS)
     _worker_keys[:] = [KnownKeys(keys)]
 
 

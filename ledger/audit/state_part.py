@@ -93,11 +93,13 @@ class PartialState:
 
     def _check_absent(self, name: bytes) -> None:
         path = sha256(name).digest()
-        slot, depth = self._top, 0
-        while slot.leaf_path is None and slot.hash != EMPTY:
-            slot = self._page(stored_page_key(b"", depth, path)).slot(digit(path, depth))
+        found, depth = self._top.leaf_path, 0
+        used = self._top.hash != EMPTY
+        while used and found is None:
+            page, index = self._page(stored_page_key(b"", depth, path)), digit(path, depth)
+            used, found = bool(page.used >> index & 1), page.leaf_path(index)
             depth += 1
-        if slot.leaf_path == path:
+        if found == path:
             raise NotInPart(f"the value of {name!r} was left out of the part of the state")
 
     def _page(self, page_key: bytes) -> Page:
@@ -142,8 +144,11 @@ class PartialState:
         hashes, paths = [EMPTY] * 16, []
         byte, shift, above = depth >> 1, 0 if depth & 1 else 4, place[depth >> 1]
         for index in _places(used):
-            place[byte] = above | index << shift
-            (hash_, path), at = self._read_subtree(data, at, depth + 1, place)
+            if data[at] == HASH:  # most are: no call for those
+                hash_, path, at = data[at + 1 : at + 33], None, at + 33
+            else:
+                place[byte] = above | index << shift
+                (hash_, path), at = self._read_subtree(data, at, depth + 1, place)
             if hash_ == EMPTY:  # a place that looks used would keep a page from giving way
                 raise Malformed("bad_state_part", f"nothing is in a place that is used, at depth {depth}")
             hashes[index] = hash_

@@ -148,6 +148,24 @@ def test_segments_side_by_side_come_to_the_report_of_one_go(
     assert states(folder) == before
 
 
+def test_the_last_state_is_read_while_segments_are_executed_and_not_after_them(
+    world: World, archive: Path, folder: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    begun, records, read_at = executed(monkeypatch), KeptStates.records, []
+
+    def watched(kept):
+        for batch in records(kept):
+            read_at.append(len(begun))
+            yield batch
+
+    monkeypatch.setattr(kept_states, "RECORDS_AT_ONCE", 1)
+    monkeypatch.setattr(KeptStates, "records", watched)
+    report, told = with_states(archive, world, folder)
+    assert (report.holds, told) == (True, [])
+    assert read_at[0] == 1
+    assert len(set(read_at)) > len(begun) // 2
+
+
 def test_a_longer_archive_uses_what_there_is_and_adds_to_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     world, folder = grown(30), tmp_path / "states"
     archive = exported(world, tmp_path / "archive")
