@@ -44,11 +44,14 @@ NO_ANSWER: Final = "no answer"
 # How a validator begins to say that it is behind, and how far it has come.
 CATCHING_UP: Final = "catching up"
 CATCH_UP_MAX_S: Final = 600.0
-# For validators that join later; a name is never used twice.
+# Of each authority, for validators that join later; a name is never used twice. One more for each minute of a run, as
+# far as the subnet has addresses.
 SPARE_MACHINES: Final = 14
+SPARE_MAX_MACHINES: Final = 108
+# What one round may take of them.
+ROUND_MAX_MACHINES: Final = 3
 # A party that is no authority, and its machines: witnesses, which join and leave.
 NEUTRAL: Final = "arbiter"
-NEUTRAL_MACHINES: Final = 3
 # Blocks; some fifteen seconds of the load: longer than a validator takes to begin anew on a busy machine.
 ORDER_TAIL_ENTRIES: Final = 150
 # Everything stored is read again so often, for damage that comes while a validator runs.
@@ -66,10 +69,13 @@ class ClusterFailed(Exception):
 class Cluster:
     """Use as a context: leaving it leaves no process, namespace or mount of it behind."""
 
-    def __init__(self, directory: Path, abilities: Mapping[str, Ability], seed: int, plant: str = "") -> None:
+    def __init__(
+        self, directory: Path, abilities: Mapping[str, Ability], seed: int, plant: str = "", minutes: float = 0
+    ) -> None:
         self.directory = directory
         self._abilities = abilities
         self._seed = seed
+        self._spares = min(SPARE_MACHINES + int(minutes), SPARE_MAX_MACHINES)
         self._plant = plant
         self.isolated = abilities[SWITCH].there
         self.network: Network
@@ -179,15 +185,21 @@ class Cluster:
     def _name_machines(self) -> list[str]:
         """Everything with a network namespace: ours, the nodes', and those that wait for newcomers."""
         first = 1 + max(len(self.members(authority)) for authority in self.authorities)
-        spare = [f"{name}-{number}" for number in range(first, first + SPARE_MACHINES) for name in self.authorities]
-        neutral = [f"{NEUTRAL}-{number}" for number in range(1, 1 + NEUTRAL_MACHINES)]
+        spare = [f"{name}-{number}" for number in range(first, first + self._spares) for name in self.authorities]
+        neutral = [f"{NEUTRAL}-{number}" for number in range(1, 1 + self._spares // 4)]
         return [CLIENT, *self.validators, *self.gateways, *spare, *neutral]
 
     def spare(self, authority: str) -> str | None:
         """The name of a validator of this authority that never was, if there is a machine for it."""
-        known = set(self.nodes)
-        free = (name for name in self._machines if name not in known and name.rpartition("-")[0] == authority)
-        return next((name for name in free if self.isolated), None)
+        return next(iter(self._unused(authority)), None) if self.isolated else None
+
+    def _unused(self, party: str) -> list[str]:
+        return [name for name in self._machines if name not in self.nodes and name.rpartition("-")[0] == party]
+
+    @property
+    def has_machines_for_a_round(self) -> bool:
+        fewest = min(len(self._unused(authority)) for authority in self.authorities)
+        return fewest >= ROUND_MAX_MACHINES and bool(self._unused(NEUTRAL))
 
     def add_newcomer(self, made: Newcomer, *, to_stay: bool = False) -> None:
         """A validator that is not in the genesis record: run like the others, but no victim of other faults.

@@ -122,6 +122,10 @@ class Run:
         for planned in rounds(self._outcome.seed, kinds):
             if self._load.now_s() >= ends_s:
                 return
+            if not self._cluster.has_machines_for_a_round:
+                # A fault that was not injected would count as survived.
+                self._say("no machines are left for new validators: the run ends early")
+                return
             if working.done():
                 working.result()
                 raise ClusterFailed("the load ended by itself")
@@ -251,7 +255,7 @@ def perform(
     if not possible:
         raise ClusterFailed(f"no kind of fault is possible here: {outcome.skipped}")
     with (
-        Cluster(directory, abilities, outcome.seed, outcome.plant) as cluster,
+        Cluster(directory, abilities, outcome.seed, outcome.plant, outcome.minutes) as cluster,
         (directory / "history.jsonl").open("w") as file,
     ):
         history = History(file)

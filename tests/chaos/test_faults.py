@@ -5,6 +5,7 @@ from __future__ import annotations
 import random
 from pathlib import Path
 from typing import cast
+from unittest.mock import Mock
 
 import pytest
 
@@ -148,6 +149,29 @@ def test_only_who_met_a_failed_write_late_is_started_again_and_once(
     assert (hands.start_late("kz-1") is not None, cluster.started) == (is_started, ["kz-1"] if is_started else [])
     # Whoever ends again after that has another reason, and it is a finding.
     assert hands.start_late("kz-1") is None
+
+
+def test_damage_that_the_scrub_is_too_slow_for_is_mended_before_the_next_fault(tmp_path: Path, monkeypatch) -> None:
+    (tmp_path / "ledger").mkdir()
+    (tmp_path / "ledger" / "000005.ldb").write_bytes(bytes(100))
+    cluster = Mock(validators=["kz-1"], nodes={"kz-1": Mock(running=True)})
+    cluster.data_of.return_value, cluster.metric.return_value, cluster.wait_ready.return_value = tmp_path, 0.0, {}
+    cluster.storage.side_effect = [(1, "damaged"), (0, "set aside")]
+    monkeypatch.setattr(files, "SCRUB_TIMEOUT_S", 0.0)
+    files.flipped_while_running(Hands(cluster), "kz-1", random.Random(1)).heal()
+    assert [each.args[0] for each in cluster.storage.call_args_list] == ["check", "repair"]
+
+
+@pytest.mark.parametrize(("minutes", "goes_on"), [(0, False), (60, True), (1440, True)])
+def test_a_longer_run_has_more_machines_and_knows_when_they_are_used_up(tmp_path: Path, minutes, goes_on) -> None:
+    nothing = {name: Ability(name, False, "a test") for name in (SWITCH, DISKS, CLOCK)}
+    cluster = Cluster(tmp_path, nothing, seed=1, minutes=minutes)
+    cluster.network = init_network(tmp_path / "network", origin="a.example/b", authorities=[("kz", "KZ"), ("cn", "CN")])
+    cluster._machines = cluster._name_machines()
+    assert len(cluster._machines) < 255
+    assert cluster.has_machines_for_a_round
+    cluster.nodes.update({f"kz-{number}": Mock() for number in range(1, 16)})
+    assert cluster.has_machines_for_a_round is goes_on
 
 
 def test_a_successor_stands_where_the_lost_one_stood_and_the_gateway_asks_it(tmp_path: Path) -> None:

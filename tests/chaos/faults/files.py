@@ -52,8 +52,13 @@ def _damage(hands: Hands, victim: str, rng: random.Random, how: str) -> Held:
         while node.running and time.monotonic() < deadline_s and not cluster.readiness(victim)[0]:
             time.sleep(0.2)
         if node.running:
-            held.notes.append("ran: the damaged bytes were not needed, or were restored")
+            held.notes.append("ran: the damaged bytes were not needed at the start")
             hands.damaged.add(victim)
+            scrubbed = _await_scrub(hands, victim, 1)
+            if not node.running and node.exit_status != EXIT_CONTRADICTS_ITSELF:
+                held.notes.append(f"violation: expected exit status {EXIT_CONTRADICTS_ITSELF}, got {node.exit_status}")
+            if not scrubbed:
+                held.notes += _look_after(hands, victim)[1]
             return
         held.notes.append(f"refused to run with status {node.exit_status}")
         if node.exit_status != EXIT_CONTRADICTS_ITSELF:
@@ -62,6 +67,16 @@ def _damage(hands: Hands, victim: str, rng: random.Random, how: str) -> Held:
 
     held.heal = heal
     return held
+
+
+def _await_scrub(hands: Hands, victim: str, passes: float) -> bool:
+    """Whether it has ended so many passes. Not if it ends first, or if its ledger is too long to be waited for."""
+    until_s = time.monotonic() + SCRUB_TIMEOUT_S
+    while hands.cluster.nodes[victim].running and time.monotonic() < until_s:
+        if (hands.cluster.metric(victim, "comity_scrub_passes") or 0.0) >= passes:
+            return True
+        time.sleep(0.5)
+    return False
 
 
 def mend_late(hands: Hands, victim: str) -> str | None:
@@ -255,14 +270,15 @@ def flipped_while_running(hands: Hands, victim: str, rng: random.Random) -> Held
     held = Held(f"{victim} runs, {table.name} of its ledger {flip_bits(table, rng)}", (victim,), lambda: None)
 
     def heal() -> None:
-        node, until_s = cluster.nodes[victim], time.monotonic() + SCRUB_TIMEOUT_S
+        node = cluster.nodes[victim]
         # Of two passes that end from now on, one began after the bits had turned.
-        while node.running and (cluster.metric(victim, "comity_scrub_passes") or 0.0) < passes + 2:
-            if time.monotonic() > until_s:
-                break
-            time.sleep(0.5)
-        if node.running:
+        if _await_scrub(hands, victim, passes + 2):
             held.notes.append("ran on: the table was replaced, or nothing that counts was in those bytes")
+            return
+        if node.running:
+            # It would end in the middle of another fault, which would get the blame.
+            hands.damaged.add(victim)
+            held.notes += ["the scrub has not come so far yet: stopped and checked", *_look_after(hands, victim)[1]]
             return
         held.notes.append(f"found while it ran: ended with status {node.exit_status}")
         # A write that met the damage first, in a compaction, has failed: that ends it with the other one.
