@@ -29,7 +29,7 @@ from comity.ledger import cbor
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import LedgerError, Malformed, UnknownDurableState
 from comity.ledger.statement import Statement
-from comity.ledger.store.interface import Store, StoreUnavailable
+from comity.ledger.store.interface import Store, StoreUnavailable, flush
 from comity.ledger.tlog.entry import parse_entry
 from comity.nodes.execution.dwell_index import Span, dwell_writes, passages_in
 
@@ -166,6 +166,9 @@ class LogIndex:
         self._store.write(batch, sync=True)
         if all_gone:
             self._covered = 1
+            if len(batch) > 1:
+                # Each search for a passage steps over the deleted rows, until LevelDB can merge them away.
+                flush(self._store)
         return True
 
     def _mentions(self, first: int, statements: Sequence[Statement]) -> dict[bytes, bytes | None]:

@@ -291,6 +291,15 @@ def test_nothing_of_an_index_of_another_version_comes_back_with_a_power_cut(monk
     assert Ledger(store.synced).rows() == live
 
 
+def test_the_deleted_rows_of_another_version_are_flushed_before_the_index_is_made_again() -> None:
+    ledger, rows_at_flush = Ledger(), []
+    a_crossing(ledger)
+    ledger.store.write({AT: b"of another version"})
+    ledger.store.flush = lambda: rows_at_flush.append(list(ledger.rows()))
+    Ledger(ledger.store).made_again()
+    assert rows_at_flush == [[AT]]
+
+
 def test_blocks_executed_while_it_is_made_are_indexed_when_their_turn_comes(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(log_index, "SLICE_ENTRIES", 2)
     ledger = Ledger()
