@@ -162,6 +162,15 @@ def test_damage_that_the_scrub_is_too_slow_for_is_mended_before_the_next_fault(t
     assert [each.args[0] for each in cluster.storage.call_args_list] == ["check", "repair"]
 
 
+@pytest.mark.parametrize(("status", "violations"), [(0, 0), (EXIT_CONTRADICTS_ITSELF, 1)])
+def test_a_check_that_misses_the_damage_which_ended_a_validator_is_a_violation(status, violations) -> None:
+    cluster = Mock(validators=["kz-1"], nodes={"kz-1": Mock(running=False)})
+    cluster.stop.return_value, cluster.storage.return_value, cluster.wait_ready.return_value = status, (0, "whole"), {}
+    hands = Hands(cluster)
+    hands.damaged.add("kz-1")
+    assert sum(note.startswith("violation: ") for note in files._look_after(hands, "kz-1")[1]) == violations
+
+
 @pytest.mark.parametrize(("minutes", "goes_on"), [(0, False), (60, True), (1440, True)])
 def test_a_longer_run_has_more_machines_and_knows_when_they_are_used_up(tmp_path: Path, minutes, goes_on) -> None:
     nothing = {name: Ability(name, False, "a test") for name in (SWITCH, DISKS, CLOCK)}

@@ -111,9 +111,11 @@ def _look_after(hands: Hands, victim: str) -> tuple[str, list[str]]:
     cluster, notes = hands.cluster, []
     place = cluster.validators.index(victim)
     for name in sorted(hands.damaged):
-        cluster.stop(name)
+        status = cluster.stop(name)
         found, verdict = cluster.storage("check", cluster.data_of(name))
         if found == 0:
+            if status == EXIT_CONTRADICTS_ITSELF:
+                notes.append(f"violation: {name} ended for damage that comity storage check does not find")
             hands.damaged.discard(name)
             hands.start(name)
         else:
@@ -279,6 +281,8 @@ def flipped_while_running(hands: Hands, victim: str, rng: random.Random) -> Held
             # It would end in the middle of another fault, which would get the blame.
             hands.damaged.add(victim)
             held.notes += ["the scrub has not come so far yet: stopped and checked", *_look_after(hands, victim)[1]]
+            if victim not in cluster.validators:
+                held.notes.append("violation: comity storage repair refused, and the Raft log is whole")
             return
         held.notes.append(f"found while it ran: ended with status {node.exit_status}")
         # A write that met the damage first, in a compaction, has failed: that ends it with the other one.
