@@ -77,7 +77,11 @@ def follow_the_page(network: Processes, gateways: dict[str, str]) -> list[str]:
         arguments = list(words[1:])
         for authority, documented in DOCUMENTED.items():
             arguments = [gateways[authority] if word == documented else word for word in arguments]
-        must(*arguments)
+        if arguments[0] == "erase" and "--list" in arguments:
+            listed = run(*arguments)
+            assert (listed.exit_code, "1 found, 1 to delete" in listed.output) == (EXIT_DOES_NOT_HOLD, True)
+        else:
+            must(*arguments)
         done.append(" ".join(words[1:3]))
     return done
 
