@@ -28,7 +28,6 @@ from __future__ import annotations
 import contextlib
 import errno
 import os
-import secrets
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -65,19 +64,12 @@ _NO_DESCRIPTOR = "Too many open files"
 _CUT_SHORT = ".ldb: Invalid argument"
 
 
-def write_buffer_bytes() -> int:
-    """Another size each time, up to half as much again as the least.
-
-    All validators write the same. With buffers of one size they would all merge their tables in the same second.
-    A larger buffer makes a table that overfills LevelDB's level 1 by itself, and is merged at once.
-    """
-    return WRITE_BUFFER_BYTES + secrets.randbelow(WRITE_BUFFER_BYTES // 2)
-
-
 class LevelDBStore:
     """A `Store` in the directory ``path``, which one process at a time may open."""
 
-    def __init__(self, path: Path | str, *, disk_reserve_bytes: int = DISK_RESERVE_BYTES) -> None:
+    def __init__(
+        self, path: Path | str, *, disk_reserve_bytes: int = DISK_RESERVE_BYTES, buffer_bytes: int | None = None
+    ) -> None:
         self._path = Path(path)
         self._disk_reserve_bytes = disk_reserve_bytes
         self._failed: str | None = None
@@ -85,7 +77,7 @@ class LevelDBStore:
         self._write_lock = Lock()
         self._flush_lock = Lock()
         self._path.mkdir(parents=True, exist_ok=True)
-        self._buffer_bytes = write_buffer_bytes()
+        self._buffer_bytes = buffer_bytes or WRITE_BUFFER_BYTES
         self._database = self._open()
         self._recent = RecentReads()
         self._directory = os.open(self._path, os.O_RDONLY | os.O_DIRECTORY)

@@ -16,7 +16,7 @@ from threading import Lock
 
 from comity.ledger.store.interface import Batch
 
-# About 2 MB: most are keys without a record.
+# Most are keys without a record.
 REMEMBERED_MAX_KEYS = 8192
 REMEMBERED_MAX_VALUE_BYTES = 1024
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import secrets
 import time
 import zlib
 from collections.abc import Callable
@@ -18,7 +19,7 @@ import structlog
 from comity.ledger.chain.layout import TAKING_OVER
 from comity.ledger.errors import Misuse, UnknownDurableState
 from comity.ledger.store.checked import CHECKSUM_BYTES, CheckedStore, holds, write_unchecked
-from comity.ledger.store.leveldb import DISK_RESERVE_BYTES, LevelDBStore
+from comity.ledger.store.leveldb import DISK_RESERVE_BYTES, WRITE_BUFFER_BYTES, LevelDBStore
 from comity.nodes.data_files import Files, give_to_owner
 from comity.nodes.ordering.raft_store import RaftStore
 from comity.nodes.storage.adopt import ADOPTED, STAGING
@@ -99,7 +100,9 @@ def open_checked(path: Path, *, name: Path | None = None, disk_reserve_bytes: in
             told_s = time.monotonic()
             log.info("store_is_rewritten_with_checksums", records=records)
 
-    below = LevelDBStore(path, disk_reserve_bytes=disk_reserve_bytes)
+    # All validators write the same: with buffers of one size they would all merge their tables in the same second.
+    buffer_bytes = WRITE_BUFFER_BYTES + secrets.randbelow(WRITE_BUFFER_BYTES // 2)
+    below = LevelDBStore(path, disk_reserve_bytes=disk_reserve_bytes, buffer_bytes=buffer_bytes)
     try:
         return _NumberedStore(below, path, name or path, rewritten)
     except BaseException:

@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from hashlib import sha256
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -528,3 +529,22 @@ async def test_another_network_an_impossible_place_and_what_is_not_final_are_ref
     with pytest.raises(FetchRefused, match="is final"):
         await anext(server_of(young).serve("a", peer_pb2.FetchRequest(network=NETWORK)))
     assert server.sessions == 0
+
+
+@pytest.mark.parametrize(("receiver_s", "rest_s"), [(0.0, 2.0), (0.5, 1.5), (5.0, 0.0)])
+async def test_a_sender_rests_twice_as_long_as_it_read_and_waiting_counts(world, monkeypatch, receiver_s, rest_s):
+    passed_s, rests_s = [], []
+
+    async def read_for_a_second(_executor, function, *arguments):
+        passed_s.append(1.0)
+        return function(*arguments)
+
+    async def sleep(seconds):
+        rests_s.append(seconds)
+
+    loop = SimpleNamespace(time=lambda: sum(passed_s), run_in_executor=read_for_a_second)
+    by_hand = SimpleNamespace(get_running_loop=lambda: loop, sleep=sleep)
+    monkeypatch.setattr("comity.nodes.statesync.serve.asyncio", by_hand)
+    async for _ in Peers(world).fetch("cn-gacc-1", peer_pb2.FetchRequest()):
+        passed_s += [receiver_s]
+    assert set(rests_s) == {rest_s}

@@ -104,6 +104,16 @@ def test_records_of_the_ledger_that_nothing_accounts_for_are_found(filled: dict[
             walk("ledger", disk)
 
 
+def test_a_value_of_the_state_under_another_path_is_found(filled: dict[str, MemoryStore]) -> None:
+    """The order of the values is the same, and so is their root; but execution would not find this one."""
+    disk = filled["ledger"].reopen()
+    store = CheckedStore(disk)
+    key, value = next(store.iterate(layout.STATE + b"v", layout.STATE + b"w"))
+    store.write({key: None, key[:-1] + bytes((key[-1] ^ 1,)): value})
+    with pytest.raises(UnknownDurableState, match=key.hex()):
+        walk("ledger", disk)
+
+
 def test_a_record_that_was_altered_with_its_checksum_is_found_by_what_it_contradicts(
     filled: dict[str, MemoryStore],
 ) -> None:
