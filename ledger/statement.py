@@ -39,6 +39,7 @@ _CLAIM_LABELS = {_ISS, _SUB, _IAT, _CTI}
 
 _COSE_SIGN1_TAG = 0xD2  # tag 18
 _ARRAY_OF_FOUR = 0x84
+STATEMENT_START = bytes((_COSE_SIGN1_TAG, _ARRAY_OF_FOUR))
 _EMPTY_MAP = 0xA0
 _SIG_STRUCTURE = b"\x84\x6aSignature1"
 _EMPTY_BYTES = b"\x40"
@@ -105,11 +106,7 @@ class Statement:
 
 def parse_statement(raw: bytes) -> Statement:
     """Return the statement that the bytes are; Malformed with a code of its own for each way in which they are none."""
-    if len(raw) > MAX_STATEMENT_BYTES:
-        raise Malformed("too_large", f"statement is too large: at most {MAX_STATEMENT_BYTES} bytes, got {len(raw)}")
-    if raw[:2] != b"\xd2\x84":
-        raise _wrong_start(raw)
-    protected, protected_end = _read_bytes(raw, 2, "protected header")
+    protected, protected_end = _read_protected(raw)
     if raw[protected_end : protected_end + 1] != b"\xa0":
         raise _unprotected_not_empty(raw, protected_end)
     payload, payload_end = _read_bytes(raw, protected_end + 1, "payload")
@@ -122,6 +119,20 @@ def parse_statement(raw: bytes) -> Statement:
         raise Malformed("bad_payload", f"payload must be a map: got {type(members).__name__}")
     algorithms.check_signature_spelling(alg, signature)
     return Statement(raw, alg, kid, kind, iss, sub, iat_s, cti, members, signature, protected_end)
+
+
+def parse_statement_header(raw: bytes) -> Header:
+    """Return the header of bytes that are known to be a statement. Raises Malformed; looks at nothing behind it."""
+    protected, _ = _read_protected(raw)
+    return _read_usual_header(protected) or _parse_header(protected)
+
+
+def _read_protected(raw: bytes) -> tuple[bytes, int]:
+    if len(raw) > MAX_STATEMENT_BYTES:
+        raise Malformed("too_large", f"statement is too large: at most {MAX_STATEMENT_BYTES} bytes, got {len(raw)}")
+    if raw[:2] != STATEMENT_START:
+        raise _wrong_start(raw)
+    return _read_bytes(raw, 2, "protected header")
 
 
 def _wrong_start(raw: bytes) -> Malformed:

@@ -11,6 +11,7 @@ The checks, in this order. Each failure ends the attempt with `Malformed` or `Un
 6. What this state says about the log's keys agrees with the signatures of the note, if the caller judges that.
 
 Entries are verified bundle by bundle, as they arrive. The records of the state are verified when all of them are here.
+Of a final statement only the header is parsed: its hash shows that these are the bytes that both authorities executed.
 
 Promises: a record that was changed, left out, added or moved is noticed before anything is used, because the store is
 no ledger until `finish` has written its head. The places of statements, `cti`, subjects and blocks are computed here,
@@ -55,7 +56,7 @@ from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, Frontier, leaf_hash, verify_consistency
 from comity.ledger.state.statemap import StateMap
 from comity.ledger.state.statestream import MAX_CHUNK_BYTES, StateBuilder
-from comity.ledger.statement import Statement
+from comity.ledger.statement import STATEMENT_START, parse_statement, parse_statement_header
 from comity.ledger.store.interface import Store
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.entry import BlockRecord, Genesis, parse_entry
@@ -322,6 +323,7 @@ class SnapshotBuilder:
         """The writes for entries that are known to be the log's, as `Chain.append_block` makes them."""
         writes: dict[bytes, bytes] = {}
         height, block_first, previous = self._at.height, self._at.first, self._at.previous
+        beyond_final = self.beyond_final
         for index, (raw, leaf) in enumerate(zip(entries, leaves, strict=True), first):
             number = index.to_bytes(8, "big")
             writes[ENTRY + number] = raw
@@ -329,12 +331,15 @@ class SnapshotBuilder:
                 if raw != self._genesis_raw:
                     raise Untrue("snapshot_of_another_log", "the log begins with another genesis record")
                 continue
-            entry = parse_entry(raw)
-            if isinstance(entry, Statement):
+            if raw.startswith(STATEMENT_START):
+                if beyond_final:
+                    parse_statement(raw)
+                _, _, _, iss, sub, _, cti = parse_statement_header(raw)
                 writes[STATEMENT + leaf] = number
-                writes[cti_key(entry.iss, entry.cti)] = number
-                writes[subject_key(entry.sub, index)] = b""
+                writes[cti_key(iss, cti)] = number
+                writes[subject_key(sub, index)] = b""
                 continue
+            entry = parse_entry(raw)
             if not isinstance(entry, BlockRecord):
                 raise Untrue("snapshot_not_a_log", f"entry {index} is a second genesis record")
             expected = (height + 1, block_first, index - block_first, previous)

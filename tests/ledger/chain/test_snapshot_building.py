@@ -398,3 +398,17 @@ def test_nothing_is_left_of_the_end_of_a_longer_snapshot_that_was_cut_off() -> N
     assert chain.find(statement.id) is None
     assert chain.find_cti(statement.iss, statement.cti) is None
     assert of_ledger(store) == before
+
+
+def test_a_statement_that_no_final_checkpoint_covers_is_parsed_to_its_end() -> None:
+    world = World()
+    world.grow(2)
+    chain = world.chain
+    chain.put_cosigned(chain.size, world.note())
+    statement = world.enrol("kz/truck/99")
+    chain.append_block(chain.applied + 1, world.time_ms, "kz-kgd-1", [replace(statement, raw=statement.raw + b"x")], {})
+    source = SnapshotSource(world.store)
+    builder = make_builder(world, MemoryStore())
+    builder.begin(source.describe(chain, beyond=True), beyond=True)
+    with pytest.raises(Malformed, match="bytes follow the statement"):
+        builder.add_bundle(next(source.bundles()))
