@@ -38,7 +38,9 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("--ledger", type=int, help="entries, and records of the state, to catch up with and start on")
     parser.add_argument("--validators", type=int, default=2, help="of each authority; 2 if not given")
     parser.add_argument("--majority", action="store_true", help="more than half of each authority has to cosign")
-    parser.add_argument("--per-s", type=int, help="statements a second whose way to finality is measured")
+    rate = parser.add_mutually_exclusive_group()
+    rate.add_argument("--per-s", type=int, help="statements a second whose way to finality is measured")
+    rate.add_argument("--half", action="store_true", help="half as many as become final at saturation in this run")
     parser.add_argument("--seconds", type=int, help="for how long")
     parser.add_argument("--streams", action="store_true", help="these go over gRPC streams, as a gate's do, not HTTP")
     parser.add_argument("--beside", choices=("cometbft",), help="measure its key-value store before and after ours")
@@ -110,6 +112,7 @@ def main() -> int:
         validators=arguments.validators,
         majority=arguments.majority,
         streams=arguments.streams,
+        half=arguments.half,
         latency_per_s=arguments.per_s or scale.latency_per_s,
         latency_s=arguments.seconds or scale.latency_s,
     )

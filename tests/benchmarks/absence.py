@@ -8,7 +8,7 @@ back once by an increment, once by a whole snapshot, in the same run:
 - `network`: real processes, while two validators take statements one after another. Seconds from the start of the
   process until it takes part with the new ledger, and what accepting a statement takes meanwhile.
 
-The ledgers are made up (`long_ledger`), the programs are the real ones.
+The programs are the real ones. The ledgers are made up (`long_ledger`), or with `--crossings` executed.
 """
 
 from __future__ import annotations
@@ -46,6 +46,7 @@ from comity.nodes.provisioning.rehearsal_network import init_network
 from comity.nodes.statesync import fetch, serve
 from comity.nodes.storage.adopt import adopt
 from tests.benchmarks.catching_up import latencies, progress
+from tests.benchmarks.crossings_ledger import make_crossings_ledger
 from tests.benchmarks.long_ledger import copy_ledger, make_long_ledger
 from tests.benchmarks.machine import describe_commit, describe_machine
 from tests.nodes.network import AUTHORITIES, ORIGIN, Processes, wait_indexed, wait_ready
@@ -197,6 +198,10 @@ async def measure_network(processes: Processes, name: str, away: Path) -> dict[s
 
             accepted = await latencies(processes, come_back)
             report[way] = {**back, "accepted_ms": accepted}
+            if way == "increment":
+                back_s = time.monotonic()
+                await wait_indexed(processes.network, [name], timeout_s=TIMEOUT_S)
+                report[way]["then_indexing_s"] = round(time.monotonic() - back_s, 1)
             processes.stop(name)
             # The leader counts on what this one acknowledged, and its folder is replaced by an older copy next.
             for each in present:
@@ -219,7 +224,10 @@ def _index(ledger: Path) -> None:
     store.close()
 
 
-def run(entries: int, records: int, behind: int, rounds: int, directory: Path, *, network: bool) -> dict[str, Any]:
+def run(
+    entries: int, records: int | None, behind: int, rounds: int, directory: Path, *, network: bool
+) -> dict[str, Any]:
+    """`records`: how many are made up; None for those of whole crossings."""
     report: dict[str, Any] = {
         **describe_commit(),
         "machine": describe_machine(),
@@ -230,9 +238,12 @@ def run(entries: int, records: int, behind: int, rounds: int, directory: Path, *
     made = init_network(directory / "network", origin=ORIGIN, authorities=AUTHORITIES)
     first, *others = made.validators
     away = directory / "away"
-    data = make_long_ledger(
-        made, first.name, entries, records, progress, copy_at=entries - behind, copy=away / "ledger"
-    )
+    if records is None:
+        data = make_crossings_ledger(made, entries, progress, behind=behind, copy=away / "ledger")
+    else:
+        data = make_long_ledger(
+            made, first.name, entries, records, progress, copy_at=entries - behind, copy=away / "ledger"
+        )
     progress("look-up indexes")
     _index(data / "ledger")
     _index(away / "ledger")
@@ -248,7 +259,9 @@ def run(entries: int, records: int, behind: int, rounds: int, directory: Path, *
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--entries", type=int, default=400_000)
-    parser.add_argument("--records", type=int, default=300_000)
+    contents = parser.add_mutually_exclusive_group()
+    contents.add_argument("--records", type=int, default=300_000)
+    contents.add_argument("--crossings", action="store_true", help="execute whole crossings; takes some minutes more")
     parser.add_argument("--behind", type=int, default=100_000)
     parser.add_argument("--rounds", type=int, default=3, help="of one process")
     parser.add_argument("--no-network", action="store_true", help="one process only")
@@ -257,7 +270,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory(prefix="comity-absence-") as directory:
         report = run(
             arguments.entries,
-            arguments.records,
+            None if arguments.crossings else arguments.records,
             arguments.behind,
             arguments.rounds,
             Path(directory),

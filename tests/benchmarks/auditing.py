@@ -19,6 +19,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -130,6 +131,16 @@ def _children(process: psutil.Process) -> list[psutil.Process]:
         return []
 
 
+def _two_at_once(archive: Path, policy: Path) -> dict[str, Any]:
+    """What two cores give to processes that share nothing: no way of dividing one audit can gain more."""
+    with ThreadPoolExecutor(2) as threads:
+        both = list(threads.map(lambda _: measure_audit(archive, policy, jobs=1), range(2)))
+    return {
+        "entries_per_s": sum(each["entries_per_s"] for each in both),
+        "one_after_the_other_us": max(each["one_after_the_other_us"] for each in both) / 2,
+    }
+
+
 def compare(archive: Path, policy: Path, workers: Sequence[int], rounds: int) -> dict[str, Any]:
     """Audits of one archive in one process, and in parallel from kept states: the middle one of each, with ratios."""
     states = archive.with_name(f"{archive.name}-states")
@@ -137,6 +148,7 @@ def compare(archive: Path, policy: Path, workers: Sequence[int], rounds: int) ->
     taken: dict[str, list[dict[str, Any]]] = {}
     for _ in range(rounds):
         taken.setdefault("in order, 1 process", []).append(measure_audit(archive, policy, jobs=1))
+        taken.setdefault("two whole audits at once", []).append(_two_at_once(archive, policy))
         for jobs in workers:
             measured = measure_audit(archive, policy, "--states", states, jobs=jobs)
             taken.setdefault(f"in parallel, {jobs} processes", []).append(measured)

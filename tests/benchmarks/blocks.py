@@ -74,9 +74,10 @@ class BlockExecutor:
         self.chain = Chain.open(self.store)
         state = {**genesis_state(genesis), **(beside or {})}
         records, log_index = RecordIndex(self.store), LogIndex(self.store, self.chain)
-        self.store.write({**records.additions(state), **log_index.beginning()})
-        self.chain.initialise(genesis, state)
-        log_index.begun()
+        if not self.chain.initialised:
+            self.store.write({**records.additions(state), **log_index.beginning()})
+            self.chain.initialise(genesis, state)
+            log_index.begun()
         state_lists = StateLists(self.store, self.chain, records) if lists else None
         while state_lists is not None and state_lists.catch_up():
             pass

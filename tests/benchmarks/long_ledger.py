@@ -154,6 +154,12 @@ def copy_ledger(network: Network, source: Path, name: str) -> None:
     """Give another validator the same ledger and an order of its own."""
     config = load_validator_config(next(each.config for each in network.validators if each.name == name))
     shutil.copytree(source / "ledger", config.data / "ledger")
+    give_order(network, name)
+
+
+def give_order(network: Network, name: str) -> None:
+    """Give a validator that has only a ledger the end of a Raft log that fits it."""
+    config = load_validator_config(next(each.config for each in network.validators if each.name == name))
     environment = Environment()
     store = environment.open_store(config.data / "ledger")
     blocks = Chain.open(store).applied

@@ -65,6 +65,8 @@ class Scale:
     majority: bool = False
     # The load of `latency` goes over gRPC streams, as that of `saturated`, not over HTTP.
     streams: bool = False
+    # Its rate is half of what `saturated` finds: a machine's speed differs from one run to the next.
+    half: bool = False
 
     def with_entries(self, entries: int) -> Scale:
         return replace(self, entries=entries)
@@ -98,12 +100,13 @@ async def measure_whole(scale: Scale, wanted: set[str], directory: Path, progres
         workload = Workload(network.network, scale.lanes, seed=1)
         run = _Run(scale, network, workload, progress)
         await _set_up(run)
-        if wanted & {"saturated", "memory", "audit"}:
+        if scale.half or wanted & {"saturated", "memory", "audit"}:
             report |= await _saturated(run)
         if "memory" in wanted:
             report |= await _memory(run)
         if "latency" in wanted:
-            report |= await _latency(run)
+            per_s = max(1, round(report["final_per_s"] / 2)) if scale.half else scale.latency_per_s
+            report |= await _latency(run, per_s)
         if "proofs" in wanted:
             report |= await _proofs(run)
         report["final_size"] = await _final_sizes(run)
@@ -203,20 +206,20 @@ async def _memory(run: _Run) -> dict[str, Any]:
     return {"validator_rss_mb": largest, "memory": {"rss_mb": rss, "final_size": await _final_sizes(run)}}
 
 
-async def _latency(run: _Run) -> dict[str, Any]:
+async def _latency(run: _Run, per_s: int) -> dict[str, Any]:
     scale = run.scale
     validators = {each.name: each.http_address for each in run.network.network.validators}
     before = await read_all(validators)
-    result, usage = await _paced_load(run, scale.latency_per_s, scale.latency_s)
+    result, usage = await _paced_load(run, per_s, scale.latency_s)
     after = await read_all(validators)
     if not result.milliseconds:
         raise LoadFailed(f"latency: no statement became final: {dict(result.outcomes)}")
     figures = percentiles(result.milliseconds)
-    run.progress(f"latency at {scale.latency_per_s}/s: p50 {figures['p50']} ms, p99 {figures['p99']} ms")
+    run.progress(f"latency at {per_s}/s: p50 {figures['p50']} ms, p99 {figures['p99']} ms")
     return {
         "submit_to_final_ms": figures,
         "latency": {
-            "per_s": scale.latency_per_s,
+            "per_s": per_s,
             "over": "streams" if scale.streams else "http",
             "outcomes": dict(result.outcomes),
             "cpu_us_per_statement": usage,

@@ -94,6 +94,24 @@ def test_a_short_run_of_what_a_gateway_serves_reports_every_stage(tmp_path: Path
         assert 0 < report[stage]["ms"]["p50"] <= report[stage]["ms"]["p99"]
 
 
+@pytest.mark.soak
+@pytest.mark.processes
+def test_half_of_saturation_is_half_of_what_the_same_run_found(tmp_path: Path) -> None:
+    out = tmp_path / "bench.json"
+    options = ["--quick", "--only", "latency", "--streams", "--half", "--out", str(out)]
+    subprocess.run([sys.executable, "-m", "tests.benchmarks", *options], cwd=REPOSITORY, timeout=TIMEOUT_S, check=True)
+    report = json.loads(out.read_text())
+    assert report["latency"]["per_s"] == round(report["final_per_s"] / 2)
+
+
+@pytest.mark.soak
+@pytest.mark.processes
+def test_a_validator_that_missed_whole_crossings_comes_back_both_ways() -> None:
+    network = report_of("absence", "--crossings", "--entries", "4000", "--behind", "1500", "--rounds", "1")["network"]
+    for way in ("increment", "whole"):
+        assert 0 < network[way]["fetching_s"] < network[way]["seconds"]
+
+
 def test_a_short_run_of_what_leveldb_writes_reports_both_ways_to_find_a_key() -> None:
     report = report_of("rewriting", "--entries", "500", "--statements", "200", "--per-s", "2000")
     assert min(report[way]["written_bytes"] for way in ("cursor", "own_look_up")) > 500
