@@ -100,7 +100,9 @@ class _CheckedReads:
 
     def iterate(self, start: bytes, stop: bytes, reverse: bool = False) -> Iterator[tuple[bytes, bytes]]:
         # Not a generator: the cursor below is opened now, so that what it sees is fixed when the caller asks.
-        return self._steps(self._inner.iterate(max(start, _FIRST_KEY), stop, reverse))
+        pairs = self._steps(self._inner.iterate(start, stop, reverse))
+        # The store's own records are read and not shown: who reads everything has to meet damage among them too.
+        return pairs if start >= _FIRST_KEY else (pair for pair in pairs if pair[0] >= _FIRST_KEY)
 
     def _steps(self, pairs: Iterator[tuple[bytes, bytes]]) -> Iterator[tuple[bytes, bytes]]:
         crc32 = zlib.crc32

@@ -501,3 +501,18 @@ def test_ledgers_that_are_changing_places_are_not_taken_back(data: Path) -> None
     (data / "catch-up" / "adopted").write_bytes(b"")
     code, text = run("downgrade", str(data))
     assert (code, "start this release once" in text) == (1, True), text
+
+
+@pytest.mark.parametrize(("part", "verdict"), [("order", "replace"), ("ledger", "repairable")])
+def test_damage_among_the_old_numbers_of_writes_is_found(data: Path, part: str, verdict: str) -> None:
+    """Each synced write leaves one, in front of all other keys. Nothing reads them until the table is rewritten."""
+    store = open_checked(data / part)
+    for _ in range(600):
+        store.write({}, sync=True)
+    store.flush()
+    store.close()
+    table = max((data / part).glob("*.ldb"))
+    raw = bytearray(table.read_bytes())
+    raw[len(raw) // 2] ^= 1
+    table.write_bytes(raw)
+    assert check(data).verdict == verdict
