@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import shutil
@@ -16,7 +17,7 @@ from comity.ledger.chain import layout
 from comity.ledger.errors import LedgerError, Misuse, UnknownDurableState
 from comity.ledger.store.checked import write_unchecked
 from comity.ledger.store.interface import StoreUnavailable
-from comity.ledger.store.leveldb import LevelDBStore
+from comity.ledger.store.leveldb import LevelDBStore, plyvel
 from comity.nodes.cli import comity
 from comity.nodes.finality.cosigning import INTENT_KEY
 from comity.nodes.storage.checked_stores import open_checked, take_back
@@ -249,7 +250,7 @@ def test_a_folder_in_use_is_left_alone(data: Path) -> None:
     import sys
 
     held = (
-        "import sys; from comity.ledger.store.leveldb import LevelDBStore; "
+        "import sys; from comity.ledger.store.leveldb import LevelDBStore, plyvel; "
         "held = LevelDBStore(sys.argv[1]); print('up', flush=True); input()"
     )
     with subprocess.Popen(
@@ -271,7 +272,7 @@ def test_no_validator_starts_on_a_folder_while_it_is_looked_over(data: Path, loo
     import sys
 
     flip(data, "ledger", layout.HEAD)
-    start = "import sys; from comity.ledger.store.leveldb import LevelDBStore as L; L(sys.argv[1]).close()"
+    start = "import sys; from comity.ledger.store.leveldb import LevelDBStore, plyvel as L; L(sys.argv[1]).close()"
     ended: dict[str, str] = {}
 
     def progress(what: str, size: int) -> None:
@@ -516,3 +517,31 @@ def test_damage_among_the_old_numbers_of_writes_is_found(data: Path, part: str, 
     raw[len(raw) // 2] ^= 1
     table.write_bytes(raw)
     assert check(data).verdict == verdict
+
+
+@pytest.mark.parametrize("part", ["order", "ledger"])
+def test_what_is_called_whole_leveldb_can_rewrite(data: Path, tmp_path: Path, part: str) -> None:
+    """Wherever in a table the damage is: LevelDB's own merge of all tables is the judge."""
+    store = open_checked(data / part)
+    for number in range(300):
+        store.write({b"\xf0 gone": bytes(8) if number < 299 else None}, sync=True)
+    store.flush()
+    store.close()
+    fatal = 0
+    for table in sorted((data / part).glob("*.ldb")):
+        size = table.stat().st_size
+        for at in (*range(0, min(size, 8000), 2000), size // 2, size - 3000, size - 60, size - 20, size - 1):
+            copy = Path(shutil.copytree(data, tmp_path / "copy"))
+            raw = bytearray(table.read_bytes())
+            raw[max(0, at)] ^= 1
+            (copy / part / table.name).write_bytes(raw)
+            verdict = check(copy).verdict
+            try:
+                with contextlib.closing(plyvel.DB(str(copy / part), paranoid_checks=True)) as database:
+                    database.compact_range(start=b"\x00", stop=b"\xff")
+                    database.put(b"says how the merge went", b"")
+            except plyvel.Error:
+                fatal += 1
+                assert verdict != "whole", (table.name, at)
+            shutil.rmtree(copy)
+    assert fatal >= 10
