@@ -18,8 +18,8 @@ import structlog
 from comity.ledger.errors import LedgerError
 from comity.ledger.store.interface import StoreUnavailable
 from comity.nodes.clock import Clock
-from comity.nodes.execution.executor import Executed, Execution, Halted, Signed
-from comity.nodes.execution.log_index import LogIndex, keep_up
+from comity.nodes.execution.executor import CATCHING_UP_BLOCKS, Executed, Execution, Halted, Signed
+from comity.nodes.execution.log_index import Derived, LogIndex, keep_up
 from comity.nodes.execution.signature_checks import SignatureChecks
 from comity.nodes.execution.state_lists import StateLists
 from comity.nodes.finality.cosigning import Contradiction
@@ -146,14 +146,18 @@ class Applying:
 
     async def keep_index(self) -> None:
         """Make the index cover the log, in between."""
-        loop = asyncio.get_running_loop()
-        await keep_up(self._log_index, self.executing, lambda slice_: loop.run_in_executor(self._thread, slice_))
+        await self._keep_up(self._log_index, "log index")
 
     async def keep_lists(self, lists: StateLists) -> None:
         """Make the lists of the records whole, in the same way."""
-        loop = asyncio.get_running_loop()
-        in_thread = partial(loop.run_in_executor, self._thread)
-        await keep_up(lists, self.executing, in_thread, "state lists")
+        await self._keep_up(lists, "state lists")
+
+    async def _keep_up(self, index: Derived, part: str) -> None:
+        in_thread = partial(asyncio.get_running_loop().run_in_executor, self._thread)
+        await keep_up(index, self.executing, in_thread, part, blocks_wait=self._is_catching_up)
+
+    def _is_catching_up(self) -> bool:
+        return not self._halted() and self._ordering.waiting(self._execution.applied) > CATCHING_UP_BLOCKS
 
     def close(self) -> None:
         self._thread.shutdown(wait=True)

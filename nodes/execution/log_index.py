@@ -282,6 +282,8 @@ async def keep_up(
     executing: asyncio.Lock,
     in_thread: Callable[[Callable[[], bool]], asyncio.Future[bool]],
     part: str = "log index",
+    *,
+    blocks_wait: Callable[[], bool] = lambda: False,
 ) -> None:
     """Make the index cover the log, a slice at a time between blocks; for ever, since no part of a validator ends."""
     log = structlog.get_logger().bind(part=part)
@@ -295,6 +297,10 @@ async def keep_up(
         if said:
             log.info("log_index_behind", covered=index.covered)
             said = False
+        if blocks_wait():
+            # A slice takes as long as many blocks. The network needs our signature; a colleague can answer look-ups.
+            await asyncio.sleep(RETRY_S)
+            continue
         try:
             async with executing:
                 await in_thread(index.catch_up)

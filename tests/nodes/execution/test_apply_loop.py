@@ -1,4 +1,4 @@
-"""What the one that executes says of the disk."""
+"""What the one that executes says of the disk, and what it does first."""
 
 from __future__ import annotations
 
@@ -6,6 +6,8 @@ import asyncio
 from concurrent.futures import ThreadPoolExecutor
 from types import SimpleNamespace
 from typing import Any
+
+import pytest
 
 from comity.ledger.store.interface import StoreUnavailable
 from comity.nodes.execution.apply_loop import Applying
@@ -45,3 +47,28 @@ async def test_a_disk_that_takes_the_signature_it_refused_is_well_again() -> Non
         full = False
         assert await applying.sign_now() == "signed"
         assert applying.disk_trouble is None
+
+
+@pytest.mark.parametrize("what", ["index", "lists"])
+@pytest.mark.parametrize("halted", [False, True])
+async def test_blocks_that_wait_come_before_an_index_unless_none_will_be_executed(what, halted, monkeypatch) -> None:
+    monkeypatch.setattr("comity.nodes.execution.log_index.RETRY_S", 0.001)
+    execution = SimpleNamespace(applied=0)
+    made_after = asyncio.get_running_loop().create_future()
+
+    def waiting(applied):
+        execution.applied += 1
+        return 40 - applied
+
+    def catch_up():
+        index.complete = True
+        made_after.get_loop().call_soon_threadsafe(made_after.set_result, execution.applied)
+
+    index = SimpleNamespace(complete=False, covered=0, catch_up=catch_up)
+    unused = dict.fromkeys(("clock", "quick_max_bytes", "absorb", "halt", "hand_over"))
+    with ThreadPoolExecutor(1) as thread:
+        ordering = SimpleNamespace(waiting=waiting)
+        applying = Applying(ordering, execution, None, index, thread=thread, halted=lambda: halted, **unused)
+        task = asyncio.create_task(applying.keep_index() if what == "index" else applying.keep_lists(index))
+        assert await asyncio.wait_for(made_after, 30) == (0 if halted else 25)
+        task.cancel()
