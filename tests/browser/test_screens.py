@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.browser.corridor import Corridor
+from tests.browser.corridor import Corridor, come_in
 from tests.browser.driving import Browser
 from tests.browser.screens import people, walk
 
@@ -30,18 +30,31 @@ _VIOLATIONS = """axe.run(document, { resultTypes: ['violations'] })
   .then(({ violations }) => violations.map((v) => [v.id, v.nodes.map((n) => n.html.slice(0, 120))]))"""
 
 
+def test_the_header_stays_low_with_short_and_long_names(browser: Browser, corridor: Corridor) -> None:
+    heights = """Array.from({ length: 21 }, (_, length) => {
+      document.querySelector('.who').textContent = `kz-kgd/${'0'.repeat(length)}`;
+      return document.querySelector('header').offsetHeight;
+    })"""
+    page = come_in(browser, corridor, role="customs.registrar")
+    for screen in walk({"registrar": (page, ["declarations/all"])}):
+        assert max(page.run(heights)) < screen.height / 6, screen
+
+
 @pytest.mark.soak
 def test_every_screen_in_four_languages_and_two_sizes_has_all_words_and_nothing_cut_off(
     browser: Browser, corridor: Corridor
 ) -> None:
     who = people(browser, corridor)
+    faults = []
     for screen in walk(who):
         page = screen.page
         found = [each for each in UNTRANSLATED.findall(page.text()) if not each.startswith("comity.")]
-        assert found == [], screen
-        assert page.run("document.documentElement.scrollWidth") <= screen.width, screen
-        assert page.run("document.querySelector('header').offsetHeight") < screen.height / 6, screen
-        assert page.run(_CUT_OFF) == [], screen
+        if page.run("document.documentElement.scrollWidth") > screen.width:
+            found.append("the page is too wide")
+        if page.run("document.querySelector('header').offsetHeight") >= screen.height / 6:
+            found.append("the header is too high")
+        faults += [f"{screen}: {each}" for each in (*found, *page.run(_CUT_OFF))]
+    assert not faults, "\n".join(faults)
     assert [error for page, _ in who.values() for error in page.errors] == []
 
 
