@@ -6,7 +6,7 @@ back once by an increment, once by a whole snapshot, in the same run:
 - `one_process`: fetched from the other ledger in this process, verified, written, and put in the place of the old one.
   Turn about, `--rounds` times; the median of each.
 - `network`: real processes, while two validators take statements one after another. Seconds from the start of the
-  process until it takes part with the new ledger, and what accepting a statement takes meanwhile.
+  process until it runs on the new ledger, then until it is ready, and what accepting a statement takes meanwhile.
 
 The programs are the real ones. The ledgers are made up (`long_ledger`), or with `--crossings` executed.
 """
@@ -167,7 +167,9 @@ async def _return(processes: Processes, name: str, way: str) -> dict[str, Any]:
             if bool(events[adopted].get("increment")) is not (way == "increment"):
                 raise RuntimeError(f"{name} came back in another way than {way}")
             taken = next(event for event in events if event.get("event") == "snapshot_complete")
-            return {"seconds": round(took_s, 2), "fetching_s": taken["took_s"]}
+            await wait_ready(processes.network, [name], timeout_s=TIMEOUT_S)
+            ready_s = time.monotonic() - began - took_s
+            return {"seconds": round(took_s, 2), "fetching_s": taken["took_s"], "then_ready_s": round(ready_s, 2)}
         await asyncio.sleep(0.05)
     raise RuntimeError(f"{name} did not come back: {processes.log(name).read_text()[-2000:]}")
 
