@@ -272,7 +272,7 @@ def test_no_validator_starts_on_a_folder_while_it_is_looked_over(data: Path, loo
     import sys
 
     flip(data, "ledger", layout.HEAD)
-    start = "import sys; from comity.ledger.store.leveldb import LevelDBStore, plyvel as L; L(sys.argv[1]).close()"
+    start = "import sys; from comity.ledger.store.leveldb import LevelDBStore as L; L(sys.argv[1]).close()"
     ended: dict[str, str] = {}
 
     def progress(what: str, size: int) -> None:
