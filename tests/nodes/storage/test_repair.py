@@ -250,7 +250,7 @@ def test_a_folder_in_use_is_left_alone(data: Path) -> None:
     import sys
 
     held = (
-        "import sys; from comity.ledger.store.leveldb import LevelDBStore, plyvel; "
+        "import sys; from comity.ledger.store.leveldb import LevelDBStore; "
         "held = LevelDBStore(sys.argv[1]); print('up', flush=True); input()"
     )
     with subprocess.Popen(
