@@ -392,7 +392,7 @@ def parse_statement_sequence(data: bytes, max_count: int) -> list[bytes]:
     while start < len(data):
         if len(statements) == max_count:
             raise Malformed("too_many", f"sequence is too long: expected at most {max_count} statements")
-        if data[start : start + 2] != b"\xd2\x84":
+        if data[start : start + 2] != STATEMENT_START:
             raise _wrong_start(data[start : start + 2])
         _, end = _read_bytes(data, start + 2, "protected header")
         if data[end : end + 1] != b"\xa0":
