@@ -325,6 +325,7 @@ class Validator:
             interval_s=tuning.scrub_interval_s,
             clock=self.clock,
             executor=environment.executor(1, "scrub"),
+            catching_up=self.applying.is_catching_up,
         )
         self.further = further_exchange(
             config,

@@ -154,9 +154,10 @@ class Applying:
 
     async def _keep_up(self, index: Derived, part: str) -> None:
         in_thread = partial(asyncio.get_running_loop().run_in_executor, self._thread)
-        await keep_up(index, self.executing, in_thread, part, blocks_wait=self._is_catching_up)
+        await keep_up(index, self.executing, in_thread, part, blocks_wait=self.is_catching_up)
 
-    def _is_catching_up(self) -> bool:
+    def is_catching_up(self) -> bool:
+        """So many blocks wait that upkeep gives way to them."""
         return not self._halted() and self._ordering.waiting(self._execution.applied) > CATCHING_UP_BLOCKS
 
     def close(self) -> None:

@@ -41,6 +41,7 @@ _STEP_RECORDS = 64
 _LAST = b"\xff" * 9
 _NO_MORE = (b"", b"")
 RETRY_S = 10.0
+GIVE_WAY_S = 1.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -215,12 +216,14 @@ class Scrub:
         interval_s: float,
         clock: Clock,
         executor: Executor,
+        catching_up: Callable[[], bool] = lambda: False,
     ) -> None:
         self._walks = walks
         self._rate = rate_bytes_per_s
         self._interval_s = interval_s
         self._clock = clock
         self._executor = executor
+        self._catching_up = catching_up
         self._log = structlog.get_logger().bind(part="scrub")
         self.read_bytes = 0
         self.passes = 0
@@ -261,6 +264,10 @@ class Scrub:
         steps = walk(view)
         try:
             while True:
+                if self._catching_up():
+                    # Both need the one interpreter, and the network waits for the blocks alone.
+                    await asyncio.sleep(GIVE_WAY_S)
+                    continue
                 size, what = await loop.run_in_executor(self._executor, _advance, steps)
                 self.read_bytes += size
                 if what is None:

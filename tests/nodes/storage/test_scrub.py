@@ -153,13 +153,14 @@ async def until(condition: Callable[[], bool]) -> None:
         await asyncio.sleep(0.01)
 
 
-async def scrubbing(walks: dict[str, tuple[Store, object]], rate: int = 1 << 30) -> Scrub:
+async def scrubbing(walks: dict[str, tuple[Store, object]], rate: int = 1 << 30, **more) -> Scrub:
     return Scrub(
         walks,  # type: ignore[arg-type]
         rate_bytes_per_s=rate,
         interval_s=0.01,
         clock=HandClock(5),
         executor=ThreadPoolExecutor(1),
+        **more,
     )
 
 
@@ -179,6 +180,23 @@ async def test_pass_follows_pass_and_a_fault_ends_it(filled: dict[str, MemorySto
     assert scrub.faults == 1
     assert "fault" in (scrub.at or "")
     scrub.close()
+
+
+async def test_a_pass_pauses_while_blocks_wait_and_then_reads_the_rest(filled, monkeypatch):
+    monkeypatch.setattr("comity.nodes.storage.scrub.GIVE_WAY_S", 0)
+    monkeypatch.setattr("comity.nodes.storage.scrub.SLICE_BYTES", 1000)
+    store = CheckedStore(filled["ledger"])
+    read = []
+
+    def catching_up():
+        read.append(scrub.read_bytes)
+        return 2 <= len(read) < 6
+
+    scrub = await scrubbing({}, catching_up=catching_up)
+    await scrub._pass("ledger", store, walk_ledger)
+    scrub.close()
+    assert 0 < read[1] == read[5] < read[6]
+    assert scrub.read_bytes == sum(step.bytes for step in walk_ledger(store))
 
 
 async def test_the_rate_is_kept(filled: dict[str, MemoryStore], monkeypatch: pytest.MonkeyPatch) -> None:
