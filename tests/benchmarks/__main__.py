@@ -43,6 +43,7 @@ def _arguments() -> argparse.Namespace:
     rate.add_argument("--half", action="store_true", help="half as many as become final at saturation in this run")
     parser.add_argument("--seconds", type=int, help="for how long")
     parser.add_argument("--streams", action="store_true", help="these go over gRPC streams, as a gate's do, not HTTP")
+    parser.add_argument("--mixed", action="store_true", help="then once more, their kinds mixed and not in waves")
     parser.add_argument("--beside", choices=("cometbft",), help="measure its key-value store before and after ours")
     parser.add_argument("--keep", type=Path, help="keep the network, its logs and its archive in this directory")
     arguments = parser.parse_args()
@@ -113,6 +114,7 @@ def main() -> int:
         majority=arguments.majority,
         streams=arguments.streams,
         half=arguments.half,
+        mixed=arguments.mixed,
         latency_per_s=arguments.per_s or scale.latency_per_s,
         latency_s=arguments.seconds or scale.latency_s,
     )

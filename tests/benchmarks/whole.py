@@ -67,6 +67,8 @@ class Scale:
     streams: bool = False
     # Its rate is half of what `saturated` finds: a machine's speed differs from one run to the next.
     half: bool = False
+    # It is measured a second time, with the kinds of statements mixed and not in waves.
+    mixed: bool = False
 
     def with_entries(self, entries: int) -> Scale:
         return replace(self, entries=entries)
@@ -107,6 +109,8 @@ async def measure_whole(scale: Scale, wanted: set[str], directory: Path, progres
         if "latency" in wanted:
             per_s = max(1, round(report["final_per_s"] / 2)) if scale.half else scale.latency_per_s
             report |= await _latency(run, per_s)
+            if scale.mixed:
+                report["mixed"] = await _latency(run, per_s, mixed=True)
         if "proofs" in wanted:
             report |= await _proofs(run)
         report["final_size"] = await _final_sizes(run)
@@ -206,16 +210,17 @@ async def _memory(run: _Run) -> dict[str, Any]:
     return {"validator_rss_mb": largest, "memory": {"rss_mb": rss, "final_size": await _final_sizes(run)}}
 
 
-async def _latency(run: _Run, per_s: int) -> dict[str, Any]:
+async def _latency(run: _Run, per_s: int, *, mixed: bool = False) -> dict[str, Any]:
     scale = run.scale
     validators = {each.name: each.http_address for each in run.network.network.validators}
     before = await read_all(validators)
-    result, usage = await _paced_load(run, per_s, scale.latency_s)
+    result, usage = await _paced_load(run, per_s, scale.latency_s, mixed=mixed)
     after = await read_all(validators)
     if not result.milliseconds:
         raise LoadFailed(f"latency: no statement became final: {dict(result.outcomes)}")
     figures = percentiles(result.milliseconds)
-    run.progress(f"latency at {per_s}/s: p50 {figures['p50']} ms, p99 {figures['p99']} ms")
+    said = ", ".join(f"{name} {figure} ms" for name, figure in figures.items())
+    run.progress(f"latency at {per_s}/s{', kinds mixed' if mixed else ''}: {said}")
     return {
         "submit_to_final_ms": figures,
         "latency": {
@@ -228,11 +233,13 @@ async def _latency(run: _Run, per_s: int) -> dict[str, Any]:
     }
 
 
-async def _paced_load(run: _Run, per_s: int, seconds: int) -> tuple[Latencies, dict[str, float]]:
+async def _paced_load(
+    run: _Run, per_s: int, seconds: int, *, mixed: bool = False
+) -> tuple[Latencies, dict[str, float]]:
     """Statements at a fixed rate, each waited for until it is final."""
     warm_up = per_s
     rounds = -(-(per_s * seconds + warm_up) // run.scale.lanes)
-    statements = await asyncio.to_thread(run.workload.rounds, rounds)
+    statements = await asyncio.to_thread(run.workload.rounds, rounds, mixed=mixed)
     gateways = [gateway.http_address for gateway in run.network.network.gateways]
     headers = "Content-Type: application/cose\r\n"
     requests = [

@@ -283,9 +283,14 @@ class Workload:
         """The next `count` statements of every lane, lane by lane."""
         return self._sign_ahead([count] * self._lanes)
 
-    def rounds(self, count: int) -> list[bytes]:
-        """The same in rounds: one of each lane, then the next of each."""
+    def rounds(self, count: int, *, mixed: bool = False) -> list[bytes]:
+        """The same in rounds: one of each lane, then the next of each.
+
+        Neighbouring lanes are at the same step, so costly kinds come in waves, unless the lanes are `mixed`.
+        """
         signed = self.lanes(count)
+        if mixed:
+            random.Random(self._signers.seed).shuffle(signed)
         return [steps[number] for number in range(count) for steps in signed]
 
     def _sign_ahead(self, counts: list[int]) -> list[list[bytes]]:

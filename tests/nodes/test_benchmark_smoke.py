@@ -5,13 +5,17 @@ from __future__ import annotations
 import json
 import subprocess
 import sys
+from copy import deepcopy
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from comity.nodes.provisioning.rehearsal_network import init_network
 from tests.benchmarks.long_calls import LongCalls, lines, watched_classes
+from tests.benchmarks.processes import AUTHORITIES, ORIGIN
 from tests.benchmarks.report import TARGETS, ratios, table, targets_met
+from tests.benchmarks.workload import Workload
 
 REPOSITORY = Path(__file__).parents[2]
 TIMEOUT_S = 150
@@ -98,10 +102,18 @@ def test_a_short_run_of_what_a_gateway_serves_reports_every_stage(tmp_path: Path
 @pytest.mark.processes
 def test_half_of_saturation_is_half_of_what_the_same_run_found(tmp_path: Path) -> None:
     out = tmp_path / "bench.json"
-    options = ["--quick", "--only", "latency", "--streams", "--half", "--out", str(out)]
+    options = ["--quick", "--only", "latency", "--streams", "--half", "--mixed", "--out", str(out)]
     subprocess.run([sys.executable, "-m", "tests.benchmarks", *options], cwd=REPOSITORY, timeout=TIMEOUT_S, check=True)
     report = json.loads(out.read_text())
     assert report["latency"]["per_s"] == round(report["final_per_s"] / 2)
+    assert report["mixed"]["latency"]["per_s"] == report["latency"]["per_s"]
+
+
+def test_a_mixed_load_has_the_same_statements_and_a_whole_round_between_two_of_a_truck(tmp_path):
+    workload = Workload(init_network(tmp_path / "network", origin=ORIGIN, authorities=AUTHORITIES), 20, seed=1)
+    mixed, in_waves = deepcopy(workload).rounds(2, mixed=True), workload.rounds(2)
+    assert mixed != in_waves
+    assert set(zip(mixed[:20], mixed[20:], strict=True)) == set(zip(in_waves[:20], in_waves[20:], strict=True))
 
 
 @pytest.mark.soak
