@@ -13,20 +13,21 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from tests.benchmarks import cometbft
+from tests.benchmarks import baseline, cometbft
 from tests.benchmarks.machine import REPOSITORY, describe_commit, describe_machine
-from tests.benchmarks.report import ratios, table, targets_met
+from tests.benchmarks.report import checks_a_statement, ratios, table, targets_met
 from tests.benchmarks.signatures import measure_signatures
 from tests.benchmarks.whole import FULL, QUICK, STAGES, Scale, measure_whole
 
 # A ledger for itself, of which a validator starts and another is sent a snapshot: not a stage of the one network.
 CATCHING_UP = "catching_up"
 ALL = ("signatures", "micro", *STAGES, CATCHING_UP)
+AMOUNTS = ("entries", "ledger", "validators", "per-s", "seconds")
 # The mean of our statements.
 PEER_TRANSACTION_BYTES = 295
 DEFAULT_OUT = REPOSITORY / "build" / "bench.json"
 EXIT_DONE = 0
-EXIT_MISUSE = 2
+EXIT_NO_BASELINE = 3
 
 
 def _arguments() -> argparse.Namespace:
@@ -38,22 +39,23 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("--ledger", type=int, help="entries, and records of the state, to catch up with and start on")
     parser.add_argument("--validators", type=int, default=2, help="of each authority; 2 if not given")
     parser.add_argument("--majority", action="store_true", help="more than half of each authority has to cosign")
-    rate = parser.add_mutually_exclusive_group()
-    rate.add_argument("--per-s", type=int, help="statements a second whose way to finality is measured")
-    rate.add_argument("--half", action="store_true", help="half as many as become final at saturation in this run")
+    parser.add_argument("--per-s", type=int, help="statements a second whose way to finality is measured")
     parser.add_argument("--seconds", type=int, help="for how long")
     parser.add_argument("--streams", action="store_true", help="these go over gRPC streams, as a gate's do, not HTTP")
     parser.add_argument("--mixed", action="store_true", help="then once more, their kinds mixed and not in waves")
     parser.add_argument("--beside", choices=("cometbft",), help="measure its key-value store before and after ours")
+    parser.add_argument("--baseline", metavar="COMMIT", help="measure that commit first, and show it beside this one")
     parser.add_argument("--keep", type=Path, help="keep the network, its logs and its archive in this directory")
     arguments = parser.parse_args()
     if arguments.keep is not None and arguments.keep.exists() and any(arguments.keep.iterdir()):
         parser.error(f"{arguments.keep} is not empty")
-    if arguments.beside:
-        try:
+    try:
+        if arguments.baseline:
+            arguments.baseline = baseline.commit_of(arguments.baseline)
+        if arguments.beside:
             cometbft.build()
-        except cometbft.NotAvailable as error:
-            parser.error(str(error))
+    except (baseline.NoBaseline, cometbft.NotAvailable) as error:
+        parser.error(str(error))
     return arguments
 
 
@@ -88,6 +90,7 @@ def run(scale: Scale, only: list[str] | None, directory: Path) -> dict[str, Any]
         report[CATCHING_UP] = catching_up.run(scale.ledger, scale.ledger, parts, directory / "catching-up")
         progress("catching up by blocks")
         report[CATCHING_UP]["blocks"] = measure_blocks(*scale.blocks)
+    report["checks_a_statement"] = checks_a_statement(report)
     report["ratios"] = ratios(report, bare, 2 * scale.validators)
     report["targets"] = targets_met(report)
     return report
@@ -99,6 +102,16 @@ def _peer(scale: Scale, directory: Path) -> dict[str, Any]:
     at = figures["submit_to_committed_ms"]
     progress(f"CometBFT: {figures['committed_per_s']} committed a second; p50 {at['p50']} ms, p99 {at['p99']} ms")
     return figures
+
+
+def _baseline(arguments: argparse.Namespace, directory: Path) -> dict[str, Any]:
+    """With the same load as ours."""
+    progress(f"the baseline, commit {arguments.baseline[:8]}")
+    given = {name.replace("_", "-"): value for name, value in vars(arguments).items() if value}
+    options = [f"--{name}" for name in ("quick", "majority", "streams") if name in given]
+    options += [f"--{name}={given[name]}" for name in AMOUNTS if name in given]
+    report = baseline.measure(arguments.baseline, arguments.only or ALL, options, directory)
+    return report | {"checks_a_statement": checks_a_statement(report)}
 
 
 def main() -> int:
@@ -113,7 +126,6 @@ def main() -> int:
         validators=arguments.validators,
         majority=arguments.majority,
         streams=arguments.streams,
-        half=arguments.half,
         mixed=arguments.mixed,
         latency_per_s=arguments.per_s or scale.latency_per_s,
         latency_s=arguments.seconds or scale.latency_s,
@@ -121,6 +133,7 @@ def main() -> int:
     directory = arguments.keep or Path(tempfile.mkdtemp(prefix="comity-bench-"))
     directory.mkdir(parents=True, exist_ok=True)
     try:
+        before = _baseline(arguments, directory / "baseline") if arguments.baseline else None
         beside = []
         if arguments.beside:
             beside.append(_peer(scale, directory / "peer-before"))
@@ -128,6 +141,11 @@ def main() -> int:
         if arguments.beside:
             beside.append(_peer(scale, directory / "peer-after"))
             report[arguments.beside] = beside
+        if before is not None:
+            report["baseline"] = before
+    except baseline.NoBaseline as error:
+        sys.stderr.write(f"error: {error}\n")
+        return EXIT_NO_BASELINE
     finally:
         if arguments.keep is None:
             shutil.rmtree(directory, ignore_errors=True)

@@ -14,17 +14,18 @@ How each ratio is defined (`bare` is PyNaCl alone, measured in the same run, on 
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-# Target, and whether more is better. Statements a second, milliseconds, megabytes, microseconds, entries a second,
-# milliseconds; then entries and records of a snapshot and statements of blocks a second, times the latency of before,
-# seconds.
+# Target, and whether more is better. The names have the units; a ratio is to the latency before catching up began.
 TARGETS: Mapping[str, tuple[float, bool]] = {
     "final_per_s": (1000.0, True),
+    "checks_a_statement": (20.0, False),
     "submit_to_final_ms.p50": (60.0, False),
     "submit_to_final_ms.p99": (300.0, False),
+    "half_saturated_ms.p99.9": (250.0, False),
     "validator_rss_mb": (200.0, False),
     "execute_us.p50": (60.0, False),
     "audit_entries_per_s": (10_000.0, True),
@@ -41,11 +42,19 @@ TARGETS: Mapping[str, tuple[float, bool]] = {
 def value_of(figures: Mapping[str, Any], name: str) -> float | None:
     """`a.b` is member b of figure a; None where it was not measured."""
     value: Any = figures
-    for part in name.split("."):
+    for part in re.split(r"\.(?!\d)", name):
         if not isinstance(value, Mapping) or part not in value:
             return None
         value = value[part]
     return None if value is None else float(value)
+
+
+def checks_a_statement(figures: Mapping[str, Any]) -> float | None:
+    """Processor time of all processes for a final statement at saturation, in bare checks of the same run."""
+    if "saturated" not in figures:
+        return None
+    processor_us = sum(figures["saturated"]["cpu_us_per_statement"].values())
+    return round(float(processor_us / figures["bare_signature_checks"]["one_check_us"]), 1)
 
 
 def targets_met(figures: Mapping[str, Any]) -> dict[str, dict[str, Any]]:
@@ -87,11 +96,18 @@ class _Row:
     target: str
     verdict: str
     ratio: str
+    baseline: str = ""
 
 
 def table(report: Mapping[str, Any]) -> str:
     """For people, at the end of a run."""
-    rows = [_Row("figure", "measured", "target", "met", "to bare checks")]
+    baseline = report.get("baseline", {})
+
+    def before(name: str) -> str:
+        value = value_of(baseline, name)
+        return "" if not baseline else "-" if value is None else f"{value:,.1f}"
+
+    rows = [_Row("figure", "measured", "target", "met", "to bare checks", baseline.get("commit", "")[:8])]
     for name, verdict in report["targets"].items():
         measured = verdict["measured"]
         ratio = report["ratios"].get(name.split(".")[0]) if not name.endswith("p99") or "proof" in name else None
@@ -102,6 +118,7 @@ def table(report: Mapping[str, Any]) -> str:
                 f"{'>=' if verdict['at_least'] else '<='} {verdict['target']:,.0f}",
                 {None: "not measured", True: "yes", False: "NO"}[verdict["met"]],
                 "-" if ratio is None else f"{ratio:.2f}",
+                before(name),
             )
         )
     checks = report.get("signature_checks_per_s")

@@ -7,8 +7,9 @@ says, not on an empty one:
 2. `saturated`: gRPC streams to both gateways until the ledger holds the entries that `memory` wants; `final_per_s`;
 3. `memory`: resident size of each validator;
 4. `latency`: HTTP or gRPC streams, a fixed rate, open loop; `submit_to_final_ms`;
-5. `proofs`: fetched over HTTP at a fixed rate, first from an idle network, then beside a load; `proof_http_ms`;
-6. `audit`: the network is stopped, a validator's store exported as an archive, the archive audited with re-execution.
+5. `half`: the same over streams, at half of what `saturated` has found; `half_saturated_ms`;
+6. `proofs`: fetched over HTTP at a fixed rate, first from an idle network, then beside a load; `proof_http_ms`;
+7. `audit`: the network is stopped, a validator's store exported as an archive, the archive audited with re-execution.
 """
 
 from __future__ import annotations
@@ -32,7 +33,7 @@ from tests.benchmarks.saturated import LoadFailed, StreamTally, drive_all
 from tests.benchmarks.standstills import longest_s, read_all
 from tests.benchmarks.workload import Workload
 
-STAGES = ("saturated", "memory", "latency", "proofs", "audit")
+STAGES = ("saturated", "memory", "latency", "half", "proofs", "audit")
 FETCHED = "fetched"
 SETTLE_S = 2.0
 PROOF_START = b"c2sp.org/tlog-proof@v1\n"
@@ -65,9 +66,7 @@ class Scale:
     majority: bool = False
     # The load of `latency` goes over gRPC streams, as that of `saturated`, not over HTTP.
     streams: bool = False
-    # Its rate is half of what `saturated` finds: a machine's speed differs from one run to the next.
-    half: bool = False
-    # It is measured a second time, with the kinds of statements mixed and not in waves.
+    # `latency` and `half` are measured a second time, with the kinds of statements mixed and not in waves.
     mixed: bool = False
 
     def with_entries(self, entries: int) -> Scale:
@@ -102,15 +101,15 @@ async def measure_whole(scale: Scale, wanted: set[str], directory: Path, progres
         workload = Workload(network.network, scale.lanes, seed=1)
         run = _Run(scale, network, workload, progress)
         await _set_up(run)
-        if scale.half or wanted & {"saturated", "memory", "audit"}:
+        if wanted & {"saturated", "memory", "half", "audit"}:
             report |= await _saturated(run)
         if "memory" in wanted:
             report |= await _memory(run)
         if "latency" in wanted:
-            per_s = max(1, round(report["final_per_s"] / 2)) if scale.half else scale.latency_per_s
-            report |= await _latency(run, per_s)
-            if scale.mixed:
-                report["mixed"] = await _latency(run, per_s, mixed=True)
+            report["submit_to_final_ms"], report["latency"] = await _latency(run, scale.latency_per_s, scale.streams)
+        if "half" in wanted:
+            per_s = max(1, round(report["final_per_s"] / 2))
+            report["half_saturated_ms"], report["half"] = await _latency(run, per_s, streams=True)
         if "proofs" in wanted:
             report |= await _proofs(run)
         report["final_size"] = await _final_sizes(run)
@@ -210,31 +209,31 @@ async def _memory(run: _Run) -> dict[str, Any]:
     return {"validator_rss_mb": largest, "memory": {"rss_mb": rss, "final_size": await _final_sizes(run)}}
 
 
-async def _latency(run: _Run, per_s: int, *, mixed: bool = False) -> dict[str, Any]:
-    scale = run.scale
+async def _latency(run: _Run, per_s: int, streams: bool, *, mixed: bool = False) -> tuple[Any, dict[str, Any]]:
+    """The percentiles, and how they came about."""
     validators = {each.name: each.http_address for each in run.network.network.validators}
     before = await read_all(validators)
-    result, usage = await _paced_load(run, per_s, scale.latency_s, mixed=mixed)
+    result, usage = await _paced_load(run, per_s, run.scale.latency_s, streams, mixed=mixed)
     after = await read_all(validators)
     if not result.milliseconds:
         raise LoadFailed(f"latency: no statement became final: {dict(result.outcomes)}")
     figures = percentiles(result.milliseconds)
     said = ", ".join(f"{name} {figure} ms" for name, figure in figures.items())
     run.progress(f"latency at {per_s}/s{', kinds mixed' if mixed else ''}: {said}")
-    return {
-        "submit_to_final_ms": figures,
-        "latency": {
-            "per_s": per_s,
-            "over": "streams" if scale.streams else "http",
-            "outcomes": dict(result.outcomes),
-            "cpu_us_per_statement": usage,
-            "longest_standstill_s": {name: longest_s(before[name], after[name]) for name in validators},
-        },
+    details: dict[str, Any] = {
+        "per_s": per_s,
+        "over": "streams" if streams else "http",
+        "outcomes": dict(result.outcomes),
+        "cpu_us_per_statement": usage,
+        "longest_standstill_s": {name: longest_s(before[name], after[name]) for name in validators},
     }
+    if run.scale.mixed and not mixed:
+        details["mixed_ms"], details["mixed"] = await _latency(run, per_s, streams, mixed=True)
+    return figures, details
 
 
 async def _paced_load(
-    run: _Run, per_s: int, seconds: int, *, mixed: bool = False
+    run: _Run, per_s: int, seconds: int, streams: bool, *, mixed: bool = False
 ) -> tuple[Latencies, dict[str, float]]:
     """Statements at a fixed rate, each waited for until it is final."""
     warm_up = per_s
@@ -247,7 +246,7 @@ async def _paced_load(
         for number, statement in enumerate(statements)
     ]
     before = run.network.usage()
-    if run.scale.streams:
+    if streams:
         result = await run_paced_streams(_addresses(run), statements, per_s, warm_up)
     else:
         result = await run_paced(requests, per_s, judge_submission, FINAL, warm_up)
@@ -277,7 +276,7 @@ async def _proofs(run: _Run) -> dict[str, Any]:
         target = f"/v1/statements/{statement_id}/proof"
         requests.append(Request(gateways[number % len(gateways)], "GET", target, b"", headers))
     idle = await run_paced(requests, scale.proofs_per_s, _judge_proof, FETCHED, scale.proofs_per_s)
-    load = asyncio.create_task(_paced_load(run, scale.latency_per_s, scale.proofs_s + 1))
+    load = asyncio.create_task(_paced_load(run, scale.latency_per_s, scale.proofs_s + 1, scale.streams))
     busy = await run_paced(requests, scale.proofs_per_s, _judge_proof, FETCHED, scale.proofs_per_s)
     beside, _ = await load
     if not idle.milliseconds or not busy.milliseconds:

@@ -102,11 +102,32 @@ def test_a_short_run_of_what_a_gateway_serves_reports_every_stage(tmp_path: Path
 @pytest.mark.processes
 def test_half_of_saturation_is_half_of_what_the_same_run_found(tmp_path: Path) -> None:
     out = tmp_path / "bench.json"
-    options = ["--quick", "--only", "latency", "--streams", "--half", "--mixed", "--out", str(out)]
+    options = ["--quick", "--only", "half", "--mixed", "--out", str(out)]
     subprocess.run([sys.executable, "-m", "tests.benchmarks", *options], cwd=REPOSITORY, timeout=TIMEOUT_S, check=True)
     report = json.loads(out.read_text())
-    assert report["latency"]["per_s"] == round(report["final_per_s"] / 2)
-    assert report["mixed"]["latency"]["per_s"] == report["latency"]["per_s"]
+    assert report["half"]["per_s"] == report["half"]["mixed"]["per_s"] == round(report["final_per_s"] / 2)
+    assert report["targets"]["half_saturated_ms.p99.9"]["measured"] == report["half_saturated_ms"]["p99.9"]
+
+
+@pytest.mark.soak
+@pytest.mark.processes
+def test_the_release_is_measured_by_its_own_benchmark_in_the_same_run(tmp_path):
+    out = tmp_path / "bench.json"
+    options = ["--quick", "--only", "saturated", "--only", "half", "--baseline", "52e1408", "--out", str(out)]
+    subprocess.run([sys.executable, "-m", "tests.benchmarks", *options], cwd=REPOSITORY, timeout=TIMEOUT_S, check=True)
+    report = json.loads(out.read_text())
+    before = report["baseline"]
+    assert before["commit"].startswith("52e1408")
+    assert before["scale"] == "quick"
+    assert min(before["final_per_s"], before["checks_a_statement"]) > 0
+    assert report["targets"].keys() - before["targets"].keys() == {"checks_a_statement", "half_saturated_ms.p99.9"}
+
+
+def test_a_baseline_that_is_no_commit_is_refused_before_anything_is_measured():
+    command = [sys.executable, "-m", "tests.benchmarks", "--baseline=--no-such"]
+    done = subprocess.run(command, cwd=REPOSITORY, capture_output=True, text=True, timeout=TIMEOUT_S)
+    assert done.returncode == 2
+    assert "has no commit --no-such" in done.stderr
 
 
 def test_a_mixed_load_has_the_same_statements_and_a_whole_round_between_two_of_a_truck(tmp_path):
@@ -137,11 +158,13 @@ def test_a_short_run_of_verifying_one_proof_reports_every_figure() -> None:
 
 def test_a_target_is_met_only_by_a_figure_on_its_right_side() -> None:
     figures = {"final_per_s": 999.9, "submit_to_final_ms": {"p50": 60.0, "p99": 300.1}, "validator_rss_mb": 120.0}
-    verdicts = targets_met(figures)
+    verdicts = targets_met(figures | {"half_saturated_ms": {"p99": 300.0, "p99.9": 250.0}})
     assert {name: verdict["met"] for name, verdict in verdicts.items()} == {
         "final_per_s": False,
+        "checks_a_statement": None,
         "submit_to_final_ms.p50": True,
         "submit_to_final_ms.p99": False,
+        "half_saturated_ms.p99.9": True,
         "validator_rss_mb": True,
         "execute_us.p50": None,
         "audit_entries_per_s": None,
@@ -179,6 +202,12 @@ def test_the_table_names_what_was_not_measured() -> None:
     lines = table(report).splitlines()
     assert lines[1].split() == ["final_per_s", "1,200.0", ">=", "1,000", "yes", "0.25"]
     assert "not measured" in lines[2]
+
+
+def test_the_table_has_the_baseline_beside_each_figure():
+    before = {"commit": "52e1408669bc", "final_per_s": 440.0}
+    report = {"targets": targets_met({"final_per_s": 1200.0}), "ratios": {}, "baseline": before}
+    assert [line.split()[-1] for line in table(report).splitlines()[:3]] == ["52e14086", "440.0", "-"]
 
 
 def test_long_calls_are_noted_by_the_clock_and_in_processor_time() -> None:

@@ -1,0 +1,54 @@
+"""Another commit, measured in the same run: its own benchmark on its own sources, taken from the history.
+
+A shared machine's speed differs from hour to hour, so a figure of another day is no baseline.
+"""
+
+from __future__ import annotations
+
+import io
+import json
+import os
+import re
+import subprocess
+import sys
+import tarfile
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from tests.benchmarks.machine import REPOSITORY
+from tests.unpacking import take_out
+
+
+class NoBaseline(Exception):
+    """The commit is not there, or its benchmark did not come to its end."""
+
+
+def commit_of(name: str) -> str:
+    """The whole hash of what a user has named. Raises NoBaseline."""
+    command = ["git", "rev-parse", "--verify", "--quiet", "--end-of-options", f"{name}^{{commit}}"]
+    found = subprocess.run(command, cwd=REPOSITORY, capture_output=True, text=True, check=False)
+    if found.returncode:
+        raise NoBaseline(f"the history of this checkout has no commit {name}")
+    return found.stdout.strip()
+
+
+def measure(commit: str, stages: Sequence[str], options: Sequence[str], directory: Path) -> dict[str, Any]:
+    """The report of that commit, of those stages that it has. Raises NoBaseline."""
+    archive = subprocess.run(["git", "archive", commit], cwd=REPOSITORY, capture_output=True, check=True)
+    with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as tar:
+        take_out(tar, directory)
+    command = [sys.executable, "-m", "tests.benchmarks"]
+    # Before the installed package, in every process that it starts.
+    environment: Mapping[str, str] = {**os.environ, "PYTHONPATH": str(directory)}
+    usage = subprocess.run([*command, "--help"], cwd=directory, env=environment, capture_output=True, text=True)
+    choices = re.search(r"--only \{(.*?)\}", usage.stdout)
+    known = [stage for stage in stages if choices is not None and stage in choices[1].split(",")]
+    if not known:
+        raise NoBaseline(f"commit {commit[:8]} has no benchmark of {', '.join(stages)}")
+    out = directory / "baseline.json"
+    command += [*options, *(f"--only={stage}" for stage in known), f"--out={out}"]
+    if subprocess.run(command, cwd=directory, env=environment, stdout=subprocess.DEVNULL, check=False).returncode:
+        raise NoBaseline(f"the benchmark of commit {commit[:8]} failed, and has said why above")
+    report: dict[str, Any] = json.loads(out.read_text())
+    return report | {"commit": commit, "changed": False}
