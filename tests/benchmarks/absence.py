@@ -42,13 +42,14 @@ from comity.nodes.execution.log_index import LogIndex
 from comity.nodes.execution.record_index import index_keys
 from comity.nodes.membership.identity import load_identity
 from comity.nodes.ordering.raft_store import membership_from_bytes, membership_to_bytes
-from comity.nodes.provisioning.rehearsal_network import init_network
+from comity.nodes.provisioning.rehearsal_network import init_network, load_network
 from comity.nodes.statesync import fetch, serve
 from comity.nodes.storage.adopt import adopt
 from tests.benchmarks.catching_up import latencies, progress
 from tests.benchmarks.crossings_ledger import make_crossings_ledger
 from tests.benchmarks.long_ledger import copy_ledger, make_long_ledger
 from tests.benchmarks.machine import describe_commit, describe_machine
+from tests.benchmarks.signatures import bare_check_us
 from tests.nodes.network import AUTHORITIES, ORIGIN, Processes, wait_indexed, wait_ready
 
 WAYS = ("increment", "whole")
@@ -226,30 +227,30 @@ def _index(ledger: Path) -> None:
     store.close()
 
 
-def run(
-    entries: int, records: int | None, behind: int, rounds: int, directory: Path, *, network: bool
-) -> dict[str, Any]:
-    """`records`: how many are made up; None for those of whole crossings."""
-    report: dict[str, Any] = {
-        **describe_commit(),
-        "machine": describe_machine(),
-        "entries": entries,
-        "records": records,
-        "behind": behind,
-    }
+def prepare(entries: int, records: int | None, behind: int, directory: Path) -> None:
+    """A network whose first validator has the ledger, and in `away` an older one. `records`: how many are made up;
+    None for those of whole crossings.
+    """
     made = init_network(directory / "network", origin=ORIGIN, authorities=AUTHORITIES)
-    first, *others = made.validators
-    away = directory / "away"
+    away = directory / "away" / "ledger"
     if records is None:
-        data = make_crossings_ledger(made, entries, progress, behind=behind, copy=away / "ledger")
+        data = make_crossings_ledger(made, entries, progress, behind=behind, copy=away)
     else:
-        data = make_long_ledger(
-            made, first.name, entries, records, progress, copy_at=entries - behind, copy=away / "ledger"
-        )
+        name = made.validators[0].name
+        data = make_long_ledger(made, name, entries, records, progress, copy_at=entries - behind, copy=away)
     progress("look-up indexes")
     _index(data / "ledger")
-    _index(away / "ledger")
-    report["one_process"] = measure_one_process(data, away / "ledger", first.config, directory / "back", rounds)
+    _index(away)
+
+
+def measure(rounds: int, directory: Path, *, network: bool) -> dict[str, Any]:
+    """On what `prepare` has made, which is of no use afterwards."""
+    report: dict[str, Any] = {**describe_commit(), "machine": describe_machine(), "bare_check_us": bare_check_us()}
+    made = load_network(directory / "network")
+    first, *others = made.validators
+    data, away = load_validator_config(first.config).data, directory / "away"
+    if rounds:
+        report["one_process"] = measure_one_process(data, away / "ledger", first.config, directory / "back", rounds)
     if network:
         for each in others[:-1]:
             copy_ledger(made, data, each.name)
@@ -265,19 +266,22 @@ def main() -> None:
     contents.add_argument("--records", type=int, default=300_000)
     contents.add_argument("--crossings", action="store_true", help="execute whole crossings; takes some minutes more")
     parser.add_argument("--behind", type=int, default=100_000)
-    parser.add_argument("--rounds", type=int, default=3, help="of one process")
+    parser.add_argument("--rounds", type=int, default=3, help="of one process; 0 for the network only")
     parser.add_argument("--no-network", action="store_true", help="one process only")
+    parser.add_argument("--keep", type=Path, help="keep the ledgers in this folder, and use them again if they are")
     arguments = parser.parse_args()
+    records = None if arguments.crossings else arguments.records
+    sizes = {"entries": arguments.entries, "records": records, "behind": arguments.behind}
     structlog.configure(logger_factory=structlog.PrintLoggerFactory(sys.stderr))
-    with tempfile.TemporaryDirectory(prefix="comity-absence-") as directory:
-        report = run(
-            arguments.entries,
-            None if arguments.crossings else arguments.records,
-            arguments.behind,
-            arguments.rounds,
-            Path(directory),
-            network=not arguments.no_network,
-        )
+    with tempfile.TemporaryDirectory(prefix="comity-absence-") as name:
+        kept = (arguments.keep or Path(name)) / "-".join(map(str, sizes.values()))
+        if not kept.exists():
+            unfinished = kept.with_suffix(".part")
+            shutil.rmtree(unfinished, ignore_errors=True)
+            prepare(arguments.entries, records, arguments.behind, unfinished)
+            unfinished.rename(kept)
+        copy = shutil.copytree(kept, Path(name) / "copy")
+        report = sizes | measure(arguments.rounds, copy, network=not arguments.no_network)
     sys.stdout.write(json.dumps(report, indent=2) + "\n")
 
 

@@ -34,6 +34,13 @@ class Latencies:
     milliseconds: list[float] = field(default_factory=list)
     outcomes: Counter[str] = field(default_factory=Counter)
     answered: Counter[str] = field(default_factory=Counter)
+    # When each of `milliseconds` ended, in Unix seconds.
+    answered_s: list[float] = field(default_factory=list)
+
+    def add(self, due_s: float) -> None:
+        """What was due then, by `time.perf_counter`, is answered now."""
+        self.milliseconds.append((time.perf_counter() - due_s) * 1e3)
+        self.answered_s.append(time.time())
 
 
 class _Pool:
@@ -77,7 +84,7 @@ async def run_paced(
             return
         result.outcomes[outcome] += 1
         if outcome == wanted:
-            result.milliseconds.append((time.perf_counter() - due_s) * 1e3)
+            result.add(due_s)
 
     started = time.perf_counter() + 0.05
     try:

@@ -41,7 +41,6 @@ class _Stream:
 
     def take(self, reply: gateway_pb2.SubmitReply) -> bool:
         """Count the answers; True when nothing is left to be answered."""
-        now_s = time.perf_counter()
         for status in reply.statuses:
             due_s = self._sent.pop(status.id, None)
             is_final = status.state == gateway_pb2.STATE_FINAL
@@ -52,7 +51,7 @@ class _Stream:
                 continue
             self._result.outcomes[outcome] += 1
             if is_final:
-                self._result.milliseconds.append((now_s - due_s) * 1e3)
+                self._result.add(due_s)
         return not self._due and not self._sent
 
 

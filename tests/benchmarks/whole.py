@@ -23,8 +23,10 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from comity.nodes.config import load_validator_config
 from tests.benchmarks.archive import export_and_audit
 from tests.benchmarks.machine import percentiles
+from tests.benchmarks.merges import Span, beside_merges, merges_in
 from tests.benchmarks.paced import Latencies, Request, run_paced
 from tests.benchmarks.paced_streams import FINAL, run_paced_streams
 from tests.benchmarks.processes import RunningNetwork, Usage, cpu_us_per_statement
@@ -226,10 +228,20 @@ async def _latency(run: _Run, per_s: int, streams: bool, *, mixed: bool = False)
         "outcomes": dict(result.outcomes),
         "cpu_us_per_statement": usage,
         "longest_standstill_s": {name: longest_s(before[name], after[name]) for name in validators},
+        "merges": beside_merges(result.answered_s, result.milliseconds, _merges(run, result.answered_s[0])),
     }
     if run.scale.mixed and not mixed:
         details["mixed_ms"], details["mixed"] = await _latency(run, per_s, streams, mixed=True)
     return figures, details
+
+
+def _merges(run: _Run, since_s: float) -> dict[str, list[Span]]:
+    """Of each validator, in either of its stores."""
+    found = {}
+    for each in run.network.network.validators:
+        logs = load_validator_config(each.config).data.glob("*/LOG")
+        found[each.name] = [span for log in logs for span in merges_in(log.read_text()) if span[1] > since_s - 1]
+    return found
 
 
 async def _paced_load(

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import subprocess
 import sys
+import time
 from copy import deepcopy
 from pathlib import Path
 from typing import Any
@@ -12,7 +13,9 @@ from typing import Any
 import pytest
 
 from comity.nodes.provisioning.rehearsal_network import init_network
+from comity.nodes.storage.checked_stores import open_checked
 from tests.benchmarks.long_calls import LongCalls, lines, watched_classes
+from tests.benchmarks.merges import beside_merges, merges_in
 from tests.benchmarks.processes import AUTHORITIES, ORIGIN
 from tests.benchmarks.report import TARGETS, ratios, table, targets_met
 from tests.benchmarks.workload import Workload
@@ -242,6 +245,29 @@ def test_long_calls_are_noted_by_the_clock_and_in_processor_time() -> None:
     assert header.split()[:2] == ["longest", "ms"]
     assert longest.split() == ["400.0", "1.0", "4", "MainThread,", "Disk.write,", "kz-kgd-1"]
     assert second.split()[:3] == ["70.0", "0.0", "1"]
+
+
+def test_the_merges_of_a_store_are_read_from_its_log(tmp_path):
+    store = open_checked(tmp_path)
+    began_s = time.time()
+    for _ in range(2):
+        store.write({b"key": b"value"})
+        store.flush()
+    store._inner._database.compact_range(start=b"a", stop=b"z")
+    store.close()
+    log = (tmp_path / "LOG").read_text()
+    spans = list(merges_in(log))
+    assert len(spans) == log.count(": started") + log.count("Compacting") >= 3
+    assert all(began_s <= since_s <= until_s <= time.time() for since_s, until_s in spans)
+
+
+def test_a_statement_has_met_a_merge_if_it_was_on_its_way_meanwhile():
+    found = beside_merges([10.0, 11.3, 11.9], [50.0, 400.0, 60.0], {"one": [(10.5, 11.0)], "other": [(12.0, 13.0)]})
+    assert (found["beside_a_merge"]["statements"], found["beside_none"]["max"]) == (1, 60.0)
+    assert found["slowest_seconds"] == [
+        {"second": 1, "ms": 400, "merging": ["one"]},
+        {"second": 0, "ms": 50, "merging": []},
+    ]
 
 
 def test_what_is_watched_for_long_calls_is_still_called_so() -> None:
