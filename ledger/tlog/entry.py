@@ -41,6 +41,17 @@ _STATEMENT_START = 0xD2
 _match_name = re.compile(r"[a-z0-9][a-z0-9._-]{0,63}", re.ASCII).fullmatch
 _match_country = re.compile(r"[A-Z]{2}", re.ASCII).fullmatch
 
+# The shortest forms of 1 to 65,535, and of 1 to 2^32 - 1; a time from 2004 to 6429.
+_SMALL = rb"[\x01-\x17]|\x18[\x18-\xff]|\x19[^\x00]."
+_NUMBER = _SMALL + rb"|\x1a(?!\x00\x00)...."
+_match_usual_block = re.compile(
+    rb"\xa8\x64type\x6fcomity\.block\.v1\x65count(\x00|%b)\x65first(%b)\x66height(%b)"
+    rb"\x67time_ms\x1b(\x00\x00[\x01-\x7f].{5})\x68previous\x58\x20(.{32})"
+    rb"\x68proposer([\x61-\x77]|\x78[\x18-\x40])([a-z0-9][a-z0-9._-]{0,63})\x6astate_root\x58\x20(.{32})"
+    % (_SMALL, _NUMBER, _NUMBER),
+    re.DOTALL,
+).fullmatch
+
 _Members: TypeAlias = dict[str | int, cbor.Value]
 _T = TypeVar("_T")
 
@@ -77,6 +88,33 @@ class BlockRecord:
     @classmethod
     def decode(cls, raw: bytes) -> BlockRecord:
         """Return the record; Malformed unless the bytes are its one spelling."""
+        return cls._read_usual(raw) or cls._parse(raw)
+
+    @classmethod
+    def _read_usual(cls, raw: bytes) -> BlockRecord | None:
+        """What `_parse` would return, sooner; None for any other record, faulty or only unusual.
+
+        At a post that is not crowded, every second entry is a block record.
+        """
+        found = _match_usual_block(raw)
+        if found is None:
+            return None
+        count, first, height, time_ms, previous, head, proposer, state_root = found.groups()
+        if len(proposer) != (head[1] if len(head) == 2 else head[0] & 0x1F):
+            return None
+        # A number stands behind its head, or below 24 in it.
+        return cls(
+            int.from_bytes(height[1:] or height, "big"),
+            int.from_bytes(time_ms, "big"),
+            int.from_bytes(first[1:] or first, "big"),
+            int.from_bytes(count[1:] or count, "big"),
+            previous,
+            state_root,
+            proposer.decode(),
+        )
+
+    @classmethod
+    def _parse(cls, raw: bytes) -> BlockRecord:
         members = _Reader("bad_block_record", "block record", cbor.decode(raw, max_bytes=MAX_BLOCK_RECORD_BYTES))
         members.exactly({"count", "first", "height", "previous", "proposer", "state_root", "time_ms", "type"})
         members.constant("type", BLOCK_TYPE)
@@ -292,6 +330,9 @@ def parse_entry(raw: bytes) -> Genesis | Statement | BlockRecord:
     """Return what the entry is; Malformed unless it is the one spelling of one of the three kinds."""
     if raw[:1] == bytes((_STATEMENT_START,)):
         return parse_statement(raw)
+    usual = BlockRecord._read_usual(raw)
+    if usual is not None:
+        return usual
     members = cbor.decode(raw, max_bytes=MAX_ENTRY_BYTES)
     kind = members.get("type") if type(members) is dict else None
     if kind == BLOCK_TYPE:

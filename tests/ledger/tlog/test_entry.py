@@ -9,6 +9,8 @@ from hashlib import sha256
 from typing import Any
 
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
 
 from comity.ledger import cbor
 from comity.ledger.algorithms import ES256, PrivateKey
@@ -242,3 +244,39 @@ def test_a_flipped_bit_makes_another_record_or_none(entry: BlockRecord | Genesis
         assert changed != entry
         assert isinstance(changed, BlockRecord | Genesis)
         assert changed.encode() == bytes(data)
+
+
+def numbers(least, most):
+    edges = [edge + step for edge in (24, 2**8, 2**16, 2**32, 2**40, 2**47) for step in (-1, 0)]
+    return st.sampled_from([each for each in (least, *edges, most) if each <= most]) | st.integers(least, most)
+
+
+@given(
+    st.builds(
+        BlockRecord,
+        height=numbers(1, 2**33),
+        time_ms=numbers(0, 253_402_300_799_999),
+        first=numbers(1, 2**33),
+        count=numbers(0, 65_536),
+        previous=st.binary(min_size=32, max_size=32),
+        state_root=st.binary(min_size=32, max_size=32),
+        proposer=st.from_regex(r"[a-z0-9][a-z0-9._-]{0,63}", fullmatch=True),
+    )
+)
+def test_a_usual_block_record_is_read_as_any_other(record):
+    raw = record.encode()
+    usual = max(record.height, record.first) < 2**32 and record.count < 2**16 and 2**40 <= record.time_ms < 2**47
+    assert BlockRecord._parse(raw) == BlockRecord.decode(raw) == parse_entry(raw) == record
+    assert BlockRecord._read_usual(raw) == (record if usual else None)
+
+
+@pytest.mark.parametrize(
+    ("count", "first", "height", "proposer"), [(0, 24, 1, "j"), (256, 65_536, 23, "v" * 24), (24, 256, 2**24, "v" * 64)]
+)
+def test_no_byte_of_a_usual_block_record_can_be_so_that_it_is_read_otherwise(count, first, height, proposer):
+    raw = replace(BLOCK, time_ms=2**40, count=count, first=first, height=height, proposer=proposer).encode()
+    changes = [b"", *(bytes((value,)) for value in range(256))]
+    altered = {raw[:at] + new + raw[at + gone :] for at in range(len(raw) + 1) for new in changes for gone in (0, 1)}
+    taken = {each: found for each in altered if (found := BlockRecord._read_usual(each)) is not None}
+    assert len(taken) > 64 * 255
+    assert all(BlockRecord._parse(each) == found for each, found in taken.items())
