@@ -15,7 +15,7 @@ ledger has from there, and verifies them too. If a snapshot is wrong, it logs th
 The final checkpoint does not prove to which position in the Raft log the snapshot belongs: `nodes.statesync.positions`
 asks.
 
-Does not: trust the progress that a sender reports, or keep more than one piece in memory.
+Does not: trust the progress that a sender reports, or keep more than two pieces in memory.
 """
 
 from __future__ import annotations
@@ -23,6 +23,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncGenerator, Callable, Mapping, Sequence
 from concurrent.futures import Executor
+from contextlib import suppress
 from dataclasses import dataclass
 from hashlib import sha256
 from pathlib import Path
@@ -36,7 +37,7 @@ from comity.ledger.chain.increment_building import IncrementBuilder, open_increm
 from comity.ledger.chain.layout import HEAD
 from comity.ledger.chain.snapshot import Descriptor
 from comity.ledger.chain.snapshot_building import MAKING, STATE_BEGUN, SnapshotBuilder
-from comity.ledger.errors import Malformed, Misuse, UnknownDurableState, Untrue
+from comity.ledger.errors import LedgerError, Malformed, Misuse, UnknownDurableState, Untrue
 from comity.ledger.merkle import INCONSISTENT, TILE_WIDTH
 from comity.ledger.store.interface import Store, StoreUnavailable, flush
 from comity.ledger.tlog.checkpoint import parse_checkpoint
@@ -419,14 +420,20 @@ class CatchUp:
     ) -> None:
         try:
             await self._take_each(builder, pieces, request)
+        except asyncio.CancelledError:
+            # Or the fault of the last piece would take its place, and the next peer be asked.
+            with suppress(LedgerError):
+                await self._written()
+            raise
         finally:
             await self._written()
 
     async def _written(self) -> None:
-        """The state that was handed over for writing is with the store."""
+        """The bundle or the state that was handed to a thread is with the store. Raises what that raised."""
         writing, self._writing = self._writing, None
         if writing is not None:
-            await writing
+            # Also when the validator stops: what has come is kept, and `close` has its turn after it.
+            await asyncio.shield(writing)
 
     async def _take_each(
         self,
@@ -434,10 +441,13 @@ class CatchUp:
         pieces: AsyncGenerator[peer_pb2.FetchPiece, None],
         request: peer_pb2.FetchRequest,
     ) -> None:
+        loop = asyncio.get_running_loop()
         bundle = bytearray()
         own_taken = False
         async for piece in pieces:
             kind = piece.WhichOneof("piece")
+            if kind != "state" or not self._state_began_s:
+                await self._written()
             if kind == "hashes":
                 await self._in_thread(builder.add_hashes, piece.hashes)
                 continue
@@ -450,17 +460,17 @@ class CatchUp:
                     if len(bundle) > MAX_BUNDLE_BYTES:
                         raise Malformed("bad_snapshot_stream", f"bundle: expected at most {MAX_BUNDLE_BYTES} bytes")
                     if not piece.bundle.more:
-                        await self._in_thread(builder.add_bundle, bytes(bundle))
+                        # The next piece is received meanwhile.
+                        self._writing = loop.run_in_executor(self._executor, _add_bundle, builder, bytes(bundle))
                         bundle.clear()
                 elif kind == "differing_parts" and isinstance(builder, IncrementBuilder):
                     builder.expect_parts(request.state_parts, piece.differing_parts)
                 elif kind == "state":
                     if not self._state_began_s:
-                        self._state_began_s = asyncio.get_running_loop().time()
+                        self._state_began_s = loop.time()
                     writes = await self._in_thread(builder.state_writes, piece.state)
                     await self._written()
                     # LevelDB lets the interpreter go while it writes: the next piece is hashed meanwhile.
-                    loop = asyncio.get_running_loop()
                     self._writing = loop.run_in_executor(self._writer, builder.write_state, writes)
                 elif kind == "end":
                     return
@@ -525,6 +535,13 @@ class CatchUp:
         if expected:
             here = folder_bytes(self._files, self._folder / self._making)
             check_room(self._files, self._folder.parent, expected - here, f"the snapshot of {peer}")
+
+
+def _add_bundle(builder: SnapshotBuilder, bundle: bytes) -> None:
+    try:
+        builder.add_bundle(bundle)
+    except Misuse as error:  # where nobody honest sends one
+        raise Malformed("bad_snapshot_stream", str(error)) from error
 
 
 def _close(*stores: Store | None) -> None:

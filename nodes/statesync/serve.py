@@ -2,7 +2,7 @@
 
 A session is one stream, and sends the ledger as it was when the session began (`ledger.chain.snapshot`). If that does
 not become final, it sends the newest state that did (`nodes.statesync.held_snapshot`). There are few sessions, one for
-each peer and one for each party, so one side cannot use up the room of the other. A thread reads each piece, and then
+each peer and one for each party, so one side cannot use up the room of the other. A thread reads some pieces, and then
 rests several times as long as the reading took, so that new statements are not delayed. A receiver that takes no more
 pieces loses its session.
 
@@ -34,7 +34,9 @@ from comity.nodes.transport.fetching import TOO_FAR, FetchRefused
 MAX_SESSIONS = 3
 # A bundle goes in pieces of this size: other messages are not to wait for a large one.
 BUNDLE_PIECE_BYTES = 256 * 1024
-# Rest after each piece, as a multiple of the time it took to read.
+# Read in one turn of the thread. Beside load, handing a turn over and back takes longer than reading one bundle.
+TURN_BYTES = 512 * 1024
+# Rest after each turn, as a multiple of the time it took.
 REST_FACTOR = 2
 # How long a session waits for the present size to become final, and how often it looks.
 FINAL_WAIT_S = 15.0
@@ -156,12 +158,15 @@ class SnapshotServer:
             pieces = _pieces(source, request)
             while self._sessions.get(peer) is mine:
                 began_s = loop.time()
-                piece = await loop.run_in_executor(self._executor, next, pieces, None)
-                if piece is None:
+                turn = await loop.run_in_executor(self._executor, _read_some, pieces)
+                if not turn:
                     self._log.info("snapshot_sent", peer=peer, size=descriptor.size)
                     return
                 read_s = loop.time()
-                yield piece
+                for piece in turn:
+                    if self._sessions.get(peer) is not mine:
+                        raise FetchRefused(_SUPERSEDED)
+                    yield piece
                 # To wait for the receiver is rest as well.
                 await asyncio.sleep(max(0.0, read_s + (read_s - began_s) * REST_FACTOR - loop.time()))
             raise FetchRefused(_SUPERSEDED)
@@ -198,6 +203,16 @@ class SnapshotServer:
 async def _refuse(why: str) -> AsyncGenerator[peer_pb2.FetchPiece, None]:
     raise FetchRefused(why)
     yield
+
+
+def _read_some(pieces: Iterator[peer_pb2.FetchPiece]) -> list[peer_pb2.FetchPiece]:
+    turn, size = [], 0
+    for piece in pieces:
+        turn.append(piece)
+        size += len(piece.hashes) + len(piece.bundle.data) + len(piece.state)
+        if size >= TURN_BYTES:
+            break
+    return turn
 
 
 def _pieces(source: SnapshotSource, request: peer_pb2.FetchRequest) -> Iterator[peer_pb2.FetchPiece]:

@@ -545,6 +545,57 @@ async def test_a_sender_rests_twice_as_long_as_it_read_and_waiting_counts(world,
     loop = SimpleNamespace(time=lambda: sum(passed_s), run_in_executor=read_for_a_second)
     by_hand = SimpleNamespace(get_running_loop=lambda: loop, sleep=sleep)
     monkeypatch.setattr("comity.nodes.statesync.serve.asyncio", by_hand)
+    monkeypatch.setattr("comity.nodes.statesync.serve.TURN_BYTES", 1)
     async for _ in Peers(world).fetch("cn-gacc-1", peer_pb2.FetchRequest()):
         passed_s += [receiver_s]
     assert set(rests_s) == {rest_s}
+
+
+def test_a_sender_reads_small_pieces_in_one_turn_and_never_much_more_than_its_limit():
+    piece = Piece(bundle=peer_pb2.BundlePiece(data=bytes(catch_up_serving.TURN_BYTES // 4)))
+    pieces = iter([piece] * 9)
+    assert [len(catch_up_serving._read_some(pieces)) for _ in range(4)] == [4, 4, 1, 0]
+
+
+@pytest.mark.parametrize("altered", [False, True])
+async def test_the_last_bundle_before_a_sender_dies_is_verified_and_kept_or_held_against_it(world, tmp_path, altered):
+    bundles = []
+
+    def dies_after_a_bundle(number, piece):
+        if bundles:
+            raise PeerFailed("it has died")
+        if piece.HasField("bundle"):
+            bundles.append(piece)
+            if altered:
+                piece.bundle.data = piece.bundle.data[:-1] + bytes([piece.bundle.data[-1] ^ 1])
+        return piece
+
+    peers = Peers(world)
+    peers.lies["cn-gacc-1"] = dies_after_a_bundle
+    catching_up = make_catch_up(tmp_path, world, peers)
+    assert await run(catching_up)
+    assert (catching_up.refused, peers.requests[1][1].bundles_from) == ((1, 0) if altered else (0, 1))
+    check(tmp_path, world)
+
+
+async def test_a_sender_that_falls_silent_after_a_wrong_bundle_keeps_no_validator_from_stopping(world, tmp_path):
+    peers, silent = Peers(world), asyncio.Event()
+    honestly = peers.fetch
+
+    async def fetch(name, request):
+        async for piece in honestly(name, request):
+            if piece.HasField("bundle") and not silent.is_set():
+                yield Piece(bundle=peer_pb2.BundlePiece(data=b"no bundle"))
+                silent.set()
+                await asyncio.Event().wait()
+            yield piece
+
+    peers.fetch = fetch
+    catching_up = make_catch_up(tmp_path, world, peers)
+    catching_up.need(1)
+    task = asyncio.create_task(catching_up.run())
+    await silent.wait()
+    task.cancel()
+    with pytest.raises(asyncio.CancelledError):
+        await task
+    await catching_up.close()
