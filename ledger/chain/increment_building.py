@@ -6,6 +6,10 @@ that is not the beginning of the cosigned log is noticed before the first piece 
 differ are hashed and written (`ledger.state.statechange`). All other checks are those of
 `ledger.chain.snapshot_building`, in the same order.
 
+Three of four keys that an entry brings are only there to find it by. Nobody looks before they are in the ledger, so
+they wait in parcels, a bundle's worth in one record: the chain that `finish` returns has entries and state, and does
+not find the new statements.
+
 `take_over` folds a whole increment into the ledger, with nobody using it. First the head of the ledger goes, so that no
 program takes what is half done for a ledger; the new head comes last, synced. After a crash in between, `take_over`
 begins again and comes to the same end.
@@ -13,21 +17,26 @@ begins again and comes to the same end.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+
+import cbor2
 
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.layout import HEAD, STATE, TAKING_OVER
+from comity.ledger.chain.layout import HEAD, STATE, STATEMENT, TAKING_OVER, numbered_key
 from comity.ledger.chain.snapshot_building import MAKING, PROGRESS, Progress, SnapshotBuilder, bundle_key
 from comity.ledger.errors import Misuse, UnknownDurableState
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, leaf_hash
 from comity.ledger.state.statechange import StateChange
 from comity.ledger.state.statepages import depth_of_hashes, part_hashes, usual_depth
 from comity.ledger.store.interface import Store
-from comity.ledger.store.overlay import OverlayStore, fold
+from comity.ledger.store.overlay import OverlayStore, fold, write_in_batches
 from comity.ledger.tlog.tiles import tile_path
 
 # Size and root of the ledger below.
 BASE = MAKING + b"base"
+# + prefix of the keys in it + index of the bundle -> a CBOR map. Those of one prefix go into the ledger together, where
+# they then lie in few tables.
+PARCEL = MAKING + b"parcel/"
 
 
 def base_of(chain: Chain) -> bytes:
@@ -78,6 +87,10 @@ class IncrementBuilder(SnapshotBuilder):
         """What an earlier attempt has brought stays: the next one sets right whatever differs."""
         self._state = self._change = StateChange(self._store, STATE)
 
+    def _lookup_writes(self, bundle: int, lookups: dict[bytes, bytes]) -> Mapping[bytes, bytes]:
+        prefix = next(iter(lookups))[: len(STATEMENT)]
+        return {numbered_key(PARCEL + prefix, bundle): cbor2.dumps(lookups)}
+
     def state_parts(self) -> bytes:
         """The parts of the state that is here, to ask a sender with for those that differ."""
         return part_hashes(self._store, STATE, usual_depth(self._store, STATE))
@@ -110,6 +123,18 @@ def take_over(ledger: Store, above: Store) -> None:
         ledger.write({HEAD: None, TAKING_OVER: base}, sync=True)
     elif begun != base:
         raise UnknownDurableState("another increment was being folded into the ledger")
+    write_in_batches(ledger, _unpacked(over))
     for start, stop in ((b"", HEAD), (HEAD + b"\x00", MAKING), (MAKING + b"\xff", b"\xff" * 64)):
         fold(over, ledger, start, stop)
     ledger.write({HEAD: head, TAKING_OVER: None}, sync=True)
+
+
+def _unpacked(over: OverlayStore) -> Iterator[tuple[bytes, bytes]]:
+    for key, parcel in over.changes(PARCEL, PARCEL + b"\xff"):
+        try:
+            lookups = cbor2.loads(parcel or b"")
+        except cbor2.CBORDecodeError:
+            lookups = None
+        if not isinstance(lookups, dict):
+            raise UnknownDurableState(f"record {key.hex()} of the increment is no parcel of keys")
+        yield from lookups.items()

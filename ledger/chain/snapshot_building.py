@@ -303,7 +303,9 @@ class SnapshotBuilder:
         found, expected = (_root_of_256(leaves), self.bundle_hash(index)) if full else (tile, descriptor.tail)
         if found != expected:
             raise Untrue("snapshot_bundle_differs", f"bundle {index} of the log is not that of the final checkpoint")
-        after, writes = self._take_entries(index * TILE_WIDTH, entries, leaves)
+        after, writes, lookups = self._take_entries(index * TILE_WIDTH, entries, leaves)
+        for each in lookups:
+            writes.update(self._lookup_writes(index, each) if full and each else each)
         if full:
             at = replace(after, bundles=index + 1)
             writes[tile_key(0, index)] = tile
@@ -317,11 +319,20 @@ class SnapshotBuilder:
         if not full or (index + 1) * TILE_WIDTH == descriptor.size:
             self._end_entries(after.first, entries[-1])
 
+    def _lookup_writes(self, bundle: int, lookups: dict[bytes, bytes]) -> Mapping[bytes, bytes]:
+        """What to write for one of the ways to find the statements of a full bundle."""
+        return lookups
+
     def _take_entries(
         self, first: int, entries: Sequence[bytes], leaves: Sequence[bytes]
-    ) -> tuple[Progress, dict[bytes, bytes]]:
-        """The writes for entries that are known to be the log's, as `Chain.append_block` makes them."""
+    ) -> tuple[Progress, dict[bytes, bytes], Sequence[dict[bytes, bytes]]]:
+        """The writes for entries that are known to be the log's, as `Chain.append_block` makes them. Apart from the
+        others: those by which statements are found, by id, by `cti` and by subject.
+        """
         writes: dict[bytes, bytes] = {}
+        by_id: dict[bytes, bytes] = {}
+        by_cti: dict[bytes, bytes] = {}
+        by_subject: dict[bytes, bytes] = {}
         height, block_first, previous = self._at.height, self._at.first, self._at.previous
         beyond_final = self.beyond_final
         for index, (raw, leaf) in enumerate(zip(entries, leaves, strict=True), first):
@@ -335,9 +346,9 @@ class SnapshotBuilder:
                 if beyond_final:
                     parse_statement(raw)
                 _, _, _, iss, sub, _, cti = parse_statement_header(raw)
-                writes[STATEMENT + leaf] = number
-                writes[cti_key(iss, cti)] = number
-                writes[subject_key(sub, index)] = b""
+                by_id[STATEMENT + leaf] = number
+                by_cti[cti_key(iss, cti)] = number
+                by_subject[subject_key(sub, index)] = b""
                 continue
             entry = parse_entry(raw)
             if not isinstance(entry, BlockRecord):
@@ -348,7 +359,7 @@ class SnapshotBuilder:
             height, block_first, previous = entry.height, index + 1, leaf
             writes[numbered_key(BLOCK_BY_HEIGHT, entry.height)] = number
             writes[block_at_key(index)] = b""
-        return Progress(self._at.bundles, height, block_first, previous), writes
+        return Progress(self._at.bundles, height, block_first, previous), writes, (by_id, by_cti, by_subject)
 
     def _end_entries(self, block_first: int, last: bytes) -> None:
         """All entries are here: does the log say the state that the descriptor promises?"""

@@ -20,6 +20,7 @@ from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.state.statemap import MAX_STATE_KEY_BYTES, StateMap
 from comity.ledger.state.statepages import Parts
 from comity.ledger.state.statestream import LENGTH_BYTES
+from comity.ledger.store.in_order import InOrder
 from comity.ledger.store.interface import Store
 
 # In one piece, removed ones included: an honest piece of `statestream.CHUNK_BYTES` is far below. About 2 KB each.
@@ -35,7 +36,10 @@ class StateChange:
 
     def __init__(self, store: Store, prefix: bytes = b"") -> None:
         self._store = store
-        self._map = StateMap(store, prefix)
+        self._map = StateMap(store, prefix, find_page=self._find_page)
+        self._page_prefix = prefix + b"p"
+        # By depth, during one update.
+        self._pages: dict[int, InOrder] = {}
         self._value_prefix = prefix + b"v"
         self._path = b""
         self._parts: Parts | None = None
@@ -113,11 +117,22 @@ class StateChange:
         if not changes:
             return {}
         self.changed += len(changes)
-        update = self._map.update(changes)
+        try:
+            update = self._map.update(changes)
+        finally:
+            self._pages.clear()
         # Before it is written: the map has the pages of the last updates in memory, and whoever fails to write them
         # begins anew.
         self._map.adopt(update)
         return update.writes
+
+    def _find_page(self, key: bytes) -> bytes | None:
+        """An update goes through the pages of each depth in order."""
+        depth = key[len(self._page_prefix)]
+        pages = self._pages.get(depth)
+        if pages is None:
+            pages = self._pages[depth] = InOrder(self._store, self._page_prefix + bytes((depth + 1,)))
+        return pages.get(key)
 
     def _split(self, chunk: bytes) -> Iterator[bytes]:
         """The records of a chunk, each as the map stores it."""

@@ -199,8 +199,17 @@ class ProvenRecord(NamedTuple):
 class StateMap:
     """The map under ``prefix`` of ``store``. One thread updates; any thread may `get` and `prove`."""
 
-    def __init__(self, store: Store, prefix: bytes = b"", *, cache_pages: int = CACHE_PAGES) -> None:
+    def __init__(
+        self,
+        store: Store,
+        prefix: bytes = b"",
+        *,
+        cache_pages: int = CACHE_PAGES,
+        find_page: Callable[[bytes], bytes | None] | None = None,
+    ) -> None:
+        """`find_page`: what updates read pages with, where the caller knows a quicker way than the store's `get`."""
         self._store = store
+        self._find_page = find_page
         self._root_key = prefix + b"r"
         self._page_prefix = prefix + b"p"
         self._value_prefix = prefix + b"v"
@@ -349,8 +358,8 @@ class StateMap:
             raise UnknownDurableState(f"the value of state key {key!r} is stored as that of {stored_key!r}")
         return value
 
-    def _read_page(self, page_key: bytes) -> Page:
-        data = self._store.get(page_key)
+    def _read_page(self, page_key: bytes, find: Callable[[bytes], bytes | None] | None = None) -> Page:
+        data = (find or self._store.get)(page_key)
         if data is None:
             raise UnknownDurableState(f"page {page_key.hex()} of the state map is missing")
         return Page.decode(data)
@@ -358,7 +367,7 @@ class StateMap:
     def _hot_page(self, page_key: bytes) -> Page:
         page = self._young.get(page_key)
         if page is None:
-            page = self._old.get(page_key) or self._read_page(page_key)
+            page = self._old.get(page_key) or self._read_page(page_key, self._find_page)
             self._young[page_key] = page
         return page
 

@@ -26,7 +26,7 @@ _LENGTHS = {PART_HASH_BYTES * 16**depth: depth for depth in range(1, MAX_PART_DE
 RECORDS_IN_PART = 8
 _SAMPLE_RECORDS = 512
 # Over so few parts that are the same a reader goes on: to begin anew behind them takes longer.
-_GAP_PARTS = 3
+_GAP_PARTS = 6
 
 
 def usual_depth(store: Store, prefix: bytes) -> int:
@@ -100,6 +100,7 @@ class Parts:
         """Path and record of what a map has in these parts with ``after`` < path <= ``last``, in order."""
         low = int.from_bytes(after[:4], "big") >> self._shift if after else 0
         high = int.from_bytes(last[:4], "big") >> self._shift
+        bits, shift = self.bits, self._shift
         for first, end in self._runs(low, high + 1):
             start = (first << self._shift).to_bytes(4, "big")
             if after and start <= after:
@@ -107,7 +108,8 @@ class Parts:
             stop = last + b"\x00" if end > high else (end << self._shift).to_bytes(4, "big")
             for key, record in store.iterate(value_prefix + start, value_prefix + stop):
                 path = key[-32:]
-                if path in self:
+                part = int.from_bytes(path[:4], "big") >> shift  # as `in`, without a call for each record
+                if bits[part >> 3] & 0x80 >> (part & 7):
                     yield path, record
 
     def _runs(self, low: int, stop: int) -> Iterator[tuple[int, int]]:

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 import pytest
 
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.increment_building import IncrementBuilder, is_taking_over, open_increment, take_over
+from comity.ledger.chain.increment_building import PARCEL, IncrementBuilder, is_taking_over, open_increment, take_over
 from comity.ledger.chain.layout import BLOCK_AT, HEAD
 from comity.ledger.errors import LedgerError, UnknownDurableState, Untrue
 from comity.ledger.store.interface import Batch, MemoryStore
@@ -89,6 +89,19 @@ def test_an_increment_makes_of_the_old_ledger_the_one_that_the_others_have(away:
     ledger_chain = Chain.open(ledger)
     ledger_chain.append_block(10**6, 2 * 10**12, "kz-kgd-1", [], {"counter/later": b"1"})
     Chain.open(ledger, thorough=True)
+
+
+@pytest.mark.parametrize("damaged", [b"", b"\x80", b"\xa1\x41"])
+def test_no_ledger_comes_of_a_parcel_that_cannot_be_read(away, damaged):
+    ledger, above = away.ledger(), MemoryStore()
+    store = begun(ledger, above)
+    builder = away.builder(store)
+    receive(builder, away.pieces(builder))
+    key, _ = next(store.changes(PARCEL, PARCEL + b"\xff"))
+    store.write({key: damaged})
+    with pytest.raises(UnknownDurableState, match="no parcel"):
+        take_over(ledger, above)
+    assert is_taking_over(ledger)
 
 
 class Cut(MemoryStore):
