@@ -7,8 +7,8 @@ differ are hashed and written (`ledger.state.statechange`). All other checks are
 `ledger.chain.snapshot_building`, in the same order.
 
 Three of four keys that an entry brings are only there to find it by. Nobody looks before they are in the ledger, so
-they wait in parcels, a bundle's worth in one record: the chain that `finish` returns has entries and state, and does
-not find the new statements.
+those of full bundles wait in parcels: the chain that `finish` returns has entries and state, and is not to be asked
+where a statement is.
 
 `take_over` folds a whole increment into the ledger, with nobody using it. First the head of the ledger goes, so that no
 program takes what is half done for a ledger; the new head comes last, synced. After a crash in between, `take_over`

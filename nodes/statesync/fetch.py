@@ -432,7 +432,7 @@ class CatchUp:
         """The bundle or the state that was handed to a thread is with the store. Raises what that raised."""
         writing, self._writing = self._writing, None
         if writing is not None:
-            # Also when the validator stops: what has come is kept, and `close` has its turn after it.
+            # Also when the validator stops: a bundle that has come is kept, as `close` has its turn after it.
             await asyncio.shield(writing)
 
     async def _take_each(

@@ -105,7 +105,7 @@ def _peer(scale: Scale, directory: Path) -> dict[str, Any]:
 
 
 def _baseline(arguments: argparse.Namespace, directory: Path) -> dict[str, Any]:
-    """With the same load as ours."""
+    """At our sizes and rates."""
     progress(f"the baseline, commit {arguments.baseline[:8]}")
     given = {name.replace("_", "-"): value for name, value in vars(arguments).items() if value}
     options = [f"--{name}" for name in ("quick", "majority", "streams") if name in given]
@@ -130,7 +130,7 @@ def main() -> int:
         latency_per_s=arguments.per_s or scale.latency_per_s,
         latency_s=arguments.seconds or scale.latency_s,
     )
-    directory = arguments.keep or Path(tempfile.mkdtemp(prefix="comity-bench-"))
+    directory = (arguments.keep or Path(tempfile.mkdtemp(prefix="comity-bench-"))).resolve()
     directory.mkdir(parents=True, exist_ok=True)
     try:
         before = _baseline(arguments, directory / "baseline") if arguments.baseline else None

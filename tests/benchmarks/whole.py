@@ -7,8 +7,8 @@ says, not on an empty one:
 2. `saturated`: gRPC streams to both gateways until the ledger holds the entries that `memory` wants; `final_per_s`;
 3. `memory`: resident size of each validator;
 4. `latency`: HTTP or gRPC streams, a fixed rate, open loop; `submit_to_final_ms`;
-5. `half`: the same over streams, at half of what `saturated` has found; `half_saturated_ms`;
-6. `proofs`: fetched over HTTP at a fixed rate, first from an idle network, then beside a load; `proof_http_ms`;
+5. `proofs`: fetched over HTTP at a fixed rate, first from an idle network, then beside a load; `proof_http_ms`;
+6. `half`: as `latency`, over streams, at half of what `saturated` has found; `half_saturated_ms`;
 7. `audit`: the network is stopped, a validator's store exported as an archive, the archive audited with re-execution.
 """
 
@@ -35,7 +35,7 @@ from tests.benchmarks.saturated import LoadFailed, StreamTally, drive_all
 from tests.benchmarks.standstills import longest_s, read_all
 from tests.benchmarks.workload import Workload
 
-STAGES = ("saturated", "memory", "latency", "half", "proofs", "audit")
+STAGES = ("saturated", "memory", "latency", "proofs", "half", "audit")
 FETCHED = "fetched"
 SETTLE_S = 2.0
 PROOF_START = b"c2sp.org/tlog-proof@v1\n"
@@ -109,11 +109,11 @@ async def measure_whole(scale: Scale, wanted: set[str], directory: Path, progres
             report |= await _memory(run)
         if "latency" in wanted:
             report["submit_to_final_ms"], report["latency"] = await _latency(run, scale.latency_per_s, scale.streams)
+        if "proofs" in wanted:
+            report |= await _proofs(run)
         if "half" in wanted:
             per_s = max(1, round(report["final_per_s"] / 2))
             report["half_saturated_ms"], report["half"] = await _latency(run, per_s, streams=True)
-        if "proofs" in wanted:
-            report |= await _proofs(run)
         report["final_size"] = await _final_sizes(run)
         report["statements_final"] = run.final
     finally:

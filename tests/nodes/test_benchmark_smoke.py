@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import subprocess
 import sys
 import time
@@ -117,6 +118,7 @@ def test_half_of_saturation_is_half_of_what_the_same_run_found(tmp_path: Path) -
 def test_the_release_is_measured_by_its_own_benchmark_in_the_same_run(tmp_path):
     out = tmp_path / "bench.json"
     options = ["--quick", "--only", "saturated", "--only", "half", "--baseline", "52e1408", "--out", str(out)]
+    options += ["--keep", os.path.relpath(tmp_path / "kept", REPOSITORY)]
     subprocess.run([sys.executable, "-m", "tests.benchmarks", *options], cwd=REPOSITORY, timeout=TIMEOUT_S, check=True)
     report = json.loads(out.read_text())
     before = report["baseline"]
