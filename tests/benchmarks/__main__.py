@@ -16,7 +16,7 @@ from typing import Any
 from tests.benchmarks import baseline, cometbft
 from tests.benchmarks.machine import REPOSITORY, describe_commit, describe_machine
 from tests.benchmarks.report import checks_a_statement, ratios, table, targets_met
-from tests.benchmarks.signatures import measure_signatures
+from tests.benchmarks.signatures import beside_checks, measure_signatures
 from tests.benchmarks.whole import FULL, QUICK, STAGES, Scale, measure_whole
 
 # A ledger for itself, of which a validator starts and another is sent a snapshot: not a stage of the one network.
@@ -110,7 +110,7 @@ def _baseline(arguments: argparse.Namespace, directory: Path) -> dict[str, Any]:
     given = {name.replace("_", "-"): value for name, value in vars(arguments).items() if value}
     options = [f"--{name}" for name in ("quick", "majority", "streams") if name in given]
     options += [f"--{name}={given[name]}" for name in AMOUNTS if name in given]
-    report = baseline.measure(arguments.baseline, arguments.only or ALL, options, directory)
+    report = beside_checks(lambda: baseline.measure(arguments.baseline, arguments.only or ALL, options, directory))
     return report | {"checks_a_statement": checks_a_statement(report)}
 
 
@@ -137,7 +137,7 @@ def main() -> int:
         beside = []
         if arguments.beside:
             beside.append(_peer(scale, directory / "peer-before"))
-        report = run(scale, arguments.only, directory)
+        report = beside_checks(lambda: run(scale, arguments.only, directory))
         if arguments.beside:
             beside.append(_peer(scale, directory / "peer-after"))
             report[arguments.beside] = beside

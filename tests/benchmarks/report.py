@@ -125,6 +125,9 @@ def table(report: Mapping[str, Any]) -> str:
     if checks is not None:
         ratio = report["ratios"].get("signature_checks_per_s", 0.0)
         rows.append(_Row("signature_checks_per_s", f"{checks:,.0f}", "-", "-", f"{ratio:.2f}"))
+    if "check_meanwhile_us" in report:
+        name = "check_meanwhile_us"
+        rows.append(_Row(name, f"{report[name]:,.1f}", "-", "-", "-", before(name)))
     widths = [max(len(getattr(row, field)) for row in rows) for field in _Row.__slots__]
     return "\n".join(
         "  ".join(

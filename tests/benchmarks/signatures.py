@@ -9,8 +9,11 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
+import threading
 import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from statistics import median
 from typing import Any
 
 from nacl.bindings import crypto_sign, crypto_sign_open, crypto_sign_seed_keypair
@@ -75,3 +78,22 @@ def bare_check_us(checks: int = 500) -> float:
     started = time.thread_time()
     _check(signed, key, checks)
     return (time.thread_time() - started) / checks * 1e6
+
+
+def beside_checks(measure: Callable[[], dict[str, Any]]) -> dict[str, Any]:
+    """A report, and what a check took all the while: a shared machine's speed changes within minutes."""
+    samples, ended = [], threading.Event()
+
+    def sample() -> None:
+        samples.append(bare_check_us(20))
+        while not ended.wait(0.5):
+            samples.append(bare_check_us(20))
+
+    thread = threading.Thread(target=sample)
+    thread.start()
+    try:
+        report = measure()
+    finally:
+        ended.set()
+        thread.join()
+    return report | {"check_meanwhile_us": round(median(samples), 1)}

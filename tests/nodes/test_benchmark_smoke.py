@@ -124,7 +124,7 @@ def test_the_release_is_measured_by_its_own_benchmark_in_the_same_run(tmp_path):
     before = report["baseline"]
     assert before["commit"].startswith("52e1408")
     assert before["scale"] == "quick"
-    assert min(before["final_per_s"], before["checks_a_statement"]) > 0
+    assert min(before["final_per_s"], before["checks_a_statement"], before["check_meanwhile_us"]) > 0
     assert report["targets"].keys() - before["targets"].keys() == {"checks_a_statement", "half_saturated_ms.p99.9"}
 
 
