@@ -1,6 +1,6 @@
 """Reads keys that are asked for in ascending order by stepping from one to the next, where they lie close together.
 
-A step of a cursor costs about a twentieth of finding a key anew.
+A step of a cursor reads on in one block; finding a key anew verifies a block of every level.
 
 Does not: see what was written after its cursor was opened. Ask only for keys that nobody has written since.
 """
