@@ -120,21 +120,24 @@ GENERATED_FOLDERS = ("docs/schemas", "docs/diagrams")
 def main(arguments: list[str]) -> int:
     write = "--write" in arguments
     stale = []
-    generated = {name: content for generate in GENERATORS for name, content in generate().items()}
+    generated: set[str] = set()
+    # Each is written before the next is made: the later ones run the protocol's code.
+    for generate in GENERATORS:
+        for name, content in generate().items():
+            generated.add(name)
+            path = ROOT / name
+            if path.exists() and path.read_bytes() == content:
+                continue
+            stale.append(name)
+            if write:
+                path.parent.mkdir(exist_ok=True)
+                path.write_bytes(content)
     for folder in GENERATED_FOLDERS:
         for path in sorted((ROOT / folder).glob("*")):
             if str(path.relative_to(ROOT)) not in generated:
                 stale.append(str(path.relative_to(ROOT)))
                 if write:
                     path.unlink()
-    for name, content in generated.items():
-        path = ROOT / name
-        if path.exists() and path.read_bytes() == content:
-            continue
-        stale.append(name)
-        if write:
-            path.parent.mkdir(exist_ok=True)
-            path.write_bytes(content)
     for name in stale:
         print(f"{'written' if write else 'out of date'}: {name}")  # noqa: T201
     if stale and not write:
