@@ -380,6 +380,7 @@ class Validator:
             ),
             self._reading,
             self.stores.state_lists,
+            self.applying.list_waiting,
         )
         self.metrics.gauges(self.report.gauges, GAUGES)
         self.metrics.further(self.report.further)

@@ -9,6 +9,7 @@ Does not: know what a block does (`nodes.execution.executor`), or send answers (
 from __future__ import annotations
 
 import asyncio
+import contextlib
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor
 from functools import partial
@@ -151,6 +152,15 @@ class Applying:
     async def keep_lists(self, lists: StateLists) -> None:
         """Make the lists of the records whole, in the same way."""
         await self._keep_up(lists, "state lists")
+
+    async def list_waiting(self, lists: StateLists) -> None:
+        """Somebody asks: list the records that wait, between blocks. If the disk refuses, they go on waiting."""
+        loop = asyncio.get_running_loop()
+        with contextlib.suppress(StoreUnavailable):
+            more = True
+            while more:
+                async with self.executing:
+                    more = await loop.run_in_executor(self._thread, lists.list_waiting)
 
     async def _keep_up(self, index: Derived, part: str) -> None:
         in_thread = partial(asyncio.get_running_loop().run_in_executor, self._thread)

@@ -3,21 +3,26 @@
 `contracts.listed` says which record is in which list. The lists are made from the state alone, and never hashed
 (docs/design.md#lists-of-records).
 
-Promises: the time for a page depends on the page, not on the number of records. The rows of a record change together
-with the record, in one write. If the lists are missing, incomplete or of another version, they are made again between
-blocks, and answer nothing until they are complete.
+Promises: the time for a page depends on the page, not on the number of records. The write that changes a record also
+changes its rows, or notes that it waits for them; no page is given while a record waits. If the lists are missing,
+incomplete or of another version, they are made again between blocks, and answer nothing until they are complete.
 
-Only the executing thread may call `additions` and `catch_up`. Any thread may call the rest.
+Records wait only while blocks are large and nobody has asked lately. A crossing changes its rows a dozen times, and
+where nobody looks, the last time is enough.
+
+Only the executing thread may call `additions`, `catch_up` and `list_waiting`. Any thread may call the rest.
 
     listed/at                                              -> version, size of the log, the last record that was listed
     listed/r/ list NUL facet NUL ... order, record key     -> nothing
     listed/k/ record key                                   -> the rows of this record
+    listed/w/ record key                                   -> nothing: its rows and its share are those of before
     listed/s/ record key                                   -> what this declaration adds to the trade of its month
     listed/t/ month NUL heading NUL home NUL partner       -> the sums: declarations and grams, recognised ones, grams
 """
 
 from __future__ import annotations
 
+from collections import OrderedDict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from heapq import merge
@@ -36,17 +41,24 @@ from comity.ledger.store.interface import Store
 from comity.nodes.execution.log_index import Incomplete
 from comity.nodes.execution.record_index import RecordIndex
 
-# Raised when `contracts.listed` puts a record elsewhere than before: all lists are made again.
-VERSION = 6
+# Raised when `contracts.listed` puts a record elsewhere, or the keys above change: all lists are made again.
+VERSION = 7
 PREFIX = b"listed/"
 AT = PREFIX + b"at"
 ROW = PREFIX + b"r/"
 ROWS_OF = PREFIX + b"k/"
+WAITING = PREFIX + b"w/"
 SHARES_OF = PREFIX + b"s/"
 TRADE = PREFIX + b"t/"
 DECLARED = "declaration/"
 LISTED_PREFIXES = ("declaration/", "escort/", "registry/")
 SLICE_RECORDS = 200
+# A block is large if it changes so many records that are listed. A small one also lists so many of those that wait.
+LARGE_BLOCK_RECORDS = 8
+# The first who asks waits until all of these are listed.
+WAITING_MAX_RECORDS = 4096
+# For so many blocks after a question no record waits: a minute or two of a busy network.
+ASKED_LATELY_BLOCKS = 1000
 PAGE_MAX_LISTED = 500
 COUNT_MAX = 10_000
 REMEMBERED_MAX_RECORDS = 8_192
@@ -63,6 +75,10 @@ class Listed:
     position: bytes
 
 
+class RecordsWait(Incomplete):
+    """Some records wait for their rows: `list_waiting`, and ask again."""
+
+
 class StateLists:
     """See the module."""
 
@@ -74,6 +90,15 @@ class StateLists:
         self._changed: dict[str, tuple[Any, tuple[bytes, ...]]] = {}
         self._declarants: dict[str, str] = {}
         self._done = 0
+        # The longest unchanged first: the others are likely to change again.
+        self._waiting = OrderedDict.fromkeys(
+            key[len(WAITING) :].decode() for key, _ in store.iterate(WAITING, WAITING + b"\xff")
+        )
+        # Of the write that is being made: who begins or goes on to wait, and who is listed.
+        self._put_off: Sequence[str] = ()
+        self._listed: Sequence[str] = ()
+        self._blocks = 0
+        self._asked_until_block = 0
         stored = store.get(AT)
         size, after = (-1, "") if stored is None else _decode_at(stored)
         # Where blocks were executed without the lists, any record may have changed.
@@ -92,19 +117,55 @@ class StateLists:
 
     def additions(self, changes: Mapping[str, bytes | None], size: int) -> dict[bytes, bytes | None]:
         """What to write with the next block, which makes the log so long."""
-        self._changed = {}
+        self._begin()
+        self._blocks += 1
         writes: dict[bytes, bytes | None] = {AT: _encode_at(size, self._after)}
-        for key, raw in changes.items():
-            if key.startswith(LISTED_PREFIXES):
-                self._put(writes, key, raw, changes)
-        return writes
+        keys = [key for key in changes if key.startswith(LISTED_PREFIXES)]
+        unchanged = (key for key in self._waiting if key not in changes)
+        if len(keys) < LARGE_BLOCK_RECORDS or self._blocks <= self._asked_until_block:
+            self._list(writes, [*keys, *islice(unchanged, LARGE_BLOCK_RECORDS)], changes)
+            return writes
+        self._put_off = keys
+        noted = {WAITING + key.encode(): b"" for key in keys if key not in self._waiting}
+        too_many = len(self._waiting) + len(noted) - WAITING_MAX_RECORDS
+        self._list(writes, list(islice(unchanged, max(0, too_many))), changes)
+        return writes | noted
+
+    def list_waiting(self) -> bool:
+        """List some of the records that wait; whether more do. Raises StoreUnavailable, UnknownDurableState."""
+        self._begin()
+        if self._waiting:
+            writes: dict[bytes, bytes | None] = {}
+            self._list(writes, list(islice(self._waiting, SLICE_RECORDS)), {})
+            # Synced: the rows of a later block follow from these.
+            self._store.write(writes, sync=True)
+            self.added()
+        return bool(self._waiting)
+
+    def _begin(self) -> None:
+        """A write that the disk refused may have left something here: it was never written."""
+        self._changed, self._put_off, self._listed = {}, (), ()
+
+    def _list(
+        self, writes: dict[bytes, bytes | None], keys: Sequence[str], changes: Mapping[str, bytes | None]
+    ) -> None:
+        self._listed = keys
+        for key in keys:
+            self._put(writes, key, changes[key] if key in changes else self._chain.state.get(key), changes)
+            if key in self._waiting:
+                writes[WAITING + key.encode()] = None
 
     def added(self) -> None:
         """The block is on the disk, with its additions."""
+        for key in self._put_off:
+            self._waiting[key] = None
+            self._waiting.move_to_end(key)
+        for key in self._listed:
+            self._waiting.pop(key, None)
         if len(self._rows) + len(self._changed) > REMEMBERED_MAX_RECORDS:
             self._rows.clear()
         self._rows.update(self._changed)
-        self._changed = {}
+        self._begin()
 
     def _put(
         self, writes: dict[bytes, bytes | None], key: str, raw: bytes | None, changes: Mapping[str, bytes | None]
@@ -167,8 +228,7 @@ class StateLists:
         """List some more records; whether there are more to list. Raises StoreUnavailable, UnknownDurableState."""
         if self._after is None:
             return False
-        # A block that the disk refused may have left its rows there: they were never written.
-        self._changed = {}
+        self._begin()
         writes: dict[bytes, bytes | None] = {}
         last, count = None, 0
         names = chained.from_iterable(self._records.keys(each, self._after) for each in LISTED_PREFIXES)
@@ -214,8 +274,7 @@ class StateLists:
 
     def trade(self, first_month: str, last_month: str) -> list[Trade]:
         """The sums of these months, `2026-12`, in the order of month, heading and sides. Raises Incomplete."""
-        if not self.complete:
-            raise Incomplete(self.covered, self._chain.size)
+        self._asked()
         found = []
         for key, value in self._store.iterate(TRADE + first_month.encode(), TRADE + last_month.encode() + b"\xff"):
             sums: Any = cbor.decode(value, max_bytes=MAX_ROWS_BYTES)
@@ -224,9 +283,17 @@ class StateLists:
                 found.append(Trade(month, heading, home, partner, *sums))
         return found
 
-    def _checked_groups(self, name: str, facets: Sequence[Sequence[str]]) -> Iterator[bytes]:
+    def _asked(self) -> None:
+        """Somebody reads the lists, and is likely to do so again. Raises Incomplete."""
+        self._asked_until_block = self._blocks + ASKED_LATELY_BLOCKS
         if not self.complete:
             raise Incomplete(self.covered, self._chain.size)
+        # In this order: the executing thread moves records from the first to the second.
+        if self._put_off or self._waiting:
+            raise RecordsWait(self.covered, self._chain.size)
+
+    def _checked_groups(self, name: str, facets: Sequence[Sequence[str]]) -> Iterator[bytes]:
+        self._asked()
         if name not in FACETS or len(facets) != len(FACETS[name]):
             raise Misuse(f"list {name[:40]!r}: expected one of {', '.join(FACETS)}, with all of its facets")
         return self._groups(ROW + name.encode() + _NUL, [[each.encode() for each in values] for values in facets])

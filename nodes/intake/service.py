@@ -29,7 +29,7 @@ from comity.nodes.config import ValidatorConfig
 from comity.nodes.execution.dwell_index import Span, TooMany, longest_first, whole_blocks
 from comity.nodes.execution.log_index import PAGE_MAX_FOUND, Found, Incomplete, LogIndex
 from comity.nodes.execution.record_index import RecordIndex
-from comity.nodes.execution.state_lists import PAGE_MAX_LISTED, StateLists
+from comity.nodes.execution.state_lists import PAGE_MAX_LISTED, RecordsWait, StateLists
 from comity.nodes.finality.proof_service import Proving, refuse_unless_key, refuse_unless_mrn
 from comity.nodes.intake.submissions import Submissions
 from comity.nodes.ordering.read_index import FreshReads, NotConfirmed, whole
@@ -112,8 +112,10 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         proving: Proving,
         reading: Executor,
         state_lists: StateLists,
+        list_waiting: Callable[[StateLists], Awaitable[None]],
     ) -> None:
         """`reading`: a thread for reads that take long. Whoever closes the ledger waits for it first."""
+        self._list_waiting = list_waiting
         self._state_lists = state_lists
         self._chain = chain
         self._reading = reading
@@ -331,26 +333,33 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
     async def List(self, request: validator_pb2.ListedQuery, context: Any) -> validator_pb2.ListedReply:
         await self._admit(context)
         try:
-            return await self._whole(lambda: self._listed(request), context)
+            return await self._from_lists(lambda: self._listed(request), context)
+        except Incomplete as error:
+            return validator_pb2.ListedReply(size=error.size, complete=False, covered=error.covered)
         except Misuse as error:
             await context.abort(grpc.StatusCode.INVALID_ARGUMENT, str(error))
             raise
 
+    async def _from_lists(self, read: Callable[[], T], context: Any) -> T:
+        """What `read` finds in the lists as the last block has left the records. Raises Incomplete."""
+        try:
+            return await self._whole(read, context)
+        except RecordsWait:
+            await self._list_waiting(self._state_lists)
+            return await self._whole(read, context)
+
     def _listed(self, request: validator_pb2.ListedQuery) -> validator_pb2.ListedReply:
         size, facets = self._chain.size, [tuple(each.values) for each in request.facets]
-        try:
-            if request.count_to:
-                count = self._state_lists.count(request.list, facets, request.count_to)
-                return validator_pb2.ListedReply(size=size, complete=True, count=count)
-            page, more = self._state_lists.page(
-                request.list,
-                facets,
-                after=request.after,
-                limit=request.limit or PAGE_MAX_LISTED,
-                newest_first=request.newest_first,
-            )
-        except Incomplete as error:
-            return validator_pb2.ListedReply(size=size, complete=False, covered=error.covered)
+        if request.count_to:
+            count = self._state_lists.count(request.list, facets, request.count_to)
+            return validator_pb2.ListedReply(size=size, complete=True, count=count)
+        page, more = self._state_lists.page(
+            request.list,
+            facets,
+            after=request.after,
+            limit=request.limit or PAGE_MAX_LISTED,
+            newest_first=request.newest_first,
+        )
         reply = validator_pb2.ListedReply(size=size, complete=True, more=more)
         size_bytes = 0
         for each in page:
@@ -372,7 +381,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
             return reply
 
         try:
-            return await self._whole(read, context)
+            return await self._from_lists(read, context)
         except Incomplete as error:
             return validator_pb2.TradeReply(size=error.size, complete=False, covered=error.covered)
 

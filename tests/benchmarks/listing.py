@@ -143,6 +143,10 @@ def measure_beside(records: int, statements_a_second: int, folder: Path) -> dict
 
     assert own.lists is not None
     assert other.lists is not None
+    began_s = time.perf_counter()
+    while own.lists.list_waiting():
+        pass
+    sys.stdout.write(f"the first question after large blocks waits {(time.perf_counter() - began_s) * 1000:.0f} ms\n")
     found: dict[str, tuple[float, ...]] = dict.fromkeys(QUESTIONS, ())
     load = threading.Thread(target=go_on)
     for is_loaded in (False, True):
@@ -159,6 +163,8 @@ def measure_beside(records: int, statements_a_second: int, folder: Path) -> dict
     over.set()
     load.join()
     other.execute(blocks)
+    while other.lists.list_waiting():
+        pass
     sizes = own.chain.size, other.chain.size
     trade = own.lists.trade("0000-01", "9999-12"), other.lists.trade("0000-01", "9999-12")
     own.close()

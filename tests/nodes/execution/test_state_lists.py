@@ -30,7 +30,7 @@ from comity.ledger.store.interface import Store, StoreUnavailable
 from comity.nodes.execution import state_lists
 from comity.nodes.execution.log_index import Incomplete
 from comity.nodes.execution.record_index import RecordIndex
-from comity.nodes.execution.state_lists import AT, PREFIX, StateLists
+from comity.nodes.execution.state_lists import AT, PREFIX, WAITING, RecordsWait, StateLists
 from tests.contracts import corridor as c
 from tests.contracts.crossings import CROSSED, DECLARED, RealLedger, check_signature
 
@@ -77,7 +77,7 @@ class Book(RealLedger):
             self.lists.added()
 
     def whole(self) -> StateLists:
-        while self.lists.catch_up():
+        while self.lists.catch_up() or self.lists.list_waiting():
             pass
         return self.lists
 
@@ -252,6 +252,98 @@ def test_a_gate_finds_a_movement_as_soon_as_it_has_reported_something_of_it(even
     new = set(rows_of(after, lambda _: None)).difference(rows_of(before, lambda _: None))
     assert [row.facets for row in new] == [(gate, "open")]
     assert deciding(after) != deciding(before), "or the lists would keep the rows of before"
+
+
+def crossing_with_records_waiting(monkeypatch: pytest.MonkeyPatch, most: int = 99) -> tuple[Book, Book]:
+    """Two ledgers of the same blocks: one has listed each record at once, the other has let all wait."""
+    books = Book(), Book()
+    for book, large in zip(books, (99, 1), strict=True):
+        monkeypatch.setattr(state_lists, "LARGE_BLOCK_RECORDS", large)
+        monkeypatch.setattr(state_lists, "WAITING_MAX_RECORDS", most)
+        book.whole()
+        book.send(*map(lodging, range(900, 905)), *DECLARED, *CROSSED)
+    return books
+
+
+def waiting(book: Book) -> list[str]:
+    return [key[len(WAITING) :].decode() for key in book.rows() if key.startswith(WAITING)]
+
+
+@pytest.mark.parametrize("restarted", [False, True])
+def test_no_page_is_given_while_records_wait_and_then_all_is_as_if_none_had(
+    monkeypatch: pytest.MonkeyPatch, restarted: bool
+) -> None:
+    at_once, late = crossing_with_records_waiting(monkeypatch)
+    monkeypatch.setattr(state_lists, "SLICE_RECORDS", 2)
+    assert (waiting(at_once), len(waiting(late))) == ([], 7)
+    more = True
+    while more:
+        lists = late.reopen() if restarted else late.lists
+        with pytest.raises(RecordsWait):
+            lists.page(MOVEMENTS, ((ALL,), ()), limit=1)
+        with pytest.raises(RecordsWait):
+            lists.count(MOVEMENTS, ((ALL,), ()), 1)
+        with pytest.raises(RecordsWait):
+            lists.trade("2020-01", "2099-12")
+        more = lists.list_waiting()
+    assert late.rows() == at_once.rows()
+    assert listed(late.lists, MOVEMENTS, ((ALL,), ())) == [f"escort/{c.MRN}"]
+
+
+def test_where_too_many_wait_those_are_listed_that_have_not_changed_for_longest(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    at_once, late = crossing_with_records_waiting(monkeypatch, most=3)
+    assert sorted(waiting(late)) == sorted(
+        [f"declaration/{c.make_ucr(904)}", f"declaration/{c.UCR}", f"escort/{c.MRN}"]
+    )
+    assert not late.lists.list_waiting()
+    assert late.rows() == at_once.rows()
+
+
+def test_no_record_waits_while_somebody_asks_and_small_blocks_list_those_that_do(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(state_lists, "LARGE_BLOCK_RECORDS", 2)
+    monkeypatch.setattr(state_lists, "ASKED_LATELY_BLOCKS", 2)
+    book, numbers = Book(), iter(range(700, 800))
+    book.whole().count(DUE, ((),), 1)
+    counts = []
+    for statements in (2, 2, 3, 1, 1):
+        book.block([book.sign(*lodging(next(numbers))) for _ in range(statements)])
+        counts.append(len(waiting(book)))
+    assert counts == [0, 0, 3, 1, 0]
+    facets: Facets = ((ALL,), (), (), (), ())
+    assert listed(book.lists, DECLARATIONS, facets) == book.expected(DECLARATIONS, facets)
+
+
+def test_a_block_that_is_on_the_disk_gives_no_page_without_its_records_before_memory_has_followed(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(state_lists, "LARGE_BLOCK_RECORDS", 1)
+    book = Book()
+    monkeypatch.setattr(book.whole(), "added", lambda: None)
+    book.send(lodging(700))
+    with pytest.raises(RecordsWait):
+        book.lists.count(DUE, ((),), 1)
+
+
+def test_records_go_on_waiting_if_the_disk_refuses_their_rows(monkeypatch: pytest.MonkeyPatch) -> None:
+    at_once, late = crossing_with_records_waiting(monkeypatch)
+    synced = []
+
+    def full(batch: object, sync: bool = True) -> None:
+        synced.append(sync)
+        raise StoreUnavailable("disk is full")
+
+    with monkeypatch.context() as disk:
+        disk.setattr(late.store, "write", full)
+        with pytest.raises(StoreUnavailable):
+            late.lists.list_waiting()
+    with pytest.raises(RecordsWait):
+        late.lists.count(DUE, ((),), 1)
+    assert not late.lists.list_waiting()
+    assert (late.rows(), synced) == (at_once.rows(), [True])
 
 
 def test_questions_of_no_form_are_refused() -> None:
