@@ -198,6 +198,7 @@ class Validator:
             applied=lambda: self.execution.applied,
             due_ms=lambda: self.execution.next_due_ms,
             on_garbage=self.offences.add,
+            all_final=lambda: self.finality.final_size >= self.chain.size,
         )
         self.snapshots = Snapshots(
             config,

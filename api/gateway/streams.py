@@ -5,7 +5,7 @@ again through another validator, which is safe because the ledger takes a statem
 statement submitted twice at the same time travels once and answers both.
 
 Statements go to the best stream (ready, then the leader itself, then the order of the configuration). What queues up
-while a message is being written travels in the next one: batches without a wait.
+while a message is being written travels in the next one. The longer answers take, the longer that one is gathered.
 """
 
 from __future__ import annotations
@@ -29,6 +29,8 @@ if TYPE_CHECKING:
 
 BATCH_MAX_STATEMENTS = 256
 BATCH_MAX_BYTES = 512 * 1024
+GATHER_PART = 0.25
+GATHER_MAX_S = 0.04
 CONNECT_TIMEOUT_S = 2.0
 STREAMS_DOWN_PATIENCE_S = 2.0
 SWEEP_INTERVAL_S = 0.1
@@ -227,6 +229,19 @@ class SubmitStreams:
                         size_bytes += len(item.raw)
                 if items:
                     await call.write(wire.SubmitRequest(items=items))
+                    if len(queue) < BATCH_MAX_STATEMENTS:
+                        await asyncio.sleep(self._gathering_s(lane))
+
+    def _gathering_s(self, lane: Lane) -> float:
+        """How long to gather for the next message: a message costs a validator as much as to execute a statement.
+
+        A part of what the oldest statement has waited for its answer: nothing where the validator keeps up.
+        """
+        oldest = next(iter(lane.in_flight.values()), None)
+        if oldest is None:
+            return 0.0
+        waited_s = asyncio.get_running_loop().time() - (oldest.deadline_s - self._timeout_s)
+        return min(GATHER_MAX_S, waited_s * GATHER_PART)
 
     async def _read(self, lane: Lane, call: Any, backoff: Backoff) -> None:
         async for reply in call:

@@ -205,7 +205,7 @@ class ValidatorPool:
                 await self._follow_again.wait()
                 continue
             try:
-                call = lane.stub.Follow(wire.FollowRequest())
+                call = lane.stub.Follow(wire.FollowRequest(final_only=True))
                 lane.follow_call = call
                 async for event in call:
                     backoff.reset()

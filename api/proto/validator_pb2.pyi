@@ -87,8 +87,10 @@ class Refused(_message.Message):
     def __init__(self, reason: _Optional[_Union[Refused.Reason, str]] = ..., code: _Optional[str] = ..., detail: _Optional[str] = ..., retry_after_ms: _Optional[int] = ..., missing_authorities: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class FollowRequest(_message.Message):
-    __slots__ = ()
-    def __init__(self) -> None: ...
+    __slots__ = ("final_only",)
+    FINAL_ONLY_FIELD_NUMBER: _ClassVar[int]
+    final_only: bool
+    def __init__(self, final_only: _Optional[bool] = ...) -> None: ...
 
 class LedgerEvent(_message.Message):
     __slots__ = ("grown", "final")

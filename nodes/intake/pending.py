@@ -96,7 +96,9 @@ class Proposals:
         applied: Callable[[], int],
         due_ms: Callable[[], int | None],
         on_garbage: Callable[[str, str], None] = lambda *_: None,
+        all_final: Callable[[], bool] = lambda: True,
     ) -> None:
+        self._all_final = all_final
         self._name = name
         self._ordering = ordering
         self._tuning = tuning
@@ -346,7 +348,7 @@ class Proposals:
             ):
                 left_s = self._proposed_s + self._interval_ms() / 1000 - self._clock.monotonic_s()
                 if left_s > 0:
-                    # Not all of it: it is less once the last block is executed.
+                    # Not all of it: it is less once the last block is final.
                     await asyncio.sleep(min(left_s, self._tuning.block_interval_ms / 1000))
                     continue
                 self._propose(self._take())
@@ -356,11 +358,12 @@ class Proposals:
 
         A block costs every validator some milliseconds whatever is in it: messages, a sync, a state root, signatures.
         So this time grows as the statements a second do, and the root is because the last block held what came in it.
-        Once all blocks are executed, the machines keep up: then half of the longest time is enough.
+        Once all blocks are final, the machines of both sides keep up: then half of the longest time is enough.
         """
         tuning = self._tuning
         crowded_ms = math.sqrt(self._last_count * CROWDED_MS_A_STATEMENT * tuning.block_interval_max_ms)
-        longest_ms = tuning.block_interval_max_ms if self._in_flight else tuning.block_interval_max_ms / 2
+        keep_up = not self._in_flight and self._all_final()
+        longest_ms = tuning.block_interval_max_ms / 2 if keep_up else tuning.block_interval_max_ms
         return max(tuning.block_interval_ms, min(crowded_ms, longest_ms))
 
     def _take(self) -> list[_Pending]:

@@ -161,7 +161,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
             changed = self._following.next_change
             chain = self._chain
             final = self._status.latest_final()
-            if chain.size != size:
+            if chain.size != size and not request.final_only:
                 size = chain.size
                 last = chain.last_block
                 grown = validator_pb2.Grown(

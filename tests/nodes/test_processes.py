@@ -13,10 +13,12 @@ import grpc
 import pytest
 
 from comity.api.proto import validator_pb2
+from comity.contracts.listed import ALL, PARTICIPANTS
 from comity.ledger.merkle import leaf_hash
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.policy import parse_policy
 from comity.ledger.tlog.proof import parse_proof, verify_proof
+from comity.nodes.execution.state_lists import SLICE_RECORDS
 from tests.nodes.network import (
     PATIENCE_S,
     Client,
@@ -247,6 +249,27 @@ async def test_killed_at_any_moment_a_validator_starts_from_its_disk_and_signs_t
         await wait_ready(network, ["cn-gacc-2"])
         assert await own_notes(processes, "cn-gacc-2") == notes
         assert set(processes.stop().values()) == {0}
+
+
+async def test_after_large_blocks_that_nobody_watched_the_first_list_has_every_record(tmp_path: Path) -> None:
+    async with running(tmp_path / "net") as processes:
+        network, signer = processes.network, Signer(processes.network)
+        sent = [signer.enrol() for _ in range(2 * SLICE_RECORDS + 1)]
+        async with Client(network, "kz-kgd-1") as client:
+            await submit_until_accepted(client, sent)
+        for name in ("kz-kgd-1", "cn-gacc-2"):
+            await all_final(network, name, [statement.id for statement in sent])
+        processes.kill("cn-gacc-2")
+        processes.start("cn-gacc-2")
+        await wait_ready(network, ["cn-gacc-2"])
+        facets = [validator_pb2.Facet(values=values) for values in ([ALL], ["truck"], [])]
+        for name in ("kz-kgd-1", "cn-gacc-2"):
+            async with Client(network, name) as client:
+                reply = await client.stub.List(validator_pb2.ListedQuery(list=PARTICIPANTS, facets=facets))
+                assert [each.key for each in reply.records] == sorted(f"registry/{each.sub}" for each in sent)
+                for final_only, first in ((False, "grown"), (True, "final")):
+                    events = client.stub.Follow(validator_pb2.FollowRequest(final_only=final_only))
+                    assert (await events.read()).WhichOneof("event") == first
 
 
 async def own_notes(processes: Processes, name: str) -> tuple[bytes, bytes]:

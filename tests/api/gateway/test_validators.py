@@ -9,6 +9,7 @@ from functools import partial
 
 import pytest
 
+from comity.api.gateway import streams
 from comity.api.gateway.answers import Accepted, Answer, Refused, Rejected, Unavailable
 from comity.api.gateway.config import ValidatorEndpoint
 from comity.api.gateway.lanes import HEALTH_MISSES_MAX
@@ -125,6 +126,26 @@ async def test_who_waits_and_fails_keeps_the_answer_from_nobody_else(pool: Valid
     pool.finality.when_final(11, told.set)
     pool.finality.advance(20, b"")
     assert told.is_set()
+
+
+async def test_while_an_answer_is_long_in_coming_statements_are_gathered_for_one_message(
+    pool: ValidatorPool, validators: list[FakeValidator], ledger: FakeLedger, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    gathered, sleep = asyncio.Event(), asyncio.sleep
+    await submit(pool, signed_statement().raw)
+    monkeypatch.setattr(streams, "GATHER_PART", 1e9)
+    monkeypatch.setattr(streams, "GATHER_MAX_S", 77)
+    monkeypatch.setattr(asyncio, "sleep", lambda seconds: gathered.wait() if seconds == 77 else sleep(seconds))
+    for validator in validators:
+        validator.answer_delay_s = 0.2
+    answers = []
+    for _ in range(6):
+        answers.append(asyncio.create_task(submit(pool, signed_statement().raw)))
+        await until(lambda: len(ledger.submissions) > 1)
+        await sleep(0.01)
+    gathered.set()
+    assert all(isinstance(each, Accepted) for each in await asyncio.gather(*answers))
+    assert [count for validator in validators for count in validator.batches] == [1, 1, 5]
 
 
 async def test_many_statements_travel_in_few_messages(pool: ValidatorPool, validators: list[FakeValidator]) -> None:

@@ -60,6 +60,7 @@ class Desk:
         self.due_ms: int | None = None
         self.answers: list[object] = []
         self.garbage: list[str] = []
+        self.all_final = True
         self.proposals = Proposals(
             "kz-kgd-1",
             self.order,
@@ -71,6 +72,7 @@ class Desk:
             applied=lambda: self.applied,
             due_ms=lambda: self.due_ms,
             on_garbage=lambda peer, _: self.garbage.append(peer),
+            all_final=lambda: self.all_final,
         )
 
     def _send(self, to: str, envelope: peer_pb2.Envelope) -> bool:
@@ -290,6 +292,15 @@ async def test_a_leader_that_keeps_up_waits_half_of_the_longest_time_at_most(sta
     await desk.run(0.05)
     desk.proposals.block_executed("kz-kgd-1", NOW_MS)
     assert desk.proposals._interval_ms() == pytest.approx(interval_ms, rel=0.01)
+
+
+async def test_blocks_stay_large_while_the_other_side_has_not_signed_the_last_one() -> None:
+    desk = Desk(tuning=Tuning())
+    desk.submit(*(b"%d" % number for number in range(400)))
+    await desk.run(0.05)
+    desk.proposals.block_executed("kz-kgd-1", NOW_MS)
+    desk.all_final = False
+    assert desk.proposals._interval_ms() == 120
 
 
 async def test_a_peer_that_forwards_what_it_did_not_check_is_named() -> None:
