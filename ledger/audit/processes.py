@@ -6,8 +6,10 @@ is killed, its work is done here. `ledger.audit.dask` does the same on a cluster
 
 from __future__ import annotations
 
+import atexit
 import gc
 import multiprocessing
+import os
 from collections import deque
 from collections.abc import Callable, Generator, Iterator, Sequence
 from concurrent.futures import Future, ProcessPoolExecutor
@@ -35,6 +37,8 @@ Result = TypeVar("Result")
 
 def _start_worker(keys: dict[bytes, bytes]) -> None:
     gc.set_threshold(WORKER_YOUNG_OBJECTS)
+    # It has no files, and its results are delivered by then. The audit would wait while it frees record after record.
+    atexit.register(os._exit, 0)
     _worker_keys[:] = [KnownKeys(keys)]
 
 
