@@ -67,6 +67,8 @@ class Transport(Protocol):
 
 # Free space that a snapshot on its way leaves alone: twice what the order, which has to go on meanwhile, asks for.
 STAGING_RESERVE_BYTES = 2 * DISK_RESERVE_BYTES
+# LevelDB merges tables from the fourth on. With this, an increment of 100,000 entries has three, and is never merged.
+STAGING_BUFFER_BYTES = 24 * 1024 * 1024
 
 
 class Server(Protocol):
@@ -92,7 +94,7 @@ class Environment:
 
     def open_staging(self, path: Path) -> Store:
         """As `open_store`, for what comes from others in any amount: it stops long before the order has no room."""
-        return open_checked(path, disk_reserve_bytes=STAGING_RESERVE_BYTES)
+        return open_checked(path, disk_reserve_bytes=STAGING_RESERVE_BYTES, buffer_bytes=STAGING_BUFFER_BYTES)
 
     def executor(self, threads: int, name: str) -> Executor:
         return ThreadPoolExecutor(threads, thread_name_prefix=name)

@@ -6,9 +6,9 @@ that is not the beginning of the cosigned log is noticed before the first piece 
 differ are hashed and written (`ledger.state.statechange`). All other checks are those of
 `ledger.chain.snapshot_building`, in the same order.
 
-Three of four keys that an entry brings are only there to find it by. Nobody looks before they are in the ledger, so
-those of full bundles wait in parcels: the chain that `finish` returns has entries and state, and is not to be asked
-where a statement is.
+Nobody looks for a statement before it is in the ledger. So those of full bundles wait in parcels, and so do the keys to
+find them by: the chain that `finish` returns has blocks, tree and state. Only where it goes beyond the final
+checkpoint, and has to be executed again, does it have the statements too.
 
 `take_over` folds a whole increment into the ledger, with nobody using it. First the head of the ledger goes, so that no
 program takes what is half done for a ledger; the new head comes last, synced. After a crash in between, `take_over`
@@ -17,19 +17,19 @@ begins again and comes to the same end.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 
 import cbor2
 
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.layout import HEAD, STATE, STATEMENT, TAKING_OVER, numbered_key
+from comity.ledger.chain.layout import ENTRY, HEAD, STATE, TAKING_OVER, numbered_key
 from comity.ledger.chain.snapshot_building import MAKING, PROGRESS, Progress, SnapshotBuilder, bundle_key
 from comity.ledger.errors import Misuse, UnknownDurableState
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, leaf_hash
 from comity.ledger.state.statechange import StateChange
 from comity.ledger.state.statepages import depth_of_hashes, part_hashes, usual_depth
 from comity.ledger.store.interface import Store
-from comity.ledger.store.overlay import OverlayStore, fold, write_in_batches
+from comity.ledger.store.overlay import OverlayStore, fold
 from comity.ledger.tlog.tiles import tile_path
 
 # Size and root of the ledger below.
@@ -37,6 +37,7 @@ BASE = MAKING + b"base"
 # + prefix of the keys in it + index of the bundle -> a CBOR map. Those of one prefix go into the ledger together, where
 # they then lie in few tables.
 PARCEL = MAKING + b"parcel/"
+UNPACK_BATCH_BYTES = 4 * 1024 * 1024
 
 
 def base_of(chain: Chain) -> bytes:
@@ -87,9 +88,14 @@ class IncrementBuilder(SnapshotBuilder):
         """What an earlier attempt has brought stays: the next one sets right whatever differs."""
         self._state = self._change = StateChange(self._store, STATE)
 
-    def _lookup_writes(self, bundle: int, lookups: dict[bytes, bytes]) -> Mapping[bytes, bytes]:
-        prefix = next(iter(lookups))[: len(STATEMENT)]
-        return {numbered_key(PARCEL + prefix, bundle): cbor2.dumps(lookups)}
+    def _statement_writes(self, bundle: int, records: dict[bytes, bytes]) -> Mapping[bytes, bytes]:
+        prefix = next(iter(records))[: len(ENTRY)]
+        return {numbered_key(PARCEL + prefix, bundle): cbor2.dumps(records)}
+
+    def finish(self) -> Chain:
+        if self.beyond_final:
+            _unpack(self._store.iterate(PARCEL + ENTRY, PARCEL + ENTRY + b"\xff"), self._store)
+        return super().finish()
 
     def state_parts(self) -> bytes:
         """The parts of the state that is here, to ask a sender with for those that differ."""
@@ -123,18 +129,27 @@ def take_over(ledger: Store, above: Store) -> None:
         ledger.write({HEAD: None, TAKING_OVER: base}, sync=True)
     elif begun != base:
         raise UnknownDurableState("another increment was being folded into the ledger")
-    write_in_batches(ledger, _unpacked(over))
+    _unpack(over.changes(PARCEL, PARCEL + b"\xff"), ledger)
     for start, stop in ((b"", HEAD), (HEAD + b"\x00", MAKING), (MAKING + b"\xff", b"\xff" * 64)):
         fold(over, ledger, start, stop)
     ledger.write({HEAD: head, TAKING_OVER: None}, sync=True)
 
 
-def _unpacked(over: OverlayStore) -> Iterator[tuple[bytes, bytes]]:
-    for key, parcel in over.changes(PARCEL, PARCEL + b"\xff"):
+def _unpack(parcels: Iterable[tuple[bytes, bytes | None]], into: Store) -> None:
+    """Write what is in the parcels, some at a time. Synced, for the reasons of `ledger.store.overlay.fold`."""
+    batch: dict[bytes, bytes] = {}
+    size = 0
+    for key, parcel in parcels:
         try:
-            lookups = cbor2.loads(parcel or b"")
+            records = cbor2.loads(parcel or b"")
         except cbor2.CBORDecodeError:
-            lookups = None
-        if not isinstance(lookups, dict):
+            records = None
+        if not isinstance(records, dict):
             raise UnknownDurableState(f"record {key.hex()} of the increment is no parcel of keys")
-        yield from lookups.items()
+        batch.update(records)
+        size += len(parcel or b"")
+        if size >= UNPACK_BATCH_BYTES:
+            into.write(batch, sync=True)
+            batch, size = {}, 0
+    if batch:
+        into.write(batch, sync=True)

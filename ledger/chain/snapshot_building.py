@@ -303,9 +303,9 @@ class SnapshotBuilder:
         found, expected = (_root_of_256(leaves), self.bundle_hash(index)) if full else (tile, descriptor.tail)
         if found != expected:
             raise Untrue("snapshot_bundle_differs", f"bundle {index} of the log is not that of the final checkpoint")
-        after, writes, lookups = self._take_entries(index * TILE_WIDTH, entries, leaves)
-        for each in lookups:
-            writes.update(self._lookup_writes(index, each) if full and each else each)
+        after, writes, of_statements = self._take_entries(index * TILE_WIDTH, entries, leaves)
+        for each in of_statements:
+            writes.update(self._statement_writes(index, each) if full and each else each)
         if full:
             at = replace(after, bundles=index + 1)
             writes[tile_key(0, index)] = tile
@@ -319,17 +319,18 @@ class SnapshotBuilder:
         if not full or (index + 1) * TILE_WIDTH == descriptor.size:
             self._end_entries(after.first, entries[-1])
 
-    def _lookup_writes(self, bundle: int, lookups: dict[bytes, bytes]) -> Mapping[bytes, bytes]:
-        """What to write for one of the ways to find the statements of a full bundle."""
-        return lookups
+    def _statement_writes(self, bundle: int, records: dict[bytes, bytes]) -> Mapping[bytes, bytes]:
+        """What to write for the statements of a full bundle, or for one of the ways to find them."""
+        return records
 
     def _take_entries(
         self, first: int, entries: Sequence[bytes], leaves: Sequence[bytes]
     ) -> tuple[Progress, dict[bytes, bytes], Sequence[dict[bytes, bytes]]]:
         """The writes for entries that are known to be the log's, as `Chain.append_block` makes them. Apart from the
-        others: those by which statements are found, by id, by `cti` and by subject.
+        others: the statements, and those by which they are found, by id, by `cti` and by subject.
         """
         writes: dict[bytes, bytes] = {}
+        statements: dict[bytes, bytes] = {}
         by_id: dict[bytes, bytes] = {}
         by_cti: dict[bytes, bytes] = {}
         by_subject: dict[bytes, bytes] = {}
@@ -337,18 +338,19 @@ class SnapshotBuilder:
         beyond_final = self.beyond_final
         for index, (raw, leaf) in enumerate(zip(entries, leaves, strict=True), first):
             number = index.to_bytes(8, "big")
+            if index and raw.startswith(STATEMENT_START):
+                if beyond_final:
+                    parse_statement(raw)
+                _, _, _, iss, sub, _, cti = parse_statement_header(raw)
+                statements[ENTRY + number] = raw
+                by_id[STATEMENT + leaf] = number
+                by_cti[cti_key(iss, cti)] = number
+                by_subject[subject_key(sub, index)] = b""
+                continue
             writes[ENTRY + number] = raw
             if index == 0:
                 if raw != self._genesis_raw:
                     raise Untrue("snapshot_of_another_log", "the log begins with another genesis record")
-                continue
-            if raw.startswith(STATEMENT_START):
-                if beyond_final:
-                    parse_statement(raw)
-                _, _, _, iss, sub, _, cti = parse_statement_header(raw)
-                by_id[STATEMENT + leaf] = number
-                by_cti[cti_key(iss, cti)] = number
-                by_subject[subject_key(sub, index)] = b""
                 continue
             entry = parse_entry(raw)
             if not isinstance(entry, BlockRecord):
@@ -359,7 +361,11 @@ class SnapshotBuilder:
             height, block_first, previous = entry.height, index + 1, leaf
             writes[numbered_key(BLOCK_BY_HEIGHT, entry.height)] = number
             writes[block_at_key(index)] = b""
-        return Progress(self._at.bundles, height, block_first, previous), writes, (by_id, by_cti, by_subject)
+        return (
+            Progress(self._at.bundles, height, block_first, previous),
+            writes,
+            (statements, by_id, by_cti, by_subject),
+        )
 
     def _end_entries(self, block_first: int, last: bytes) -> None:
         """All entries are here: does the log say the state that the descriptor promises?"""

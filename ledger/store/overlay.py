@@ -8,7 +8,7 @@ Does not: notice that the store below is written meanwhile. Hand in a view of it
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 
 from comity.ledger.errors import UnknownDurableState
 from comity.ledger.store.interface import Batch, Store, flush
@@ -88,19 +88,14 @@ def _merged(
 
 
 def fold(over: OverlayStore, into: Store, start: bytes = b"", stop: bytes = b"\xff" * 64) -> None:
-    """Write to a store what was written here under the keys ``start`` <= key < ``stop``."""
-    write_in_batches(into, over.changes(start, stop))
-
-
-def write_in_batches(into: Store, changes: Iterable[tuple[bytes, bytes | None]]) -> None:
-    """Write any number of changes to a store, a bounded batch at a time.
+    """Write to a store what was written here under the keys ``start`` <= key < ``stop``, a bounded batch at a time.
 
     Each is synced. Else a power cut could tear the log of a store that others rely on, which then cannot be opened; or
     lose an older log of LevelDB's, though what was written after it is there.
     """
     batch: dict[bytes, bytes | None] = {}
     size = 0
-    for key, value in changes:
+    for key, value in over.changes(start, stop):
         batch[key] = value
         size += len(key) + (len(value) if value else 0)
         if size >= FOLD_BATCH_BYTES:

@@ -3,7 +3,7 @@
 A session is one stream, and sends the ledger as it was when the session began (`ledger.chain.snapshot`). If that does
 not become final, it sends the newest state that did (`nodes.statesync.held_snapshot`). There are few sessions, one for
 each peer and one for each party, so one side cannot use up the room of the other. A thread reads some pieces, and then
-rests several times as long as the reading took, so that new statements are not delayed. A receiver that takes no more
+rests as long as the reading took, so that new statements are not delayed. A receiver that takes no more
 pieces loses its session.
 
 It also answers which position in the Raft log belongs to which block, from what was executed here. The ledger itself
@@ -37,7 +37,7 @@ BUNDLE_PIECE_BYTES = 256 * 1024
 # Read in one turn of the thread. Beside load, handing a turn over and back takes longer than reading one bundle.
 TURN_BYTES = 512 * 1024
 # Rest after each turn, as a multiple of the time it took.
-REST_FACTOR = 2
+REST_FACTOR = 1
 # How long a session waits for the present size to become final, and how often it looks.
 FINAL_WAIT_S = 15.0
 FINAL_POLL_S = 0.05

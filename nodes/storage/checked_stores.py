@@ -89,7 +89,13 @@ class _NumberedStore(CheckedStore):
         self._file.close()
 
 
-def open_checked(path: Path, *, name: Path | None = None, disk_reserve_bytes: int = DISK_RESERVE_BYTES) -> CheckedStore:
+def open_checked(
+    path: Path,
+    *,
+    name: Path | None = None,
+    disk_reserve_bytes: int = DISK_RESERVE_BYTES,
+    buffer_bytes: int | None = None,
+) -> CheckedStore:
     """`name` is the path to name in errors, if another. Raises StoreUnavailable, UnknownDurableState."""
     log = structlog.get_logger().bind(part="store", store=str(path))
     told_s = time.monotonic()
@@ -101,7 +107,7 @@ def open_checked(path: Path, *, name: Path | None = None, disk_reserve_bytes: in
             log.info("store_is_rewritten_with_checksums", records=records)
 
     # All validators write the same: with buffers of one size they would all merge their tables in the same second.
-    buffer_bytes = WRITE_BUFFER_BYTES + secrets.randbelow(WRITE_BUFFER_BYTES // 2)
+    buffer_bytes = buffer_bytes or WRITE_BUFFER_BYTES + secrets.randbelow(WRITE_BUFFER_BYTES // 2)
     below = LevelDBStore(path, disk_reserve_bytes=disk_reserve_bytes, buffer_bytes=buffer_bytes)
     try:
         return _NumberedStore(below, path, name or path, rewritten)

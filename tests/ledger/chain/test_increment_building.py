@@ -9,6 +9,7 @@ import pytest
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.increment_building import PARCEL, IncrementBuilder, is_taking_over, open_increment, take_over
 from comity.ledger.chain.layout import BLOCK_AT, HEAD
+from comity.ledger.chain.snapshot import SnapshotSource
 from comity.ledger.errors import LedgerError, UnknownDurableState, Untrue
 from comity.ledger.store.interface import Batch, MemoryStore
 from comity.ledger.store.overlay import OverlayStore
@@ -104,6 +105,24 @@ def test_no_ledger_comes_of_a_parcel_that_cannot_be_read(away, damaged):
     assert is_taking_over(ledger)
 
 
+def test_an_increment_that_goes_beyond_the_final_checkpoint_has_every_entry_to_be_executed_again() -> None:
+    away = Away(blocks=80)
+    world, ledger, above = away.world, away.ledger(), MemoryStore()
+    builder = away.builder(begun(ledger, above))
+    take(builder, [piece for piece in away.pieces(builder) if piece.kind != "state"][:-1])
+    world.grow(30, statements=9)
+    builder, source = away.builder(begun(ledger, above)), SnapshotSource(world.store)
+    assert builder.bundles > away.size // 256 + 1, "some came before, under a final checkpoint"
+    builder.begin(source.describe(world.chain, beyond=True), beyond=True)
+    take(builder, [Piece("hashes", each) for each in source.hashes(builder.bundles)])
+    take(builder, [Piece("bundle", each) for each in source.bundles(builder.bundles)])
+    take(builder, [Piece("state", each) for each in source.state()])
+    size = world.chain.size
+    assert list(builder.finish().entries(0, size)) == list(world.chain.entries(0, size))
+    take_over(ledger, above)
+    check(ledger, world)
+
+
 class Cut(MemoryStore):
     """Its power is cut at the n-th write; without a sync before, what was written last may be gone."""
 
@@ -120,6 +139,7 @@ def test_wherever_the_power_is_cut_the_old_ledger_or_the_new_one_comes_back(
     away: Away, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("comity.ledger.store.overlay.FOLD_BATCH_BYTES", 20_000)
+    monkeypatch.setattr("comity.ledger.chain.increment_building.UNPACK_BATCH_BYTES", 10_000)
     above = MemoryStore()
     builder = away.builder(begun(away.ledger(), above))
     take(builder, away.pieces(builder))

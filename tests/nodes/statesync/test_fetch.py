@@ -531,8 +531,8 @@ async def test_another_network_an_impossible_place_and_what_is_not_final_are_ref
     assert server.sessions == 0
 
 
-@pytest.mark.parametrize(("receiver_s", "rest_s"), [(0.0, 2.0), (0.5, 1.5), (5.0, 0.0)])
-async def test_a_sender_rests_twice_as_long_as_it_read_and_waiting_counts(world, monkeypatch, receiver_s, rest_s):
+@pytest.mark.parametrize(("receiver_s", "rest_s"), [(0.0, 1.0), (0.5, 0.5), (5.0, 0.0)])
+async def test_a_sender_rests_as_long_as_it_read_and_waiting_counts(world, monkeypatch, receiver_s, rest_s):
     passed_s, rests_s = [], []
 
     async def read_for_a_second(_executor, function, *arguments):
