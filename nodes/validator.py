@@ -421,6 +421,7 @@ class Validator:
             (self._exchange_for_ever(), "exchange"),
             (self.applying.keep_index(), "log index"),
             (self.applying.keep_lists(self.stores.state_lists), "state lists"),
+            (self.applying.list_when_asked(self.stores.state_lists), "records that wait"),
         ):
             self._spawn(run, name)
         self._log.info("started", size=self.chain.size, height=self.chain.height, applied=self.chain.applied)

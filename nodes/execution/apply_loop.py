@@ -63,6 +63,8 @@ class Applying:
         self._hand_over = hand_over
         self._log = structlog.get_logger().bind(part="validator")
         self._recent_s = 0.0
+        self._lists_asked = asyncio.Event()
+        self._listed = asyncio.Event()
         # Execution and signing are never in two threads at once.
         self.executing = asyncio.Lock()
         self.disk_trouble: str | None = None
@@ -153,14 +155,27 @@ class Applying:
         """Make the lists of the records whole, in the same way."""
         await self._keep_up(lists, "state lists")
 
-    async def list_waiting(self, lists: StateLists) -> None:
-        """Somebody asks: list the records that wait, between blocks. If the disk refuses, they go on waiting."""
+    async def list_when_asked(self, lists: StateLists) -> None:
+        """List the records that wait, between blocks. If the disk refuses, they go on waiting.
+
+        Not in the task of whoever asks: that ends when the caller hangs up, and would leave a thread without the lock.
+        """
         loop = asyncio.get_running_loop()
-        with contextlib.suppress(StoreUnavailable):
-            more = True
-            while more:
-                async with self.executing:
-                    more = await loop.run_in_executor(self._thread, lists.list_waiting)
+        while True:
+            await self._lists_asked.wait()
+            with contextlib.suppress(StoreUnavailable):
+                more = True
+                while more:
+                    async with self.executing:
+                        more = await loop.run_in_executor(self._thread, lists.list_waiting)
+            self._lists_asked.clear()
+            self._listed.set()
+            self._listed = asyncio.Event()
+
+    async def list_waiting(self) -> None:
+        """Ask `list_when_asked`, and wait until it has done what it can."""
+        self._lists_asked.set()
+        await self._listed.wait()
 
     async def _keep_up(self, index: Derived, part: str) -> None:
         in_thread = partial(asyncio.get_running_loop().run_in_executor, self._thread)

@@ -112,7 +112,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         proving: Proving,
         reading: Executor,
         state_lists: StateLists,
-        list_waiting: Callable[[StateLists], Awaitable[None]],
+        list_waiting: Callable[[], Awaitable[None]],
     ) -> None:
         """`reading`: a thread for reads that take long. Whoever closes the ledger waits for it first."""
         self._list_waiting = list_waiting
@@ -345,7 +345,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         try:
             return await self._whole(read, context)
         except RecordsWait:
-            await self._list_waiting(self._state_lists)
+            await self._list_waiting()
             return await self._whole(read, context)
 
     def _listed(self, request: validator_pb2.ListedQuery) -> validator_pb2.ListedReply:

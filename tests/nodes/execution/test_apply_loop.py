@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import threading
 from concurrent.futures import ThreadPoolExecutor
 from types import SimpleNamespace
 from typing import Any
@@ -72,3 +73,32 @@ async def test_blocks_that_wait_come_before_an_index_unless_none_will_be_execute
         task = asyncio.create_task(applying.keep_index() if what == "index" else applying.keep_lists(index))
         assert await asyncio.wait_for(made_after, 30) == (0 if halted else 25)
         task.cancel()
+
+
+async def test_no_block_is_executed_beside_the_listing_though_whoever_asked_for_it_hangs_up() -> None:
+    begun, go_on, slices = threading.Event(), threading.Event(), iter([True, False])
+
+    def list_waiting():
+        begun.set()
+        go_on.wait(30)
+        more = next(slices, None)
+        if more is None:
+            raise StoreUnavailable("disk is full")
+        return more
+
+    unused = dict.fromkeys(("clock", "quick_max_bytes", "absorb", "halt", "halted", "hand_over"))
+    with ThreadPoolExecutor(1) as thread:
+        applying = Applying(None, None, None, None, thread=thread, **unused)
+        listing = asyncio.create_task(applying.list_when_asked(SimpleNamespace(list_waiting=list_waiting)))
+        impatient, patient = (asyncio.create_task(applying.list_waiting()) for _ in range(2))
+        await asyncio.to_thread(begun.wait, 30)
+        impatient.cancel()
+        await asyncio.wait([impatient])
+        assert (applying.executing.locked(), patient.done()) == (True, False)
+        go_on.set()
+        await asyncio.wait_for(patient, 30)
+        assert list(slices) == []
+        # A disk that refuses keeps nobody waiting, and ends nothing.
+        await asyncio.wait_for(applying.list_waiting(), 30)
+        assert not listing.done()
+        listing.cancel()
