@@ -104,9 +104,12 @@ export const decision = {
     const trouble = make("p", { class: "bad", role: "alert" });
     const form = make("form", { novalidate: true });
     const keeping = draftOf(draftKey, () => { kept.textContent = ""; });
-    const changed = () => {
+    const changed = async () => {
+      // Hidden, not emptied: the line keeps its room.
+      kept.style.visibility = "hidden";
+      if (!(await keeping.keep(values))) return;
       kept.textContent = t("sign.draft");
-      void keeping.keep(values);
+      kept.style.visibility = "";
     };
     const giveUp = () => void keeping.drop();
     const asksSeals = record && needsSeals(kind, record);

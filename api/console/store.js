@@ -32,11 +32,16 @@ export const keep = (name, key, value) => run(name, "readwrite", (store) => stor
 export const drop = (name, key) => run(name, "readwrite", (store) => store.delete(key));
 
 // What is typed into a form, kept in the order in which it changes. What cannot be kept, as a photo on a card that was
-// taken out, holds up neither what is typed next nor what is signed: `failed()` is told. Each call ends with its change.
+// taken out, holds up neither what is typed next nor what is signed: `failed()` is told. Each call ends with its change;
+// `keep` with true if that is on the disk and no other waits.
 export function draftOf(key, failed) {
   let last = Promise.resolve();
   const then = (change) => (last = last.then(change).catch(failed));
-  return { keep: (values) => then(() => keep("drafts", key, values)), drop: () => then(() => drop("drafts", key)) };
+  const keepNewest = async (values) => {
+    const mine = then(() => keep("drafts", key, values).then(() => true));
+    return (await mine) === true && mine === last;
+  };
+  return { keep: keepNewest, drop: () => then(() => drop("drafts", key)) };
 }
 
 // What was typed and never signed may name people: it goes with whoever typed it, and with what it is about.

@@ -66,8 +66,12 @@ def test_a_seal_that_broke_is_there_for_the_side_that_has_the_truck_and_an_offic
     for pressed in ("[data-add=seals]", ".item > button.quiet"):  # the form is whole again
         officer.click(pressed)
     officer.until("!document.querySelector('.item') && document.querySelector('[data-add=seals]')")
+    says_kept = "document.querySelector('form [role=status]').innerText !== ''"
+    officer.until(says_kept)
+    typing = "document.querySelector('textarea[name=note]').dispatchEvent(new Event('input', {bubbles: true}))"
+    assert officer.run(f"({typing}, {says_kept})") is False, "not before the disk has it"
     officer.type("textarea[name=note]", "Проверено на посту")
-    officer.until("document.querySelector('form [role=status]').innerText !== ''")
+    officer.until(says_kept)
     officer.ask("Page.reload")
     officer.until("document.querySelector('textarea[name=note]')?.value === 'Проверено на посту'")
     officer.click("[data-add=seals]")
