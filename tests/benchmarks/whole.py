@@ -215,7 +215,8 @@ async def _latency(run: _Run, per_s: int, streams: bool, *, mixed: bool = False)
     """The percentiles, and how they came about."""
     validators = {each.name: each.http_address for each in run.network.network.validators}
     before = await read_all(validators)
-    result, usage = await _paced_load(run, per_s, run.scale.latency_s, streams, mixed=mixed)
+    statements = await _signed_for(run, per_s, run.scale.latency_s, mixed=mixed)
+    result, usage = await _paced_load(run, statements, per_s, streams)
     after = await read_all(validators)
     if not result.milliseconds:
         raise LoadFailed(f"latency: no statement became final: {dict(result.outcomes)}")
@@ -244,13 +245,17 @@ def _merges(run: _Run, since_s: float) -> dict[str, list[Span]]:
     return found
 
 
+async def _signed_for(run: _Run, per_s: int, seconds: int, *, mixed: bool = False) -> list[bytes]:
+    """Enough for so long and a second of warming up. Signing takes every core: nothing is measured meanwhile."""
+    rounds = -(-per_s * (seconds + 1) // run.scale.lanes)
+    return await asyncio.to_thread(run.workload.rounds, rounds, mixed=mixed)
+
+
 async def _paced_load(
-    run: _Run, per_s: int, seconds: int, streams: bool, *, mixed: bool = False
+    run: _Run, statements: Sequence[bytes], per_s: int, streams: bool
 ) -> tuple[Latencies, dict[str, float]]:
     """Statements at a fixed rate, each waited for until it is final."""
     warm_up = per_s
-    rounds = -(-(per_s * seconds + warm_up) // run.scale.lanes)
-    statements = await asyncio.to_thread(run.workload.rounds, rounds, mixed=mixed)
     gateways = [gateway.http_address for gateway in run.network.network.gateways]
     headers = "Content-Type: application/cose\r\n"
     requests = [
@@ -288,7 +293,8 @@ async def _proofs(run: _Run) -> dict[str, Any]:
         target = f"/v1/statements/{statement_id}/proof"
         requests.append(Request(gateways[number % len(gateways)], "GET", target, b"", headers))
     idle = await run_paced(requests, scale.proofs_per_s, _judge_proof, FETCHED, scale.proofs_per_s)
-    load = asyncio.create_task(_paced_load(run, scale.latency_per_s, scale.proofs_s + 1, scale.streams))
+    statements = await _signed_for(run, scale.latency_per_s, scale.proofs_s + 1)
+    load = asyncio.create_task(_paced_load(run, statements, scale.latency_per_s, scale.streams))
     busy = await run_paced(requests, scale.proofs_per_s, _judge_proof, FETCHED, scale.proofs_per_s)
     beside, _ = await load
     if not idle.milliseconds or not busy.milliseconds:
