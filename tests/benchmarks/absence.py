@@ -254,6 +254,7 @@ def measure(rounds: int, directory: Path, *, network: bool) -> dict[str, Any]:
     if network:
         for each in others[:-1]:
             copy_ledger(made, data, each.name)
+        os.sync()  # or the validators' syncs would wait for these copies
         report["network"] = asyncio.run(measure_network(Processes(made), others[-1].name, away))
     report["load_average_after"] = os.getloadavg()
     return report

@@ -159,6 +159,10 @@ def measure_blocks(statements: int, lanes: int = LANES, processes: int = 0, *, l
             for each, seconds in executor.execute(blocks).items():
                 spent[each] += seconds
             done += len(raws)
+        asked_s = time.perf_counter()
+        while executor.lists is not None and executor.lists.list_waiting():
+            pass
+        listed_s = time.perf_counter() - asked_s
         executor.close()
     return {
         "statements": done,
@@ -166,6 +170,7 @@ def measure_blocks(statements: int, lanes: int = LANES, processes: int = 0, *, l
         "execution_thread_us": round(spent["thread_s"] / done * 1e6, 1),
         "process_us": round(spent["process_s"] / done * 1e6, 1),
         "checking_processes_us": round(spent["others_s"] / done * 1e6, 1),
+        "first_list_waits_ms": round(listed_s * 1000),
         "bare_check_us": round(sorted(bare)[len(bare) // 2], 1),
     }
 

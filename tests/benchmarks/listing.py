@@ -143,10 +143,8 @@ def measure_beside(records: int, statements_a_second: int, folder: Path) -> dict
 
     assert own.lists is not None
     assert other.lists is not None
-    began_s = time.perf_counter()
     while own.lists.list_waiting():
         pass
-    sys.stdout.write(f"the first question after large blocks waits {(time.perf_counter() - began_s) * 1000:.0f} ms\n")
     found: dict[str, tuple[float, ...]] = dict.fromkeys(QUESTIONS, ())
     load = threading.Thread(target=go_on)
     for is_loaded in (False, True):
