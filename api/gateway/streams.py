@@ -233,9 +233,9 @@ class SubmitStreams:
                         await asyncio.sleep(self._gathering_s(lane))
 
     def _gathering_s(self, lane: Lane) -> float:
-        """How long to gather for the next message: a message costs a validator as much as to execute a statement.
+        """How long to gather for the next message: each costs a validator processor time, whatever it holds.
 
-        A part of what the oldest statement has waited for its answer: nothing where the validator keeps up.
+        A part of what the oldest statement has waited for its answer: little where the validator keeps up.
         """
         oldest = next(iter(lane.in_flight.values()), None)
         if oldest is None:

@@ -7,8 +7,8 @@ Promises: the time for a page depends on the page, not on the number of records.
 changes its rows, or notes that it waits for them; no page is given while a record waits. If the lists are missing,
 incomplete or of another version, they are made again between blocks, and answer nothing until they are complete.
 
-Records wait only while blocks are large and nobody has asked lately. A crossing changes its rows a dozen times, and
-where nobody looks, the last time is enough.
+Records wait only while blocks are large and nobody has asked lately. A crossing changes its rows again and again,
+and where nobody looks, the last time is enough.
 
 Only the executing thread may call `additions`, `catch_up` and `list_waiting`. Any thread may call the rest.
 

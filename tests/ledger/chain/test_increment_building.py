@@ -124,11 +124,12 @@ def test_an_increment_that_goes_beyond_the_final_checkpoint_has_every_entry_to_b
 
 
 class Cut(MemoryStore):
-    """Its power is cut at the n-th write; without a sync before, what was written last may be gone."""
+    """Its power is cut at the n-th write. It takes none without a sync."""
 
     writes_left = -1
 
     def write(self, batch: Batch, sync: bool = True) -> None:
+        assert sync, "or a cut could lose this and keep the head that comes after it"
         if self.writes_left == 0:
             raise RuntimeError("the power is cut")
         self.writes_left -= 1
