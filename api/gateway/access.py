@@ -28,6 +28,8 @@ import asyncio
 import time
 from collections import OrderedDict
 from collections.abc import Awaitable, Callable, Iterable, Sequence
+from dataclasses import replace
+from functools import partial
 from typing import Generic, NamedTuple, TypeVar
 
 from comity.api.gateway.viewers import DEVICES as DEVICES  # these four stood here before
@@ -100,11 +102,37 @@ class ShortMemory(Generic[V]):
         self._values.pop(key, None)
 
 
+class _Answer(Generic[V]):
+    """A question that is asked when its answer is first needed. All who need it share it, unless it has failed."""
+
+    def __init__(self, ask: Callable[[], Awaitable[V]]) -> None:
+        self._ask = ask
+        self._asked: asyncio.Future[V] | None = None
+
+    async def get(self) -> V:
+        asked = self._asked
+        if asked is None or (asked.done() and (asked.cancelled() or asked.exception() is not None)):
+            asked = self._asked = asyncio.ensure_future(self._ask())
+        # One who leaves must not take the answer away from the others.
+        return await asyncio.shield(asked)
+
+
+class _Whose(NamedTuple):
+    """Whose own a record is: those whom it names itself, and all of them, for which other records are read."""
+
+    named: Viewers
+    all: _Answer[Viewers] | None = None
+
+    async def include(self, principal: Principal) -> bool:
+        """Most who ask are named, and cost no further question."""
+        return self.named.include(principal) or (self.all is not None and (await self.all.get()).include(principal))
+
+
 class _Asked(NamedTuple):
-    """A question after the viewers of a record, which all share who ask at once; `size`: what was final before it."""
+    """A question after the viewers of a record; `size`: what was final before it."""
 
     size: int
-    viewers: asyncio.Future[Viewers]
+    whose: _Answer[_Whose]
 
 
 class Access:
@@ -212,7 +240,7 @@ class Access:
         contract = kind_parts(kind)[0]
         if issuer == principal.id and principal.roles & SIGNERS.get(kind, principal.roles):
             is_sold = bool(principal.roles & SOLD) and contract == "escort"
-            return not is_sold or not (await self._viewers_of(contract, subject, index)).were_before(principal)
+            return not is_sold or not (await self._whose(contract, subject, index)).named.were_before(principal)
         return contract_of(contract) is not None and await self.may_see_record(principal, contract, subject, index)
 
     async def may_see_record(self, principal: Principal, contract: str, subject: str, index: int = -1) -> bool:
@@ -221,40 +249,37 @@ class Access:
             return True
         if contract == "registry":  # no look-up: a participant is visible to itself alone
             return subject == principal.id
-        return (await self._viewers_of(contract, subject, index)).include(principal)
+        return await (await self._whose(contract, subject, index)).include(principal)
 
     async def may_see_declaration(self, principal: Principal, ucr: str) -> bool:
-        return principal.sees_all or (await self._viewers_of("declaration", ucr)).include(principal)
+        return await self.may_see_record(principal, "declaration", ucr)
 
     async def may_see_movement(self, principal: Principal, mrn: str) -> bool:
-        return principal.sees_all or (await self._viewers_of("escort", mrn)).include(principal)
+        return await self.may_see_record(principal, "escort", mrn)
 
-    async def _viewers_of(self, contract: str, subject: str, index: int = -1) -> Viewers:
+    async def _whose(self, contract: str, subject: str, index: int) -> _Whose:
         """Those whose own it is, by a state that has entry `index`."""
         key = f"{contract}/{subject}"
         asked = self._viewers.get(key)
         if asked is None or asked.size <= index:
-            asked = _Asked(self._final_size(), asyncio.ensure_future(self._ask_for_viewers(contract, subject)))
+            asked = _Asked(self._final_size(), _Answer(partial(self._ask_whose, contract, subject)))
             self._viewers.put(key, asked)
-        try:
-            # One who leaves must not take the answer away from the others.
-            return await asyncio.shield(asked.viewers)
-        except BaseException:
-            if asked.viewers.done() and self._viewers.get(key) is asked:
-                self._viewers.forget(key)
-            raise
+        return await asked.whose.get()
 
-    async def _ask_for_viewers(self, contract: str, subject: str) -> Viewers:
+    async def _ask_whose(self, contract: str, subject: str) -> _Whose:
         key = f"{contract}/{subject}"
         raw = (await self._records([key])).get(key)
         if raw is None:
-            return Viewers()
+            return _Whose(Viewers())
         record_type, record = read_record(contract, raw)
         if contract == "escort":  # the declarants of what it carries stand in other records
-            return await self.movement_viewers(record)
-        if contract == "declaration":
-            return (await self.declarations_viewers([record]))[0]
-        return Viewers(record_type.visible_to(record))
+            return _Whose(_named_by_movement(record), _Answer(partial(self.movement_viewers, record)))
+        if contract == "declaration":  # and so do the successors of its declarant
+            return _Whose(_named_by_declaration(record), _Answer(partial(self._declaration_viewers, record)))
+        return _Whose(Viewers(record_type.visible_to(record)))
+
+    async def _declaration_viewers(self, declaration: Declaration) -> Viewers:
+        return (await self.declarations_viewers([declaration]))[0]
 
     async def _successors(self, participants: Iterable[str]) -> dict[str, frozenset[str]]:
         """Who acts for each of these participants: their successors, and those of them, in few questions."""
@@ -276,10 +301,7 @@ class Access:
     async def declarations_viewers(self, declarations: Sequence[Declaration]) -> list[Viewers]:
         """Of each its declarant, who acts in the declarant's place, and its carrier."""
         successors = await self._successors({each.declarant for each in declarations})
-        return [
-            Viewers(successors[each.declarant].union(filter(None, (each.declarant, each.carrier))))
-            for each in declarations
-        ]
+        return [Viewers(_named_by_declaration(each).ids | successors[each.declarant]) for each in declarations]
 
     async def movement_viewers(self, movement: Movement) -> Viewers:
         """The parties of a movement, the declarants of what it carries or carried, and the terminals it waits for."""
@@ -296,15 +318,23 @@ class Access:
         viewers = []
         for movement in movements:
             own = frozenset(filter(None, (declarants.get(f"declaration/{ucr}") for ucr in movement.came_with())))
-            ids = movement_members(movement).union(own, *(successors[each] for each in own))
-            viewers.append(Viewers(ids, terminals_at_work(movement), movement_speakers(movement), parted(movement)))
+            named = _named_by_movement(movement)
+            viewers.append(replace(named, ids=named.ids.union(own, *(successors[each] for each in own))))
         return viewers
+
+
+def _named_by_movement(movement: Movement) -> Viewers:
+    members, speakers = movement_members(movement), movement_speakers(movement)
+    return Viewers(members, terminals_at_work(movement), speakers, parted(movement))
+
+
+def _named_by_declaration(declaration: Declaration) -> Viewers:
+    return Viewers(frozenset(filter(None, (declaration.declarant, declaration.carrier))))
 
 
 def declaration_viewers(raw: bytes) -> Viewers:
     """Declarant and carrier, without who acts in the declarant's place: that stands in other records."""
-    declaration = read_record("declaration", raw)[1]
-    return Viewers(frozenset(filter(None, (declaration.declarant, declaration.carrier))))
+    return _named_by_declaration(read_record("declaration", raw)[1])
 
 
 def principal_of(participant: Participant, kid: bytes) -> Principal:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import base64
 import hashlib
 import hmac
@@ -49,10 +50,13 @@ class Asking:
         self.people = enrol_people(self.ledger)
         self.now_s = time.time()
         self.questions = 0
+        self.failing = -1  # the question that is not answered
         self.access = Access(ORIGIN, self.records, lambda: self.now_s)
 
     async def records(self, keys: Any) -> dict[str, bytes]:
         self.questions += 1
+        if self.questions == self.failing:
+            raise Problem("validators_unreachable")
         return {key: self.ledger.records[key] for key in keys if key in self.ledger.records}
 
     async def refused(self, token: str) -> str:
@@ -315,6 +319,45 @@ async def test_a_movement_stays_that_of_a_declarant_whose_goods_are_no_longer_on
         assert {each["mrn"] for each in listed} == own
         answered = [(await running.http.get(f"/v1/movements/{mrn}", headers=headers)).status_code for mrn in MRNS[:2]]
         assert answered == [200 if mrn in own else 404 for mrn in MRNS[:2]]
+
+
+async def test_whom_a_movement_names_costs_one_question_and_its_declarants_are_asked_for_once(asking: Asking) -> None:
+    record = movement(MRNS[0])
+    put_declaration(asking.ledger, declaration(UCR, DECLARANT))
+    put_movement(asking.ledger, record)
+    carrier, declarant = [await _asks(asking, who) for who in (record.plan.carrier, DECLARANT)]
+    stranger = replace(declarant, id="kz/declarant/stranger")
+    asking.questions = 0
+    assert await asking.access.may_see_movement(carrier, MRNS[0])
+    assert asking.questions == 1
+    together = [asking.access.may_see_movement(who, MRNS[0]) for who in (declarant, stranger, declarant)]
+    assert await asyncio.gather(*together) == [True, False, True]
+    assert asking.questions == 3  # its declarations, and the successors of their declarants
+
+
+async def test_who_is_no_declarant_of_a_movement_any_more_is_refused_within_seconds(asking: Asking) -> None:
+    """Also where the declarants were asked for later than the movement."""
+    record = movement(MRNS[0])
+    put_declaration(asking.ledger, declaration(UCR, DECLARANT))
+    put_movement(asking.ledger, record)
+    carrier, declarant = [await _asks(asking, who) for who in (record.plan.carrier, DECLARANT)]
+    assert await asking.access.may_see_movement(carrier, MRNS[0])
+    put_movement(asking.ledger, replace(record, plan=replace(record.plan, declarations=((OTHER_UCR, 1),))))
+    asking.now_s += 0.9 * REMEMBERED_S
+    assert await asking.access.may_see_movement(declarant, MRNS[0])
+    asking.now_s += 0.2 * REMEMBERED_S
+    assert not await asking.access.may_see_movement(declarant, MRNS[0])
+
+
+@pytest.mark.parametrize("failing", [1, 2, 3])
+async def test_a_question_that_failed_is_asked_again(asking: Asking, failing: int) -> None:
+    put_declaration(asking.ledger, declaration(UCR, DECLARANT))
+    put_movement(asking.ledger, movement(MRNS[0]))
+    declarant = await _asks(asking, DECLARANT)
+    asking.questions, asking.failing = 0, failing
+    with pytest.raises(Problem):
+        await asking.access.may_see_movement(declarant, MRNS[0])
+    assert await asking.access.may_see_movement(declarant, MRNS[0])
 
 
 async def test_what_a_terminal_or_seal_took_part_in_is_its_own(asking: Asking) -> None:
