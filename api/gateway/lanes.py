@@ -39,21 +39,22 @@ CHANNEL_OPTIONS: tuple[tuple[str, Any], ...] = (
 )
 
 Callback = Callable[[Answer], None]
+# One for all: every question has a back-off, and few of them ever need it.
+_JITTER = random.Random()
 
 
 class Backoff:
     """Full jitter over a doubling bound, so that many who lost one validator do not come back at one instant."""
 
-    __slots__ = ("_bound_s", "_random")
+    __slots__ = ("_bound_s",)
 
     def __init__(self) -> None:
         self._bound_s = BACKOFF_FIRST_S
-        self._random = random.Random()
 
     def next_s(self) -> float:
         bound_s = self._bound_s
         self._bound_s = min(BACKOFF_MAX_S, bound_s * 2)
-        return self._random.uniform(bound_s / 2, bound_s)
+        return _JITTER.uniform(bound_s / 2, bound_s)
 
     def reset(self) -> None:
         self._bound_s = BACKOFF_FIRST_S
@@ -82,7 +83,7 @@ class Lane:
         self.stub = service.ValidatorStub(channel)
         self.up = False
         self.misses = 0
-        self.ahead = 0
+        self.ahead_until_s = float("-inf")
         self.status: wire.ValidatorStatus | None = None
         self.queue: deque[InFlight] = deque()
         self.wake = asyncio.Event()

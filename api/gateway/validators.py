@@ -39,7 +39,8 @@ from comity.contracts.documents.crossing_pass import parse_pass
 
 HEALTH_INTERVAL_S = 1.0
 HEALTH_TIMEOUT_S = 2.0
-AHEAD_TIMES_MAX = 3
+# For so long a validator is followed as well once it knew more than the best one had said.
+FOLLOW_AHEAD_S = 30.0
 # A change of the membership is ordered, committed and perhaps left in two steps before it is answered.
 CHANGE_TIMEOUT_S = 15.0
 INDEX_RETRY_AFTER_MS = 5_000
@@ -109,7 +110,7 @@ class ValidatorPool:
         """Begins connecting; returns at once. Statements submitted meanwhile wait for the first stream."""
         for lane in self._lanes:
             self._spawn(partial(self._run_health, lane), f"health {lane.name}")
-        self._spawn(self._run_follow, "follow")
+            self._spawn(partial(self._run_follow, lane), f"follow {lane.name}")
         self._spawn(self._proof_questions.run, "proofs")
         for run, name in self.streams.tasks():
             self._spawn(run, name)
@@ -164,15 +165,15 @@ class ValidatorPool:
     # ---- health, finality, time-outs
 
     async def _run_health(self, lane: Lane) -> None:
+        said_before = 0
         while True:
             try:
                 lane.status = await lane.stub.GetStatus(wire.StatusQuery(), timeout=HEALTH_TIMEOUT_S)
+                lane.misses = 0
                 self.unreachable.reached(lane.name)
-                if lane.misses:
-                    # Its stream may have been open again before it answered here: only now can it be followed.
-                    lane.misses = 0
-                    self._follow_again.set()
-                self._reconsider_following(lane)
+                if said_before > self.finality.size:  # those that are followed have had time enough to say it too
+                    lane.ahead_until_s = asyncio.get_running_loop().time() + FOLLOW_AHEAD_S
+                said_before = lane.status.final_size
             except grpc.aio.AioRpcError as error:
                 lane.misses += 1
                 if lane.misses >= HEALTH_MISSES_MAX:
@@ -180,27 +181,26 @@ class ValidatorPool:
                     self.unreachable.failed(lane.name, address, detail_of(error), asyncio.get_running_loop().time())
                 if lane.misses == HEALTH_MISSES_MAX:
                     _cancel(lane.submit_call)
-                    _cancel(lane.follow_call)
+            self._reconsider_following()
             await asyncio.sleep(HEALTH_INTERVAL_S)
 
-    def _reconsider_following(self, lane: Lane) -> None:
-        """Leaves a validator whose news are old when another has newer ones."""
-        status = lane.status
-        if status is None or lane.follow_call is not None or status.final_size <= self.finality.size:
-            lane.ahead = 0
-            return
-        lane.ahead += 1
-        if lane.ahead < AHEAD_TIMES_MAX:
-            return  # the news may be on the way
-        for other in self._lanes:
-            if other.follow_call is not None and other.status and other.status.final_size < status.final_size:
-                _cancel(other.follow_call)
+    def _is_to_follow(self, lane: Lane) -> bool:
+        """The one that statements go to, so that no answer waits for a second validator; and one that knew more."""
+        if not lane.up or lane.misses >= HEALTH_MISSES_MAX:
+            return False
+        return lane is self._ranked()[0] or asyncio.get_running_loop().time() < lane.ahead_until_s
 
-    async def _run_follow(self) -> None:
+    def _reconsider_following(self) -> None:
+        for lane in self._lanes:
+            if not self._is_to_follow(lane):
+                _cancel(lane.follow_call)
+        self._follow_again.set()
+
+    async def _run_follow(self, lane: Lane) -> None:
+        """Hears from one validator what becomes final, whenever it is one to follow."""
         backoff = Backoff()
         while True:
-            lane = self._best_to_follow()
-            if lane is None:
+            if not self._is_to_follow(lane):
                 self._follow_again.clear()
                 await self._follow_again.wait()
                 continue
@@ -220,13 +220,7 @@ class ValidatorPool:
                 _cancel(lane.follow_call)
                 lane.follow_call = None
             await asyncio.sleep(backoff.next_s())
-
-    def _best_to_follow(self) -> Lane | None:
-        """The validator that knows of the newest final checkpoint, among those that answer."""
-        answering = [lane for lane in self._ranked() if lane.up and lane.misses < HEALTH_MISSES_MAX]
-        if not answering:
-            return None
-        return max(answering, key=lambda lane: lane.status.final_size if lane.status else 0)
+            self._follow_again.set()  # another may be the best by now
 
     # ---- questions
 

@@ -141,6 +141,8 @@ class FakeValidator(service.ValidatorServicer):
         self.ready = True
         self.silent = False  # takes statements, orders them, says nothing
         self.deaf = False  # answers no status
+        self.keeps_finality_to_itself = False  # tells its followers nothing
+        self.followers = 0
         self.no_leader = False
         self.holds_proofs: asyncio.Event | None = None  # answers many at once when this is set
         self.proofs_asked: list[int] = []  # how many each time
@@ -225,13 +227,17 @@ class FakeValidator(service.ValidatorServicer):
     async def Follow(self, request: wire.FollowRequest, context: Any) -> AsyncIterator[wire.LedgerEvent]:
         self.calls.append("Follow")
         sent = -1
-        while True:
-            changed = self.ledger.changed
-            if self.ledger.final_size > sent and self.ledger.final_size > 0:
-                sent = self.ledger.final_size
-                yield self.ledger.final_event()
-            else:
-                await changed.wait()
+        self.followers += 1
+        try:
+            while True:
+                changed = self.ledger.changed
+                if self.ledger.final_size > max(sent, 0) and not self.keeps_finality_to_itself:
+                    sent = self.ledger.final_size
+                    yield self.ledger.final_event()
+                else:
+                    await changed.wait()
+        finally:
+            self.followers -= 1
 
     async def GetStatement(self, request: wire.StatementQuery, context: Any) -> wire.StatementInfo:
         self.calls.append("GetStatement")

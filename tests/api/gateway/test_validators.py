@@ -459,11 +459,40 @@ async def test_finality_is_followed_through_another_validator_when_one_breaks(
 ) -> None:
     await submit(pool, signed_statement().raw)
     await pool.finality.beyond(2)
-    following = next(v for v in validators if v.calls.count("Follow"))
+    following = next(v for v in validators if v.followers)
     await following.stop()
     answer = await submit(pool, signed_statement().raw)
     assert isinstance(answer, Accepted)
     assert await asyncio.wait_for(pool.finality.beyond(answer.index), 60) == ledger.final_size
+
+
+async def test_finality_is_heard_from_the_validator_that_statements_go_to_and_from_no_other(
+    pool: ValidatorPool, validators: list[FakeValidator]
+) -> None:
+    """Else every answer waits for the slower of two."""
+    for leader in (*validators, validators[0]):
+        for each in validators:
+            each.leader = leader.name
+        await until(lambda: all(each.followers == (each.name == each.leader) for each in validators))
+        await until(lambda: all(lane.status.leader == validators[0].leader for lane in pool.lanes))
+        before = leader.ordered
+        answer = await submit(pool, signed_statement().raw)
+        assert leader.ordered == before + 1
+        assert await asyncio.wait_for(pool.finality.beyond(answer.index), 60) > answer.index
+
+
+async def test_another_validator_is_followed_too_while_the_best_one_does_not_say_what_is_final(
+    pool: ValidatorPool, validators: list[FakeValidator], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("comity.api.gateway.validators.FOLLOW_AHEAD_S", 1.0)
+    best, other = validators[:2]
+    await until(lambda: (best.followers, other.followers) == (1, 0))
+    best.keeps_finality_to_itself = True
+    answer = await submit(pool, signed_statement().raw)
+    assert best.ordered == 1
+    assert await asyncio.wait_for(pool.finality.beyond(answer.index), 60) > answer.index
+    best.keeps_finality_to_itself = False
+    await until(lambda: (best.followers, other.followers) == (1, 0))
 
 
 async def test_finality_is_followed_again_when_streams_open_before_the_status_is_answered(
