@@ -6,7 +6,7 @@ forwarded again. So it may be in the Raft log twice; execution makes sure that i
 answer within a limited time: the result, or that nothing can be ordered now, and which authority is missing.
 
 The leader makes a block when there are statements, at most one in `block_interval_ms`, and with at most
-`blocks_in_flight` blocks that it has not executed yet. When many statements come, the interval grows up to
+`blocks_in_flight` blocks that it has not executed yet. While the last block is not final, the interval is
 `block_interval_max_ms`: then blocks get larger, instead of queues.
 """
 
@@ -357,14 +357,14 @@ class Proposals:
         """How long after a block the next one may come.
 
         A block costs every validator some milliseconds whatever is in it: messages, a sync, a state root, signatures.
-        So this time grows as the statements a second do, and the root is because the last block held what came in it.
-        Once all blocks are final, the machines of both sides keep up: then half of the longest time is enough.
+        So until the last block is final it is the longest time, unless the next is full: who falls behind gets fewer.
+        Otherwise it grows as the statements a second do, and the root is because the last block held what came in it.
         """
         tuning = self._tuning
+        if (self._in_flight or not self._all_final()) and len(self._unproposed) < tuning.block_max_statements:
+            return max(tuning.block_interval_ms, tuning.block_interval_max_ms)
         crowded_ms = math.sqrt(self._last_count * CROWDED_MS_A_STATEMENT * tuning.block_interval_max_ms)
-        keep_up = not self._in_flight and self._all_final()
-        longest_ms = tuning.block_interval_max_ms / 2 if keep_up else tuning.block_interval_max_ms
-        return max(tuning.block_interval_ms, min(crowded_ms, longest_ms))
+        return max(tuning.block_interval_ms, min(crowded_ms, tuning.block_interval_max_ms / 2))
 
     def _take(self) -> list[_Pending]:
         taken: list[_Pending] = []

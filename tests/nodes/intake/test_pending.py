@@ -19,7 +19,9 @@ from comity.nodes.proto import peer_pb2
 from tests.nodes.world import HandClock
 
 NOW_MS = 1_800_000_000_000
-QUICK = Tuning(block_interval_ms=1, order_timeout_ms=60_000, block_max_statements=5, blocks_in_flight=2)
+QUICK = Tuning(
+    block_interval_ms=1, block_interval_max_ms=1, order_timeout_ms=60_000, block_max_statements=5, blocks_in_flight=2
+)
 # Only where a test waits for the time-out: elsewhere a busy machine would bring it about.
 IMPATIENT = dataclasses.replace(QUICK, order_timeout_ms=100)
 
@@ -275,32 +277,41 @@ async def test_a_halted_validator_answers_everybody_and_takes_nothing_more() -> 
     assert len(desk.proposals) == 0
 
 
-@pytest.mark.parametrize(("statements", "interval_ms"), [(1, 30), (2, 30), (4, 40), (9, 60), (25, 100), (400, 120)])
+@pytest.mark.parametrize(("statements", "interval_ms"), [(1, 30), (2, 30), (4, 40), (9, 60), (25, 60), (400, 60)])
 async def test_when_statements_come_fast_blocks_come_less_often(statements: int, interval_ms: int) -> None:
     desk = Desk(tuning=Tuning())
     assert desk.proposals._interval_ms() == 30
     desk.submit(*(b"%d" % number for number in range(statements)))
     await desk.run(0.05)
     assert [len(block.statements) for block in desk.order.blocks] == [statements]
+    desk.proposals.block_executed("kz-kgd-1", NOW_MS)
     assert desk.proposals._interval_ms() == pytest.approx(interval_ms, rel=0.01)
 
 
-@pytest.mark.parametrize(("statements", "interval_ms"), [(1, 30), (4, 40), (25, 60), (400, 60)])
-async def test_a_leader_that_keeps_up_waits_half_of_the_longest_time_at_most(statements: int, interval_ms: int) -> None:
+@pytest.mark.parametrize("statements", [1, 400])
+async def test_the_next_block_waits_longest_until_the_last_one_is_final(statements: int) -> None:
     desk = Desk(tuning=Tuning())
     desk.submit(*(b"%d" % number for number in range(statements)))
     await desk.run(0.05)
-    desk.proposals.block_executed("kz-kgd-1", NOW_MS)
-    assert desk.proposals._interval_ms() == pytest.approx(interval_ms, rel=0.01)
-
-
-async def test_blocks_stay_large_while_the_other_side_has_not_signed_the_last_one() -> None:
-    desk = Desk(tuning=Tuning())
-    desk.submit(*(b"%d" % number for number in range(400)))
-    await desk.run(0.05)
+    assert desk.proposals._interval_ms() == 120
     desk.proposals.block_executed("kz-kgd-1", NOW_MS)
     desk.all_final = False
     assert desk.proposals._interval_ms() == 120
+
+
+async def test_a_block_that_is_full_does_not_wait_to_get_larger() -> None:
+    desk = Desk(tuning=Tuning(block_max_statements=2))
+    desk.all_final = False
+    desk.submit(b"0")
+    assert desk.proposals._interval_ms() == 120
+    desk.submit(b"1")
+    assert desk.proposals._interval_ms() == 30
+
+
+async def test_a_longest_time_below_the_shortest_does_not_hurry_blocks() -> None:
+    desk = Desk(tuning=Tuning(block_interval_ms=500))
+    desk.all_final = False
+    assert desk.proposals._interval_ms() == 500
 
 
 async def test_a_peer_that_forwards_what_it_did_not_check_is_named() -> None:
