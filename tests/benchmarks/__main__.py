@@ -43,10 +43,17 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("--seconds", type=int, help="for how long")
     parser.add_argument("--streams", action="store_true", help="these go over gRPC streams, as a gate's do, not HTTP")
     parser.add_argument("--mixed", action="store_true", help="then once more, their kinds mixed and not in waves")
+    parser.add_argument(
+        "--share", type=float, action="append", default=[], help="after half of saturation, this part of it, as 0.25"
+    )
     parser.add_argument("--beside", choices=("cometbft",), help="measure its key-value store before and after ours")
     parser.add_argument("--baseline", metavar="COMMIT", help="measure that commit first, and show it beside this one")
     parser.add_argument("--keep", type=Path, help="keep the network, its logs and its archive in this directory")
     arguments = parser.parse_args()
+    if not all(0 < share <= 1 for share in arguments.share):
+        parser.error("--share: expected more than 0, and at most 1")
+    if arguments.share and arguments.only and "half" not in arguments.only:
+        parser.error("--share is measured with the stage half: add --only half")
     if arguments.keep is not None and arguments.keep.exists() and any(arguments.keep.iterdir()):
         parser.error(f"{arguments.keep} is not empty")
     try:
@@ -127,6 +134,7 @@ def main() -> int:
         majority=arguments.majority,
         streams=arguments.streams,
         mixed=arguments.mixed,
+        shares=tuple(arguments.share),
         latency_per_s=arguments.per_s or scale.latency_per_s,
         latency_s=arguments.seconds or scale.latency_s,
     )

@@ -70,6 +70,8 @@ class Scale:
     streams: bool = False
     # `latency` and `half` are measured a second time, with the kinds of statements mixed and not in waves.
     mixed: bool = False
+    # After `half`, the same at these other parts of saturation.
+    shares: tuple[float, ...] = ()
 
     def with_entries(self, entries: int) -> Scale:
         return replace(self, entries=entries)
@@ -114,6 +116,9 @@ async def measure_whole(scale: Scale, wanted: set[str], directory: Path, progres
         if "half" in wanted:
             per_s = max(1, round(report["final_per_s"] / 2))
             report["half_saturated_ms"], report["half"] = await _latency(run, per_s, streams=True)
+            for share in scale.shares:
+                figures, details = await _latency(run, max(1, round(report["final_per_s"] * share)), streams=True)
+                report.setdefault("shares", []).append({"share": share, "ms": figures, **details})
         report["final_size"] = await _final_sizes(run)
         report["statements_final"] = run.final
     finally:
@@ -228,6 +233,7 @@ async def _latency(run: _Run, per_s: int, streams: bool, *, mixed: bool = False)
         "over": "streams" if streams else "http",
         "outcomes": dict(result.outcomes),
         "cpu_us_per_statement": usage,
+        "cpu_cores_busy": round(sum(usage.values()) * per_s / 1e6, 2),
         "longest_standstill_s": {name: longest_s(before[name], after[name]) for name in validators},
         "merges": beside_merges(result.answered_s, result.milliseconds, _merges(run, result.answered_s[0])),
     }

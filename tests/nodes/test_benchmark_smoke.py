@@ -106,10 +106,11 @@ def test_a_short_run_of_what_a_gateway_serves_reports_every_stage(tmp_path: Path
 @pytest.mark.processes
 def test_half_of_saturation_is_half_of_what_the_same_run_found(tmp_path: Path) -> None:
     out = tmp_path / "bench.json"
-    options = ["--quick", "--only", "half", "--mixed", "--out", str(out)]
+    options = ["--quick", "--only", "half", "--mixed", "--share", "0.25", "--out", str(out)]
     subprocess.run([sys.executable, "-m", "tests.benchmarks", *options], cwd=REPOSITORY, timeout=TIMEOUT_S, check=True)
     report = json.loads(out.read_text())
     assert report["half"]["per_s"] == report["half"]["mixed"]["per_s"] == round(report["final_per_s"] / 2)
+    assert [each["per_s"] for each in report["shares"]] == [round(report["final_per_s"] / 4)]
     assert report["targets"]["half_saturated_ms.p99.9"]["measured"] == report["half_saturated_ms"]["p99.9"]
 
 
@@ -270,6 +271,13 @@ def test_a_statement_has_met_a_merge_if_it_was_on_its_way_meanwhile():
         {"second": 1, "ms": 400, "merging": ["one"]},
         {"second": 0, "ms": 50, "merging": []},
     ]
+
+
+def test_statements_are_counted_by_how_many_validators_merged_then_or_in_the_second_before():
+    merges = {"one": [(10.5, 10.7), (10.8, 11.0)], "other": [(11.2, 11.3)]}
+    found = beside_merges([10.0, 11.1, 11.9, 12.2, 12.4], [50.0, 400.0, 60.0, 70.0, 40.0], merges)
+    counted = {count: (each["statements"], each["max"]) for count, each in found["by_validators_merging"].items()}
+    assert counted == {"0": (2, 50.0), "1": (2, 400.0), "2": (1, 60.0)}
 
 
 def test_what_is_watched_for_long_calls_is_still_called_so() -> None:
