@@ -84,20 +84,12 @@ class Processes:
             yield execute_segment(segment, known, replay)
 
 
-def start_method() -> str:
-    """How workers start. A copy of this process has all modules loaded, but would keep the locks of other threads."""
-    try:
-        alone = len(os.listdir("/proc/self/task")) == 1  # counts the threads of libraries too
-    except OSError:
-        alone = False
-    return "fork" if alone else "spawn"
-
-
 def _in_pool(
     function: Callable[[Given], Result], given: Sequence[Given], keys: dict[bytes, bytes], jobs: int, most: int
 ) -> Iterator[Result]:
     """Yield results in order, at most so many on the way. Ends early where a process is killed, for memory perhaps."""
-    context = multiprocessing.get_context(start_method())
+    # Started anew, not forked: a caller may run threads.
+    context = multiprocessing.get_context("spawn")
     with ProcessPoolExecutor(jobs, context, initializer=_start_worker, initargs=(keys,)) as pool:
         pending: deque[Future[Result]] = deque()
         try:
