@@ -98,9 +98,6 @@ class ShortMemory(Generic[V]):
         if len(self._values) > self._maximum:
             self._values.popitem(last=False)
 
-    def forget(self, key: str) -> None:
-        self._values.pop(key, None)
-
 
 class _Answer(Generic[V]):
     """A question that is asked when its answer is first needed. All who need it share it, unless it has failed."""
@@ -118,14 +115,16 @@ class _Answer(Generic[V]):
 
 
 class _Whose(NamedTuple):
-    """Whose own a record is: those whom it names itself, and all of them, for which other records are read."""
+    """Whose own a record is: those whom it names itself, and the ids of `others`, which stand in other records."""
 
     named: Viewers
-    all: _Answer[Viewers] | None = None
+    others: _Answer[frozenset[str]] | None = None
 
     async def include(self, principal: Principal) -> bool:
         """Most who ask are named, and cost no further question."""
-        return self.named.include(principal) or (self.all is not None and (await self.all.get()).include(principal))
+        if self.named.include(principal):
+            return True
+        return self.others is not None and _and(self.named, await self.others.get()).include(principal)
 
 
 class _Asked(NamedTuple):
@@ -272,14 +271,18 @@ class Access:
         if raw is None:
             return _Whose(Viewers())
         record_type, record = read_record(contract, raw)
-        if contract == "escort":  # the declarants of what it carries stand in other records
-            return _Whose(_named_by_movement(record), _Answer(partial(self.movement_viewers, record)))
-        if contract == "declaration":  # and so do the successors of its declarant
-            return _Whose(_named_by_declaration(record), _Answer(partial(self._declaration_viewers, record)))
+        # Only names are kept for later: thousands are remembered, and a record may be large.
+        if contract == "escort":
+            return _Whose(_named_by_movement(record), _Answer(partial(self._declarants_of_one, record.came_with())))
+        if contract == "declaration":
+            return _Whose(_named_by_declaration(record), _Answer(partial(self._successors_of_one, record.declarant)))
         return _Whose(Viewers(record_type.visible_to(record)))
 
-    async def _declaration_viewers(self, declaration: Declaration) -> Viewers:
-        return (await self.declarations_viewers([declaration]))[0]
+    async def _declarants_of_one(self, ucrs: Sequence[str]) -> frozenset[str]:
+        return (await self._declarants([ucrs]))[0]
+
+    async def _successors_of_one(self, participant: str) -> frozenset[str]:
+        return (await self._successors([participant]))[participant]
 
     async def _successors(self, participants: Iterable[str]) -> dict[str, frozenset[str]]:
         """Who acts for each of these participants: their successors, and those of them, in few questions."""
@@ -301,7 +304,7 @@ class Access:
     async def declarations_viewers(self, declarations: Sequence[Declaration]) -> list[Viewers]:
         """Of each its declarant, who acts in the declarant's place, and its carrier."""
         successors = await self._successors({each.declarant for each in declarations})
-        return [Viewers(_named_by_declaration(each).ids | successors[each.declarant]) for each in declarations]
+        return [_and(_named_by_declaration(each), successors[each.declarant]) for each in declarations]
 
     async def movement_viewers(self, movement: Movement) -> Viewers:
         """The parties of a movement, the declarants of what it carries or carried, and the terminals it waits for."""
@@ -309,18 +312,23 @@ class Access:
 
     async def movements_viewers(self, movements: Sequence[Movement]) -> list[Viewers]:
         """The same for many, in few questions."""
-        keys = sorted({f"declaration/{ucr}" for movement in movements for ucr in movement.came_with()})
+        declarants = await self._declarants([each.came_with() for each in movements])
+        return [_and(_named_by_movement(each), ids) for each, ids in zip(movements, declarants, strict=True)]
+
+    async def _declarants(self, loads: Sequence[Sequence[str]]) -> list[frozenset[str]]:
+        """For each list of UCRs, their declarants and who acts in the place of these."""
+        keys = sorted({f"declaration/{ucr}" for ucrs in loads for ucr in ucrs})
         declarants: dict[str, str] = {}
         for start in range(0, len(keys), RECORDS_AT_ONCE):
             found = await self._records(keys[start : start + RECORDS_AT_ONCE])
             declarants |= {key: read_record("declaration", raw)[1].declarant for key, raw in found.items()}
         successors = await self._successors(set(declarants.values()))
-        viewers = []
-        for movement in movements:
-            own = frozenset(filter(None, (declarants.get(f"declaration/{ucr}") for ucr in movement.came_with())))
-            named = _named_by_movement(movement)
-            viewers.append(replace(named, ids=named.ids.union(own, *(successors[each] for each in own))))
-        return viewers
+        owners = (frozenset(filter(None, (declarants.get(f"declaration/{ucr}") for ucr in ucrs))) for ucrs in loads)
+        return [own.union(*(successors[each] for each in own)) for own in owners]
+
+
+def _and(viewers: Viewers, ids: frozenset[str]) -> Viewers:
+    return replace(viewers, ids=viewers.ids | ids)
 
 
 def _named_by_movement(movement: Movement) -> Viewers:

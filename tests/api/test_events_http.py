@@ -121,7 +121,7 @@ async def test_who_came_to_see_a_movement_misses_no_statement_since(running: Run
     async with asyncio.timeout(60):
         while (asked := running.gateway.access._viewers.get(f"escort/{mrn}")) is None:  # noqa: ASYNC110
             await asyncio.sleep(0.01)
-        await (await asked.whose.get()).all.get()
+        await (await asked.whose.get()).others.get()
     put_movement(ledger, movement(mrn, state="at_border"))
     since = [signed_statement(sub=mrn).raw for _ in range(2)]
     for raw in since:
