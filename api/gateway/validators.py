@@ -41,6 +41,7 @@ HEALTH_INTERVAL_S = 1.0
 HEALTH_TIMEOUT_S = 2.0
 # For so long a validator is followed as well once it knew more than the best one had said.
 FOLLOW_AHEAD_S = 30.0
+AHEAD_TIMES_MAX = 3  # unused here; programs that were written against the release may import it
 # A change of the membership is ordered, committed and perhaps left in two steps before it is answered.
 CHANGE_TIMEOUT_S = 15.0
 INDEX_RETRY_AFTER_MS = 5_000
