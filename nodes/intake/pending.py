@@ -7,7 +7,7 @@ answer within a limited time: the result, or that nothing can be ordered now, an
 
 The leader makes a block when there are statements, at most one in `block_interval_ms`, and with at most
 `blocks_in_flight` blocks that it has not executed yet. While the last block is not final, the interval is
-`block_interval_max_ms`: then blocks get larger, instead of queues.
+`block_interval_max_ms`, unless the next one is full: then blocks get larger, instead of queues.
 """
 
 from __future__ import annotations
