@@ -22,6 +22,7 @@ from comity.nodes.cli import require_extras
 @click.option("--short", is_flag=True, help="Fewer trucks, but every kind of crossing.")
 @click.option("--seed", type=int, help="Number that decides when devices send again; a new one each time if not given.")
 @click.option("--bridge", is_flag=True, help="Driverless trucks speak VDA 5050, and `comity bridge` signs for them.")
+@click.option("--verbose", "-v", is_flag=True, help="Print every check, the timeline of each truck, and latencies.")
 @click.option("--json", "as_json", is_flag=True, help="Print only the report, as JSON.")
 def demo(
     scenario: Path | None,
@@ -31,6 +32,7 @@ def demo(
     seed: int | None,
     bridge: bool,
     as_json: bool,
+    verbose: bool = False,
 ) -> None:
     """Run a whole corridor once: two authorities, trucks that cross, a proof that you can verify offline.
 
@@ -40,8 +42,7 @@ def demo(
     require_extras("demo")
     from comity.nodes.demo import DemoOptions, run_demo
 
-    raise SystemExit(
-        run_demo(
-            DemoOptions(scenario=scenario, out=out, trucks=trucks, json=as_json, short=short, seed=seed, bridge=bridge)
-        )
+    options = DemoOptions(
+        scenario=scenario, out=out, trucks=trucks, json=as_json, short=short, seed=seed, bridge=bridge, verbose=verbose
     )
+    raise SystemExit(run_demo(options))

@@ -74,6 +74,7 @@ def _audit(run: Run, network: Network) -> None:
         run.report["audit"] = found
         run.report["archive"] = {"directory": "archive", "size": size}
         step.detail = f"all {size} entries hold"
+        step.summary = f"Audit: all {size} entries of the archive are valid"
 
 
 def _count(run: Run) -> None:
@@ -131,3 +132,4 @@ def _tamper(run: Run, network: Network) -> None:
             "faults": faults,
         }
         step.detail = f"entry {flip.entry}: {named[0].get('message', '')}"
+        step.summary = "No statement is lost or duplicated, and the audit finds one flipped bit"

@@ -10,6 +10,7 @@ from rich.live import Live
 from rich.table import Table
 from rich.text import Text
 
+from comity.nodes.demo._summary import StageLines
 from comity.nodes.demo.board import Board
 from comity.nodes.demo.steps import Step
 
@@ -93,11 +94,27 @@ class PlainDisplay:
         )
 
 
-class LiveDisplay:
-    """For a terminal: steps, trucks and authorities, drawn in place."""
+class _StageDisplay(PlainDisplay):
+    """For a pipe or a log file, without `--verbose`: one line for each stage, and one for a step that fails."""
 
     def __init__(self, board: Board, console: Console) -> None:
+        super().__init__(board, console)
+        self._stages = StageLines()
+
+    def step(self, step: Step) -> None:
+        if line := self._stages.line_after(step):
+            self._print(line)
+
+    def refresh(self) -> None:
+        return None
+
+
+class LiveDisplay:
+    """For a terminal: steps, trucks and authorities, drawn in place. At the end it prints each step, or each stage."""
+
+    def __init__(self, board: Board, console: Console, verbose: bool = True) -> None:
         self._board = board
+        self._verbose = verbose
         self._steps: list[Step] = []
         # Drawn when asked and by nobody's thread: the board changes under a second thread's hands otherwise.
         self._live = Live(console=console, auto_refresh=False, transient=True)
@@ -109,8 +126,9 @@ class LiveDisplay:
 
     def __exit__(self, *exception: object) -> None:
         self._live.__exit__(None, None, None)
-        for step in self._steps:
-            self._live.console.print(step_line(step), markup=False, highlight=False)
+        lines = map(step_line if self._verbose else StageLines().line_after, self._steps)
+        for line in (self._board.title, *filter(None, lines)):
+            self._live.console.print(line, markup=False, highlight=False)
 
     def step(self, step: Step) -> None:
         if not any(known is step for known in self._steps):
@@ -186,7 +204,9 @@ class LiveDisplay:
         return table
 
 
-def choose_display(board: Board, console: Console, silent: bool) -> Display:
+def choose_display(board: Board, console: Console, silent: bool, verbose: bool = True) -> Display:
     if silent:
         return SilentDisplay()
-    return LiveDisplay(board, console) if console.is_terminal else PlainDisplay(board, console)
+    if console.is_terminal:
+        return LiveDisplay(board, console, verbose)
+    return PlainDisplay(board, console) if verbose else _StageDisplay(board, console)

@@ -166,6 +166,7 @@ async def _enrol(run: Run, network: Network, running: RunningNetwork, stage: Sta
         running.sign_readers({item.name: run.keys[f"{item.name}/officer"] for item in network.authorities})
         algorithms = sorted({participant.algorithm for participant in run.scenario.participants.values()})
         step.detail = f"{count} participants, keys of {' and '.join(algorithms)}"
+        step.summary = f"Started {len(running.processes.processes)} servers and enrolled {count} participants"
         run.report["participants"] = count
 
 
@@ -175,6 +176,7 @@ async def _declare(run: Run, running: RunningNetwork, stage: Stage) -> None:
         stories = run.script.declarations
         released = sum(story.final_state == "released" for story in stories)
         step.detail = f"{len(stories)} lodged, {released} released and recognised, {len(stories) - released} refused"
+        step.summary = f"Declarations: {step.detail}"
     if run.script.proposals:
         with run.steps.step(
             "governance", "One side proposes, the other approves, rejects, or withdraws with it"
@@ -221,6 +223,7 @@ async def _cross(run: Run, running: RunningNetwork, stage: Stage) -> None:
             await _unless_failed(crossings, bring_back(running, stage, seen))
             run.report["outage"] = seen.as_report()
             step.detail = f"final again {seen.back_at_s - seen.restarted_at_s:.1f} s after the restart"
+            step.summary = f"Outage: {away} was killed and recovered; the trucks kept signing"
         with run.steps.step("discharge", "Every truck comes to its end, and everything is final") as step:
             await crossings
             running.processes.check_running()
@@ -231,6 +234,7 @@ async def _cross(run: Run, running: RunningNetwork, stage: Stage) -> None:
                 f"{counted(len(run.script.crossings), 'crossing')}; {run.records.signed} statements signed in all, "
                 f"{run.records.final} final, {run.records.resent} times sent again"
             )
+            step.summary = f"Crossings: {len(run.script.crossings)} completed, {run.records.final} statements final"
     finally:
         crossings.cancel()
         await asyncio.gather(crossings, return_exceptions=True)
@@ -391,3 +395,4 @@ def _stop(run: Run, running: RunningNetwork) -> None:
         require(not bad, f"did not end in order: {bad}")
         pids, ports = running.processes.check_gone()
         step.detail = f"{pids} process ids gone, {ports} ports closed"
+        step.summary = "Both sides have the same records; archive exported, all servers stopped"

@@ -127,6 +127,7 @@ def verify_papers(run: Run, network: Network) -> None:
             "printed": None if printed is None else f"papers/{printed.name}",
         }
         step.detail = summary + (f"; printed: {printed.name}" if printed is not None else "")
+        step.summary = "Proofs and crossing certificates verify offline, by each side's own policy"
 
 
 def _print(run: Run, certificate: Path, policy: str) -> Path | None:

@@ -23,6 +23,7 @@ from typing import Any, Final
 from rich.console import Console
 
 from comity.ledger.whole_files import PRIVATE_FOLDER_MODE
+from comity.nodes.demo._summary import next_steps, result_line
 from comity.nodes.demo.afterwards import run_offline
 from comity.nodes.demo.board import Board
 from comity.nodes.demo.broker import mosquitto_program
@@ -66,6 +67,7 @@ class DemoOptions:
     short: bool = False
     seed: int | None = None
     bridge: bool = False
+    verbose: bool = False
 
 
 class _Misuse(Exception):
@@ -149,7 +151,7 @@ def _run_to_the_end(
     begin_s = time.monotonic()
     count = f"{counted(len(scenario.declarations), 'declaration')}, {counted(len(scenario.crossings), 'truck')}"
     board = Board(title=f"{scenario.title}: {count}")
-    display = choose_display(board, console, silent=options.json)
+    display = choose_display(board, console, silent=options.json, verbose=options.verbose)
     seed = options.seed if options.seed is not None else random.SystemRandom().getrandbits(32)
     run = Run(scenario, write_script(scenario), places, board, display, Steps(display.step), random.Random(seed))
     run.bridged = options.bridge
@@ -174,12 +176,15 @@ def _run_to_the_end(
     if options.json:
         sys.stdout.write(text)
     else:
-        _print_summary(console, run, document)
+        if options.verbose:
+            _print_details(console, run, document)
+        console.print(f"\n{result_line(document)}", markup=False)
     if why:
         complaints.print(f"error: {why}")
         complaints.print(f"logs of all processes: {places.logs}")
-    elif not options.json and options.out is not None:
-        console.print(f"kept in {places.root}: archive, policy, proofs, logs, report.json")
+    elif not options.json:
+        for line in next_steps(document, options.out, verbose=options.verbose):
+            console.print(line, markup=False)
     return status
 
 
@@ -225,7 +230,7 @@ def _latency(run: Run) -> dict[str, Any]:
     }
 
 
-def _print_summary(console: Console, run: Run, document: dict[str, Any]) -> None:
+def _print_details(console: Console, run: Run, document: dict[str, Any]) -> None:
     authorities = [authority.name for authority in run.scenario.authorities]
     if lines := document.get("shift"):
         console.print()
@@ -246,5 +251,3 @@ def _print_summary(console: Console, run: Run, document: dict[str, Any]) -> None
             f"submit to final, {what}: p50 {figures['p50_ms']} ms, p99 {figures['p99_ms']} ms, "
             f"longest {figures['max_ms']} ms, of {figures['count']}"
         )
-    held = sum(step.ok for step in run.steps.taken)
-    console.print(f"{held} of {len(run.steps.taken)} steps held in {document['seconds']:.0f} s")

@@ -22,13 +22,17 @@ class StepFailed(Exception):
 
 @dataclass(slots=True)
 class Step:
-    """One thing that must hold. `name` is stable and for programs, `title` and `detail` are for people."""
+    """One thing that must hold. `name` is stable and for programs, `title` and `detail` are for people.
+
+    A step that sets `summary` ends a stage: without `--verbose`, that is the one line for all steps of the stage.
+    """
 
     name: str
     title: str
     ok: bool = False
     detail: str = ""
     seconds: float = 0.0
+    summary: str = ""
 
     def as_report(self) -> dict[str, object]:
         return {
