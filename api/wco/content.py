@@ -113,6 +113,8 @@ class ContentReader:
         text, party = self._said(name, ranks, read)
         if party is None:
             leaves.fault(None, to, f"expected a {name}, got none")
+        elif text and party.name == "Importer":
+            self.notes.append(f"{to} is the importer: the document names no other consignee")
         return text
 
     def _country(self, name: str, ranks: places.Ranks, second: str) -> tuple[str, Element | None]:
@@ -142,8 +144,9 @@ class ContentReader:
         text, element = self._country("destination", places.DESTINATION, ", as no Destination says it")
         if element is None:
             self._leaves.fault(None, "content.destination", "expected a country of destination, got none")
-        elif text and "Consignee" in element.pattern:
-            self.notes.append(f"content.destination is {text}, the consignee's country: no Destination says otherwise")
+        elif text and "Address" in element.pattern:
+            party = "importer" if "Importer" in element.pattern else "consignee"
+            self.notes.append(f"content.destination is {text}, the {party}'s country: no Destination says otherwise")
         return text
 
     def _mass_g(self, element: Element | None, to: str) -> int | None:

@@ -17,11 +17,19 @@ CONSIGNOR: Ranks = (
     ("Consignment/Consignor", "Consignment/ConsignmentItem/Consignor"),
     ("Exporter",),
 )
-CONSIGNEE: Ranks = (("GoodsShipment/Consignee", f"{ITEM}/Consignee"),)
+# An import declaration usually names only its importer.
+IMPORTER = ("GoodsShipment/Importer", "Importer")
+CONSIGNEE: Ranks = (
+    ("GoodsShipment/Consignee", f"{ITEM}/Consignee"),
+    ("Consignment/Consignee", "Consignment/ConsignmentItem/Consignee"),
+    IMPORTER,
+)
 ORIGIN: Ranks = (("GoodsShipment/ExportCountry/ID", f"{ITEM}/ExportCountry/ID"),)
 DESTINATION: Ranks = (
     ("GoodsShipment/Destination/CountryCode", f"{ITEM}/Destination/CountryCode"),
     ("GoodsShipment/Consignee/Address/CountryCode", f"{ITEM}/Consignee/Address/CountryCode"),
+    ("Consignment/Consignee/Address/CountryCode", "Consignment/ConsignmentItem/Consignee/Address/CountryCode"),
+    tuple(f"{path}/Address/CountryCode" for path in IMPORTER),
 )
 # `UCR/ID` is the unique consignment reference itself (WCO ID 016); many programs write only the trader's own reference.
 UCR: Ranks = (

@@ -330,6 +330,26 @@ def test_a_fault_is_the_fate_of_its_leaf() -> None:
     assert not imported.ready
 
 
+IMPORTER = "<Importer><Name>Ili Grain</Name><Address><CountryCode>CN</CountryCode></Address></Importer>"
+
+
+@pytest.mark.parametrize("before", ["<Consignment>", "<Exporter>"])
+def test_the_importer_is_the_consignee_when_no_other_is_named(before: str) -> None:
+    no_destination = ("<Destination><CountryCode>CN</CountryCode></Destination>", "")
+    imported = import_declaration(lodged((CONSIGNEE, ""), no_destination, (before, IMPORTER + before)), SIDES)
+    assert imported.problems == ()
+    content = imported.payload["content"]
+    assert (content["consignee"], content["destination"]) == ("Ili Grain", "CN")
+    assert "content.consignee is the importer: the document names no other consignee" in imported.notes
+    assert any("the importer's country" in note for note in imported.notes)
+
+
+def test_a_named_consignee_takes_precedence_over_the_importer() -> None:
+    imported = import_declaration(lodged(("<Consignment>", IMPORTER + "<Consignment>")), SIDES)
+    assert imported.payload["content"]["consignee"] == "Tacheng Flour Mill"
+    assert not any("importer" in note for note in imported.notes)
+
+
 def test_a_second_consignee_or_reference_is_never_chosen_between() -> None:
     other = "<PreviousDocument><ID>OTHER</ID><TypeCode>DCR</TypeCode></PreviousDocument></GoodsShipment>"
     assert any("expected one UCR, got 2" in one for one in problems_of(("</GoodsShipment>", other)))

@@ -16,6 +16,12 @@ SIDES = Given(home="kz-kgd", partner="cn-gacc")
 DEC, MD = "urn:wco:datamodel:WCO:DEC-DMS:2", "urn:wco:datamodel:WCO:DocumentMetaData-DMS:2"
 ITEM = "GoodsShipment/GovernmentAgencyGoodsItem"
 CONSIGNMENT = "GoodsShipment/Consignment"
+OTHER_CONSIGNEES = (
+    "Consignment/Consignee",
+    "Consignment/ConsignmentItem/Consignee",
+    "GoodsShipment/Importer",
+    "Importer",
+)
 # What a row needs to have its own fate: its value, elements beside it, and what must not be there.
 VALUES = {
     "AdditionalInformation/StatementTypeCode": "AES",
@@ -37,6 +43,7 @@ VALUES = {
     f"{ITEM}/ExportCountry/ID": "KZ",
     f"{ITEM}/Destination/CountryCode": "CN",
     f"{ITEM}/Consignee/Address/CountryCode": "CN",
+    **{f"{path}/Address/CountryCode": "CN" for path in OTHER_CONSIGNEES},
     f"{ITEM}/Commodity/TransportEquipment/ID": "CSQU3054383",
     "Consignment/Itinerary/SequenceNumeric": "1",
     f"{CONSIGNMENT}/GoodsLocation/Name": "CNBKT",
@@ -65,6 +72,11 @@ BESIDE = {
 }
 WITHOUT = {
     "Exporter/ID": ("Exporter/Name",),
+    **{f"{path}/{name}": ("GoodsShipment/Consignee",) for path in OTHER_CONSIGNEES for name in ("Name", "ID")},
+    **{
+        f"{path}/Address/CountryCode": ("GoodsShipment/Consignee", "GoodsShipment/Destination")
+        for path in OTHER_CONSIGNEES
+    },
     "GoodsShipment/Consignee/ID": ("GoodsShipment/Consignee/Name",),
     "GoodsShipment/Consignee/Address/CountryCode": ("GoodsShipment/Destination",),
     f"{ITEM}/Consignee/Name": ("GoodsShipment/Consignee",),
