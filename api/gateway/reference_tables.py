@@ -10,8 +10,9 @@ UN/LOCODE, and chapters 98 and 99 without rows, because each country fills these
 checked. Whether a code that is not listed is refused or only reported, `api.gateway.listing` decides; it also reads
 changed files again.
 
-A national code of ten digits is listed if it is in the table. If the table has no ten-digit code with the same first
-six digits, it is enough that these six are listed.
+A table may go to any depth: six digits, China's tariff lines of eight, ten, or thirteen with the CIQ code. A goods code
+is listed if it is a line of the table or the beginning of one, or if it extends a line of six or more digits that the
+table does not subdivide.
 
 Files: UN/LOCODE as UNECE publishes it, CSV with twelve columns, with or without a heading, in one file or several; the
 Harmonized System as CSV with a heading that has `hscode` or `code`, and `description`, or the names that customs use in
@@ -26,7 +27,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from comity.contracts.identify import exactly
+from comity.contracts.identify import as_written
 from comity.contracts.kernel.identifiers import IdentifierError, parse_hs, parse_place
 from comity.contracts.kernel.schema import Schema, Type
 from comity.contracts.payloads import SCHEMAS
@@ -58,7 +59,8 @@ _GOODS_HEADINGS = {
     "code": ("hscode", "code", "кодтнвэд", "код", "商品编码", "税则号列"),
     "description": ("description", "наименование", "наименованиепозиции", "商品名称"),
 }
-GOODS_DIGITS = (2, 4, 6, 10)
+GOODS_DIGITS = (2, 4, 6, 8, 10, 13)
+_SUBDIVIDED_DIGITS = (6, 8, 10)
 # Marks of a row that UNECE takes out of the table, and of one that only points to another name.
 LOCODE_REMOVED, LOCODE_ALIAS = "X", "="
 
@@ -118,12 +120,13 @@ class Tables:
     goods: Mapping[str, Goods] = field(default_factory=dict)
     _countries: frozenset[str] = field(init=False)
     _chapters: frozenset[str] = field(init=False)
-    _refined: frozenset[str] = field(init=False)  # six digits below which there are longer codes
+    _refined: frozenset[str] = field(init=False)  # codes of six or more digits that have longer codes below them
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "_countries", frozenset(code[:2] for code in self.locodes))
         object.__setattr__(self, "_chapters", frozenset(code[:2] for code in self.goods))
-        object.__setattr__(self, "_refined", frozenset(code[:6] for code in self.goods if len(code) > 6))
+        refined = frozenset(code[:width] for code in self.goods for width in _SUBDIVIDED_DIGITS if len(code) > width)
+        object.__setattr__(self, "_refined", refined)
 
     def lists_place(self, text: str) -> bool:
         """Whether a place is listed, or is of no country that the table speaks of."""
@@ -132,20 +135,25 @@ class Tables:
 
     def lists_goods(self, text: str) -> bool:
         """Whether a goods code is listed, or is of a chapter that is each country's own and not in the table."""
-        if not self.goods or text in self.goods:
+        if not self.goods or text in self.goods or text in self._refined:
             return True
         hs = parse_hs(text)
         if hs.national and text[:2] not in self._chapters:
             return True
-        return hs.national_line is not None and hs.subheading in self.goods and hs.subheading not in self._refined
+        return bool(self.nearest_line(text))
+
+    def nearest_line(self, code: str) -> str:
+        """Return the code if it is a line, else the undivided line of six or more digits that it extends, else ""."""
+        if code in self.goods:
+            return code
+        prefixes = (code[:width] for width in _SUBDIVIDED_DIGITS)
+        return next((prefix for prefix in prefixes if prefix in self.goods and prefix not in self._refined), "")
 
     def line_of(self, code: str) -> list[Goods]:
         """A code and all above it, the chapter first; empty if it is not listed."""
         if not self.goods or code not in self.goods:
             return []
-        return [
-            self.goods[code[:width]] for width in (2, 4, 6, 10) if width <= len(code) and code[:width] in self.goods
-        ]
+        return [self.goods[code[:width]] for width in GOODS_DIGITS if width <= len(code) and code[:width] in self.goods]
 
     def unlisted(self, kind: str, payload: Mapping[Any, Any]) -> tuple[Unlisted, ...]:
         """The places and goods codes of a payload that are not listed. What has not their form is not judged here."""
@@ -230,11 +238,10 @@ def read_locodes(path: Path) -> dict[str, Locode]:
     for line, row in _rows(path, _LOCODE_HEADINGS, ("country", "location", "name"), _LOCODE_ORDER):
         country, location, name = row["country"], row["location"], row["name"]
         # Headings of countries and other names of a place have no location of their own.
-        if not location or row.get("change") in (LOCODE_REMOVED, LOCODE_ALIAS):
+        if not location or row.get("change", "").upper() in (LOCODE_REMOVED, LOCODE_ALIAS):
             continue
-        code = country + location
         try:
-            exactly(parse_place, code)
+            code = as_written(parse_place, country + location)
         except IdentifierError as error:
             raise TableError(f"{path}:{line}: {error}") from error
         if not name or len(name) > MAX_NAME_CHARS:
@@ -255,7 +262,7 @@ def _position(text: str) -> tuple[int | None, int | None]:
     None and None for what is no position: the published table has some, such as 75 minutes, and the place is listed all
     the same.
     """
-    latitude, _, longitude = text.partition(" ")
+    latitude, _, longitude = " ".join(text.upper().split()).partition(" ")
     angles = _angle(latitude, 4, "NS", 90), _angle(longitude, 5, "EW", 180)
     return (None, None) if None in angles else angles
 

@@ -59,8 +59,8 @@ async def get_place(
     operation_id="getGoods",
     summary="A goods code, with its headings",
     description=(
-        "From the operator's table. If a national code is not listed, you get its first six digits, which "
-        "all countries share. 404 if these are not listed either, or if this gateway has no such table."
+        "From the operator's table. If a national code is not listed, you get the listed line that it "
+        "extends, such as its first six digits. 404 if there is none, or if this gateway has no such table."
     ),
     response_model=GoodsDocument,
     responses={
@@ -78,15 +78,19 @@ async def get_place(
     },
 )
 async def get_goods(
-    code: Annotated[str, Path(max_length=MAX_CODE_CHARS, description="2, 4, 6 or 10 digits.", examples=["100199"])],
+    code: Annotated[
+        str, Path(max_length=MAX_CODE_CHARS, description="2, 4, 6, 8, 10 or 13 digits.", examples=["100199"])
+    ],
     gateway: GatewayDep,
 ) -> Response:
     tables = gateway.listing.tables
-    if len(code) not in (2, 4):
+    if len(code) in (8, 13) and code.isascii() and code.isdigit():
+        identified(parse_hs, code[:6])
+    elif len(code) not in (2, 4):
         identified(parse_hs, code)
     if not tables.goods:
         raise Problem("not_found", "this gateway has no table of goods codes")
-    line = tables.line_of(code) or (tables.line_of(code[:6]) if len(code) == 10 and tables.lists_goods(code) else [])
+    line = tables.line_of(tables.nearest_line(code))
     if not line:
         raise Problem("not_found", f"{code} is not in the table of goods codes")
     *above, found = line

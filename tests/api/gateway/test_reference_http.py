@@ -33,7 +33,7 @@ async def test_names_are_given_to_whoever_asks(listed: Running) -> None:
     place = await listed.http.get("/v1/reference/unlocode/CNBKT")
     assert PlaceDocument.model_validate(place.json()).name == "Baketu"
     assert place.headers["cache-control"] == "public, max-age=3600"
-    for code in ("100199", "1001990000"):
+    for code in ("100199", "10019900", "1001990000", "1001990000101"):
         goods = GoodsDocument.model_validate((await listed.http.get(f"/v1/reference/hs/{code}")).json())
         assert (goods.code, [each.code for each in goods.under]) == ("100199", ["10", "1001"])
     assert (await listed.http.get("/v1/reference/hs/10")).json()["under"] == []

@@ -68,6 +68,36 @@ def test_places_are_read_with_their_plain_names_and_positions(tables: Tables) ->
     assert (ushuaia.latitude_udeg, ushuaia.longitude_udeg) == (-54_800_000, -68_300_000)
 
 
+@pytest.mark.parametrize("code", ['"kz","bht"', '"Kz"," Bht\u00a0"', '"ＫＺ","ＢＨＴ"'])
+def test_a_place_is_read_in_any_letter_case_and_width(tmp_path: Path, code: str) -> None:
+    path = tmp_path / "locodes.csv"
+    path.write_text(f',{code},"Bakhty","Bakhty",,,,,,"4639n  08242e",\nx,"kz","old","Gone","Gone",,,,,,,\n')
+    (place,) = read_locodes(path).values()
+    assert (place.code, place.latitude_udeg, place.longitude_udeg) == ("KZBHT", 46_650_000, 82_700_000)
+
+
+@pytest.mark.parametrize(
+    ("code", "listed"),
+    [
+        ("100199", True),
+        ("1001990090", True),  # extends an eight-digit line that is not subdivided
+        ("1001991000", False),
+        ("1006302100", True),
+        ("1006302199", False),  # its eight-digit line is subdivided
+        ("120600", True),  # only longer lines are listed
+        ("1206009000", True),
+        ("1206001000", False),
+    ],
+)
+def test_a_tariff_may_have_lines_of_eight_ten_and_thirteen_digits(tmp_path: Path, code: str, listed: bool) -> None:
+    path = tmp_path / "hs.csv"
+    lines = ("100199", "1001.9900", "10063021", "1006302100", "1206009000101")
+    path.write_text("code,description\n" + "".join(f"{line},goods\n" for line in lines))
+    tables = read_tables([], path)
+    assert tables.lists_goods(code) is listed
+    assert [each.code for each in tables.line_of(tables.nearest_line("1001990090"))] == ["100199", "10019900"]
+
+
 def test_a_goods_code_is_shown_under_its_headings(tables: Tables) -> None:
     assert [each.code for each in tables.line_of("1005900001")] == ["10", "1005", "100590", "1005900001"]
     assert [each.description for each in tables.line_of("1001")] == ["Cereals", "Wheat and meslin"]
@@ -145,7 +175,7 @@ def test_without_tables_nothing_is_judged() -> None:
     [
         (b"", "expected rows of UN/LOCODE, got none"),
         (b'"x"\n', ":1: expected 12 columns, got 1"),
-        (LOCODES.encode() + b',"CN","bkt","x","x",,,,,,,\n', ":7: place: character 3: expected A-Z or 2-9"),
+        (LOCODES.encode() + b',"CN","1KT","x","x",,,,,,,\n', ":7: place: character 3: expected A-Z or 2-9"),
         (b',"CN","BKT","","",,,,,,,\n', ":1: name: expected 1 to 1000 characters, got 0"),
         (b',"CN","BKT","a","a"\n', ":1: expected 12 columns, got 5"),
         (LOCODES.encode("latin-1"), ":3: is not UTF-8: save it as UTF-8"),
@@ -180,11 +210,11 @@ def test_a_place_whose_published_position_is_none_is_listed_without_one(tmp_path
         ("code,description\n", "expected goods codes, got none"),
         ("code,description\n10,Cereals\n10,Again\n", ":3: 10 is in the table twice"),
         ("code,description\n10\n", ":2: expected 2 columns as in the heading, got 1"),
-        ("code,description\n101,x\n", ":2: expected a code of 2, 4, 6 or 10 digits, got '101'"),
+        ("code,description\n101,x\n", ":2: expected a code of 2, 4, 6, 8, 10 or 13 digits, got '101'"),
         ("code,description\n4.02212E+08,x\n", ":2: a spreadsheet has made a number of the code"),
         (
             "code,description\n402211800,x\n",
-            ":2: expected a code of 2, 4, 6 or 10 digits, got '402211800'; a spreadsheet",
+            ":2: expected a code of 2, 4, 6, 8, 10 or 13 digits, got '402211800'; a spreadsheet",
         ),
         # 0402.10, 01.10 and 0402 of a column of numbers: each would be a code of something else.
         ("code,description\n402.1,x\n", ":2: expected two or four digits before the first point, got '402.1'"),
