@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import json
 import sys
+from dataclasses import replace
 from typing import Any
 
 import click
 
-from comity.contracts.identify import KINDS, MAX_TEXT_CHARS, Identification, Kind, identify
+from comity.contracts.identify import KINDS, MAX_TEXT_CHARS, Identification, Kind, Reading, canonical, identify
 from comity.contracts.kernel.identifiers import IdentifierError
 from comity.ledger.by_hand.text import NotUnderstood, filled_lines, text_of
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
@@ -27,8 +28,8 @@ MAX_PIPED_BYTES = MAX_LINES * MAX_TEXT_CHARS
 def identify_command(texts: tuple[str, ...], kind: str | None, as_json: bool) -> None:
     """Say what kind of identifier TEXT is, show its parts, and name the mistake if it is almost one.
 
-    It checks only form and check digits, by the same rules as the contracts. With - as TEXT it reads lines from
-    standard input.
+    It checks only form and check digits, by the same rules as the contracts. Spaces, separators and lower case are
+    accepted, and the spelling that the ledger uses is shown. With - as TEXT it reads lines from standard input.
 
     Exit status: 0 every TEXT is an identifier (of the kind asked for), 1 some TEXT is none, 2 misuse.
     """
@@ -42,13 +43,24 @@ def identify_command(texts: tuple[str, ...], kind: str | None, as_json: bool) ->
         if len(text) > MAX_TEXT_CHARS:
             click.echo(f"error: too long: expected at most {MAX_TEXT_CHARS} characters, got {len(text)}", err=True)
             raise SystemExit(EXIT_MISUSE)
-    found = [identify(text, (kind,) if kind else ()) for text in wanted]
+    found = [_as_typed(identify(text, (kind,) if kind else ())) for text in wanted]
     if as_json:
         click.echo(json.dumps([_document(each) for each in found], indent=2, ensure_ascii=False))
     else:
         for each in found:
             _print(each)
     raise SystemExit(EXIT_HOLDS if all(each.readings for each in found) else EXIT_DOES_NOT_HOLD)
+
+
+def _as_typed(found: Identification) -> Identification:
+    """Accept the kinds from which the text differs only in spacing, separators or letter case.
+
+    Letters of another alphabet remain an error with a suggestion: which letter was meant is a guess.
+    """
+    accepted = {kind: spelled for kind, spelled in found.meant if canonical(kind, found.text) == spelled}
+    readings = tuple(Reading(kind, kind.parse(spelled)) for kind, spelled in accepted.items())
+    errors = tuple(each for each in found.errors if each[0] not in accepted)
+    return replace(found, readings=readings + found.readings, errors=errors)
 
 
 def _piped() -> list[str]:
@@ -68,7 +80,12 @@ def _document(found: Identification) -> dict[str, Any]:
     return {
         "text": found.text,
         "readings": [
-            {"kind": reading.kind.name, "certain": reading.kind.certain, "parts": reading.parts}
+            {
+                "kind": reading.kind.name,
+                "certain": reading.kind.certain,
+                "canonical": str(reading.value),
+                "parts": reading.parts,
+            }
             for reading in found.readings
         ],
         "meant": [{"kind": kind.name, "canonical": spelled} for kind, spelled in found.meant],
@@ -83,9 +100,12 @@ def _print(found: Identification) -> None:
     click.echo(found.text)
     for reading in found.readings:
         parts = "  ".join(f"{name} {value}" for name, value in reading.parts.items())
-        click.echo(f"  is a {reading.kind.title}" + (f": {parts}" if parts else ""))
+        spelling = "" if str(reading.value) == found.text else f", written {reading.value}"
+        click.echo(f"  is a {reading.kind.title}{spelling}" + (f": {parts}" if parts else ""))
+    accepted = {reading.kind for reading in found.readings}
     for kind, spelled in found.meant:
-        click.echo(f"  would be a {kind.title}, written {spelled}")
+        if kind not in accepted:
+            click.echo(f"  would be a {kind.title}, written {spelled}")
     for kind, error in _worth_explaining(found):
         pointer = " " * (error.position - 1) + "^"
         click.echo(f"  is no {kind.title} ({kind.form}):")

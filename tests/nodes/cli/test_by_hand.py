@@ -99,6 +99,26 @@ def test_a_list_of_containers_is_the_same_with_any_line_ends(listed: bytes | str
     assert result.output.count("is a container") == 2
 
 
+@pytest.mark.parametrize(
+    ("kind", "typed", "spelled"),
+    [
+        ("container", "CSQU 305438 3\u00a0", "CSQU3054383"),
+        ("container", "csqu\u202f305438\u20113 22G1", "CSQU3054383"),
+        ("hs", "1001 99 000 0", "1001990000"),
+        ("cn_number", "9405-2026-1-000000017", "940520261000000017"),
+        ("vehicle", "kz/123 abc 02", "KZ/123ABC02"),
+    ],
+)
+def test_an_identifier_is_accepted_as_people_write_it(kind: str, typed: str, spelled: str) -> None:
+    result = CliRunner().invoke(comity, ["identify", "--kind", kind, "-"], input=typed)
+    assert result.exit_code == EXIT_HOLDS, result.output
+    assert f", written {spelled}" in result.output
+    assert "is no" not in result.output
+    assert "would be" not in result.output
+    (found,) = json.loads(CliRunner().invoke(comity, ["identify", "--json", "--kind", kind, typed]).output)
+    assert (found["readings"][0]["canonical"], found["errors"]) == (spelled, [])
+
+
 def test_no_line_of_a_long_list_is_left_out(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comity.nodes.cli.identify.MAX_PIPED_BYTES", 12)
     result = CliRunner().invoke(comity, ["identify", "-"], input="CSQU3054383\nnone\n")
