@@ -9,6 +9,9 @@
     documents/<i>            {kind, number, sha256}; i is its own       no
                              count, beside the documents left open
 
+Version 3 adds `parties`, `valuation`, `vehicles` and `national_fields`, and for an item `specification`, `valuation`
+and `national_fields`. None of them is required.
+
 Promises: everything that contracts use stays open: the ids of the parties, countries, masses, HS codes, containers. So
 no validator needs a private field, and hidden fields cannot change a result.
 
@@ -22,6 +25,7 @@ from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
 from comity.contracts.declaration.commitments import Opening, Salts, check_openings, commit_fields, commitments_of
+from comity.contracts.declaration.v3.identifiers import SEALABLE_FIELDS, SEALABLE_ITEM_FIELDS, parse_sealed_name
 from comity.contracts.kernel.identifiers import IdentifierError
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.errors import Misuse
@@ -30,10 +34,10 @@ ENVELOPE = "envelope_sha256"
 COMMITMENTS = "commitments"
 # 99 goods items or 20 documents: more than two digits name nothing.
 _NAME = re.compile(r"consignor|consignee|value|goods/(0|[1-9]\d?)/(description|value)|documents/(0|[1-9]\d?)", re.ASCII)
-# The same, of up to 999 items: those of a goods list (`contracts.declaration.goods_list`).
-_LISTED = re.compile(r"goods/[1-9]\d\d/(description|value)", re.ASCII)
 _CURRENCY = re.compile(r"[A-Z]{3}", re.ASCII)
 _PARTIES = ("consignor", "consignee")
+# They say what the goods are, which is neither a price nor a personal detail.
+_OPEN_BY_DEFAULT = ("description", "specification")
 MAX_DOCUMENTS = 20
 PRIVATE_FIELD_REFUSALS = (
     Outcome.COMMITMENTS_NOT_IN_ORDER,
@@ -54,7 +58,7 @@ def parse_private_field(text: str) -> str:
 
 def parse_sealed_field(text: str) -> str:
     """The name of a field that may be private, of a content or of its goods list; IdentifierError for any other."""
-    return text if _LISTED.fullmatch(text) else parse_private_field(text)
+    return parse_sealed_name(text)
 
 
 def parse_currency(text: str) -> str:
@@ -115,11 +119,18 @@ def _open_value(content: Mapping[str, Any], name: str) -> Any:
 
 
 def every_private_field(content: Mapping[str, Any]) -> list[str]:
-    """The names of all that stands open in a content and may be private."""
-    names = [name for name in (*_PARTIES, "value") if name in content]
+    """Return the names of all open fields of a content that may be sealed. Certificates are not among them."""
+    names = [name for name in SEALABLE_FIELDS if name in content]
     for position, item in enumerate(content["goods"]):
-        names += [f"goods/{position}/{field}" for field in ("description", "value") if field in item]
-    return names + [f"documents/{position}" for position in range(len(content.get("documents", ())))]
+        names += [f"goods/{position}/{field}" for field in SEALABLE_ITEM_FIELDS if field in item]
+    documents = enumerate(content.get("documents", ()))
+    return names + [f"documents/{position}" for position, document in documents if "certificate" not in document]
+
+
+def default_sealed_fields(content: Mapping[str, Any]) -> list[str]:
+    """Return the names of the prices and personal details in a content, or in the figures of an import declaration."""
+    names = every_private_field(content)
+    return [name for name in names if not name.startswith("documents/") and not name.endswith(_OPEN_BY_DEFAULT)]
 
 
 def conceal(
@@ -153,6 +164,8 @@ def conceal(
     if len(hidden) != sum(name.startswith("documents/") for name in set(names)):
         raise Misuse(f"no such document: expected positions below {len(documents)}")
     for count, place in enumerate(hidden):
+        if "certificate" in documents[place]:
+            raise Misuse(f"documents/{place} is a certificate: its reference stays open, so that it can be checked")
         fields[f"documents/{count}"] = documents[place]
     left = [document for place, document in enumerate(documents) if place not in hidden]
     if left:
