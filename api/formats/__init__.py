@@ -1,0 +1,12 @@
+"""National declaration formats: one folder each, over one shared model.
+
+To add a format, add a folder whose `__init__.py` defines `FORMAT`, an `interface.Format`. `registry` finds it there.
+Importing such a folder must not import lxml or openpyxl: WCO XML is imported without the extra `formats`.
+
+    model       the declaration that every format reads into and writes from
+    interface   what a format provides, and what it is given
+    report      what became of each value of a file
+    xml         a safe XML reader whose elements record how they were used
+    codes       code tables, which an operator can replace
+    errors      why a file is refused
+"""

@@ -1,0 +1,84 @@
+"""Code tables, which translate between a country's codes and the standard ones of the model.
+
+A table is a CSV file with the columns `code` and `standard`; other columns are ignored. Several codes may have the same
+standard code: all are read, and the first is written. A format keeps its tables in its folder `codes`. An operator
+replaces one by putting a file of the same name into a folder and passing that folder to `CodeTables`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from pathlib import Path
+
+from comity.api.formats.errors import FormatError
+from comity.ledger.by_hand.table import table_of
+from comity.ledger.by_hand.text import NotUnderstood
+
+MAX_TABLE_BYTES = 4 * 1024 * 1024
+_COLUMNS = {"code": ("code",), "standard": ("standard",)}
+
+
+class CodeTable:
+    """Translates codes in both directions. Letter case matters, because it does in some national lists."""
+
+    def __init__(self, name: str, rows: Iterable[tuple[str, str]]) -> None:
+        self.name = name
+        self._standard: dict[str, str] = {}
+        self._national: dict[str, str] = {}
+        for code, standard in rows:
+            if self._standard.setdefault(code, standard) != standard:
+                message = f"expected one meaning of the code {code}, got {self._standard[code]} and {standard}"
+                raise FormatError("bad_table", message, found=f"code table {name}")
+            self._national.setdefault(standard, code)
+        # Spreadsheets drop leading zeros when they save a table, and so do some national systems.
+        self._unpadded = {code.lstrip("0"): standard for code, standard in self._standard.items() if code.isdigit()}
+
+    def to_standard(self, code: str) -> str:
+        """Return the standard code, or an empty string if the table has none."""
+        return self._standard.get(code) or (self._unpadded.get(code.lstrip("0"), "") if code.isdigit() else "")
+
+    def to_national(self, standard: str) -> str:
+        """Return the national code to write, or an empty string if the table has none."""
+        return self._national.get(standard, "")
+
+
+class CodeTables:
+    """Loads and caches tables: the operator's from `folder` where it has one, otherwise the built-in one."""
+
+    def __init__(self, folder: Path | None = None) -> None:
+        self._folder = folder
+        self._cache: dict[str, CodeTable] = {}
+
+    def get(self, name: str) -> CodeTable:
+        """Return the table in `<name>.csv`. Names start with the country or union, as in `cn-units`."""
+        if name not in self._cache:
+            replacement = None if self._folder is None else self._folder / f"{name}.csv"
+            path = replacement if replacement is not None and replacement.exists() else built_in_tables()[name]
+            self._cache[name] = _load(name, path)
+        return self._cache[name]
+
+    def check(self) -> None:
+        """Load every table of the operator's folder. Raise FormatError if one is wrong or replaces nothing."""
+        known = built_in_tables()
+        for path in sorted(self._folder.glob("*.csv")) if self._folder is not None else ():
+            if path.stem not in known:
+                message = f"expected one of the names {', '.join(sorted(known))}"
+                raise FormatError("bad_table", message, found=f"code table {path}")
+            self.get(path.stem)
+
+
+def built_in_tables() -> dict[str, Path]:
+    """Return the files of the built-in tables by name."""
+    return {path.stem: path for path in Path(__file__).parent.glob("*/codes/*.csv")}
+
+
+def _load(name: str, path: Path) -> CodeTable:
+    try:
+        with path.open("rb") as file:
+            data = file.read(MAX_TABLE_BYTES + 1)
+        if len(data) > MAX_TABLE_BYTES:
+            raise NotUnderstood(f"expected at most {MAX_TABLE_BYTES} bytes")
+        rows = [(row["code"], row["standard"]) for _, row in table_of(data, _COLUMNS, _COLUMNS)]
+    except (OSError, NotUnderstood) as error:
+        raise FormatError("bad_table", str(error), found=f"code table {path}") from error
+    return CodeTable(name, (row for row in rows if all(row)))

@@ -1,0 +1,92 @@
+"""What a format provides (`Format`), what it is given, and what an export returns (`Draft`)."""
+
+from __future__ import annotations
+
+import datetime
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any
+
+from comity.api.formats.codes import CodeTables
+from comity.api.formats.model import Declaration
+from comity.api.formats.report import Report
+from comity.api.formats.xml import outline
+
+MAX_FILE_BYTES = 16 * 1024 * 1024
+
+
+@dataclass(frozen=True)
+class InputFile:
+    """A file to import. Its name is for messages only: formats are detected by content."""
+
+    data: bytes
+    name: str = ""
+
+    @cached_property
+    def xml_outline(self) -> tuple[tuple[str, str], ...]:
+        """Namespace and name of the outermost elements, root first. Empty if the file is not XML."""
+        return outline(self.data)
+
+    def has_element(self, name: str, namespace_prefix: str = "") -> bool:
+        """Whether this element is the root, or lies just inside a wrapper."""
+        return any(each == name and namespace.startswith(namespace_prefix) for namespace, each in self.xml_outline)
+
+
+@dataclass(frozen=True, slots=True)
+class ReadOptions:
+    tables: CodeTables = field(default_factory=CodeTables)
+    columns: Mapping[str, Any] = field(default_factory=dict)  # a saved column mapping, for spreadsheets
+    sheet: str = ""  # the sheet to read, if a workbook has several
+
+
+@dataclass(frozen=True, slots=True)
+class WriteOptions:
+    tables: CodeTables = field(default_factory=CodeTables)
+    version: str = ""  # one of `Format.versions`; empty for the first
+    created: datetime.datetime | None = None  # for formats that record when a file was made
+
+
+@dataclass(frozen=True, slots=True)
+class MissingField:
+    """Something that the importer must still supply: the element of the national format, and what goes there."""
+
+    element: str
+    what: str
+
+
+@dataclass(frozen=True, slots=True)
+class Draft:
+    """A national declaration to complete. It has only values that the ledger has, or that follow from them."""
+
+    content: bytes
+    missing: tuple[MissingField, ...] = ()
+    notes: tuple[str, ...] = ()  # values that the format has no place or code for, and conversions to check
+    media_type: str = "application/xml"
+
+    def as_dict(self) -> dict[str, Any]:
+        return {
+            "media_type": self.media_type,
+            "draft": self.content.decode(),
+            "missing": [{"element": each.element, "what": each.what} for each in self.missing],
+            "notes": list(self.notes),
+        }
+
+
+@dataclass(frozen=True, slots=True)
+class Format:
+    """One file format.
+
+    `detect` is quick and never raises. `read` returns what the file has, however incomplete, and accounts for every
+    value in the report; it raises FormatError only if the file cannot be read at all. `write` makes this country's
+    draft: the same direction if `Declaration.country` is its own, otherwise the counterpart (an export becomes an
+    import). It never invents a value.
+    """
+
+    name: str  # for --format: `eaeu-r055`
+    title: str  # for people: `EAEU goods declaration R.055`
+    detect: Callable[[InputFile], bool]
+    read: Callable[[InputFile, ReadOptions, Report], Declaration]
+    write: Callable[[Declaration, WriteOptions], Draft] | None = None
+    versions: tuple[str, ...] = ()  # that `write` can produce, the default first
+    goods_only: bool = False  # its files list goods, and need a declaration or options for the rest

@@ -1,0 +1,82 @@
+"""Finds the formats of this package, and the format of a file."""
+
+from __future__ import annotations
+
+import importlib
+import pkgutil
+from functools import cache
+from pathlib import Path
+
+from comity.api.formats.errors import FormatError
+from comity.api.formats.interface import MAX_FILE_BYTES, Format, InputFile, ReadOptions
+from comity.api.formats.model import Declaration
+from comity.api.formats.report import Report
+from comity.api.formats.xml import looks_like_xml, parse
+
+# Files that people bring by mistake: the name of an outer element, or the first bytes; then what it is, and advice.
+_ATTACH = "attach it to a declaration with --document"
+_UNSUPPORTED_XML = {
+    "TransitDeclaration": ("EAEU transit declaration R.048", "import the goods declaration R.055 instead"),
+    "ESADout_CU": ("Russian declaration ESADout_CU", "save the declaration as R.055"),
+    "ASYCUDA": ("ASYCUDA World declaration", "save the declaration as R.055"),
+    "Manifest": ("China's cargo manifest", "import the DecMessage instead"),
+    "SPSCertificate": ("UN/CEFACT SPS certificate (ePhyto or veterinary)", _ATTACH),
+    "DEC_RESULT": ("receipt of China's single window", "give it to `comity inbound record`"),
+    "DecImportResponse": ("receipt of China's single window", "give it to `comity inbound record`"),
+}
+_UNSUPPORTED_BYTES = {
+    b"%PDF-": ("PDF", f"import the file from which it was printed, or {_ATTACH}"),
+    b"\xff\xd8\xff": ("JPEG image", _ATTACH),
+    b"\x89PNG": ("PNG image", _ATTACH),
+    b"\xd0\xcf\x11\xe0": ("old or encrypted Office file", "save it as .xlsx or CSV, without a password"),
+    b"PK\x03\x04": ("ZIP archive", "unpack it first"),
+    b"Rar!": ("RAR archive", "unpack it first"),
+    b"\x1f\x8b": ("gzip archive", "unpack it first"),
+}
+
+
+@cache
+def formats() -> dict[str, Format]:
+    """Return every format by name. Those that only list goods come last, because they accept any table."""
+    folders = (each.name for each in pkgutil.iter_modules([str(Path(__file__).parent)]) if each.ispkg)
+    modules = (importlib.import_module(f"comity.api.formats.{name}") for name in folders)
+    found: list[Format] = [module.FORMAT for module in modules if hasattr(module, "FORMAT")]
+    return {each.name: each for each in sorted(found, key=lambda each: (each.goods_only, each.name))}
+
+
+def detect(file: InputFile) -> Format:
+    """Return the format of a file, or raise a FormatError that says what the file is instead."""
+    _check_size(file)
+    for each in formats().values():
+        if each.detect(file):
+            return each
+    expected = "expected " + ", ".join(("WCO XML", *(each.title for each in formats().values())))
+    known = [_UNSUPPORTED_XML[name] for _, name in file.xml_outline if name in _UNSUPPORTED_XML]
+    known += [what for start, what in _UNSUPPORTED_BYTES.items() if file.data.startswith(start)]
+    if known:
+        found, advice = known[0]
+        raise FormatError("unsupported_format", f"cannot be imported: {advice} ({expected})", found=found)
+    if looks_like_xml(file.data):
+        root = parse(file.data, Report())
+        namespace = f" in {root.namespace:.120}" if root.namespace else ""
+        raise FormatError("unknown_format", expected, found=f"XML with the root {root.name}{namespace}")
+    raise FormatError("unknown_format", expected, found="unknown format")
+
+
+def read(file: InputFile, options: ReadOptions, report: Report, name: str = "") -> tuple[Format, Declaration]:
+    """Read a file in the named format, or in the detected one. Every FormatError names the format."""
+    found = detect(file)
+    if name and name != found.name:
+        raise FormatError("unsupported_format", f"expected {formats()[name].title}, as requested", found=found.title)
+    try:
+        return found, found.read(file, options, report)
+    except FormatError as error:
+        error.found = error.found or found.title
+        raise
+
+
+def _check_size(file: InputFile) -> None:
+    if len(file.data) > MAX_FILE_BYTES:
+        raise FormatError("too_large", f"the file is too large: expected at most {MAX_FILE_BYTES} bytes")
+    if not file.data.strip():
+        raise FormatError("malformed", "the file is empty")

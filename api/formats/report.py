@@ -1,0 +1,201 @@
+"""The import report: every value of a file, what became of it, and what is wrong.
+
+A reader registers each non-empty value with `Report.add` (`xml.parse` does so for XML). A value starts as not carried,
+so one that the reader overlooks still appears in the report. Reading a value with `take`, `decimal`, `integer` or
+`date` marks it as mapped; `derive` marks it as used without being copied; `skip` gives a better reason for leaving it.
+"""
+
+from __future__ import annotations
+
+import datetime
+import enum
+import re
+import unicodedata
+from collections import Counter
+from collections.abc import Collection
+from dataclasses import dataclass
+from decimal import Decimal
+from typing import Any
+
+from comity.api.formats.codes import CodeTable
+
+MAX_SHOWN_CHARS = 120
+NO_PLACE = "the shared declaration has no such field"
+# 18 + 10 digits fit the default precision of `decimal`, so no value is rounded.
+_DECIMAL = re.compile(r"\+?(\d{1,18}(\.\d{0,10})?|\.\d{1,10})", re.ASCII)
+_DATE = re.compile(r"(\d{4})-?(\d\d)-?(\d\d)(?:[T Z+-].*|\d{6})?", re.ASCII)
+
+
+class Fate(enum.StrEnum):
+    MAPPED = "mapped"
+    DERIVED = "derived"
+    NOT_CARRIED = "not carried"
+    FAULT = "fault"
+
+
+@dataclass(frozen=True, slots=True)
+class Problem:
+    """A reason why the declaration cannot be lodged. `path` and `line` locate it in the file, if it is there."""
+
+    message: str
+    field: str = ""
+    path: str = ""
+    line: int = 0
+
+    def __str__(self) -> str:
+        return ": ".join(filter(None, (self.path, self.field, self.message)))
+
+    def as_dict(self) -> dict[str, Any]:
+        return {"field": self.field, "path": self.path, "line": self.line, "message": self.message}
+
+
+class Value:
+    """One element, attribute or cell. `to` arguments name a field of the model, such as `items[0].value`."""
+
+    __slots__ = ("fate", "line", "path", "report", "text", "to", "why")
+
+    def __init__(self, report: Report, path: str, line: int, text: str) -> None:
+        self.report = report
+        self.path = path
+        self.line = line
+        # Editors indent and wrap text, and macOS decomposes letters. Neither may change the declaration.
+        self.text = unicodedata.normalize("NFC", " ".join(text.split()))
+        self.fate = Fate.NOT_CARRIED
+        self.to = ""
+        self.why = NO_PLACE
+
+    def take(self, to: str) -> str:
+        """Return the text and mark it as mapped."""
+        self._mark(Fate.MAPPED, to, "")
+        return self.text
+
+    def derive(self, to: str, why: str) -> str:
+        """Return the text and record that it helped to decide a field, as a unit or a flag does."""
+        self._mark(Fate.DERIVED, to, why)
+        return self.text
+
+    def skip(self, why: str) -> None:
+        """Record why the value is not carried."""
+        self._mark(Fate.NOT_CARRIED, "", why)
+
+    def fault(self, to: str, message: str) -> None:
+        """Record a problem here. Word the message as "expected ..., got ..."."""
+        self.fate, self.to, self.why = Fate.FAULT, to, message
+        self.report.problem(message, to, self.path, self.line)
+
+    def decimal(self, to: str) -> Decimal | None:
+        """Take a non-negative number. Return None if the value is empty or wrong."""
+        if not self.take(to):
+            return None
+        if not _DECIMAL.fullmatch(self.text):
+            self.fault(to, f"expected a number such as 1234.5, got {self.text!r:.60}")
+            return None
+        return Decimal(self.text)
+
+    def integer(self, to: str) -> int | None:
+        """Take a non-negative whole number. Return None if the value is empty or wrong."""
+        number = self.decimal(to)
+        if number is not None and number != number.to_integral_value():
+            self.fault(to, f"expected a whole number, got {self.text!r:.60}")
+            return None
+        return None if number is None else int(number)
+
+    def date(self, to: str) -> datetime.date | None:
+        """Take a date written as YYYY-MM-DD or YYYYMMDD, ignoring any time. Return None if it is empty or wrong."""
+        if not self.take(to):
+            return None
+        found = _DATE.fullmatch(self.text)
+        try:
+            return datetime.date.fromisoformat("-".join(found.groups()) if found else "")
+        except ValueError:
+            self.fault(to, f"expected a date such as 2026-11-30, got {self.text!r:.60}")
+            return None
+
+    def code(self, to: str, table: CodeTable) -> str:
+        """Take a national code and return the standard one. A code that the table lacks is a problem."""
+        if not self.take(to):
+            return ""
+        standard = table.to_standard(self.text)
+        if not standard:
+            self.fault(to, f"expected a code from the table {table.name}, got {self.text!r:.60}")
+        return standard
+
+    def _mark(self, fate: Fate, to: str, why: str) -> None:
+        if self.fate is not Fate.FAULT:
+            self.fate, self.to, self.why = fate, to, why
+
+    def as_dict(self) -> dict[str, Any]:
+        shown = self.text if len(self.text) <= MAX_SHOWN_CHARS else self.text[: MAX_SHOWN_CHARS - 1] + "…"
+        entry = {"path": self.path, "line": self.line, "value": shown, "fate": self.fate.value}
+        return entry | {name: text for name, text in (("to", self.to), ("why", self.why)) if text}
+
+
+class Report:
+    """Collects the values, problems, warnings and notes of one import."""
+
+    def __init__(self) -> None:
+        self.values: list[Value] = []
+        # Dicts serve as ordered sets: the same finding is reported once.
+        self._problems: dict[Problem, None] = {}
+        self._warnings: dict[str, None] = {}
+        self._notes: dict[str, None] = {}
+
+    @property
+    def problems(self) -> list[Problem]:
+        return list(self._problems)
+
+    @property
+    def warnings(self) -> list[str]:
+        return list(self._warnings)
+
+    @property
+    def notes(self) -> list[str]:
+        return list(self._notes)
+
+    def add(self, path: str, line: int, text: str) -> Value:
+        """Register a value, such as `add("Sheet1!C7", 7, "24500")`. An empty one is returned but not listed."""
+        value = Value(self, path, line, text)
+        if value.text:
+            self.values.append(value)
+        return value
+
+    def problem(self, message: str, field: str = "", path: str = "", line: int = 0) -> None:
+        """Record something that prevents lodging. Required fields that are missing are found later, for all formats."""
+        self._problems[Problem(message, field, path, line)] = None
+
+    def warn(self, message: str) -> None:
+        """Record something that the user must see first, although the declaration can be lodged."""
+        self._warnings[message] = None
+
+    def drop_document(self, name: str, why: str) -> None:
+        """Warn that a document or certificate of the file is not carried."""
+        self.warn(f"document dropped: {name}: {why}")
+
+    def note(self, message: str) -> None:
+        """Record a decision that the reader made for the user."""
+        self._notes[message] = None
+
+    def discard(self, fields: Collection[str], why: str) -> None:
+        """Mark the values that went into these fields as not carried, and forget their problems."""
+        fields = set(fields)
+        if not fields:
+            return
+        self._problems = {each: None for each in self._problems if not _is_within(each.field, fields)}
+        for value in self.values:
+            if value.to and _is_within(value.to, fields):
+                value.fate, value.to, value.why = Fate.NOT_CARRIED, "", why
+
+    def counts(self) -> dict[str, int]:
+        counted = Counter(value.fate for value in self.values)
+        return {fate.value: counted[fate] for fate in Fate}
+
+
+def parent_field(field: str) -> str:
+    """Return `items[0]` for `items[0].value`, `items` for `items[0]`, and an empty string for `items`."""
+    return field[: max(field.rfind("."), field.rfind("["), 0)]
+
+
+def _is_within(field: str, fields: set[str]) -> bool:
+    while field and field not in fields:
+        field = parent_field(field)
+    return bool(field)

@@ -1,0 +1,259 @@
+"""Reads untrusted XML into elements that record how they were used.
+
+Any encoding that `ledger.by_hand.xml_text` knows is accepted. A document type declaration is refused before lxml sees
+the file, so no entity is expanded and nothing is fetched. The limits below are checked while parsing. Comments and
+processing instructions are ignored. Elements are looked up by local name, because namespaces change with each version
+of a format and some systems omit them.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import Any
+from xml.parsers import expat
+
+from comity.api.formats.errors import FormatError, require
+from comity.api.formats.report import Report, Value
+from comity.ledger.by_hand.text import NotUnderstood, utf_of
+from comity.ledger.by_hand.xml_text import utf8_of_xml
+
+MAX_XML_BYTES = 16 * 1024 * 1024
+MAX_DEPTH = 32
+MAX_NODES = 300_000  # elements and attributes
+MAX_ATTRIBUTES = 32  # of one element
+MAX_NAME_CHARS = 100
+MAX_PATH_CHARS = 400
+MAX_TEXT_CHARS = 65_536  # of one value; signatures and certificates are the longest
+
+_OUTLINE_BYTES = 256 * 1024
+_OUTLINE_DEPTH = 5
+_CHUNK_BYTES = 64 * 1024
+_XML_DECLARATION = re.compile(rb"\A\s*<\?xml\s[^>]*\?>")
+# Possessive, so that an unterminated comment cannot cause backtracking.
+_DOCTYPE = re.compile(rb"(?:\s++|<\?(?>.*?\?>)|<!--(?>.*?-->))*+<!DOCTYPE", re.DOTALL)
+# C1 controls appear when a program decodes text with the wrong code page.
+_MISDECODED = re.compile("[\x80-\x9f]")
+
+
+class Element(Value):
+    """An element or attribute. An absent one is an empty, false Element, so lookups can be chained."""
+
+    __slots__ = ("attributes", "children", "name", "namespace", "present")
+
+    def __init__(self, report: Report, name: str, line: int, text: str = "", namespace: str = "") -> None:
+        super().__init__(report, "", line, text)
+        self.name = name
+        self.namespace = namespace
+        self.children: list[Element] = []
+        self.attributes: tuple[Element, ...] = ()
+        self.present = True
+
+    def __bool__(self) -> bool:
+        return self.present
+
+    def find_all(self, path: str) -> list[Element]:
+        """Return all elements at a path of local names, such as `DecLists/DecList`, in document order."""
+        found = [self]
+        for name in path.split("/"):
+            found = [child for element in found for child in element.children if child.name == name]
+        return found
+
+    def find(self, path: str) -> Element:
+        """Return the only element at a path. A second one is recorded as a problem."""
+        found = self.find_all(path)
+        if len(found) > 1:
+            found[1].fault("", f"expected one {found[1].name}, got {len(found)}")
+        return found[0] if found else self._absent(path)
+
+    def attribute(self, name: str) -> Element:
+        for attribute in self.attributes:
+            if attribute.name == name:
+                return attribute
+        return self._absent(f"@{name}")
+
+    def walk(self) -> Iterator[Element]:
+        """Yield this element and all elements below it, in document order."""
+        stack = [self]
+        while stack:
+            element = stack.pop()
+            yield element
+            stack.extend(reversed(element.children))
+
+    def values(self) -> Iterator[Element]:
+        """Yield the non-empty elements and attributes from here down."""
+        return (each for element in self.walk() for each in (element, *element.attributes) if each.text)
+
+    def is_blank(self) -> bool:
+        """Whether there is no value from here down, as in an unfilled part of a form."""
+        return not any(self.values())
+
+    def skip(self, why: str) -> None:
+        """Record why the values from here down are not carried. Those that were used already stay as they are."""
+        for value in self.values():
+            if value is self or not value.to:
+                Value.skip(value, why)
+
+    def _absent(self, path: str) -> Element:
+        absent = Element(self.report, path.rpartition("/")[2], self.line)
+        absent.path, absent.present = f"{self.path}/{path}", False
+        return absent
+
+
+def parse(data: bytes, report: Report) -> Element:
+    """Parse a document, register its values in the report, and return the root. Raises FormatError."""
+    etree = require("lxml.etree")
+    document = _utf8(data)
+    parser = etree.XMLPullParser(
+        events=("start", "end"),
+        encoding="utf-8",
+        resolve_entities=False,
+        load_dtd=False,
+        no_network=True,
+        remove_comments=True,
+        remove_pis=True,
+    )
+    builder = _TreeBuilder(report)
+    try:
+        for start in range(0, len(document), _CHUNK_BYTES):
+            parser.feed(document[start : start + _CHUNK_BYTES])
+            builder.consume(parser.read_events())
+        parser.close()
+        builder.consume(parser.read_events())
+    except etree.XMLSyntaxError as error:
+        message = re.sub(r", line \d+, column \d+.*", "", error.msg or "", flags=re.DOTALL).strip()
+        raise FormatError(
+            "malformed", f"expected well-formed XML: {message:.200}", where=f"line {error.lineno}"
+        ) from error
+    root = builder.roots[0]
+    _assign_paths(root)
+    report.values.extend(root.values())
+    return root
+
+
+def outline(data: bytes) -> tuple[tuple[str, str], ...]:
+    """Return namespace and name of the outermost elements at the start of a file. Needs no lxml and never raises."""
+    # Names are ASCII in every format here, so a wrong encoding must not prevent detection: `parse` reports it.
+    text = data[:_OUTLINE_BYTES].decode(utf_of(data), "replace").encode("ascii", "replace")
+    text = _XML_DECLARATION.sub(b"", text)
+    if _DOCTYPE.match(text):
+        return ()
+    found: dict[tuple[str, str], None] = {}
+    depth = 0
+
+    def start(qualified: str, _attributes: object) -> None:
+        nonlocal depth
+        depth += 1
+        if depth <= _OUTLINE_DEPTH:
+            namespace, _, name = qualified.rpartition(" ")
+            found[namespace, name] = None
+
+    def end(_qualified: str) -> None:
+        nonlocal depth
+        depth -= 1
+
+    parser = expat.ParserCreate("UTF-8", " ")
+    parser.StartElementHandler, parser.EndElementHandler = start, end
+    with suppress(expat.ExpatError):
+        parser.Parse(text, False)
+    return tuple(found)
+
+
+def looks_like_xml(data: bytes) -> bool:
+    """Whether the first character of a file, after blanks, is `<`."""
+    return data[:1024].decode(utf_of(data), "replace").lstrip().startswith("<")
+
+
+def _utf8(data: bytes) -> bytes:
+    if len(data) > MAX_XML_BYTES:
+        raise FormatError("too_large", f"expected at most {MAX_XML_BYTES} bytes, got {len(data)}")
+    try:
+        document = utf8_of_xml(data.lstrip() if utf_of(data) == "utf-8" else data)
+    except NotUnderstood as error:
+        raise FormatError("encoding", error.message, where=f"line {error.line}" if error.line else "") from error
+    # The declaration may name another encoding, or follow blank lines. Its line breaks stay, to keep line numbers.
+    document = document.decode().lstrip("\ufeff").encode()  # lxml would skip a second byte order mark
+    document = _XML_DECLARATION.sub(lambda found: b"\n" * found[0].count(b"\n"), document)
+    if not document.strip():
+        raise FormatError("malformed", "the file is empty")
+    if _DOCTYPE.match(document):
+        raise FormatError("doctype", "expected no document type declaration (DOCTYPE), got one")
+    return document
+
+
+class _TreeBuilder:
+    """Turns lxml's events into Elements, within the limits, and frees lxml's own tree as it goes."""
+
+    def __init__(self, report: Report) -> None:
+        self.roots: list[Element] = []
+        self._report = report
+        self._open: list[list[Element]] = [self.roots]
+        self._nodes = 0
+        self._names: dict[str, tuple[str, str]] = {}
+
+    def consume(self, events: Iterator[tuple[str, Any]]) -> None:
+        for event, node in events:
+            if event == "start":
+                self._start(node)
+            else:
+                self._end(node)
+
+    def _start(self, node: Any) -> None:
+        attributes = len(node.attrib)
+        self._nodes += 1 + attributes
+        if attributes > MAX_ATTRIBUTES:
+            raise _refusal("too_many", f"expected at most {MAX_ATTRIBUTES} attributes of one element", node)
+        if self._nodes > MAX_NODES:
+            raise _refusal("too_many", f"expected at most {MAX_NODES} elements and attributes", node)
+        if len(self._open) > MAX_DEPTH:
+            raise _refusal("too_deep", f"expected at most {MAX_DEPTH} levels of elements", node)
+        self._open.append([])
+
+    def _end(self, node: Any) -> None:
+        children = self._open.pop()
+        # Text between child elements is kept, so that the report shows it.
+        text = " ".join((node.text or "", *(child.tail or "" for child in node))) if children else node.text or ""
+        element = self._element(node, node.tag, text)
+        element.children = children
+        element.attributes = tuple(self._element(node, name, value) for name, value in node.items())
+        self._open[-1].append(element)
+        node.clear(keep_tail=True)
+
+    def _element(self, node: Any, tag: str, text: str) -> Element:
+        if tag not in self._names:
+            if len(tag) > MAX_PATH_CHARS or len(tag.rpartition("}")[2]) > MAX_NAME_CHARS:
+                raise _refusal("too_large", f"expected at most {MAX_NAME_CHARS} characters in a name", node)
+            namespace, _, name = tag.removeprefix("{").rpartition("}")
+            self._names[tag] = namespace, name
+        namespace, name = self._names[tag]
+        text = text.strip()
+        if len(text) > MAX_TEXT_CHARS:
+            raise _refusal("too_large", f"expected at most {MAX_TEXT_CHARS} characters in {name}", node)
+        if _MISDECODED.search(text):
+            message = f"{name} was converted from the wrong encoding ({text!r:.40}): save the original as UTF-8"
+            raise _refusal("encoding", message, node)
+        return Element(self._report, name, node.sourceline or 0, text, namespace)
+
+
+def _refusal(code: str, message: str, node: Any) -> FormatError:
+    return FormatError(code, message, where=f"line {node.sourceline}")
+
+
+def _assign_paths(root: Element) -> None:
+    root.path = f"/{root.name}"
+    for element in root.walk():
+        if len(element.path) > MAX_PATH_CHARS:
+            message = f"expected at most {MAX_PATH_CHARS} characters in the path of an element"
+            raise FormatError("too_deep", message, where=f"line {element.line}")
+        for attribute in element.attributes:
+            attribute.path = f"{element.path}/@{attribute.name}"
+        if not element.children:
+            continue
+        totals = Counter(child.name for child in element.children)
+        seen: Counter[str] = Counter()
+        for child in element.children:
+            seen[child.name] += 1
+            position = f"[{seen[child.name]}]" if totals[child.name] > 1 else ""
+            child.path = f"{element.path}/{child.name}{position}"

@@ -1,0 +1,23 @@
+"""Code tables, and how an operator replaces one."""
+
+import pytest
+
+from comity.api.formats.codes import CodeTable, CodeTables
+from comity.api.formats.errors import FormatError
+
+
+def test_all_codes_are_read_and_the_first_is_written():
+    table = CodeTable("units", [("035", "KGM"), ("KG", "KGM")])
+    assert [table.to_standard(code) for code in ("035", "35", "KG", "036")] == ["KGM", "KGM", "KGM", ""]
+    assert (table.to_national("KGM"), table.to_national("TNE")) == ("035", "")
+
+
+def test_a_code_with_two_meanings_is_refused():
+    with pytest.raises(FormatError, match="code 142, got CN and CNY"):
+        CodeTable("countries", [("142", "CN"), ("142", "CNY")])
+
+
+def test_a_misspelt_table_name_is_refused(tmp_path):
+    (tmp_path / "unit.csv").write_text("code,standard\n1,KGM\n")
+    with pytest.raises(FormatError, match="expected one of the names"):
+        CodeTables(tmp_path).check()
