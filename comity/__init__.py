@@ -1,4 +1,9 @@
 """Comity, a shared ledger of two customs authorities.
 
-In the repository, each part is a folder at the top. The links beside this file lead there.
+Programs import `comity.client` and `comity.verify`. In the repository, each of the other packages is a top-level
+folder, and the links beside this file lead there.
 """
+
+from comity.compat import install as _install_compat
+
+_install_compat()

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import io
+import os
 import re
+import shutil
 import subprocess
 import sys
 import tarfile
@@ -44,7 +46,7 @@ def test_generated_code_loads_with_the_lowest_version_that_may_be_installed(extr
 
 def test_the_version_is_not_that_of_the_released_program_and_the_pages_name_it() -> None:
     """pip leaves a package of the same version in its place, and says no more than that: nothing would be upgraded."""
-    assert Version(PROJECT["version"]) > Version("0.1.0")
+    assert Version(PROJECT["version"]) > Version("0.2.0")
     named = {
         found
         for page in (ROOT / "docs").glob("*.md")
@@ -81,6 +83,29 @@ def test_a_wheel_of_the_source_distribution_is_the_same_as_one_of_the_checkout(t
     again = contents(installed.build("wheel", sources, tmp_path / "again"))
     assert again == contents(installed.build("wheel", ROOT, tmp_path / "dist"))
     assert {"comity/nodes/cli/__init__.py", "comity/api/proto/gateway_pb2.py", "comity_old_names.pth"} <= set(again)
+
+
+def test_a_checkout_without_symbolic_links_gives_the_same_wheel(tmp_path: Path) -> None:
+    """Git on Windows and downloaded archives write each link as a text file that names its target."""
+    copy = tmp_path / "checkout"
+    for folder in ("api", "comity", "consensus", "contracts", "ledger", "nodes"):
+        shutil.copytree(ROOT / folder, copy / folder, symlinks=True, ignore=shutil.ignore_patterns("__pycache__"))
+    for name in ("pyproject.toml", "README.md", ".gitignore"):
+        shutil.copy(ROOT / name, copy)
+    for link in [path for path in (copy / "comity").iterdir() if path.is_symlink()]:
+        target = str(link.readlink())
+        link.unlink()
+        link.write_text(target)
+    built = contents(installed.build("wheel", copy, tmp_path / "without-links"))
+    assert built == contents(installed.build("wheel", ROOT, tmp_path / "dist"))
+    # Everything that the editable install can import is in the wheel.
+    modules = {
+        Path(parent, name).relative_to(ROOT).as_posix()
+        for parent, _, names in os.walk(ROOT / "comity", followlinks=True)
+        for name in names
+        if name.endswith(".py")
+    }
+    assert modules == {name for name in built if name.endswith(".py")}
 
 
 def test_pip_makes_the_same_wheel_of_a_local_git_url(tmp_path: Path) -> None:

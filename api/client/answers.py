@@ -116,9 +116,8 @@ def _agrees(what: str, expected: object, got: object) -> None:
         raise UntrueAnswer(f"{what}: expected {expected!r:.160}, got {got!r:.160}")
 
 
-def receipt_of(document: Mapping[str, Any], raw: bytes) -> Receipt:
-    """The receipt of the statement that was sent, and of no other."""
-    receipt = Receipt(
+def _parse_receipt(document: Mapping[str, Any]) -> Receipt:
+    return Receipt(
         member(document, "id", str),
         member(document, "state", str),
         member(document, "index", int),
@@ -127,6 +126,11 @@ def receipt_of(document: Mapping[str, Any], raw: bytes) -> Receipt:
         member(document, "duplicate", bool),
         tuple(str(each) for each in document.get("missing_authorities") or ()),
     )
+
+
+def receipt_of(document: Mapping[str, Any], raw: bytes) -> Receipt:
+    """Parse a receipt, and check that it is for the statement that was sent."""
+    receipt = _parse_receipt(document)
     _agrees("receipt: id of the statement that was sent", leaf_hash(raw).hex(), receipt.id)
     return receipt
 

@@ -1,0 +1,37 @@
+"""Modules and names of release 0.2.0 that have moved or been renamed. All module names are relative to `comity`."""
+
+from typing import Final
+
+# Released module -> current module.
+MODULES: Final[dict[str, str]] = {
+    "moved": "compat._layout_0_1",
+    "old_names": "compat._finder",
+}
+
+# Current module -> released name -> current name, as `name` in the same module or as `module:name`.
+NAMES: Final[dict[str, dict[str, str]]] = {
+    "api.gateway.routes.formats": {
+        "DESCRIBED": "compat._removed:DESCRIBED",
+    },
+    "api.gateway.routes.records": {
+        "CURSOR_CHECK_BYTES": "api.gateway.routes.paging:CURSOR_CHECK_BYTES",
+    },
+    "compat._finder": {
+        "OldNames": "CompatFinder",
+    },
+    "contracts.governance.legal_basis": {
+        "DAY_MS": "contracts.dwell:DAY_MS",
+    },
+    "nodes.run": {
+        "STOP_SIGNALS": "compat._removed:STOP_SIGNALS",
+    },
+}
+
+# Current module -> current class -> released name of a method or attribute -> its current name.
+MEMBERS: Final[dict[str, dict[str, dict[str, str]]]] = {
+    "ledger.audit.replay": {
+        "ReplayCheck": {
+            "state": "_state",
+        },
+    },
+}

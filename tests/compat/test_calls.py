@@ -1,0 +1,131 @@
+"""Calls in the form of release 0.1.0 give the result that they gave then, and current calls are unaffected."""
+
+from __future__ import annotations
+
+import asyncio
+import dataclasses
+import importlib
+from types import SimpleNamespace
+
+import pytest
+
+from comity.ledger.algorithms import EDDSA, PrivateKey
+from comity.ledger.chain.chain import Chain
+from comity.ledger.store.interface import MemoryStore
+from tests.api import people
+
+
+def released(target):
+    module, _, name = target.partition(":")
+    return getattr(importlib.import_module(module), name)
+
+
+def principal(participant_id, *, sees_all=False):
+    return released("api.access:Principal")(participant_id, "kz-kgd", frozenset(), sees_all, b"")
+
+
+def test_movement_identifiers_show_numbers_only_to_a_caller_who_may_see_them():
+    identifiers = released("api.lookup:movement_identifiers")
+    declaration = dataclasses.replace(people.declaration(), number="57301/010126/0000001")
+    declarations = {f"declaration/{people.UCR}": declaration}
+
+    def numbers(*arguments):
+        return identifiers(people.movement(people.MRNS[0]), *arguments)["declarations"][0]["numbers"]
+
+    assert numbers(principal("kz/declarant/other"), declarations) == {}
+    assert numbers(principal(declaration.declarant), declarations) == numbers(declarations) != {}
+    assert numbers(principal("kz/auditor", sees_all=True), declarations) == numbers(declarations)
+
+
+async def test_dwell_takes_its_four_arguments():
+    pool = released("api.validators:ValidatorPool")((), None)
+    asked = []
+
+    async def ask(_method, query, *_):
+        asked.append((query.post, query.first_day, query.last_day, query.size))
+
+    pool._ask_index = ask
+    await pool.dwell("CNBKT", 20_000, last_day=20_006, size=0)
+    assert asked == [("CNBKT", 20_000, 20_006, 0)]
+
+
+async def test_the_dwell_route_takes_post_and_size():
+    class Asked(Exception):
+        pass
+
+    async def dwell(query):
+        raise Asked(query.post, query.size)
+
+    gateway = SimpleNamespace(pool=SimpleNamespace(dwell=dwell))
+    route = released("api.routes.statistics:get_dwell_times")
+    for arguments, expected in [((), ("", 0)), (("CNBKT",), ("CNBKT", 0)), (("CNBKT", None, None, 7), ("CNBKT", 7))]:
+        with pytest.raises(Asked) as asked:
+            await route(gateway, principal("kz/auditor", sees_all=True), *arguments)
+        assert asked.value.args == expected
+
+
+@pytest.mark.parametrize("route", ["certificates:get_certificate", "proofs:get_participant_status_proof"])
+@pytest.mark.parametrize("form", ["positional", "keyword"])
+async def test_routes_that_now_read_the_request_are_called_without_one(route, form):
+    name = "mrn" if "certificate" in route else "id"
+    arguments = {name: "not an identifier", "gateway": None, "caller": principal("kz/auditor")}
+    call = released(f"api.routes.{route}")
+    with pytest.raises(released("api.problems:Problem")) as refused:
+        await (call(*arguments.values()) if form == "positional" else call(**arguments))
+    assert refused.value.code == "bad_identifier"
+
+
+async def test_a_batch_submits_through_the_pool():
+    sent = []
+    pool = SimpleNamespace(streams=SimpleNamespace(submit=lambda *arguments: sent.append(arguments[:2])))
+    released("api.submission:Batch")(pool, [SimpleNamespace(id=b"id", raw=b"raw")], until_final=False)
+    await asyncio.sleep(0)
+    assert sent == [(b"id", b"raw")]
+
+
+def test_a_receipt_is_parsed_without_its_statement_and_checked_with_it():
+    receipt_of = released("api.exchange:receipt_of")
+    document = {"id": "00" * 32, "state": "final", "index": 3, "height": 2, "block_time_ms": 1, "duplicate": False}
+    assert receipt_of(document).index == 3
+    with pytest.raises(Exception, match="id of the statement"):
+        receipt_of(document, b"another statement")
+
+
+def test_a_key_is_read_by_path(tmp_path):
+    key = PrivateKey.generate(EDDSA)
+    (tmp_path / "key.pem").write_bytes(key.to_pem())
+    assert released("nodes.cli.participant:private_key")(path=tmp_path / "key.pem").public == key.public
+
+
+def test_parameters_that_were_added_later_have_their_defaults():
+    parameters = released("contracts.parameters:Parameters")(*range(1, 12), frozenset({"CNBKT"}))
+    assert (parameters.iat_skew_soft_s, parameters.late_report_s, parameters.posts) == (1, 11, {"CNBKT"})
+    assert parameters.dispute_s == released("contracts.parameters:PARAMETERS")["dispute_s"].default
+
+
+def test_response_models_are_built_without_the_fields_that_were_added_later():
+    assert released("api.models:EndingDocument")(what="key", ends_ms=1, within_days=7).what == "key"
+
+
+def test_a_replay_check_makes_its_own_state():
+    check = released("ledger.audit_replay:ReplayCheck")(None, None)
+    assert isinstance(check.state, released("ledger.audit_state:AuditState"))
+
+
+def test_positional_arguments_that_have_moved_reach_their_fields():
+    draft = released("nodes.further:Draft")
+    assert draft(None, "", (), frozenset(), 0.0, 1.0, {"line": 1}).further == {"line": 1}
+    assert draft(None, "", (), frozenset(), 0.0, 1.0, 2.0).answered_s == 2.0
+    key = released("ledger.cosignature:MlDsaCosigner").generate()
+    identity = released("nodes.identity:Identity")
+    for made in (identity(*[None] * 11, key), identity(*[None] * 10, ml_dsa_key=key), identity(*[None] * 11, (key,))):
+        assert (made.further_keys, made.ml_dsa_key) == ((key,), key)
+    assert identity(*[None] * 11, None).ml_dsa_key is None
+
+
+def test_stores_and_the_service_make_their_own_lists():
+    store = MemoryStore()
+    chain = Chain.open(store)
+    stores = released("nodes.opening:Stores")(store, None, None, chain, None, None)
+    assert stores.state_lists is not None
+    assert released("nodes.service:ValidatorService")(chain, *[None] * 10)._chain is chain
