@@ -1,13 +1,16 @@
 """Code tables, which translate between a country's codes and the standard ones of the model.
 
-A table is a CSV file with the columns `code` and `standard`; other columns are ignored. Several codes may have the same
+A table is a CSV file with the columns `code` and `standard`. Several codes may have the same
 standard code: all are read, and the first is written. A format keeps its tables in its folder `codes`. An operator
 replaces one by putting a file of the same name into a folder and passing that folder to `CodeTables`.
+
+Two columns are optional. `only` limits a row to `read` or `write`, for lists that are coarser than the standard: China
+has one code for all bulk goods. `name` says what a code means, for messages.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 
 from comity.api.formats.errors import FormatError
@@ -15,21 +18,29 @@ from comity.ledger.by_hand.table import table_of
 from comity.ledger.by_hand.text import NotUnderstood
 
 MAX_TABLE_BYTES = 4 * 1024 * 1024
-_COLUMNS = {"code": ("code",), "standard": ("standard",)}
+_COLUMNS = {"code": ("code",), "standard": ("standard",), "only": ("only",), "name": ("name",)}
+_REQUIRED_COLUMNS = ("code", "standard")
 
 
 class CodeTable:
     """Translates codes in both directions. Letter case matters, because it does in some national lists."""
 
-    def __init__(self, name: str, rows: Iterable[tuple[str, str]]) -> None:
+    def __init__(self, name: str, rows: Iterable[tuple[str, ...]], names: Mapping[str, str] | None = None) -> None:
+        """Each row has a code, a standard code, and optionally `read` or `write`."""
         self.name = name
+        self.names = dict(names or {})
         self._standard: dict[str, str] = {}
         self._national: dict[str, str] = {}
-        for code, standard in rows:
-            if self._standard.setdefault(code, standard) != standard:
+        for code, standard, *rest in rows:
+            only = "".join(rest).lower()
+            if only not in ("", "read", "write"):
+                message = f"expected read, write or nothing in the column only of the code {code}, got {only!r:.40}"
+                raise FormatError("bad_table", message, found=f"code table {name}")
+            if only != "write" and self._standard.setdefault(code, standard) != standard:
                 message = f"expected one meaning of the code {code}, got {self._standard[code]} and {standard}"
                 raise FormatError("bad_table", message, found=f"code table {name}")
-            self._national.setdefault(standard, code)
+            if only != "read":
+                self._national.setdefault(standard, code)
         # Spreadsheets drop leading zeros when they save a table, and so do some national systems.
         self._unpadded = {code.lstrip("0"): standard for code, standard in self._standard.items() if code.isdigit()}
 
@@ -78,7 +89,8 @@ def _load(name: str, path: Path) -> CodeTable:
             data = file.read(MAX_TABLE_BYTES + 1)
         if len(data) > MAX_TABLE_BYTES:
             raise NotUnderstood(f"expected at most {MAX_TABLE_BYTES} bytes")
-        rows = [(row["code"], row["standard"]) for _, row in table_of(data, _COLUMNS, _COLUMNS)]
+        rows = [row for _, row in table_of(data, _COLUMNS, _REQUIRED_COLUMNS) if row["code"] and row["standard"]]
     except (OSError, NotUnderstood) as error:
         raise FormatError("bad_table", str(error), found=f"code table {path}") from error
-    return CodeTable(name, (row for row in rows if all(row)))
+    names = {row["code"]: row["name"] for row in rows if row.get("name")}
+    return CodeTable(name, ((row["code"], row["standard"], row.get("only", "")) for row in rows), names)

@@ -21,3 +21,11 @@ def test_a_misspelt_table_name_is_refused(tmp_path):
     (tmp_path / "unit.csv").write_text("code,standard\n1,KGM\n")
     with pytest.raises(FormatError, match="expected one of the names"):
         CodeTables(tmp_path).check()
+
+
+def test_a_row_can_be_limited_to_reading_or_writing():
+    table = CodeTable("packages", [("00", "VR", "write"), ("00", "VL", "write"), ("29", "BX", "read"), ("06", "BG")])
+    assert [table.to_national(each) for each in ("VR", "VL", "BX", "BG")] == ["00", "00", "", "06"]
+    assert [table.to_standard(each) for each in ("00", "29", "06")] == ["", "BX", "BG"]
+    with pytest.raises(FormatError, match="expected read, write or nothing"):
+        CodeTable("packages", [("00", "VR", "both")])
