@@ -30,7 +30,7 @@ class CodeTable:
         self.name = name
         self.names = dict(names or {})
         self._standard: dict[str, str] = {}
-        self._national: dict[str, str] = {}
+        self._national: dict[str, list[str]] = {}
         for code, standard, *rest in rows:
             only = "".join(rest).lower()
             if only not in ("", "read", "write"):
@@ -40,7 +40,7 @@ class CodeTable:
                 message = f"expected one meaning of the code {code}, got {self._standard[code]} and {standard}"
                 raise FormatError("bad_table", message, found=f"code table {name}")
             if only != "read":
-                self._national.setdefault(standard, code)
+                self._national.setdefault(standard, []).append(code)
         # Spreadsheets drop leading zeros when they save a table, and so do some national systems.
         self._unpadded = {code.lstrip("0"): standard for code, standard in self._standard.items() if code.isdigit()}
 
@@ -50,7 +50,12 @@ class CodeTable:
 
     def to_national(self, standard: str) -> str:
         """Return the national code to write, or an empty string if the table has none."""
-        return self._national.get(standard, "")
+        return self._national.get(standard, [""])[0]
+
+    def only_code(self, standard: str) -> str:
+        """Return the national code if exactly one has this meaning, so that writing it is not a guess."""
+        codes = self._national.get(standard, [])
+        return codes[0] if len(set(codes)) == 1 else ""
 
 
 class CodeTables:

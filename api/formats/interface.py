@@ -90,3 +90,5 @@ class Format:
     write: Callable[[Declaration, WriteOptions], Draft] | None = None
     versions: tuple[str, ...] = ()  # that `write` can produce, the default first
     goods_only: bool = False  # its files list goods, and need a declaration or options for the rest
+    country: str = ""  # whose document codes `document_table` translates
+    document_table: str = ""  # the code table from national document codes to `Document.kind`

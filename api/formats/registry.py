@@ -7,6 +7,7 @@ import pkgutil
 from functools import cache
 from pathlib import Path
 
+from comity.api.formats.codes import CodeTable, CodeTables
 from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import MAX_FILE_BYTES, Format, InputFile, ReadOptions
 from comity.api.formats.model import Declaration
@@ -42,6 +43,12 @@ def formats() -> dict[str, Format]:
     modules = (importlib.import_module(f"comity.api.formats.{name}") for name in folders)
     found: list[Format] = [module.FORMAT for module in modules if hasattr(module, "FORMAT")]
     return {each.name: each for each in sorted(found, key=lambda each: (each.goods_only, each.name))}
+
+
+def document_table(country: str, tables: CodeTables) -> CodeTable | None:
+    """Return the table of a country's document codes, if one of the formats has it."""
+    names = [each.document_table for each in formats().values() if each.document_table and each.country == country]
+    return tables.get(names[0]) if names else None
 
 
 def detect(file: InputFile) -> Format:

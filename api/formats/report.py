@@ -185,6 +185,12 @@ class Report:
             if value.to and _is_within(value.to, fields):
                 value.fate, value.to, value.why = Fate.NOT_CARRIED, "", why
 
+    def approximate(self, fields: Collection[str], why: str) -> None:
+        """Mark the values that went into these fields as derived, because they are not carried exactly."""
+        for value in self.values if fields else ():
+            if value.fate is Fate.MAPPED and value.to in fields:
+                value.derive(value.to, why)
+
     def counts(self) -> dict[str, int]:
         counted = Counter(value.fate for value in self.values)
         return {fate.value: counted[fate] for fate in Fate}
