@@ -91,12 +91,19 @@ PROBLEMS: dict[str, ProblemType] = {
     ),
     "iat_too_old": ProblemType(422, "The statement was signed too long ago"),
     "cti_reused": ProblemType(409, "The issuer has used this cti for another statement"),
+    "bound_to_other_ledger": ProblemType(422, "The statement was signed for another ledger"),
+    "ledger_binding_required": ProblemType(422, "The issuer must bind its statements to this ledger"),
     # Who asks.
     "token_missing": ProblemType(401, "A bearer token is needed here"),
     "token_malformed": ProblemType(401, "The bearer token does not have the form that this ledger uses"),
     "token_expired": ProblemType(401, "The bearer token has expired, or is not valid yet"),
     "token_too_long": ProblemType(401, "The bearer token is valid for longer than five minutes"),
     "token_wrong_audience": ProblemType(401, "The bearer token was made for another ledger or another authority"),
+    "token_binding_required": ProblemType(
+        401,
+        "The bearer token must be bound to this ledger",
+        "Add the claim `genesis_sha256`, or upgrade the program that signs the token.",
+    ),
     "token_untrusted": ProblemType(401, "The bearer token is not signed by a valid key"),
     # Not now.
     "overloaded": ProblemType(429, "The gateway is overloaded: send it again later"),
@@ -189,6 +196,8 @@ PROBLEMS: dict[str, ProblemType] = {
 # Outcomes of the contracts that have a problem of their own: who signed, when and in what form, not what is said.
 OUTCOME_PROBLEMS: dict[str, str] = {
     "cti_reused": "cti_reused",
+    "bound_to_other_ledger": "bound_to_other_ledger",
+    "ledger_binding_required": "ledger_binding_required",
     "kind_unknown": "unknown_kind",
     "payload_field_missing": "payload_refused",
     "payload_field_unknown": "payload_refused",

@@ -9,6 +9,9 @@ The audience is `<origin>#<authority>`: the log, and the authority whose gateway
 one side's gateway has seen is useless at the other side. Tokens of older clients name only the origin; a gateway takes
 them as long as its operator allows it (`unbound_tokens`).
 
+The claim `genesis_sha256` (hex) binds a token to one ledger: a rehearsal may have the same origin, but never the same
+genesis record. Gateways of older releases ignore it.
+
 Does not: know who is enrolled; the caller supplies the key. Know whose gateway it is: a client that was not told
 believes the gateway.
 """
@@ -31,6 +34,7 @@ from jwt.algorithms import OKPAlgorithm, get_default_algorithms
 
 from comity.api.problems import Problem
 from comity.ledger.algorithms import EDDSA, ES256, PrivateKey, PublicKey
+from comity.ledger.binding import check_genesis_sha256, parse_genesis_sha256
 
 TOKEN_MAX_BYTES = 2_048
 TOKEN_LIFETIME_MAX_S = 300
@@ -52,6 +56,7 @@ class UnverifiedToken:
     text: str
     kid: bytes
     issuer: str
+    genesis_sha256: bytes | None = None
 
 
 def audience_of(origin: str, authority: str | None) -> str:
@@ -60,10 +65,20 @@ def audience_of(origin: str, authority: str | None) -> str:
 
 
 def sign_token(
-    key: PrivateKey, *, issuer: str, origin: str, now_s: int, lifetime_s: int = 240, authority: str | None = None
+    key: PrivateKey,
+    *,
+    issuer: str,
+    origin: str,
+    now_s: int,
+    lifetime_s: int = 240,
+    authority: str | None = None,
+    genesis_sha256: bytes | None = None,
 ) -> str:
-    """A token for `issuer`, good from now for `lifetime_s`, at the gateways of `authority`."""
+    """A token for `issuer`, good from now for `lifetime_s`, at the gateways of `authority` on one ledger."""
     claims = {"iss": issuer, "aud": audience_of(origin, authority), "iat": now_s, "exp": now_s + lifetime_s}
+    if genesis_sha256 is not None:
+        check_genesis_sha256(genesis_sha256)
+        claims["genesis_sha256"] = genesis_sha256.hex()
     header = {"alg": JOSE_NAMES[key.public.alg], "kid": key.public.kid.hex(), "typ": "JWT"}
     # By hand: PyJWT wants the private key itself, and ours may be in hardware. Our signatures are those of JOSE.
     signed = ".".join(_base64url(json.dumps(part, separators=(",", ":")).encode()) for part in (header, claims))
@@ -91,7 +106,10 @@ def parse_token(text: str) -> UnverifiedToken:
     issuer = claims.get("iss")
     if not isinstance(issuer, str):
         raise Problem("token_malformed", "iss must be a participant id")
-    return UnverifiedToken(text, bytes.fromhex(kid), issuer)
+    genesis_sha256 = parse_genesis_sha256(claims.get("genesis_sha256"))
+    if genesis_sha256 is None and "genesis_sha256" in claims:
+        raise Problem("token_malformed", "genesis_sha256 must be 64 hex digits")
+    return UnverifiedToken(text, bytes.fromhex(kid), issuer, genesis_sha256)
 
 
 def verify_token(token: UnverifiedToken, key: PublicKey, *, audiences: Sequence[str], now_s: float) -> tuple[int, str]:

@@ -18,6 +18,7 @@ from comity.contracts.declaration.declaration_2 import DECLARATION_2
 from comity.contracts.escort.contract import ESCORT, ESCORT_2
 from comity.contracts.escort.escort_3 import ESCORT_3
 from comity.contracts.governance.contract import GOVERNANCE, GOVERNANCE_2, GOVERNANCE_3
+from comity.contracts.governance.v4.contract import GOVERNANCE_4
 from comity.contracts.kernel.machine import Contract, RecordType
 from comity.contracts.kernel.well_formed import NotWellFormed, check_contract
 from comity.contracts.kernel.working import UnreadableRecord
@@ -54,6 +55,7 @@ CONTRACTS = _catalogue(
     GOVERNANCE,
     GOVERNANCE_2,
     GOVERNANCE_3,
+    GOVERNANCE_4,
     PHYTOSANITARY,
     PHYTOSANITARY_2,
 )

@@ -2,9 +2,10 @@
 
 Promises: the result depends only on the state, the block time, the height and the statements: no clock, no random
 number, no unordered iteration. The first fact that refuses a statement is its outcome. Facts are checked in this order:
-kind, subject and payload; issuer; key; signature; role; side; `iat`; existence of the record; transition; guards in the
-order of the row. Last comes whether the state has room for what follows (`execute_block`). A rejected statement changes
-nothing. Any other exception than a bad signature is a bug, and is not caught.
+binding to another ledger; kind, subject and payload; issuer; key; signature; missing binding; role; side; `iat`;
+existence of the record; transition; guards in the order of the row. Last comes whether the state has room for what
+follows (`execute_block`). A rejected statement changes nothing. Any other exception than a bad signature is a bug, and
+is not caught.
 
 Does not: know whether a statement came before (`already_accepted`, `cti_reused`). The caller has the indexes of the
 ledger, and looks first.
@@ -21,6 +22,7 @@ from typing import Any, TypeVar
 from comity.contracts.catalogue import ALWAYS, CONTRACT_NAMES, CONTRACTS
 from comity.contracts.governance.contract import fire_heights
 from comity.contracts.governance.record import ROOT as GOVERNED
+from comity.contracts.governance.v4.binding import SINCE_VERSION, genesis_sha256_in, must_bind, other_ledger_detail
 from comity.contracts.kernel.amending import amended
 from comity.contracts.kernel.deadlines import first_due_s, next_deadline_ms, take_due
 from comity.contracts.kernel.identifiers import IdentifierError, parse_participant_id
@@ -52,6 +54,7 @@ from comity.contracts.registry.contract import (
 )
 from comity.contracts.releases import check_release
 from comity.ledger.algorithms import PublicKey
+from comity.ledger.binding import is_bound, is_bound_elsewhere
 from comity.ledger.cbor import encode
 from comity.ledger.errors import Misuse, Untrue
 from comity.ledger.statement import Statement
@@ -107,6 +110,7 @@ class _Rules:
     contracts: dict[str, Contract]
     events: dict[str, _Event]
     unknown: frozenset[str]  # contracts in a version that this program does not have
+    checks_binding: bool
 
 
 @lru_cache(MAX_REMEMBERED_RULES)
@@ -125,7 +129,8 @@ def _rules_of(records: tuple[bytes | None, ...]) -> _Rules:
             events.update(_EVENTS[(name, version)])
         else:
             unknown.add(name)
-    return _Rules(contracts, events, frozenset(unknown))
+    checks_binding = "governance" in contracts and contracts["governance"].version >= SINCE_VERSION
+    return _Rules(contracts, events, frozenset(unknown), checks_binding)
 
 
 @lru_cache(MAX_REMEMBERED_SUBJECTS)
@@ -213,6 +218,7 @@ class BlockExecution:
         check_release(self._working)
         self._parameters = read_parameters(state.get)
         self._rules = _rules_of(tuple(map(state.get, _CONTRACT_KEYS)))
+        self._genesis_sha256 = b""  # read when the first bound statement needs it
         self._begun = False
         self.fired = 0
         self.late = 0  # accepted, though dated further from the block time than the soft limit of skew
@@ -274,6 +280,10 @@ class BlockExecution:
         """Take one statement. Of a refused payload, `detail` then says which field, what was expected, what got."""
         self.begin()
         self.detail = None
+        bound = is_bound(statement.cti)
+        if bound and self._rules.checks_binding and self._is_for_other_ledger(statement):
+            self.detail = other_ledger_detail(self._genesis_sha256)
+            return Outcome.BOUND_TO_OTHER_LEDGER
         event = self._rules.events.get(statement.kind)
         if event is None:
             known = statement.kind.partition(".")[0] in self._rules.unknown
@@ -293,7 +303,13 @@ class BlockExecution:
         refusal = self._check_key(issuer, statement, check_signature)
         if refusal is not None:
             return refusal
+        if not bound and self._rules.checks_binding and must_bind(self._parameters.bound_roles, issuer.roles):
+            return Outcome.LEDGER_BINDING_REQUIRED
         return self._transact(event, statement, issuer)
+
+    def _is_for_other_ledger(self, statement: Statement) -> bool:
+        self._genesis_sha256 = self._genesis_sha256 or genesis_sha256_in(self._state.get)
+        return is_bound_elsewhere(statement.cti, statement.sub, self._genesis_sha256)
 
     def _check_key(self, issuer: Participant, statement: Statement, check_signature: CheckSignature) -> Outcome | None:
         key = issuer.key(statement.kid)

@@ -5,7 +5,7 @@
 Promises: each statement has exactly one form. Anything else is refused with a code that gives the reason, before a
 signature is checked. The id of a statement is the RFC 6962 leaf hash of exactly these bytes. The CWT claims are in the
 protected header (RFC 9597), `kid` is the thumbprint of the key (RFC 9679), `iat` is in whole seconds (RFC 8392), and
-`cti` is 16 bytes that its issuer never uses again.
+`cti` is 16 bytes that its issuer never uses again. It can bind the statement to one ledger (`ledger.binding`).
 
 Does not: know which keys are enrolled or what a payload means; `contracts` does.
 """
@@ -19,6 +19,7 @@ from typing import TypeAlias
 
 from comity.ledger import algorithms, cbor
 from comity.ledger.algorithms import KID_BYTES, PrivateKey, PublicKey
+from comity.ledger.binding import bound_cti
 from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.merkle import leaf_hash
 
@@ -342,13 +343,22 @@ def sign_statement(
     iat_s: int,
     cti: bytes,
     payload: cbor.Encodable,
+    genesis_sha256: bytes | None = None,
 ) -> Statement:
-    """Return the statement with its signature. Misuse for what `parse_statement` would refuse."""
+    """Return the statement with its signature. Misuse for what `parse_statement` would refuse.
+
+    With `genesis_sha256` the statement is valid on that ledger only. Its `cti` is then derived from the given one, so a
+    signer that repeats a `cti` on purpose still gets the same one.
+    """
     public = key.public
     if not _match_kind(kind):
         raise Misuse(f"kind must be <contract>.<event>, at most {MAX_KIND_CHARS} of a-z0-9_: got {kind[:80]!r}")
     if not _match_participant_id(iss) or not _match_subject(sub):
         raise Misuse(f"iss must be a participant id and sub visible ASCII: got {iss[:80]!r} and {sub[:160]!r}")
+    if genesis_sha256 is not None:
+        if len(cti) != CTI_BYTES:
+            raise Misuse(f"cti must be {CTI_BYTES} bytes: got {len(cti)}")
+        cti = bound_cti(genesis_sha256, sub, cti)
     protected_string = cbor.encode(_format_header(public.alg, kind, public.kid, iss, sub, iat_s, cti))
     payload_string = cbor.encode(cbor.encode(payload))
     signature = key.sign(b"".join((_SIG_STRUCTURE, protected_string, _EMPTY_BYTES, payload_string)))

@@ -39,25 +39,48 @@ class Erasure:
         return self.erased is not None or self.refusal is not None
 
 
-def sign_request(key: PrivateKey, *, iss: str, subject: str, authority: str, now_s: int) -> Statement:
+def sign_request(
+    key: PrivateKey, *, iss: str, subject: str, authority: str, now_s: int, genesis_sha256: bytes | None = None
+) -> Statement:
     """Ask `authority` to erase what it has beside the ledger about a subject."""
-    return sign_off_ledger(key, REQUEST, {"authority": authority}, iss=iss, subject=subject, now_s=now_s)
+    return sign_off_ledger(
+        key, REQUEST, {"authority": authority}, iss=iss, subject=subject, now_s=now_s, genesis_sha256=genesis_sha256
+    )
 
 
-def sign_refusal(key: PrivateKey, *, iss: str, subject: str, authority: str, reason: str, now_s: int) -> Statement:
+def sign_refusal(
+    key: PrivateKey,
+    *,
+    iss: str,
+    subject: str,
+    authority: str,
+    reason: str,
+    now_s: int,
+    genesis_sha256: bytes | None = None,
+) -> Statement:
     """That `authority` does not erase what it was asked to, and why."""
     payload = {"authority": authority, "reason": reason}
-    return sign_off_ledger(key, REFUSE, payload, iss=iss, subject=subject, now_s=now_s)
+    return sign_off_ledger(key, REFUSE, payload, iss=iss, subject=subject, now_s=now_s, genesis_sha256=genesis_sha256)
 
 
 def sign_done(
-    key: PrivateKey, *, iss: str, subject: str, authority: str, erased: Sequence[bytes], now_s: int
+    key: PrivateKey,
+    *,
+    iss: str,
+    subject: str,
+    authority: str,
+    erased: Sequence[bytes],
+    now_s: int,
+    genesis_sha256: bytes | None = None,
 ) -> list[Statement]:
     """That these are deleted at the gateway of `authority`; one statement, or as many as have room for all."""
     hashes = sorted(set(erased))
     parts = [hashes[start : start + MAX_ERASED] for start in range(0, len(hashes), MAX_ERASED)] or [[]]
     payloads = [{"authority": authority, "sha256": part} for part in parts]
-    return [sign_off_ledger(key, DONE, payload, iss=iss, subject=subject, now_s=now_s) for payload in payloads]
+    return [
+        sign_off_ledger(key, DONE, payload, iss=iss, subject=subject, now_s=now_s, genesis_sha256=genesis_sha256)
+        for payload in payloads
+    ]
 
 
 def parse_erasure(raw: bytes) -> Erasure:

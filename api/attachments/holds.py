@@ -34,18 +34,35 @@ class Hold:
     lifts: tuple[bytes, ...] | None
 
 
-def sign_hold(key: PrivateKey, *, iss: str, subject: str, authority: str, reason: str, now_s: int) -> Statement:
+def sign_hold(
+    key: PrivateKey,
+    *,
+    iss: str,
+    subject: str,
+    authority: str,
+    reason: str,
+    now_s: int,
+    genesis_sha256: bytes | None = None,
+) -> Statement:
     """Keep what the gateway of `authority` has about a subject, and what comes."""
     payload = {"authority": authority, "reason": reason}
-    return sign_off_ledger(key, PLACE, payload, iss=iss, subject=subject, now_s=now_s)
+    return sign_off_ledger(key, PLACE, payload, iss=iss, subject=subject, now_s=now_s, genesis_sha256=genesis_sha256)
 
 
 def sign_lift(
-    key: PrivateKey, *, iss: str, subject: str, authority: str, reason: str, lifts: Iterable[bytes], now_s: int
+    key: PrivateKey,
+    *,
+    iss: str,
+    subject: str,
+    authority: str,
+    reason: str,
+    lifts: Iterable[bytes],
+    now_s: int,
+    genesis_sha256: bytes | None = None,
 ) -> Statement:
     """End the holds with these ids: all that stand on the subject."""
     payload = {"authority": authority, "reason": reason, "holds": sorted(set(lifts))}
-    return sign_off_ledger(key, LIFT, payload, iss=iss, subject=subject, now_s=now_s)
+    return sign_off_ledger(key, LIFT, payload, iss=iss, subject=subject, now_s=now_s, genesis_sha256=genesis_sha256)
 
 
 def parse_hold(raw: bytes) -> Hold:

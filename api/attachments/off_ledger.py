@@ -23,11 +23,20 @@ MAX_REASON_CHARS = 500
 
 
 def sign_off_ledger(
-    key: PrivateKey, kind: str, payload: Mapping[str, object], *, iss: str, subject: str, now_s: int
+    key: PrivateKey,
+    kind: str,
+    payload: Mapping[str, object],
+    *,
+    iss: str,
+    subject: str,
+    now_s: int,
+    genesis_sha256: bytes | None = None,
 ) -> Statement:
     cti = secrets.token_bytes(CTI_BYTES)
     members = cast("dict[str | int, Value]", payload)
-    return sign_statement(key, kind=kind, iss=iss, sub=subject, iat_s=now_s, cti=cti, payload=members)
+    return sign_statement(
+        key, kind=kind, iss=iss, sub=subject, iat_s=now_s, cti=cti, payload=members, genesis_sha256=genesis_sha256
+    )
 
 
 def parse_off_ledger(raw: bytes, code: str, members: Mapping[str, set[str]]) -> tuple[Statement, str, str]:

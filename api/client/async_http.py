@@ -15,6 +15,7 @@ from typing import Any, Self, TypeVar
 import httpx
 
 from comity.api.client import exchange
+from comity.api.client._ledger_discovery import STATUS_REQUEST, discovery_error
 from comity.api.client.driving import Driver, TokenSigner
 from comity.api.client.exchange import (
     ClientError,
@@ -86,7 +87,16 @@ class AsyncClient:
     async def close(self) -> None:
         await self._http.aclose()
 
+    async def _discover_ledger(self, request: Request) -> Reply | NoReply | None:
+        """Ask the gateway for its ledger if the request's token needs that. Return the failure, if there is one."""
+        if not self._driver.needs_ledger(request):
+            return None
+        reply = await self._send(STATUS_REQUEST)
+        return None if self._driver.discovery.learn_from(reply) else reply
+
     async def _send(self, request: Request) -> Reply | NoReply:
+        if (failure := await self._discover_ledger(request)) is not None:
+            return failure
         content = request.content or None
         try:
             async with self._http.stream(
@@ -299,6 +309,8 @@ class AsyncClient:
             request = exchange.events_request(resume_at, subject)
             error: ClientError = Unreachable("the event stream ended")
             try:
+                if (failure := await self._discover_ledger(request)) is not None:
+                    raise discovery_error(failure)
                 async with self._http.stream(
                     request.method,
                     request.path,

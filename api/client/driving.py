@@ -15,6 +15,7 @@ from typing import Any
 
 from comity.api.client import answers as client_answers
 from comity.api.client import exchange
+from comity.api.client._ledger_discovery import LedgerDiscovery
 from comity.api.client.exchange import (
     ClientError,
     Conversation,
@@ -27,6 +28,7 @@ from comity.api.client.exchange import (
 )
 from comity.api.tokens import sign_token
 from comity.ledger.algorithms import PrivateKey
+from comity.ledger.binding import check_genesis_sha256
 
 TOKEN_LIFETIME_S = 240
 TOKEN_RENEWED_BEFORE_END_S = 60
@@ -43,8 +45,16 @@ class TokenSigner:
         origin: str,
         authority: str | None = None,
         wall_clock: Callable[[], float] = time.time,
+        genesis_sha256: bytes | None = None,
     ) -> None:
-        """`authority`: whose gateways are asked. Without one the tokens are for those of all, if they take such."""
+        """`authority`: whose gateways are asked. Without one the tokens are for those of all, if they take such.
+
+        `genesis_sha256`: the ledger that the tokens are bound to. Without it, a client asks its gateway.
+        """
+        if genesis_sha256 is not None:
+            check_genesis_sha256(genesis_sha256)
+        self.genesis_sha256 = genesis_sha256
+        self._bound_to: bytes | None = None
         self._key = key
         self._participant = participant
         self._origin = origin
@@ -53,10 +63,13 @@ class TokenSigner:
         self._token = ""
         self._ends_s = 0.0
 
-    def token(self) -> str:
+    def token(self, genesis_sha256: bytes | None = None) -> str:
+        """Return a valid token. It is bound to the signer's own ledger or, if it has none, to `genesis_sha256`."""
         now_s = self._clock()
+        ledger = self.genesis_sha256 or genesis_sha256
         # A clock that was ahead and was set right has left a token that has not begun yet.
-        if not self._ends_s - TOKEN_LIFETIME_S <= now_s < self._ends_s - TOKEN_RENEWED_BEFORE_END_S:
+        is_fresh = self._ends_s - TOKEN_LIFETIME_S <= now_s < self._ends_s - TOKEN_RENEWED_BEFORE_END_S
+        if not is_fresh or ledger != self._bound_to:
             self._token = sign_token(
                 self._key,
                 issuer=self._participant,
@@ -64,31 +77,50 @@ class TokenSigner:
                 now_s=int(now_s),
                 lifetime_s=TOKEN_LIFETIME_S,
                 authority=self._authority,
+                genesis_sha256=ledger,
             )
+            self._bound_to = ledger
             self._ends_s = int(now_s) + TOKEN_LIFETIME_S
         return self._token
+
+
+def token_for(signer: TokenSigner, genesis_sha256: bytes | None) -> str:
+    """Return a signer's token for a gateway's ledger. A caller's own signer may have a `token` without arguments."""
+    return signer.token(genesis_sha256) if type(signer).token is TokenSigner.token else signer.token()
 
 
 class Driver:
     """What both clients hold; nothing in here waits."""
 
-    def __init__(self, signer: TokenSigner | None, retry: Retry, rng: random.Random | None) -> None:
+    def __init__(
+        self,
+        signer: TokenSigner | None,
+        retry: Retry,
+        rng: random.Random | None,
+        discovery: LedgerDiscovery | None = None,
+    ) -> None:
         self.retry = retry
+        self.discovery = discovery or LedgerDiscovery()
         self._signer = signer
         self._rng = rng or random.Random()
 
     def trying_once(self) -> Driver:
         """The same, without patience."""
-        return Driver(self._signer, Retry(attempts=1), self._rng)
+        return Driver(self._signer, Retry(attempts=1), self._rng, self.discovery)
 
     def speaking_for(self, signer: TokenSigner) -> Driver:
         """The same, for another participant."""
-        return Driver(signer, self.retry, self._rng)
+        return Driver(signer, self.retry, self._rng, self.discovery)
+
+    def needs_ledger(self, request: Request) -> bool:
+        """Return whether to ask the gateway for its ledger first, so that the request's token can be bound to it."""
+        is_unbound = isinstance(self._signer, TokenSigner) and self._signer.genesis_sha256 is None
+        return request.authenticated and is_unbound and self.discovery.is_due()
 
     def headers(self, request: Request) -> dict[str, str]:
         headers = dict(request.headers)
         if request.authenticated and self._signer is not None:
-            headers["authorization"] = f"Bearer {self._signer.token()}"
+            headers["authorization"] = f"Bearer {token_for(self._signer, self.discovery.genesis_sha256)}"
         return headers
 
     # Each conversation with this client's patience and chance.

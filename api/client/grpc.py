@@ -20,13 +20,16 @@ from typing import Any, Self
 import grpc
 import grpc.aio
 
+from comity.api.client._ledger_discovery import LedgerDiscovery
 from comity.api.client.answers import held_statement
+from comity.api.client.driving import token_for
 from comity.api.client.exchange import ClientError, Event, ProblemError, Receipt, Unreachable, UntrueAnswer, error_of
 from comity.api.client.http import TokenSigner
 from comity.api.problems import PROBLEMS, type_of
 from comity.api.proto import gateway_pb2 as wire
 from comity.api.proto import gateway_pb2_grpc as service
 from comity.api.proxies import WITHOUT_PROXY, is_loopback
+from comity.ledger.binding import GENESIS_SHA256_BYTES
 from comity.ledger.merkle import leaf_hash
 from comity.ledger.statement import MAX_STATEMENT_BYTES
 
@@ -125,6 +128,7 @@ class DeviceClient:
         self._stubs = [service.GatewayStub(channel) for channel in self._channels]
         self._current = 0
         self._signer = signer
+        self._discovery = LedgerDiscovery()
         self._until_final = until_final
         self._unanswered_max = unanswered_max
         self._rng = rng or random.Random()
@@ -312,14 +316,36 @@ class DeviceClient:
 
     # ---- questions
 
-    def _metadata(self) -> tuple[tuple[str, str], ...]:
-        return () if self._signer is None else (("authorization", f"Bearer {self._signer.token()}"),)
+    async def genesis_sha256(self) -> bytes | None:
+        """Return the ledger to bind statements to: the signer's, else the gateway's; None from an older gateway."""
+        try:
+            return await self._ledger(self._stubs[self._current])
+        except grpc.aio.AioRpcError as error:
+            raise _rpc_error(error) from error
+
+    async def _ledger(self, stub: Any) -> bytes | None:
+        configured: bytes | None = getattr(self._signer, "genesis_sha256", None)
+        if configured is None and self._discovery.is_due():
+            try:
+                named = (await stub.GetLedger(wire.LedgerRequest(), timeout=REQUEST_TIMEOUT_S)).genesis_sha256
+            except grpc.aio.AioRpcError as error:
+                if error.code() != grpc.StatusCode.UNIMPLEMENTED:
+                    raise
+                named = b""
+            self._discovery.learn(named if len(named) == GENESIS_SHA256_BYTES else None)
+        return configured or self._discovery.genesis_sha256
+
+    async def _metadata(self, stub: Any) -> tuple[tuple[str, str], ...]:
+        if self._signer is None:
+            return ()
+        return (("authorization", f"Bearer {token_for(self._signer, await self._ledger(stub))}"),)
 
     async def status(self, statement_id: bytes) -> Receipt | None:
         """What the gateway knows of a statement of ours; None if it is not on the log."""
+        stub = self._stubs[self._current]
         try:
-            status = await self._stubs[self._current].GetStatus(
-                wire.StatusRequest(id=statement_id), metadata=self._metadata(), timeout=REQUEST_TIMEOUT_S
+            status = await stub.GetStatus(
+                wire.StatusRequest(id=statement_id), metadata=await self._metadata(stub), timeout=REQUEST_TIMEOUT_S
             )
         except grpc.aio.AioRpcError as error:
             raise _rpc_error(error) from error
@@ -334,7 +360,7 @@ class DeviceClient:
             stub = self._stubs[(self._current + failures) % len(self._stubs)]
             try:
                 request = wire.EventsRequest(first=first, subject=subject)
-                async for event in stub.Events(request, metadata=self._metadata()):
+                async for event in stub.Events(request, metadata=await self._metadata(stub)):
                     failures = 0
                     if event.index >= first:
                         first = event.index + 1

@@ -25,6 +25,7 @@ from typing import Any, Self, TypeVar
 import httpx
 
 from comity.api.client import exchange
+from comity.api.client._ledger_discovery import STATUS_REQUEST, discovery_error
 from comity.api.client.async_http import AsyncClient
 from comity.api.client.driving import Driver, TokenSigner
 from comity.api.client.exchange import (
@@ -137,7 +138,16 @@ class Client:
     def close(self) -> None:
         self._http.close()
 
+    def _discover_ledger(self, request: Request) -> Reply | NoReply | None:
+        """Ask the gateway for its ledger if the request's token needs that. Return the failure, if there is one."""
+        if not self._driver.needs_ledger(request):
+            return None
+        reply = self._send(STATUS_REQUEST)
+        return None if self._driver.discovery.learn_from(reply) else reply
+
     def _send(self, request: Request) -> Reply | NoReply:
+        if (failure := self._discover_ledger(request)) is not None:
+            return failure
         content = request.content or None
         try:
             with self._http.stream(
@@ -356,6 +366,8 @@ class Client:
             request = exchange.events_request(resume_at, subject)
             error: ClientError = Unreachable("the event stream ended")
             try:
+                if (failure := self._discover_ledger(request)) is not None:
+                    raise discovery_error(failure)
                 with self._http.stream(
                     request.method,
                     request.path,

@@ -16,6 +16,10 @@ key that is not valid yet) it is sent again. `Sent.refusals` has the refused sta
 If the device has a policy file, it asks for the proof, and deletes a statement only when it has verified that. Without
 one, it believes the gateway that the statement is final.
 
+Statements are bound to the ledger that `genesis_sha256` or a trust file names. Without either, the device asks the
+first gateway that it reaches, and saves the answer; until then it signs unbound. At the gateway of another ledger it
+keeps everything, and `Sent.last_error` says why.
+
 Does not: wait or run by itself. Call `send` (or await `send_async`) when there may be a connection, as often as you
 like. It tries each thing once, and stops if nobody answers. Both use the same code for what is sent, in which order,
 and what an answer means.
@@ -31,9 +35,11 @@ import struct
 from collections.abc import Awaitable, Callable, Generator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, Protocol
+from typing import Any, NoReturn, Protocol
 
 from comity.api.attachments.kinds import TELEMETRY, references_of
+from comity.api.client._ledger_discovery import LedgerDiscovery
+from comity.api.client._ledger_pin import LedgerPin
 from comity.api.client.exchange import (
     ClientError,
     GatewayAway,
@@ -52,6 +58,7 @@ from comity.contracts.escort.payloads import MAX_BATCH_FIXES
 from comity.contracts.payloads import validate_signable, validate_subject
 from comity.contracts.telemetry import Fix, batch_payload, encode_telemetry
 from comity.ledger.algorithms import PrivateKey
+from comity.ledger.binding import is_bound_elsewhere, parse_genesis_sha256
 from comity.ledger.cbor import Encodable
 from comity.ledger.errors import LedgerError, Misuse
 from comity.ledger.statement import CTI_BYTES, Statement, sign_statement
@@ -69,6 +76,7 @@ _DEFINITE_CODES = frozenset(
 
 # A no to the device's key, which the registrar, or time, turns into a yes. Until then nothing else of it is taken.
 _NOT_YET_CODES = frozenset({"issuer_unknown", "key_unknown", "key_not_yet_valid", "key_suspended"})
+_OTHER_LEDGER = "bound_to_other_ledger"
 # After these a round ends: the next try would take as long, and come to the same.
 NOBODY_THERE = (Unreachable, Overloaded, GatewayAway)
 
@@ -89,6 +97,7 @@ class AsyncLink(Protocol):
     """The same of an asynchronous client: `api.client.http.AsyncClient` has it.
 
     With a policy, `proof(statement_id)` as well, in both. If there is a `trying_once()`, it gives the link to use.
+    If there is a `status()`, the device learns its ledger from it.
     """
 
     def submit(self, raw: bytes, *, wait: str = "committed") -> Awaitable[Receipt]: ...
@@ -129,6 +138,7 @@ class OnboardDevice:
     """One participant's device. `clock_s` is the device's own; `random_bytes` gives what makes a statement unique.
 
     `policy`: the policy file of either authority, with which a device trusts no gateway that something is final.
+    `genesis_sha256`: the ledger to sign for, unless `policy` is a trust file, which names it.
     """
 
     def __init__(
@@ -140,9 +150,12 @@ class OnboardDevice:
         clock_s: Callable[[], float],
         random_bytes: Callable[[int], bytes] = os.urandom,
         policy: bytes | None = None,
+        genesis_sha256: bytes | None = None,
     ) -> None:
         self.participant = participant
         self._policy = None if policy is None else parse_policy(policy)
+        self._ledger = LedgerPin(directory, genesis_sha256, policy)
+        self._discovery = LedgerDiscovery()
         self._key = key
         self._clock_s = clock_s
         self._random = random_bytes
@@ -161,6 +174,11 @@ class OnboardDevice:
     def key(self) -> PrivateKey:
         """By which it signs: also its tokens."""
         return self._key
+
+    @property
+    def genesis_sha256(self) -> bytes | None:
+        """The ledger that new statements are bound to; None until it is known."""
+        return self._ledger.get()
 
     @property
     def waiting(self) -> int:
@@ -220,6 +238,7 @@ class OnboardDevice:
             iat_s=int(self._clock_s()),
             cti=self._random(CTI_BYTES),
             payload=dict(payload),
+            genesis_sha256=self.genesis_sha256,
         )
 
     def record(self, subject: str, fix: Fix) -> None:
@@ -328,14 +347,14 @@ class OnboardDevice:
         Takes as long as the answers do; where nobody answers, as long as one attempt to connect.
         """
         sent = Sent()
-        _run_now(self._everything(sent), _trying_once(link))
+        _run_now(self._round(sent), _trying_once(link))
         sent.waiting = self.waiting
         return sent
 
     async def send_async(self, link: AsyncLink) -> Sent:
         """As `send`, over an asynchronous link."""
         sent = Sent()
-        await _run(self._everything(sent), _trying_once(link))
+        await _run(self._round(sent), _trying_once(link))
         sent.waiting = self.waiting
         return sent
 
@@ -353,6 +372,26 @@ class OnboardDevice:
         sent.waiting = self.waiting
         return sent
 
+    async def learn_ledger_async(self, link: AsyncLink) -> None:
+        """Ask a gateway for its ledger, unless that is known. `send` and `send_async` do so too."""
+        await _run(self._learn_ledger(), _trying_once(link))
+
+    def _round(self, sent: Sent) -> Errands:
+        return (yield from self._everything(sent)) and (yield from self._learn_ledger())
+
+    def _learn_ledger(self) -> Errands:
+        if self.genesis_sha256 is None and self._discovery.is_due():
+            try:
+                status = yield lambda link: link.status() if hasattr(link, "status") else _no_status()
+            except ClientError:
+                return False
+            named = status.get("genesis_sha256", "")
+            if named is not None:  # None: the gateway has just started
+                self._discovery.learn(parse_genesis_sha256(named))
+            if self._discovery.genesis_sha256 is not None:
+                self._ledger.learn(self._discovery.genesis_sha256)
+        return True
+
     def _everything(self, sent: Sent) -> Errands:
         """All that waits, until nobody answers. The next round begins behind what this one ended with: a statement that
         breaks the line each time holds up no other."""
@@ -366,7 +405,8 @@ class OnboardDevice:
                 yield from self._about(part, sent)
             if self._ended_with is None and isinstance(sent.last_error, (*NOBODY_THERE, Unavailable)):
                 self._ended_with = part
-            if isinstance(sent.last_error, NOBODY_THERE):
+            # The gateway of another ledger must not get the batches either.
+            if isinstance(sent.last_error, NOBODY_THERE) or getattr(sent.last_error, "code", "") == _OTHER_LEDGER:
                 return False
         return True
 
@@ -391,7 +431,8 @@ class OnboardDevice:
             sent.final += 1
         except (RejectedStatement, MalformedStatement, UntrueStatement) as error:
             # What a key signed that the device has no more would hold up all that is signed since.
-            if error.code in _NOT_YET_CODES and statement.kid == self._key.public.kid:
+            is_early = error.code in _NOT_YET_CODES and statement.kid == self._key.public.kid
+            if is_early or (error.code == _OTHER_LEDGER and self._is_for_own_ledger(statement)):
                 sent.last_error = error
                 return False
             try:
@@ -405,6 +446,10 @@ class OnboardDevice:
             return False
         self._outbox.done(statement.id)
         return True
+
+    def _is_for_own_ledger(self, statement: Statement) -> bool:
+        own = self.genesis_sha256
+        return own is not None and not is_bound_elsewhere(statement.cti, statement.sub, own)
 
     def _batches_of(self, sent: Sent) -> Errands:
         for path in self._batch_paths():
@@ -447,6 +492,10 @@ class OnboardDevice:
             file.write(json.dumps(note).encode() + b"\n")
             file.flush()
             os.fsync(file.fileno())
+
+
+def _no_status() -> NoReturn:
+    raise ClientError("this link cannot ask for the status")
 
 
 def _trying_once(link: Any) -> Any:

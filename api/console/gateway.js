@@ -1,6 +1,6 @@
 // The gateway that this page came from: asked with the person's own token, and never anybody else.
 
-import { bearer } from "./signing.js";
+import { bearer, bindTo, knownLedger } from "./signing.js";
 
 const ROOT = new URL("..", import.meta.url);
 const PATIENCE_MS = 15_000;
@@ -26,6 +26,8 @@ let audience = "";
 export function enter(own) {
   key = own;
   audience = own?.audience ?? audience;
+  // For a page that was opened while the status could not be had.
+  if (!knownLedger()) bindTo(own?.ledger);
 }
 
 export async function ask(path, { method = "GET", body, type, accept, open = false, by = key, signal, patience_ms = PATIENCE_MS } = {}) {
@@ -84,6 +86,7 @@ export async function look() {
     health.reached_ms = Date.now();
     health.away = false;
     audience = health.status.token_audience;
+    bindTo(health.status.genesis_sha256);
   } catch (error) {
     if (!(error instanceof Trouble)) throw error;
     health.away = true;

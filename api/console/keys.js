@@ -5,7 +5,7 @@ import { make } from "./dom.js";
 import { ask, get, health, knownAudience, query, recordOf, Trouble } from "./gateway.js";
 import { entries, submit } from "./outbox.js";
 import { button, buttons, linkTo, pageOf, table, troubleWords, when } from "./parts.js";
-import { forgetKey, keepKey, makeKey, NEXT, ownKey, takeNextKey, thumbprint } from "./signing.js";
+import { forgetKey, keepKey, knownLedger, makeKey, NEXT, ownKey, takeNextKey, thumbprint } from "./signing.js";
 import { steps } from "./decision.js";
 import { doing, t, word } from "./speech.js";
 
@@ -32,7 +32,7 @@ const exampleId = (role) => {
 // --- a first visit, and another key
 
 export async function newKey({ id, role, name }, place) {
-  const own = Object.assign(await makeKey(id, health.status.authority), { audience: knownAudience(), role, name });
+  const own = Object.assign(await makeKey(id, health.status.authority), { audience: knownAudience(), ledger: knownLedger(), role, name });
   await request(own);
   await keepKey(own, place);
   return own;

@@ -89,11 +89,32 @@ async function sign(key, message) {
   return concat(signature.subarray(0, 32), Uint8Array.from(lower.match(/../g), (each) => parseInt(each, 16)));
 }
 
+// --- the ledger
+
+const MARKER = Uint8Array.of(0xc0, 0xb1, 0x7d, 0x01);
+const [NONCE_BYTES, TAG_BYTES] = [6, 6];
+// The SHA-256 of the genesis record, in hex. Empty while only a gateway of an older release has answered.
+let ledger = "";
+
+export const knownLedger = () => ledger;
+export function bindTo(genesis_sha256) {
+  if (/^[0-9a-f]{64}$/.test(genesis_sha256)) ledger = genesis_sha256;
+}
+
+// A new cti, which makes the statement valid on this ledger only (docs/formats.md).
+async function newCti(subject) {
+  if (!ledger) return crypto.getRandomValues(new Uint8Array(16));
+  const nonce = crypto.getRandomValues(new Uint8Array(NONCE_BYTES));
+  const genesis = Uint8Array.from(ledger.match(/../g), (each) => parseInt(each, 16));
+  const tag = await sha256(concat(utf8.encode("comity.binding.v1"), genesis, nonce, utf8.encode(subject)));
+  return concat(MARKER, nonce, tag.subarray(0, TAG_BYTES));
+}
+
 // --- statements
 
 // A statement as it is sent, and its id.
 export async function signStatement(key, kind, subject, payload) {
-  const claims = new Map([[1, key.participant], [2, subject], [6, Math.floor(Date.now() / 1000)], [7, crypto.getRandomValues(new Uint8Array(16))]]);
+  const claims = new Map([[1, key.participant], [2, subject], [6, Math.floor(Date.now() / 1000)], [7, await newCti(subject)]]);
   const header = encode(new Map([[1, -7], [3, `application/comity.${kind}.v1+cbor`], [4, key.kid], [15, claims]]));
   const body = encode(payload);
   const signed = concat(Uint8Array.of(0x84), spellText("Signature1"), spellBytes(header), Uint8Array.of(0x40), encode(body));
@@ -107,11 +128,12 @@ let token = null;
 
 export async function bearer(key, audience) {
   const now_s = Math.floor(Date.now() / 1000);
-  if (token?.kid !== key.kid || token.audience !== audience || token.ends_s - now_s < TOKEN_SPARE_S || token.ends_s - now_s > TOKEN_LIFETIME_S) {
+  if (token?.kid !== key.kid || token.audience !== audience || token.ledger !== ledger || token.ends_s - now_s < TOKEN_SPARE_S || token.ends_s - now_s > TOKEN_LIFETIME_S) {
     const ends_s = now_s + TOKEN_LIFETIME_S;
-    const parts = [{ alg: "ES256", typ: "JWT", kid: hex(key.kid) }, { iss: key.participant, aud: audience, iat: now_s, exp: ends_s }];
+    const bound = ledger;
+    const parts = [{ alg: "ES256", typ: "JWT", kid: hex(key.kid) }, { iss: key.participant, aud: audience, iat: now_s, exp: ends_s, genesis_sha256: bound || undefined }];
     const text = parts.map((part) => toUrl(utf8.encode(JSON.stringify(part)))).join(".");
-    token = { kid: key.kid, audience, ends_s, text: `${text}.${toUrl(await sign(key, utf8.encode(text)))}` };
+    token = { kid: key.kid, audience, ledger: bound, ends_s, text: `${text}.${toUrl(await sign(key, utf8.encode(text)))}` };
   }
   return token.text;
 }

@@ -38,10 +38,11 @@ from comity.api.gateway.viewers import SOLD, parted
 from comity.api.gateway.viewers import Principal as Principal
 from comity.api.gateway.viewers import Viewers as Viewers
 from comity.api.problems import Problem
-from comity.api.tokens import audience_of, parse_token, verify_token
+from comity.api.tokens import UnverifiedToken, audience_of, parse_token, verify_token
 from comity.contracts.catalogue import CONTRACTS, contract_of, kind_parts, read_record
 from comity.contracts.declaration.record import Declaration
 from comity.contracts.escort.record import Movement, movement_members, movement_speakers, terminals_at_work
+from comity.contracts.governance.v4.binding import REQUIRED_ROLES_KEYS, must_bind, required_roles
 from comity.contracts.registry.contract import Participant, key_refusal
 from comity.contracts.registry.succession import MAX_SUCCESSIONS, successor_in_row, successor_key
 from comity.ledger.algorithms import PublicKey
@@ -146,9 +147,11 @@ class Access:
         authority: str | None = None,
         unbound_tokens: bool = True,
         final_size: Callable[[], int] = lambda: 0,
+        genesis_sha256: Callable[[], bytes | None] | None = None,
     ) -> None:
         """`authority`: whose gateway this is; tokens for the other's are refused. `unbound_tokens`: whether those that
         name the log alone are taken. `final_size`: of the log; what `records` answers is no older.
+        `genesis_sha256`: returns the ledger's identity once it is known; without it, no token's ledger is checked.
         """
         if authority is None and not unbound_tokens:
             raise Misuse("expected the authority to which tokens are bound")
@@ -157,6 +160,7 @@ class Access:
         # How many tokens were taken that name the log alone: when there are none, they can be refused.
         self.unbound_taken = 0
         self._records = records
+        self._genesis_sha256 = genesis_sha256
         self._clock = wall_clock
         self._principals: ShortMemory[Principal] = ShortMemory(REMEMBERED_S, REMEMBERED_MAX, wall_clock)
         self._final_size = final_size
@@ -181,7 +185,7 @@ class Access:
         if remembered is not None:
             return remembered
         token = parse_token(text)
-        participant = await self._participant(token.issuer)
+        participant, records = await self._participant_with(token.issuer, REQUIRED_ROLES_KEYS)
         key = None if participant is None else participant.key(token.kid)
         now_s = self._clock()
         if participant is None or key is None:
@@ -192,10 +196,24 @@ class Access:
         refusal = key_refusal(key, int(now_s * 1000))
         if refusal is not None:
             raise Problem("token_untrusted", refusal.fact.replace("_", " "))
+        self._check_ledger(token, must_bind(required_roles(records.get), participant.roles))
         principal = principal_of(participant, token.kid)
         self.unbound_taken += audience != self._audiences[0]
         self._principals.put(text, principal, until=float(ends_s))
         return principal
+
+    def _check_ledger(self, token: UnverifiedToken, is_required: bool) -> None:
+        """Raise if a verified token is bound to another ledger, or is unbound although it must be bound."""
+        if token.genesis_sha256 is None:
+            if is_required:
+                raise Problem("token_binding_required", f"tokens of {token.issuer} need the claim genesis_sha256")
+        elif self._genesis_sha256 is not None:
+            own = self._genesis_sha256()
+            if own is None:
+                raise Problem("validators_unreachable", "no validator has named the ledger yet", retry_after_ms=200)
+            if own != token.genesis_sha256:
+                detail = f"genesis_sha256: expected {own.hex()}, got {token.genesis_sha256.hex()}"
+                raise Problem("token_wrong_audience", detail)
 
     async def still(self, principal: Principal) -> Principal:
         """The same caller as the ledger knows it now, for streams that outlive a token; raises once its key is out."""
@@ -221,12 +239,19 @@ class Access:
         return frozenset() if participant is None else frozenset(participant.roles)
 
     async def _participant(self, participant_id: str) -> Participant | None:
+        return (await self._participant_with(participant_id, ()))[0]
+
+    async def _participant_with(
+        self, participant_id: str, more_keys: Sequence[str]
+    ) -> tuple[Participant | None, dict[str, bytes]]:
+        """Read a participant and further records in one request."""
         if not is_participant_id(participant_id):
-            return None
+            return None, {}
         key = f"registry/{participant_id}"
-        raw = (await self._records([key])).get(key)
+        records = await self._records([key, *more_keys])
+        raw = records.get(key)
         participant: Participant | None = None if raw is None else read_record("registry", raw)[1]
-        return participant
+        return participant, records
 
     # ---- what they may see
 

@@ -36,8 +36,11 @@ from comity.api.gateway.metrics import GatewayMetrics
 from comity.api.gateway.refusals import Refusals
 from comity.api.gateway.submission import Signed
 from comity.api.gateway.validators import ValidatorPool
-from comity.api.problems import Problem, of_malformed
+from comity.api.problems import Problem, of_malformed, of_rejection
 from comity.api.proto import validator_pb2 as wire
+from comity.contracts.governance.v4.binding import other_ledger_detail
+from comity.contracts.kernel.outcome import Outcome
+from comity.ledger.binding import genesis_sha256_of, is_bound_elsewhere
 from comity.ledger.errors import Malformed
 from comity.ledger.merkle import leaf_hash
 from comity.ledger.statement import MAX_STATEMENT_BYTES, Statement, parse_statement
@@ -83,12 +86,14 @@ class Gateway:
     def __init__(self, config: GatewayConfig, pool: ValidatorPool) -> None:
         self.config = config
         self.pool = pool
+        self._genesis_sha256: bytes | None = None
         self.access = Access(
             config.origin,
             pool.records,
             authority=config.authority,
             unbound_tokens=config.unbound_tokens,
             final_size=lambda: pool.finality.size,
+            genesis_sha256=self.genesis_sha256,
         )
         self.feed = EntryFeed(pool)
         self.given_proofs: GivenProofs[wire.ProofReply] = GivenProofs()
@@ -121,7 +126,26 @@ class Gateway:
         self._streams_of: Counter[str] = Counter()
         self.stopping = asyncio.Event()
 
+    def genesis_sha256(self) -> bytes | None:
+        """Return the identity of the ledger; None until a validator has sent its status."""
+        if self._genesis_sha256 is None:
+            genesis = next((lane.status.genesis for lane in self.pool.lanes if lane.status is not None), b"")
+            self._genesis_sha256 = genesis_sha256_of(genesis) if genesis else None
+        return self._genesis_sha256
+
     # ---- statements
+
+    def is_for_other_ledger(self, statement: Statement) -> bool:
+        """Return whether the statement is known to be bound to another ledger."""
+        own = self.genesis_sha256()
+        return own is not None and is_bound_elsewhere(statement.cti, statement.sub, own)
+
+    def other_ledger_problem(self, statement_id: bytes) -> Problem:
+        """Return the problem that validators would report for a statement that is bound to another ledger."""
+        outcome = Outcome.BOUND_TO_OTHER_LEDGER
+        problem = of_rejection(int(outcome), outcome.fact, other_ledger_detail(self.genesis_sha256() or b""))
+        problem.statement_id = statement_id.hex()
+        return problem
 
     def signed(self, raw: bytes) -> Signed:
         """Parses a statement far enough to know that it is one; its signature is for the validators to check."""
@@ -136,10 +160,15 @@ class Gateway:
         envelope = next((sha256 for sha256, kind in references.items() if kind is ENVELOPE), None)
         goods = next((sha256 for sha256, kind in references.items() if kind is GOODS), None)
         unlisted = self.listing.tables.unlisted(statement.kind, statement.payload)
-        return Signed(statement.id, raw, envelope, unlisted, goods)
+        return Signed(
+            statement.id, raw, envelope, unlisted, goods, is_for_other_ledger=self.is_for_other_ledger(statement)
+        )
 
     async def require(self, signed: Signed) -> None:
         """Raise unless everything is here that must be before a statement is handed on."""
+        # An old entry whose random cti looks bound still gets its receipt.
+        if signed.is_for_other_ledger and not await self._is_on_log(signed.id):
+            raise self.other_ledger_problem(signed.id)
         await self.attaching.require(signed)
         await self.listing.require(signed)
 

@@ -223,6 +223,13 @@ class DeviceService(service.GatewayServicer):
             block_time_ms=info.block_time_ms,
         )
 
+    async def GetLedger(self, request: wire.LedgerRequest, context: Any) -> wire.Ledger:
+        """Return the hash of the genesis record, which is public."""
+        genesis_sha256 = self._gateway.genesis_sha256()
+        if genesis_sha256 is None:
+            await _abort(context, Problem("validators_unreachable", "no validator has named the ledger yet"))
+        return wire.Ledger(genesis_sha256=genesis_sha256)
+
     async def Events(self, request: wire.EventsRequest, context: Any) -> None:
         """Final statements that the caller may see, from an index on, for as long as the caller listens."""
         try:

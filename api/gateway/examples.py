@@ -46,6 +46,7 @@ EXAMPLE_STATUS: dict[str, Any] = {
     "gateway": "kz-kgd-gateway-1",
     "authority": "kz-kgd",
     "token_audience": "comity.example/bakhty-baketu#kz-kgd",
+    "genesis_sha256": "3b9f0c5d7e1a48266c0d92f4b7a3e8151d6c4f09a2b87e35c1f0d4968a7b2e53",
     "state": "waiting for cn-gacc: nothing is committed until it is back",
     "state_code": "waiting_for_authority",
     "ready": False,

@@ -118,6 +118,11 @@ class NetworkStatus(Model):
     gateway: str
     authority: str
     token_audience: str = Field(description="The value of `aud` in a token for this gateway.")
+    genesis_sha256: str | None = Field(
+        default=None,
+        description="SHA-256 of the genesis record, in hex, to which statements and tokens are bound. Null until the "
+        "gateway has reached a validator.",
+    )
     state: str
     state_code: StateCode = Field(description="Code of the sentence with which `state` begins, for translations.")
     ready: bool

@@ -31,6 +31,7 @@ class Signed(NamedTuple):
     envelope: bytes | None = None
     unlisted: tuple[Unlisted, ...] = ()
     goods: bytes | None = None
+    is_for_other_ledger: bool = False
 
 
 class Submitted(NamedTuple):

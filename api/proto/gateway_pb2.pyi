@@ -81,6 +81,16 @@ class StatusRequest(_message.Message):
     id: bytes
     def __init__(self, id: _Optional[bytes] = ...) -> None: ...
 
+class LedgerRequest(_message.Message):
+    __slots__ = ()
+    def __init__(self) -> None: ...
+
+class Ledger(_message.Message):
+    __slots__ = ("genesis_sha256",)
+    GENESIS_SHA256_FIELD_NUMBER: _ClassVar[int]
+    genesis_sha256: bytes
+    def __init__(self, genesis_sha256: _Optional[bytes] = ...) -> None: ...
+
 class EventsRequest(_message.Message):
     __slots__ = ("first", "subject")
     FIRST_FIELD_NUMBER: _ClassVar[int]

@@ -49,6 +49,11 @@ class GatewayStub:
                 request_serializer=comity_dot_api_dot_proto_dot_gateway__pb2.EventsRequest.SerializeToString,
                 response_deserializer=comity_dot_api_dot_proto_dot_gateway__pb2.Event.FromString,
                 _registered_method=True)
+        self.GetLedger = channel.unary_unary(
+                '/comity.gateway.v1.Gateway/GetLedger',
+                request_serializer=comity_dot_api_dot_proto_dot_gateway__pb2.LedgerRequest.SerializeToString,
+                response_deserializer=comity_dot_api_dot_proto_dot_gateway__pb2.Ledger.FromString,
+                _registered_method=True)
 
 
 class GatewayServicer:
@@ -74,6 +79,13 @@ class GatewayServicer:
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def GetLedger(self, request, context):
+        """The ledger that this gateway serves, to which statements and tokens are bound. Needs no token.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_GatewayServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -91,6 +103,11 @@ def add_GatewayServicer_to_server(servicer, server):
                     servicer.Events,
                     request_deserializer=comity_dot_api_dot_proto_dot_gateway__pb2.EventsRequest.FromString,
                     response_serializer=comity_dot_api_dot_proto_dot_gateway__pb2.Event.SerializeToString,
+            ),
+            'GetLedger': grpc.unary_unary_rpc_method_handler(
+                    servicer.GetLedger,
+                    request_deserializer=comity_dot_api_dot_proto_dot_gateway__pb2.LedgerRequest.FromString,
+                    response_serializer=comity_dot_api_dot_proto_dot_gateway__pb2.Ledger.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -174,6 +191,33 @@ class Gateway:
             '/comity.gateway.v1.Gateway/Events',
             comity_dot_api_dot_proto_dot_gateway__pb2.EventsRequest.SerializeToString,
             comity_dot_api_dot_proto_dot_gateway__pb2.Event.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def GetLedger(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/comity.gateway.v1.Gateway/GetLedger',
+            comity_dot_api_dot_proto_dot_gateway__pb2.LedgerRequest.SerializeToString,
+            comity_dot_api_dot_proto_dot_gateway__pb2.Ledger.FromString,
             options,
             channel_credentials,
             insecure,

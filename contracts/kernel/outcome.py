@@ -3,7 +3,7 @@
 Promises: every committed statement has an outcome; a rejection is data, not an exception. A number keeps its meaning
 for ever (`tests/contracts/outcomes.golden` has all of them), and a retired one is not used again. The name states the
 fact that prevented the statement. If there are several such facts, a fixed order decides: first the statement itself
-(1xx, in the order of the numbers 103 to 120), then the facts of the contract.
+(121, then 103 to 120 in the order of the numbers, with 122 after 116), then the facts of the contract.
 
 Ranges: 0 accepted, 1xx statement and registry, 2xx declaration, 3xx escort, 4xx governance, 5xx examples, 9xx kernel.
 """
@@ -39,6 +39,8 @@ class Outcome(IntEnum):
     SIDE_NOT_ALLOWED = 118
     IAT_TOO_OLD = 119
     IAT_IN_FUTURE = 120
+    BOUND_TO_OTHER_LEDGER = 121
+    LEDGER_BINDING_REQUIRED = 122
 
     PARTICIPANT_UNKNOWN = 130
     PARTICIPANT_ALREADY_ENROLLED = 131

@@ -28,6 +28,19 @@ FORMAT = 1
 MAX_POSTS = 64
 MAX_REMEMBERED_SETS = 16
 DAY_S = 86_400
+# The values of `bound_roles`. Its limits never change, so a role that is added later is covered by `all` only.
+NO_ROLES, ALL_ROLES = "none", "all"
+BINDABLE_ROLES = (
+    "customs.registrar",
+    "customs.officer",
+    "customs.system",
+    "declarant",
+    "carrier",
+    "terminal",
+    "truck",
+    "eseal",
+    "auditor",
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,6 +75,15 @@ def _check_posts(text: str) -> None:
             parse_place(f"{code}@0,0" if "/" in code else code)
         except IdentifierError as error:
             raise Misuse(f"parameter posts: {error}") from error
+
+
+def _check_bound_roles(text: str) -> None:
+    roles = text.split(" ")
+    if text not in (NO_ROLES, ALL_ROLES) and (len(set(roles)) != len(roles) or not set(roles) <= set(BINDABLE_ROLES)):
+        raise Misuse(
+            f"parameter bound_roles: expected {NO_ROLES}, {ALL_ROLES}, or some of {' '.join(BINDABLE_ROLES)}, "
+            f"each once and separated by one space, got {text[:200]!r}"
+        )
 
 
 PARAMETERS: dict[str, IntegerParameter | TextParameter] = {
@@ -131,6 +153,12 @@ PARAMETERS: dict[str, IntegerParameter | TextParameter] = {
         "by how much more than loaded goods may weigh at the border, if it is explained; and by how much less when "
         "they come back, before what is missing counts as an exit",
         ("escort", 3),
+    ),
+    "bound_roles": TextParameter(
+        NO_ROLES,
+        _check_bound_roles,
+        "roles whose statements and read tokens must be bound to this ledger: `none`, `all`, or a list",
+        ("governance", 4),
     ),
 }
 # With a record in every network: so it was when there were no others, and what began then must come out the same.
@@ -222,6 +250,7 @@ class Parameters:
     explained_mass_permille: int
     posts: frozenset[str]
     zones: Zones
+    bound_roles: str = NO_ROLES
 
     def mass_within_tolerance(self, one_g: int, other_g: int) -> bool:
         """Integers throughout: permille of the greater of the two, or the fixed tolerance if that is more."""
@@ -246,4 +275,7 @@ def _parameters_of(records: tuple[bytes | None, ...]) -> Parameters:
     }
     posts = frozenset(post_codes(str(values.pop("posts"))))
     zones = zones_of(str(values.pop("zones")))
-    return Parameters(posts=posts, zones=zones, **{name: int(value) for name, value in values.items()})
+    bound_roles = str(values.pop("bound_roles"))
+    return Parameters(
+        posts=posts, zones=zones, bound_roles=bound_roles, **{name: int(value) for name, value in values.items()}
+    )

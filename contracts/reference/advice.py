@@ -13,7 +13,7 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.outcome import Outcome as O
 
 # Found before any contract is asked: every statement can meet these.
-STATEMENT_OUTCOMES = tuple(outcome for outcome in Outcome if 101 <= outcome <= 120)
+STATEMENT_OUTCOMES = tuple(outcome for outcome in Outcome if 101 <= outcome <= 122)
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,6 +108,15 @@ ADVICE: dict[Outcome, Advice] = {
     O.IAT_IN_FUTURE: Advice(
         "The time of signing is further in the future than `iat_skew_hard_s` allows.",
         "Correct the device's clock, and sign again.",
+    ),
+    O.BOUND_TO_OTHER_LEDGER: Advice(
+        "The `cti` binds the statement to another ledger, such as a rehearsal.",
+        "Check the address of the gateway, and the ledger that you sign for (`--ledger`). If both are right, sign "
+        "again with a new `cti`.",
+    ),
+    O.LEDGER_BINDING_REQUIRED: Advice(
+        "The statement is bound to no ledger, and the parameter `bound_roles` lists a role of its issuer.",
+        "Upgrade the program that signs, or name the ledger (`--ledger`, `genesis_sha256`). Then sign again.",
     ),
     O.PARTICIPANT_UNKNOWN: Advice("No participant with this id is enrolled.", "Enrol first (`registry.enrol`)."),
     O.PARTICIPANT_ALREADY_ENROLLED: Advice(

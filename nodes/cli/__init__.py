@@ -64,6 +64,7 @@ _COMMANDS: Final[dict[str, tuple[str, str, str]]] = {
     "storage": ("comity.nodes.cli.storage", "storage", "Check or repair the data of a stopped validator."),
     "submit": ("comity.nodes.cli.participant", "submit", "Send signed statements to a gateway."),
     "telemetry": ("comity.nodes.cli.attachments", "telemetry", "Make and verify telemetry batches."),
+    "token": ("comity.nodes.cli._token", "token", "Print a read token, for curl."),
     "trade": ("comity.nodes.cli.trade", "trade_command", "Show what was declared and recognised, from an archive."),
     "up": ("comity.nodes.cli.up", "up", "Run two authorities with live traffic, and a console for each."),
     "validator": ("comity.nodes.cli.operator", "validator", "Run a validator, or set up a new one."),

@@ -291,6 +291,7 @@ async def _run(config: FleetConfig, devices: dict[str, OnboardDevice], said: _Sa
     from comity.api.bridge.mqtt import Listener
     from comity.api.bridge.running import Bridge, Sending
     from comity.api.client.http import AsyncClient, TokenSigner
+    from comity.nodes.cli.bridge_check import learn_ledger
 
     told = await _until_told(for_s)
     counts = Counts(said.trouble)
@@ -301,9 +302,17 @@ async def _run(config: FleetConfig, devices: dict[str, OnboardDevice], said: _Sa
         stop(f"{config.data / INBOX}: {error}", EXIT_UNAVAILABLE)
     with closing(inbox):
         async with AsyncClient(ledger.gateway) as client:
+            for device in list(devices.values())[:1]:  # they share a folder, and so what one of them learns
+                await learn_ledger(device, client)
             links = {
                 name: client.speaking_for(
-                    TokenSigner(device.key, participant=name, origin=ledger.log, authority=ledger.authority)
+                    TokenSigner(
+                        device.key,
+                        participant=name,
+                        origin=ledger.log,
+                        authority=ledger.authority,
+                        genesis_sha256=device.genesis_sha256,
+                    )
                 )
                 for name, device in devices.items()
             }

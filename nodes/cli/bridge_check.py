@@ -6,12 +6,14 @@ Does not: send a statement, or open the barrier.
 from __future__ import annotations
 
 import asyncio
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.places import KeyPlace, private_key
 from comity.ledger.keys.token import KeyUnavailable
+from comity.ledger.ledger_file import genesis_sha256_in_file
 from comity.nodes.cli.offline import progress_bar, read_policy
 from comity.nodes.cli.participant import stop
 from comity.nodes.exit_status import EXIT_MISUSE, EXIT_UNAVAILABLE
@@ -19,10 +21,13 @@ from comity.nodes.exit_status import EXIT_MISUSE, EXIT_UNAVAILABLE
 if TYPE_CHECKING:
     from comity.api.bridge.config import FleetConfig, LaneConfig, Ledger
     from comity.api.bridge.mqtt import Broker
+    from comity.api.client.http import AsyncClient
+    from comity.api.client.onboard import OnboardDevice
     from comity.ledger.algorithms import PrivateKey
 
 # Of many that have the same trouble, so many are named.
 NAMED = 5
+LEARN_LEDGER_TIMEOUT_S = 3.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,6 +76,18 @@ def check_lane(config: LaneConfig) -> list[Found]:
     return found
 
 
+def configured_ledger(ledger: Ledger) -> bytes | None:
+    """Return the genesis hash that a bridge's `policy` names, if that is a trust file."""
+    return None if ledger.policy is None else genesis_sha256_in_file(read_policy(ledger.policy))
+
+
+async def learn_ledger(device: OnboardDevice, client: AsyncClient) -> None:
+    """Let a device that knows no ledger ask before it signs. If the gateway is away, it asks when it next sends."""
+    with suppress(TimeoutError):
+        async with asyncio.timeout(LEARN_LEDGER_TIMEOUT_S):
+            await device.learn_ledger_async(client)
+
+
 def check_ledger(ledger: Ledger, keys: dict[str, PrivateKey]) -> list[Found]:
     """Whether the gateway is the one that the file means, and knows the keys."""
     from comity.api.client import http
@@ -87,6 +104,9 @@ def check_ledger(ledger: Ledger, keys: dict[str, PrivateKey]) -> list[Found]:
     ):
         if expected != got:
             return [Found(what, f"the file says {name} {expected!r}, the gateway is of {got!r}")]
+    own, served = configured_ledger(ledger), status.get("genesis_sha256")
+    if own is not None and served not in (None, own.hex()):
+        return [Found(what, f"serves another ledger: the trust file has the genesis hash {own.hex()}, got {served}")]
     troubles: dict[str, list[str]] = {}
     with progress_bar("keys") as progress:
         for number, (name, key) in enumerate(keys.items()):

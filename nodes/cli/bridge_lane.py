@@ -15,7 +15,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any, Protocol
 
-from comity.nodes.cli.bridge_check import key_at
+from comity.nodes.cli.bridge_check import configured_ledger, key_at, learn_ledger
 from comity.nodes.cli.offline import read_policy
 from comity.nodes.cli.participant import stop
 from comity.nodes.exit_status import EXIT_UNAVAILABLE
@@ -80,7 +80,10 @@ async def run_lane(config: LaneConfig, told: asyncio.Event, said: Said, *, dry_r
     with ExitStack() as held:
         try:
             held.enter_context(_own_folder(config.data))
-            device = OnboardDevice(config.participant, key_at(config.key), config.data, clock_s=time.time)
+            ledger = configured_ledger(config.ledger)
+            device = OnboardDevice(
+                config.participant, key_at(config.key), config.data, clock_s=time.time, genesis_sha256=ledger
+            )
         except (OSError, OutboxTaken, OutboxDamaged) as error:
             stop(str(error), EXIT_UNAVAILABLE)
         held.callback(device.close)
@@ -108,12 +111,19 @@ async def _run(
     from comity.api.bridge.mqtt import Listener
     from comity.api.bridge.weighing import Weighbridge
     from comity.api.client.http import AsyncClient, Retry, TokenSigner
+    from comity.api.client.onboard import OnboardDevice
 
     ledger, policy = config.ledger, read_policy(config.policy)
     signer = TokenSigner(
-        key_at(config.key), participant=config.participant, origin=ledger.log, authority=ledger.authority
+        key_at(config.key),
+        participant=config.participant,
+        origin=ledger.log,
+        authority=ledger.authority,
+        genesis_sha256=device.genesis_sha256 if isinstance(device, OnboardDevice) else configured_ledger(ledger),
     )
     async with AsyncClient(ledger.gateway, signer=signer, retry=Retry(attempts=1)) as client:
+        if isinstance(device, OnboardDevice):
+            await learn_ledger(device, client)
 
         async def tell(name: str, row: Row | None) -> None:
             if not isinstance(device, _Rehearsed):

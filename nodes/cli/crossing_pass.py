@@ -13,6 +13,7 @@ import click
 
 from comity.ledger.keys.places import KeyPlace
 from comity.ledger.whole_files import PRIVATE_FILE_MODE
+from comity.nodes.cli._ledger import ledger_option
 from comity.nodes.cli.keys import KEY
 from comity.nodes.cli.offline import policy_option, read_policy, read_scanned, stop, typed
 from comity.nodes.cli.verify import report
@@ -50,6 +51,7 @@ def crossing_pass() -> None:
 @crossing_pass.command("fetch")
 @click.argument("mrn")
 @click.option("--gateway", required=True, metavar="URL", help="Address of a gateway, such as http://127.0.0.1:8080.")
+@ledger_option
 @click.option("--key", type=KEY, help="Private key of the participant that --as names.")
 @click.option(
     "--as", "participant_id", metavar="ID", help="Your participant id. Needed for everything that is not public."

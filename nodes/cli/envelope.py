@@ -18,6 +18,7 @@ from comity.ledger.errors import LedgerError, Misuse, Untrue
 from comity.ledger.keys.places import KeyPlace
 from comity.ledger.statement import Statement, parse_statement
 from comity.ledger.whole_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
+from comity.nodes.cli._ledger import ledger_option
 from comity.nodes.cli.keys import KEY, private_key, read_pem, write_new, write_together
 from comity.nodes.cli.offline import read_policy, read_small_file
 from comity.nodes.cli.participant import (
@@ -134,6 +135,7 @@ def envelope_keys(
     help="A field to hide, such as consignee or goods/0/value; repeat for each, or `all`.",
 )
 @click.option("--gateway", metavar="URL", help="Gateway to fetch the authorities' keys from.")
+@ledger_option
 @click.option("--policy", "policy_path", type=FILE, help="Policy file, to check those keys against the ledger.")
 @signer_options
 @click.option(

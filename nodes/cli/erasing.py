@@ -25,7 +25,7 @@ from comity.ledger.errors import LedgerError
 from comity.ledger.keys.places import KeyPlace
 from comity.ledger.statement import Statement, is_participant_id, verify_statement
 from comity.nodes.cli.keys import private_key
-from comity.nodes.cli.participant import gateway_option, open_client, signer_options, stop
+from comity.nodes.cli.participant import command_ledger, gateway_option, open_client, signer_options, stop
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE
 
 if TYPE_CHECKING:
@@ -199,7 +199,15 @@ def _record(client: Client, key: PrivateKey, who: str, subject: str, erased: lis
         return done
     hashes = [bytes.fromhex(each) for each in erased]
     authority = client.status()["authority"]
-    statements = sign_done(key, iss=who, subject=subject, authority=authority, erased=hashes, now_s=int(time.time()))
+    statements = sign_done(
+        key,
+        iss=who,
+        subject=subject,
+        authority=authority,
+        erased=hashes,
+        now_s=int(time.time()),
+        genesis_sha256=command_ledger(client),
+    )
     for statement in statements:
         client.put_erasure(statement.raw)
     return [statement.id_hex for statement in statements]
@@ -210,7 +218,14 @@ def _ask(url: str, who: str, key: KeyPlace, signer: PrivateKey, subject: str) ->
     with open_client(url, who, key) as client:
         authority = str(client.status()["authority"])
         if not any(each["open"] for each in client.erasures(subject)):
-            request = sign_request(signer, iss=who, subject=subject, authority=authority, now_s=int(time.time()))
+            request = sign_request(
+                signer,
+                iss=who,
+                subject=subject,
+                authority=authority,
+                now_s=int(time.time()),
+                genesis_sha256=command_ledger(client),
+            )
             client.put_erasure(request.raw)
     return authority
 
@@ -225,7 +240,13 @@ def _refuse(
         if not any(each["open"] for each in client.erasures(subject)):
             stop(f"no request about {subject} is open at this gateway", EXIT_DOES_NOT_HOLD)
         answer = sign_refusal(
-            signer, iss=who, subject=subject, authority=authority, reason=reason, now_s=int(time.time())
+            signer,
+            iss=who,
+            subject=subject,
+            authority=authority,
+            reason=reason,
+            now_s=int(time.time()),
+            genesis_sha256=command_ledger(client),
         )
         client.put_erasure(answer.raw)
     if as_json:

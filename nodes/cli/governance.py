@@ -19,6 +19,8 @@ import click
 from comity.ledger.calendar import SHORT, time_text
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.places import KeyPlace
+from comity.nodes.cli._ledger import ledger_option
+from comity.nodes.cli._require_binding import require_binding
 from comity.nodes.cli.keys import KEY, private_key, read_public_key, write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
 from comity.nodes.cli.participant import gateway_option, open_client, show_receipt, signed_statement, signer_options
@@ -48,6 +50,9 @@ _READ = click.option(
 @click.group()
 def governance() -> None:
     """Propose and approve what both authorities decide: parameters, contracts, keys, legal basis, membership."""
+
+
+governance.add_command(require_binding)
 
 
 @governance.command("propose")
@@ -123,7 +128,7 @@ def propose(
         if height is not None:
             payload["height"] = height
         payload |= membership_signature(key, changes)
-        statement = signed_statement(key, "governance.propose", registrar, proposal_id, payload)
+        statement = signed_statement(key, "governance.propose", registrar, proposal_id, payload, client=client)
         if out is None:
             show_receipt(client.submit(statement.raw, wait="final"), as_json)
     if out is not None:
@@ -176,7 +181,7 @@ def approve(
         if missing and not without_release:
             stop(f"{missing[0]}; to approve it anyway, add --without-release", EXIT_DOES_NOT_HOLD)
         payload = named | membership_signature(key, record["changes"])
-        made = signed_statement(key, "governance.approve", registrar, proposal_id, payload)
+        made = signed_statement(key, "governance.approve", registrar, proposal_id, payload, client=client)
         show_receipt(client.submit(made.raw, wait="final"), as_json)
         record = client.proposal(proposal_id)["record"]
     if not as_json:
@@ -218,7 +223,7 @@ def _answer(
     key = private_key(key_path)
     with open_client(gateway) as client:
         payload = _named(client.proposal(proposal_id)["record"], statement) | {"reason": reason}
-        made = signed_statement(key, f"governance.{event}", registrar, proposal_id, payload)
+        made = signed_statement(key, f"governance.{event}", registrar, proposal_id, payload, client=client)
         show_receipt(client.submit(made.raw, wait="final"), as_json)
 
 
@@ -228,6 +233,7 @@ def _answer(
 @_AS
 @click.option("--signed-by", required=True, type=_FILE, help="The .pub file of the registrar who signed the proposal.")
 @click.option("--out", required=True, type=_FILE, help="File to write the signed approval to.")
+@ledger_option
 def approve_ahead(proposed: Path, key_path: KeyPlace, registrar: str, signed_by: Path, out: Path) -> None:
     """Approve a proposal before it is on the ledger. `comity governance propose --out` has written it to FILE.
 

@@ -19,7 +19,7 @@ from comity.ledger.errors import LedgerError
 from comity.ledger.keys.places import KeyPlace
 from comity.nodes.cli.erasing import is_signed
 from comity.nodes.cli.keys import private_key
-from comity.nodes.cli.participant import gateway_option, open_client, signer_options, stop
+from comity.nodes.cli.participant import command_ledger, gateway_option, open_client, signer_options, stop
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE
 
 if TYPE_CHECKING:
@@ -76,6 +76,7 @@ def hold(
     with open_client(gateway, participant_id, key) as client:
         said: dict[str, Any] = {"iss": participant_id, "subject": subject, "reason": reason.strip()}
         said |= {"authority": client.status()["authority"], "now_s": int(time.time())}
+        said["genesis_sha256"] = command_ledger(client)
         if lift:
             standing = [each for each in client.holds(subject) if each["stands"]]
             if not standing:

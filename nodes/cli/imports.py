@@ -21,6 +21,7 @@ import click
 from comity.ledger.by_hand.json_text import json_of
 from comity.ledger.keys.places import KeyPlace
 from comity.ledger.whole_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
+from comity.nodes.cli._ledger import ledger_option
 from comity.nodes.cli.keys import KEY, private_key, write_together
 from comity.nodes.cli.no_answer import is_no_answer
 from comity.nodes.cli.offline import STATEMENT_SUFFIX, progress_bar, read_small_file
@@ -86,6 +87,7 @@ _folder = click.Path(path_type=Path, file_okay=False)
     "--open", "in_the_open", is_flag=True, help="Sign commercial fields readably: the ledger keeps them for ever."
 )
 @click.option("--submit", "gateway", metavar="URL", help="Send what was signed to this gateway, and wait until final.")
+@ledger_option
 @click.option("--report", "full", is_flag=True, help="Show what became of every element, not only the numbers.")
 @click.option("--json", "as_json", is_flag=True, help="Print all reports as JSON.")
 def import_(

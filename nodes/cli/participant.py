@@ -26,6 +26,7 @@ from comity.ledger.keys.places import KeyPlace
 from comity.ledger.statement import CTI_BYTES, Statement, parse_statement, parse_statement_sequence, sign_statement
 from comity.ledger.whole_files import PRIVATE_FILE_MODE as PRIVATE_FILE_MODE  # it stood here before
 from comity.ledger.whole_files import PUBLIC_FILE_MODE
+from comity.nodes.cli._ledger import command_parameter, held_ledger, ledger_at, ledger_option, signing_ledger
 from comity.nodes.cli.keys import KEY, private_key, read_public_key, write_new, write_together
 from comity.nodes.cli.keys import keys as keys  # these four stood here before
 from comity.nodes.cli.keys import keys_new as keys_new
@@ -57,9 +58,11 @@ Key = TypeVar("Key")
 
 
 def gateway_option(required: bool = True) -> Callable[[F], F]:
-    return click.option(
+    """Add `--gateway`, and `--ledger` for the ledger that it must serve."""
+    gateway = click.option(
         "--gateway", required=required, metavar="URL", help="Address of a gateway, such as http://127.0.0.1:8080."
     )
+    return lambda command: gateway(ledger_option(command))
 
 
 def signer_options(command: F) -> F:
@@ -87,14 +90,18 @@ def connect(url: str, participant_id: str | None = None, key: KeyPlace | None = 
     if not url.startswith(("http://", "https://")):
         stop(f"--gateway: expected a URL that begins with http:// or https://, got {url!r}", EXIT_MISUSE)
     retry = http.Retry(attempts=3, total_pause_s=10.0)
+    private = None if key is None else private_key(key)
     signer = None
-    if participant_id is not None and key is not None:
-        private = private_key(key)
+    if private is not None or held_ledger() is not None:
         with http.Client(url, retry=retry) as plain:
             status = plain.status()
-        # A gateway of before knows tokens for the log alone.
-        authority = status["authority"] if "token_audience" in status else None
-        signer = http.TokenSigner(private, participant=participant_id, origin=status["origin"], authority=authority)
+        ledger = ledger_at(url, status)
+        if private is not None and participant_id is not None:
+            # Gateways of older releases only take tokens that name no authority.
+            authority = status["authority"] if "token_audience" in status else None
+            signer = http.TokenSigner(
+                private, participant=participant_id, origin=status["origin"], authority=authority, genesis_sha256=ledger
+            )
     with http.Client(url, signer=signer, retry=retry) as client:
         yield client
 
@@ -151,6 +158,26 @@ def open_client(url: str, participant_id: str | None = None, key: KeyPlace | Non
 # ---- sign, enrol, submit
 
 
+def command_ledger(client: Client | None = None) -> bytes | None:
+    """Return the ledger that the running command signs for: the user's, else that of `client` or of `--gateway`."""
+    return signing_ledger(_gateway_status if client is None else client.status)
+
+
+def _gateway_status() -> dict[str, Any] | None:
+    url = command_parameter("gateway")
+    if not isinstance(url, str):
+        return None
+    from comity.api.client.http import ClientError
+
+    with open_client(url) as client:
+        try:
+            return client.status()
+        except ClientError:
+            if command_parameter("out") is None:
+                raise
+            return None  # what is signed is also saved for later, so the command works while the gateway is away
+
+
 def signed_statement(
     key: PrivateKey,
     kind: str,
@@ -158,8 +185,12 @@ def signed_statement(
     sub: str,
     payload: dict[str | int, cbor.Value],
     source: Path | None = None,
+    client: Client | None = None,
 ) -> Statement:
-    """`source`: the file that the payload comes from, to be named if it is wrong."""
+    """Check a payload and sign it, bound to the ledger of the running command (`command_ledger`).
+
+    `source`: the file that the payload comes from, to be named if it is wrong.
+    """
     from comity.contracts.kernel.schema import PayloadError
     from comity.contracts.payloads import validate_signable
 
@@ -173,6 +204,7 @@ def signed_statement(
             iat_s=int(time.time()),
             cti=secrets.token_bytes(CTI_BYTES),
             payload=payload,
+            genesis_sha256=command_ledger(client),
         )
     except PayloadError as error:
         where = place_in(source, error.path) if error.path != "sub" else ""
@@ -208,9 +240,13 @@ def _advice_on_payload(error: PayloadError, kind: str, payload: Mapping[Any, Any
 @click.option(
     "--out", required=True, type=click.Path(path_type=Path, dir_okay=False), help="File to write the statement to."
 )
+@ledger_option
 @click.option("--json", "as_json", is_flag=True, help="Print the statement's id as JSON.")
 def sign(key: KeyPlace, iss: str, kind: str, sub: str, payload_path: Path | None, out: Path, as_json: bool) -> None:
-    """Sign a statement. The command first checks the payload against the contract's schema."""
+    """Sign a statement. The command first checks the payload against the contract's schema.
+
+    With --ledger, or the variable COMITY_LEDGER, the statement is valid on that ledger only.
+    """
     payload = payload_of_file(payload_path) if payload_path else {}
     statement = signed_statement(private_key(key), kind, iss, sub, payload, payload_path)
     write_new(out, statement.raw)

@@ -83,6 +83,7 @@ class Device:
         records: Records,
         rng: random.Random,
         leave_attachment: LeaveAttachment | None = None,
+        genesis_sha256: bytes | None = None,
     ) -> None:
         self.participant = participant
         self.authority = authority
@@ -92,6 +93,7 @@ class Device:
         self._records = records
         self._rng = rng
         self._leave_attachment = leave_attachment
+        self._genesis_sha256 = genesis_sha256
         self.clock_ahead_s = 0  # of the time, while it signs
         self._onboard = self._switched_on()
         self._link = _Link(self)
@@ -100,7 +102,9 @@ class Device:
         self._waiters: dict[bytes, asyncio.Future[Delivery]] = {}
 
     def _switched_on(self) -> OnboardDevice:
-        return OnboardDevice(self.participant, self._key, self._directory, clock_s=self._clock_s)
+        return OnboardDevice(
+            self.participant, self._key, self._directory, clock_s=self._clock_s, genesis_sha256=self._genesis_sha256
+        )
 
     def _clock_s(self) -> int:
         return int(time.time()) + self.clock_ahead_s

@@ -13,6 +13,7 @@ from typing import Any, Final
 from comity.api.client.grpc import DeviceClient
 from comity.api.client.http import AsyncClient, ClientError, Retry, TokenSigner
 from comity.ledger.algorithms import PrivateKey
+from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.keys.places import private_key
 from comity.nodes.demo.attachments import mirror_and_check
 from comity.nodes.demo.context import Run
@@ -120,6 +121,7 @@ async def _devices(run: Run, running: RunningNetwork, reporting: Mapping[str, Re
     outboxes = run.places.work / "outboxes"
     devices: dict[str, Device | ReportingTruck] = dict(reporting)
     async with AsyncExitStack() as streams:
+        ledger = genesis_sha256_of(running.network.genesis.read_bytes())
         for item in run.scenario.participants.values():
             if item.id in devices:
                 continue
@@ -132,7 +134,9 @@ async def _devices(run: Run, running: RunningNetwork, reporting: Mapping[str, Re
                 }
             key = run.keys[item.id]
             leave = partial(_leave_attachment, run, running, item.id)
-            devices[item.id] = Device(item.id, key, item.authority, offices, outboxes, run.records, run.rng, leave)
+            devices[item.id] = Device(
+                item.id, key, item.authority, offices, outboxes, run.records, run.rng, leave, ledger
+            )
         try:
 
             async def state_of(authority: str, mrn: str) -> str:

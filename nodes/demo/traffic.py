@@ -87,11 +87,13 @@ class Traffic:
         pace: Pace,
         changed: Callable[[Counts], None] = lambda _: None,
         speaking: SpeakingTrucks | None = None,
+        genesis_sha256: bytes | None = None,
     ) -> None:
         """`speaking`: trucks that sign nothing themselves, but report to the bridge of their fleet."""
         self.scenario = scenario
         self.speaking = speaking
         self.counts = Counts()
+        self.genesis_sha256 = genesis_sha256
         self._keys = keys
         self._clients = clients
         self._pace = pace
@@ -181,6 +183,7 @@ class Traffic:
             iat_s=int(time.time()),
             cti=secrets.token_bytes(16),
             payload=members,
+            genesis_sha256=self.genesis_sha256,
         )
         while True:
             try:

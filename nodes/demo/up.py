@@ -26,6 +26,7 @@ from comity.api.client.http import AsyncClient, Client, ClientError, RejectedSta
 from comity.api.proxies import httpx_mounts
 from comity.api.tokens import sign_token
 from comity.ledger.algorithms import PrivateKey
+from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.keys.places import private_key
 from comity.nodes.demo.board import Board
 from comity.nodes.demo.pictures import copy_from
@@ -99,7 +100,8 @@ async def demonstration(
                 for name in (partner, authority.name)
             ]
             copies.append(both)
-        traffic = Traffic(scenario, keys, clients, pace, changed)
+        ledger = genesis_sha256_of(network.genesis.read_bytes())
+        traffic = Traffic(scenario, keys, clients, pace, changed, genesis_sha256=ledger)
         await _enrol(scenario, keys, traffic)
         if bridged:
             from comity.nodes.demo.bridged import bridge
@@ -220,7 +222,12 @@ async def _enrol_visitors(url: str, origin: str, authority: str, keys: dict[str,
         async def ask(path: str) -> dict[str, Any]:
             """Nothing, where the gateway does not answer now."""
             token = sign_token(
-                keys[registrar], issuer=registrar, origin=origin, now_s=int(time.time()), authority=authority
+                keys[registrar],
+                issuer=registrar,
+                origin=origin,
+                now_s=int(time.time()),
+                authority=authority,
+                genesis_sha256=traffic.genesis_sha256,
             )
             try:
                 reply = await http.get(path, headers={"authorization": f"Bearer {token}"})

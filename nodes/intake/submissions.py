@@ -26,6 +26,7 @@ from comity.ledger.errors import Malformed
 from comity.ledger.statement import MAX_STATEMENT_BYTES, Statement
 from comity.nodes.execution.executor import Accepted, Rejected
 from comity.nodes.execution.signature_checks import Checked, SignatureChecks
+from comity.nodes.intake._binding import BindingCheck
 from comity.nodes.intake.confirmed import Confirming
 from comity.nodes.intake.pending import Proposals, Unordered
 from comity.nodes.intake.rejection_limits import RejectionLimits
@@ -94,6 +95,7 @@ class Submissions:
         self._metrics = metrics
         self._readiness = readiness
         self._traces = traces
+        self._binding = BindingCheck(chain)
         self._confirming = Confirming(confirm)
         self._log = structlog.get_logger().bind(part="service")
         # Of statements whose key nobody knows, when each is looked at again.
@@ -207,6 +209,12 @@ class Submissions:
             self._checks.forget([checked.raw])
             replies.put(to_result(tag, Accepted(index, record.height, record.time_ms, True)))
             return
+        foreign = self._binding.other_ledger(checked.statement) if index is None else None
+        if foreign is not None:
+            self._checks.forget([checked.raw])
+            self._metrics.refused.labels(foreign.outcome.fact).inc()
+            replies.put(to_result(tag, foreign))
+            return
         if index is None and checked.verified_kid is None:
             self._unknown_key(tag, checked, replies, looked)
             return
@@ -217,6 +225,9 @@ class Submissions:
     ) -> None:
         """Hand in a statement whose signature holds, unless too much of its issuer's was rejected lately."""
         issuer = statement.iss
+        if is_new and self._binding.is_missing(statement):
+            self._refuse_unbound(tag, statement, replies, looked)
+            return
         wait_ms = self._rejections.wait_ms(issuer)
         if wait_ms:
             self._metrics.refused.labels("too_many_rejections").inc()
@@ -242,6 +253,18 @@ class Submissions:
         if self._traces is not None:
             self._traces.taken(raw)
         self._proposals.submit(raw, answered)
+
+    def _refuse_unbound(self, tag: int, statement: Statement, replies: Replies, looked: int) -> None:
+        """Refuse it without counting it against its issuer: anybody may have replayed it."""
+        self._checks.forget([statement.raw])
+
+        def again() -> None:
+            # From the start: the confirmed state may have it on the log, from before binding was required.
+            self._start([(tag, self._checks.expect([statement.raw])[0])], replies, CONFIRMED)
+
+        if self._may_refuse(tag, replies, looked, again):
+            self._metrics.refused.labels(Outcome.LEDGER_BINDING_REQUIRED.fact).inc()
+            replies.put(to_result(tag, Rejected(Outcome.LEDGER_BINDING_REQUIRED, None)))
 
     def _may_refuse(
         self, tag: int, replies: Replies, looked: int, again: Callable[[], None], issuer: str | None = None

@@ -472,6 +472,7 @@ class FakeValidator(service.ValidatorServicer):
             validator=self.name,
             authority="kz-kgd",
             origin=ORIGIN,
+            genesis=self.ledger.entries[0][0],
             leader="" if self.no_leader else self.leader,
             size=self.size,
             height=self.ledger.entries[self.size - 1][1],

@@ -488,6 +488,7 @@ TABLES = {
     ("governance", 1): _governance(),
     ("governance", 2): _governance(),
     ("governance", 3): _governance(),
+    ("governance", 4): _governance(),
     ("phytosanitary", 1): _phytosanitary(PHYTOSANITARY, PHYTOSANITARY_FACTS),
     ("phytosanitary", 2): _phytosanitary(
         PHYTOSANITARY_2, PHYTOSANITARY_FACTS + "give_back recognised movement_has_not_used_it\n"

@@ -1,6 +1,7 @@
 """What legal holds and requests for an erasure share: people leave them at a gateway, signed, and others see them.
 
-Promises: takes a request only from the person who signed it, with a key in force.
+Promises: takes a request only from the person who signed it, with a key in force, and none that was signed for
+another ledger.
 
 Does not: know what a request asks for; `api.gateway.files.holding` and `api.gateway.files.erasing` do.
 """
@@ -16,6 +17,8 @@ from comity.api.gateway.access import Principal
 from comity.api.gateway.files.notices import of_disk
 from comity.api.gateway.files.signed_records import Kept, SignedRecords
 from comity.api.problems import Problem
+from comity.contracts.governance.v4.binding import REQUIRED_ROLES_KEYS, must_bind, required_roles
+from comity.ledger.binding import is_bound
 from comity.ledger.errors import Untrue
 from comity.ledger.statement import Statement, verify_statement
 
@@ -59,6 +62,12 @@ class SignedRequests:
         if key is None:
             raise Untrue("key_unknown", "the key is not known any more")
         verify_statement(statement, key)
+        if self._gateway.is_for_other_ledger(statement):
+            raise self._gateway.other_ledger_problem(statement.id)
+        if not is_bound(statement.cti):
+            records = await self._gateway.pool.records(REQUIRED_ROLES_KEYS)
+            if must_bind(required_roles(records.get), principal.roles):
+                raise Problem("ledger_binding_required", f"requests of {principal.id} must be bound to this ledger")
 
     async def page(
         self, principal: Principal, subject: str, after: int, limit: int, open_only: bool = False

@@ -152,5 +152,6 @@ AUTHENTICATION = (
     "token_expired",
     "token_too_long",
     "token_wrong_audience",
+    "token_binding_required",
     "token_untrusted",
 )

@@ -56,6 +56,8 @@ _EXAMPLE = {
         200: example({"id": EXAMPLE_ID, "new": True}),
         **problems(
             "bad_erasure",
+            "bound_to_other_ledger",
+            "ledger_binding_required",
             *AUTHENTICATION,
             "not_found",
             "attachments_not_kept",

@@ -77,6 +77,8 @@ _SUBMIT_PROBLEMS = (
     "role_not_allowed",
     "side_not_allowed",
     "cti_reused",
+    "bound_to_other_ledger",
+    "ledger_binding_required",
     "envelope_missing",
     "goods_list_missing",
     "goods_list_differs",

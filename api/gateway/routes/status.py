@@ -32,6 +32,7 @@ def network_status(gateway: Gateway) -> dict[str, Any]:
     """What the best validator says, and how each of our own does."""
     pool = gateway.pool
     best = pool.best_status()
+    genesis_sha256 = gateway.genesis_sha256()
     validators = []
     for lane in pool.lanes:
         status = lane.status
@@ -65,6 +66,7 @@ def network_status(gateway: Gateway) -> dict[str, Any]:
         "gateway": gateway.config.name,
         "authority": gateway.config.authority,
         "token_audience": audience_of(gateway.config.origin, gateway.config.authority),
+        "genesis_sha256": None if genesis_sha256 is None else genesis_sha256.hex(),
         "state": for_everybody(best.state) if best else _nobody_answers(gateway),
         "state_code": (best.state_code or ("ready" if best.ready else "unknown")) if best else "no_validator",
         "ready": best is not None and best.ready and not best.halted,

@@ -76,7 +76,8 @@ def test_a_parameter_that_came_later_is_unknown_until_the_version_that_brought_i
     assert rule.since in CONTRACTS
     contract_name, version = rule.since
     ledger = Governed.begin()
-    change = parameter(name, rule.highest if isinstance(rule, IntegerParameter) else rule.default[:-1] + "5")
+    texts = {"zones": "CN+0800 KZ+0600", "bound_roles": "truck"}
+    change = parameter(name, rule.highest if isinstance(rule, IntegerParameter) else texts[name])
     assert ledger.propose("kz-kgd/1", change) is Outcome.PARAMETER_UNKNOWN
     present = contract_version(Working(ledger.state), contract_name)
     ledger.agree("kz-kgd/2", contract(contract_name, present, version))

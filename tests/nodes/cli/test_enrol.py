@@ -24,6 +24,9 @@ class Gateway:
     def __init__(self) -> None:
         self.sent: list[bytes] = []
 
+    def status(self) -> dict[str, Any]:
+        return {"genesis_sha256": "ab" * 32}
+
     def submit(self, raw: bytes, wait: str) -> None:
         self.sent.append(raw)
 

@@ -48,7 +48,7 @@ class FakeClient:
         self.deleted.append(sha256)
 
     def status(self) -> dict[str, Any]:
-        return {"authority": "kz-kgd"}
+        return {"authority": "kz-kgd", "genesis_sha256": "ab" * 32}
 
     def put_erasure(self, raw: bytes) -> bool:
         erasure = parse_erasure(raw)

@@ -132,6 +132,9 @@ class Shown:
     def governance(self) -> dict[str, Any]:
         return {"missing": [f"contract escort version 9 is proposed ({PROPOSAL}): this program does not have it"]}
 
+    def status(self) -> dict[str, Any]:
+        return {"genesis_sha256": "ab" * 32}
+
     def membership(self) -> dict[str, Any]:
         return {"changes": []}
 

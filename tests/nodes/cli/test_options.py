@@ -36,6 +36,9 @@ class Taking:
         self.taken.append(parse_statement(raw))
         return wait
 
+    def status(self) -> dict[str, Any]:
+        return {"genesis_sha256": "ab" * 32}
+
     def parameters(self) -> dict[str, Any]:
         return {"parameters": [{"name": "offer_lapse_s", "value": 1_800}]}
 

@@ -1,0 +1,1 @@
+"""Version 4 of `governance`: a statement is valid on one ledger only."""

@@ -1,0 +1,22 @@
+"""Finds out which ledger a file names, for signers that bind to it (`ledger.binding`)."""
+
+from __future__ import annotations
+
+from comity.ledger.binding import genesis_sha256_of
+from comity.ledger.errors import Malformed
+from comity.ledger.tlog.entry import Genesis
+
+MAX_LEDGER_FILE_BYTES = 16 * 1024 * 1024
+
+
+def genesis_sha256_in_file(content: bytes) -> bytes | None:
+    """Return the genesis hash of a genesis record or a trust file; None for other text, such as a plain policy.
+
+    Raises Malformed for a file that is damaged or too large.
+    """
+    if len(content) > MAX_LEDGER_FILE_BYTES:
+        raise Malformed("too_large", f"file is too large: expected at most {MAX_LEDGER_FILE_BYTES} bytes")
+    if content and content[0] >> 5 == 5:  # a CBOR map; no UTF-8 text begins with such a byte
+        Genesis.decode(content)
+        return genesis_sha256_of(content)
+    return None

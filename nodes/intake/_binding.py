@@ -1,0 +1,43 @@
+"""Refuses statements that may be replays from another ledger, before they are ordered.
+
+Anybody can resend what a participant signed on a rehearsal. If such statements were ordered and rejected, they would
+count against that participant's limits, and the replay would lock it out.
+"""
+
+from __future__ import annotations
+
+from comity.contracts.governance.v4.binding import must_bind, other_ledger_detail, required_roles
+from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.kernel.parameters import NO_ROLES
+from comity.contracts.kernel.working import Working
+from comity.contracts.registry.contract import load_participant
+from comity.ledger.binding import genesis_sha256_of, is_bound, is_bound_elsewhere
+from comity.ledger.chain.chain import Chain
+from comity.ledger.statement import Statement
+from comity.nodes.execution.executor import Rejected
+
+
+class BindingCheck:
+    """Checks the binding of statements that are not on the log."""
+
+    def __init__(self, chain: Chain) -> None:
+        self._chain = chain
+        self._genesis_sha256 = b""
+
+    def other_ledger(self, statement: Statement) -> Rejected | None:
+        """Return the rejection of a statement that is bound to another ledger. No later state changes it."""
+        if not is_bound(statement.cti):
+            return None
+        self._genesis_sha256 = self._genesis_sha256 or genesis_sha256_of(self._chain.genesis.encode())
+        if is_bound_elsewhere(statement.cti, statement.sub, self._genesis_sha256):
+            return Rejected(Outcome.BOUND_TO_OTHER_LEDGER, other_ledger_detail(self._genesis_sha256))
+        return None
+
+    def is_missing(self, statement: Statement) -> bool:
+        """Return whether the statement is unbound although its issuer must bind, in the present state."""
+        if is_bound(statement.cti):
+            return False
+        state = self._chain.state
+        roles = required_roles(state.get)
+        issuer = None if roles == NO_ROLES else load_participant(Working(state), statement.iss)
+        return issuer is not None and must_bind(roles, issuer.roles)
