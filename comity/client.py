@@ -1,0 +1,78 @@
+"""Public API for programs that sign statements and talk to a gateway: trucks, gates, carriers and brokers.
+
+Needs the extra `client`. `DeviceClient` needs the extra `device`. Use `comity.verify` to check what a gateway returns.
+"""
+
+from __future__ import annotations
+
+import importlib.util
+from typing import TYPE_CHECKING
+
+from comity.api.client.answers import Event, Receipt, StatementRecord
+from comity.api.client.async_http import AsyncClient
+from comity.api.client.driving import TokenSigner
+from comity.api.client.errors import (
+    ClientError,
+    MalformedStatement,
+    NotAuthenticated,
+    NotFinal,
+    NotFound,
+    Overloaded,
+    ProblemError,
+    RejectedStatement,
+    Unavailable,
+    UnexpectedAnswer,
+    Unreachable,
+    UntrueAnswer,
+    UntrueStatement,
+)
+from comity.api.client.exchange import Retry
+from comity.api.client.http import Client
+from comity.api.client.onboard import OnboardDevice
+from comity.ledger.algorithms import PrivateKey, PublicKey
+from comity.ledger.keys.places import private_key
+from comity.ledger.statement import Statement, parse_statement, sign_statement
+
+if TYPE_CHECKING:
+    from comity.api.client.grpc import DeviceClient as DeviceClient
+
+__all__ = [
+    "AsyncClient",
+    "Client",
+    "ClientError",
+    "Event",
+    "MalformedStatement",
+    "NotAuthenticated",
+    "NotFinal",
+    "NotFound",
+    "OnboardDevice",
+    "Overloaded",
+    "PrivateKey",
+    "ProblemError",
+    "PublicKey",
+    "Receipt",
+    "RejectedStatement",
+    "Retry",
+    "Statement",
+    "StatementRecord",
+    "TokenSigner",
+    "Unavailable",
+    "UnexpectedAnswer",
+    "Unreachable",
+    "UntrueAnswer",
+    "UntrueStatement",
+    "parse_statement",
+    "private_key",
+    "sign_statement",
+]
+if importlib.util.find_spec("grpc") is not None:
+    __all__ += ["DeviceClient"]
+
+
+def __getattr__(name: str) -> object:
+    # Imported on first use: gRPC is slow to load, and only the extra `device` installs it.
+    if name == "DeviceClient":
+        from comity.api.client.grpc import DeviceClient
+
+        return DeviceClient
+    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

@@ -1,0 +1,30 @@
+"""Public API for verifying proofs, passes, certificates and archives offline. Needs no extra."""
+
+from comity.contracts.documents.verification import Context, Verification
+from comity.contracts.documents.verifying import verify_file
+from comity.contracts.replay import ContractReplay
+from comity.ledger.audit.course import audit_archive
+from comity.ledger.audit.report import AuditReport
+from comity.ledger.errors import LedgerError, Malformed, Misuse, Untrue
+from comity.ledger.statement import Statement, parse_statement
+from comity.ledger.tlog.policy import Policy, parse_policy
+from comity.ledger.tlog.proof_check import Check, Verdict
+
+__all__ = [
+    "AuditReport",
+    "Check",
+    "Context",
+    "ContractReplay",
+    "LedgerError",
+    "Malformed",
+    "Misuse",
+    "Policy",
+    "Statement",
+    "Untrue",
+    "Verdict",
+    "Verification",
+    "audit_archive",
+    "parse_policy",
+    "parse_statement",
+    "verify_file",
+]
