@@ -1,4 +1,4 @@
-"""Which signals tell a program that runs for long to stop, in its own time."""
+"""The signals on which a long-running command shuts down gracefully."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import signal
 
 
 def stop_signals() -> tuple[signal.Signals, ...]:
-    """SIGTERM, SIGINT, and SIGHUP: a terminal was closed. Not that one under `nohup`, which has it ignored."""
+    """Return SIGTERM and SIGINT, and SIGHUP unless the system lacks it (Windows) or it is ignored (`nohup`)."""
     always = signal.SIGTERM, signal.SIGINT
-    return always if signal.getsignal(signal.SIGHUP) is signal.SIG_IGN else (*always, signal.SIGHUP)
+    hangup = getattr(signal, "SIGHUP", None)
+    return always if hangup is None or signal.getsignal(hangup) is signal.SIG_IGN else (*always, hangup)

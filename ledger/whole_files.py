@@ -6,16 +6,19 @@ names the file that the user asked for.
 
 from __future__ import annotations
 
+import importlib
 import os
 import secrets
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
+from typing import BinaryIO
 
 PUBLIC_FILE_MODE = 0o644
 # What holds other people's data, or a secret: for whoever made it alone.
 PRIVATE_FILE_MODE = 0o600
 PRIVATE_FOLDER_MODE = 0o700
+_WINDOWS = os.name == "nt"
 
 
 def replace_file(path: Path, data: bytes, mode: int = PUBLIC_FILE_MODE) -> None:
@@ -39,12 +42,26 @@ def write_new_file(path: Path, data: bytes, mode: int = PUBLIC_FILE_MODE, *, dur
 
 
 def sync(path: Path) -> None:
-    """Have a file, or the names in a folder, survive a power cut. Raises OSError."""
-    descriptor = os.open(path, os.O_RDONLY)
+    """Flush a file, or the entries of a directory, to disk. Raises OSError."""
+    if _WINDOWS and os.path.isdir(path):
+        return  # Windows cannot open a directory; NTFS journals its entries
+    descriptor = os.open(path, os.O_RDWR if _WINDOWS else os.O_RDONLY)
     try:
         os.fsync(descriptor)
     finally:
         os.close(descriptor)
+
+
+def lock_exclusively(file: BinaryIO) -> None:
+    """Lock an open file until it is closed or the process exits. Raises OSError if another process has the lock."""
+    if _WINDOWS:
+        msvcrt = importlib.import_module("msvcrt")
+        file.seek(0)
+        msvcrt.locking(file.fileno(), msvcrt.LK_NBLCK, 1)
+    else:
+        import fcntl
+
+        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
 
 
 @contextmanager

@@ -64,6 +64,7 @@ from comity.ledger.errors import LedgerError, Misuse
 from comity.ledger.statement import CTI_BYTES, Statement, sign_statement
 from comity.ledger.tlog.policy import Policy, parse_policy
 from comity.ledger.tlog.proof import parse_proof, verify_proof
+from comity.ledger.whole_files import sync
 
 _ROW = struct.Struct(">QiiI")  # a time, a place, a speed and one more, 0 where it is not known
 SPEED_UNKNOWN = 0
@@ -295,7 +296,7 @@ class OnboardDevice:
                 file.flush()
                 os.fsync(file.fileno())
             partial.replace(path)
-            _sync_directory(self._batches)
+            sync(self._batches)
         except OSError:
             partial.unlink(missing_ok=True)
             path.unlink(missing_ok=True)
@@ -541,11 +542,3 @@ async def _run(errands: Errands, link: AsyncLink) -> None:
             answer = await errand(link)
         except ClientError as raised:
             error = raised
-
-
-def _sync_directory(path: Path) -> None:
-    descriptor = os.open(path, os.O_RDONLY | os.O_DIRECTORY)
-    try:
-        os.fsync(descriptor)
-    finally:
-        os.close(descriptor)

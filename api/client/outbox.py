@@ -14,7 +14,6 @@ written anew, with the statements that still wait.
 
 from __future__ import annotations
 
-import fcntl
 import os
 from collections import OrderedDict
 from collections.abc import Iterator
@@ -24,6 +23,7 @@ from typing import Final
 
 from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.statement import MAX_STATEMENT_BYTES, Statement, parse_statement
+from comity.ledger.whole_files import lock_exclusively, sync
 
 LENGTH_BYTES: Final = 4
 COMPACT_BYTES: Final = 8 * 1024 * 1024
@@ -81,7 +81,7 @@ class Outbox:
         signed_path, final_path = directory / f"{stem}.signed", directory / f"{stem}.final"
         self._lock = (directory / f"{stem}.lock").open("ab")
         try:
-            fcntl.flock(self._lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            lock_exclusively(self._lock)
         except OSError as error:
             self._lock.close()
             raise OutboxTaken(f"{signed_path}: another process signs and sends as {name}") from error
@@ -91,7 +91,7 @@ class Outbox:
                 self._compact(signed_path, final_path)
             self._signed_file = _Growing(signed_path)
             self._final_file = _Growing(final_path)
-            _sync_directory(directory)  # or a power cut takes the name of a file whose bytes are safe
+            sync(directory)  # or a power cut takes the name of a file whose bytes are safe
         except BaseException:
             self._lock.close()
             raise
@@ -145,7 +145,7 @@ class Outbox:
             anew.unlink(missing_ok=True)
             return
         final_path.unlink(missing_ok=True)
-        _sync_directory(final_path.parent)
+        sync(final_path.parent)
         anew.replace(signed_path)
 
     def __len__(self) -> int:
@@ -210,14 +210,6 @@ def signed_in(path: Path) -> Iterator[Statement]:
         end = start + LENGTH_BYTES + int.from_bytes(data[start : start + LENGTH_BYTES], "big")
         yield parse_statement(data[start + LENGTH_BYTES : end])
         start = end
-
-
-def _sync_directory(path: Path) -> None:
-    descriptor = os.open(path, os.O_RDONLY | os.O_DIRECTORY)
-    try:
-        os.fsync(descriptor)
-    finally:
-        os.close(descriptor)
 
 
 def _cut(path: Path, whole_bytes: int, got_bytes: int) -> None:

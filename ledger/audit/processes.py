@@ -90,6 +90,8 @@ def _in_pool(
     """Yield results in order, at most so many on the way. Ends early where a process is killed, for memory perhaps."""
     # Started anew, not forked: a caller may run threads.
     context = multiprocessing.get_context("spawn")
+    if os.name == "nt":
+        jobs = min(jobs, 61)  # the most that `ProcessPoolExecutor` allows on Windows
     with ProcessPoolExecutor(jobs, context, initializer=_start_worker, initargs=(keys,)) as pool:
         pending: deque[Future[Result]] = deque()
         try:

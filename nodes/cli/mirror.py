@@ -9,8 +9,6 @@ Does not: check the signatures and the execution of statements. `comity audit` d
 from __future__ import annotations
 
 import json
-import os
-import select
 import signal
 import time
 from contextlib import closing
@@ -93,38 +91,38 @@ def mirror(
     """
     if participant_id is None:
         stop("only authorities and auditors may read all entries: say who you are with --as and --key", EXIT_MISUSE)
-    with closing(_Told()) as told:
+    with closing(_StopRequest()) as told:
         _Mirror(directory, gateway, policy_path, genesis_path, participant_id, key, as_json).run(told, every_s, once)
 
 
-class _Told:
-    """Whether a signal has told us to stop. The second one ends the process where it is, which loses nothing either.
+class _StopRequest:
+    """Records that a stop signal has arrived. A second signal ends the process at once, which is also safe.
 
-    A pipe and no `threading.Event`: a handler runs in the thread that waits, which may hold the event's lock.
+    It polls: the handler runs in the waiting thread, which may hold the lock of a `threading.Event`.
     """
+
+    _POLL_S = 0.1
 
     def __init__(self) -> None:
         from comity.api.stop_signals import stop_signals
 
         self.stop = False
-        self._read, self._write = os.pipe()
-        self._before = {number: signal.signal(number, self._tell) for number in stop_signals()}
+        self._before = {number: signal.signal(number, self._on_signal) for number in stop_signals()}
 
-    def _tell(self, number: int, _: object) -> None:
+    def _on_signal(self, number: int, _: object) -> None:
         self.stop = True
-        os.write(self._write, b"s")
         signal.signal(number, signal.SIG_DFL)
 
     def wait(self, seconds: float) -> bool:
-        """Wait so long, or until told to stop; whether we were."""
-        select.select([self._read], [], [], seconds)
+        """Sleep until the time is up or a stop is requested. Return whether it was requested."""
+        deadline = time.monotonic() + seconds
+        while not self.stop and (left_s := deadline - time.monotonic()) > 0:
+            time.sleep(min(left_s, self._POLL_S))
         return self.stop
 
     def close(self) -> None:
         for number, handler in self._before.items():
             signal.signal(number, handler)
-        os.close(self._read)
-        os.close(self._write)
 
 
 class _Stopped(Exception):
@@ -153,7 +151,7 @@ class _Mirror:
         self._recheck = True
         self._silent = False
 
-    def run(self, told: _Told, every_s: float, once: bool) -> None:
+    def run(self, told: _StopRequest, every_s: float, once: bool) -> None:
         from comity.api.client import http
 
         failures = 0
@@ -177,7 +175,7 @@ class _Mirror:
             except _Stopped:
                 return
 
-    def _round(self, client: Client, told: _Told) -> None:
+    def _round(self, client: Client, told: _StopRequest) -> None:
         from comity.api.client import http
 
         began_s = time.monotonic()
@@ -256,7 +254,7 @@ class _Mirror:
             click.echo("validators were replaced: continuing with those that both authorities signed for", err=True)
             self._policy = present
 
-    def _export(self, client: Client, note: bytes, changes: bytes, told: _Told) -> ExportReport:
+    def _export(self, client: Client, note: bytes, changes: bytes, told: _StopRequest) -> ExportReport:
         from comity.ledger.archive.export import export_archive
 
         with progress_bar("files") as progress:

@@ -359,7 +359,7 @@ def test_evidence_that_did_not_fit_on_the_disk_is_kept_whole_the_next_time(
         def fail(_: int) -> None:
             raise OSError(errno.ENOSPC, "no space left on device")
 
-        full.setattr("comity.nodes.cli.mirror.os.fsync", fail)
+        full.setattr("os.fsync", fail)
         result = run("mirror", tmp_path / "mine", *options)
     assert result.exit_code == EXIT_DOES_NOT_HOLD
     assert "could not be kept" in result.output
