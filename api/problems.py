@@ -160,6 +160,26 @@ PROBLEMS: dict[str, ProblemType] = {
         "The attachment was deleted here, and is not accepted again",
         "A deleted attachment stays deleted. If a new statement needs an envelope, seal a new one.",
     ),
+    "document_missing": ProblemType(
+        409,
+        "The statement refers to a sealed document that this gateway does not have for this declaration",
+        "Send the document first: PUT /v1/attachments/{sha256}. The statement can then be sent again as it is.",
+    ),
+    "attachment_not_copied": ProblemType(
+        404,
+        "The file is on record and you may read it, but it has not been copied to this gateway yet",
+        "Ask again later, or ask the gateway to which it was uploaded.",
+    ),
+    "not_yours_to_open": ProblemType(403, "You may see the declaration, but this gateway does not open it for you"),
+    "envelope_key_not_held": ProblemType(
+        409,
+        "This gateway does not have the envelope key that opens the file",
+        "Fetch the sealed file and open it with the key, or add the key to `envelope_keys` in gateway.toml.",
+    ),
+    "attachment_does_not_open": ProblemType(
+        409, "The sealed file does not contain what its statement says", "Ask the sender to seal it again."
+    ),
+    "range_not_satisfiable": ProblemType(416, "The range begins after the end of the file"),
     "bad_erasure": ProblemType(400, "The bytes are no request for an erasure, and no record of one"),
     "not_erased": ProblemType(
         409, "What is said to be erased is not", "Delete it first: `comity erase` does both, in this order."

@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
+from comity.contracts.attachment_references import attachment_references
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.kernel.identifiers import (
     parse_container,
@@ -35,7 +36,7 @@ MENTIONED: dict[Callable[[str], object], str] = {
     parse_vehicle: "vehicle",
     parse_participant_id: "participant",
 }
-# A telemetry batch, by its hash: anybody can sign one that he has seen, and it is whose statement named it first.
+# An attachment of any kind, by its hash. Anybody can sign a hash, so it belongs to the subject that named it first.
 BATCH = "batch"
 LOOKUP_KINDS = (*MENTIONED.values(), BATCH)
 NOT_COVERED = ("registry", "governance")
@@ -137,7 +138,6 @@ def mentions(kind: str, subject: str, payload: Mapping[Any, Any], issuer: str = 
     take = _TAKES.get(kind)
     if take is not None:
         found.update(dict.fromkeys(take(payload)))
-    batch = payload.get("batch") if kind == "escort.position" else None
-    if isinstance(batch, dict) and isinstance(digest := batch.get("sha256"), bytes):
+    for digest in attachment_references(kind, payload):
         found[BATCH, digest.hex()] = None
     return found

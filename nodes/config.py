@@ -10,13 +10,14 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping
-from dataclasses import dataclass, field, fields
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field, fields, replace
 from pathlib import Path
 from types import UnionType
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from comity.api.tracing import TracingTarget, tracing_is_installed
+from comity.ledger.algorithms import PrivateKey
 from comity.ledger.by_hand.text import NotUnderstood
 from comity.ledger.by_hand.toml_text import TomlText
 from comity.ledger.errors import Malformed
@@ -24,12 +25,13 @@ from comity.ledger.keys.places import KeyPlace, key_place
 from comity.ledger.keys.token_uri import SCHEME
 
 if TYPE_CHECKING:
-    from comity.api.gateway.config import GatewayConfig
+    from comity.api.gateway.config import CopySettings, GatewayConfig
 
 MAX_CONFIG_BYTES = 256 * 1024
 MAX_PORT = 65535
 LOG_LEVELS = ("debug", "info", "warning", "error")
 MAX_GATEWAY_LIMIT = 1 << 30
+_Key = TypeVar("_Key")
 MAX_ATTACHMENT_LIMIT = 1 << 50  # bytes; more days than anybody will count
 
 _match_digest = re.compile(r"[0-9a-f]{64}", re.ASCII).fullmatch
@@ -240,13 +242,17 @@ class _Table:
         return parse_address(self.text(key), lambda what: self.fault(key, what))
 
     def table(self, key: str) -> _Table:
-        return _Table(self._path, self._text, key, self._take(key, dict, "a table"))
+        return _Table(self._path, self._text, self._inside(key), self._take(key, dict, "a table"))
+
+    def _inside(self, key: str) -> str:
+        return f"{self._where}.{key}" if self._where else key
 
     def tables(self, key: str) -> list[_Table]:
         values = self._take(key, list, "a list of tables")
         if not all(isinstance(value, dict) for value in values):
             raise self.fault(key, "expected a list of tables")
-        return [_Table(self._path, self._text, f"{key}[{number}]", value) for number, value in enumerate(values)]
+        where = self._inside(key)
+        return [_Table(self._path, self._text, f"{where}[{number}]", value) for number, value in enumerate(values)]
 
     def left(self) -> tuple[str, ...]:
         """The keys that are not taken yet, of a table whose keys are names."""
@@ -393,6 +399,53 @@ def _check_names(config: ValidatorConfig) -> None:
         raise ConfigError(f"{config.path}: authority {config.authority!r} is not listed under authorities")
 
 
+def _attachment_settings(table: _Table) -> dict[str, Any]:
+    """Read `[attachments]` into the members of `GatewayConfig` that it sets."""
+    from comity.api.attachments.envelope import EnvelopePrivateKey
+    from comity.api.gateway.config import AttachmentLimits
+
+    numbers = [item.name for item in fields(AttachmentLimits) if item.name in table and item.name != "directory"]
+    limits = AttachmentLimits(
+        table.file("directory"), **{name: table.number(name, 1, MAX_ATTACHMENT_LIMIT) for name in numbers}
+    )
+    paths = table.files("envelope_keys") if "envelope_keys" in table else ()
+    keys = tuple(_key_in(table, "envelope_keys", path, EnvelopePrivateKey.from_pem) for path in paths)
+    copying = _copy_settings(table.table("copy")) if "copy" in table else None
+    table.end()
+    return {"attachments": limits, "envelope_keys": keys, "copying": copying}
+
+
+def _copy_settings(table: _Table) -> CopySettings:
+    from comity.api.gateway.config import CopySettings, CopySource
+
+    sources = []
+    for item in table.tables("sources"):
+        url = item.text("url")
+        if not re.fullmatch(r"https?://[^\s/?#@]+(/[^\s?#]*)?", url):
+            raise item.fault("url", f"expected the address of a gateway, such as https://host:port, got {url!r}")
+        ca_certificate = item.file("ca_certificate") if "ca_certificate" in item else None
+        sources.append(CopySource(item.text("authority"), url, ca_certificate))
+        item.end()
+    if not sources:
+        raise table.fault("sources", "expected at least one gateway to copy from")
+    key = _key_in(table, "key", table.file("key"), PrivateKey.from_pem)
+    settings = CopySettings(table.text("participant"), key, tuple(sources))
+    if "rate_bytes_per_s" in table:
+        settings = replace(settings, rate_bytes_per_s=table.number("rate_bytes_per_s", 1024, MAX_GATEWAY_LIMIT))
+    table.end()
+    return settings
+
+
+def _key_in(table: _Table, setting: str, path: Path, parse: Callable[[bytes], _Key]) -> _Key:
+    try:
+        with path.open("rb") as file:
+            return parse(file.read(MAX_CONFIG_BYTES))
+    except OSError as error:
+        raise table.fault(setting, f"{path}: cannot be read: {error.strerror or error}") from error
+    except Malformed as error:
+        raise table.fault(setting, f"{path}: {error.args[0]}") from error
+
+
 def load_gateway_config(path: str | Path) -> GatewayConfig:
     """Read `gateway.toml` into the gateway's own configuration type. Raises ConfigError."""
     from comity.api.gateway import config as gateway
@@ -420,15 +473,7 @@ def load_gateway_config(path: str | Path) -> GatewayConfig:
         names = [item.name for item in fields(gateway.RequestLimits) if item.name in given]
         limits = gateway.RequestLimits(**{name: given.number(name, 1, MAX_GATEWAY_LIMIT) for name in names})
         given.end()
-    attachments = None
-    if "attachments" in table:
-        given = table.table("attachments")
-        numbers = [item.name for item in fields(gateway.AttachmentLimits) if item.name in given]
-        attachments = gateway.AttachmentLimits(
-            given.file("directory"),
-            **{name: given.number(name, 1, MAX_ATTACHMENT_LIMIT) for name in numbers if name != "directory"},
-        )
-        given.end()
+    attachments = _attachment_settings(table.table("attachments")) if "attachments" in table else {}
     reference = None
     if "reference" in table:
         given = table.table("reference")
@@ -452,7 +497,7 @@ def load_gateway_config(path: str | Path) -> GatewayConfig:
         tls=gateway.TlsPaths(keys.file("certificate"), keys.file("certificate_key"), keys.file("ca_certificate")),
         public_tls=public_tls,
         limits=limits,
-        attachments=attachments,
+        **attachments,
         reference=reference,
         policy=table.file("policy") if "policy" in table else None,
         unbound_tokens=table.truth("unbound_tokens") if "unbound_tokens" in table else True,

@@ -16,7 +16,7 @@ authority opens its own box, and compares the fields with the commitments
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from cryptography.exceptions import UnsupportedAlgorithm
@@ -79,17 +79,21 @@ def seal_envelope(subject: str, openings: Sequence[Opening], keys: Mapping[str, 
     plaintext = encode((FORMAT, subject, openings_value(openings)))
     if len(plaintext) > MAX_OPENINGS_BYTES:
         raise Misuse(f"private fields are too large: expected at most {MAX_OPENINGS_BYTES} bytes, got {len(plaintext)}")
-    padded = sodium_pad(plaintext, PADDING_BYTES)
+    return Envelope(subject, seal_boxes(sodium_pad(plaintext, PADDING_BYTES), keys))
+
+
+def seal_boxes(plaintext: bytes, keys: Mapping[str, bytes]) -> tuple[Box, ...]:
+    """Encrypt `plaintext` once for each recipient's X25519 key, in the order of their names."""
     boxes = []
     for authority in sorted(keys):
         public = keys[authority]
         if len(public) != X25519_KEY_BYTES:
             raise Misuse(f"key of {authority}: expected {X25519_KEY_BYTES} bytes, got {len(public)}")
         try:
-            boxes.append(Box(authority, envelope_kid(public), SealedBox(PublicKey(public)).encrypt(padded)))
+            boxes.append(Box(authority, envelope_kid(public), SealedBox(PublicKey(public)).encrypt(plaintext)))
         except (CryptoError, RuntimeError) as error:  # a point of small order: it would seal to everybody
             raise Misuse(f"key of {authority} is none that can be sealed to: {error}") from error
-    return Envelope(subject, tuple(boxes))
+    return tuple(boxes)
 
 
 def parse_envelope(raw: bytes) -> Envelope:
@@ -100,31 +104,44 @@ def parse_envelope(raw: bytes) -> Envelope:
     _, subject, rows = value
     if not isinstance(subject, str) or not 1 <= len(subject) <= MAX_SUBJECT_CHARS:
         raise Malformed("bad_envelope", f"subject: expected 1 to {MAX_SUBJECT_CHARS} characters")
-    if not isinstance(rows, list) or not 1 <= len(rows) <= MAX_RECIPIENTS:
-        raise Malformed("bad_envelope", f"expected 1 to {MAX_RECIPIENTS} boxes")
+    return Envelope(subject, parse_boxes(rows, "bad_envelope", MAX_RECIPIENTS, MAX_BOX_BYTES))
+
+
+def parse_boxes(rows: object, code: str, max_boxes: int, max_box_bytes: int) -> tuple[Box, ...]:
+    """Parse `[[recipient, kid, box], ...]`. Raises Malformed under `code`."""
+    if not isinstance(rows, list) or not 1 <= len(rows) <= max_boxes:
+        raise Malformed(code, f"expected 1 to {max_boxes} boxes")
     boxes: list[Box] = []
     for row in rows:
         if not isinstance(row, list) or len(row) != 3:
-            raise Malformed("bad_envelope", "expected [authority, kid, box]")
+            raise Malformed(code, "expected [authority, kid, box]")
         authority, kid, sealed = row
         if not isinstance(authority, str) or not 1 <= len(authority) <= MAX_NAME_CHARS:
-            raise Malformed("bad_envelope", f"authority: expected 1 to {MAX_NAME_CHARS} characters")
+            raise Malformed(code, f"authority: expected 1 to {MAX_NAME_CHARS} characters")
         if not isinstance(kid, bytes) or len(kid) != KID_BYTES:
-            raise Malformed("bad_envelope", f"kid: expected {KID_BYTES} bytes")
-        if not isinstance(sealed, bytes) or not SEAL_BYTES < len(sealed) <= MAX_BOX_BYTES:
-            raise Malformed("bad_envelope", f"box: expected {SEAL_BYTES + 1} to {MAX_BOX_BYTES} bytes")
+            raise Malformed(code, f"kid: expected {KID_BYTES} bytes")
+        if not isinstance(sealed, bytes) or not SEAL_BYTES < len(sealed) <= max_box_bytes:
+            raise Malformed(code, f"box: expected {SEAL_BYTES + 1} to {max_box_bytes} bytes")
         if boxes and authority <= boxes[-1].authority:
-            raise Malformed("bad_envelope", "expected boxes in the order of the authorities' names, none twice")
+            raise Malformed(code, "expected boxes in the order of the authorities' names, none twice")
         boxes.append(Box(authority, kid, sealed))
-    return Envelope(subject, tuple(boxes))
+    return tuple(boxes)
+
+
+def find_box(boxes: Sequence[Box], keys: Iterable[EnvelopePrivateKey]) -> tuple[Box, EnvelopePrivateKey]:
+    """Return a box that is sealed to one of `keys`, and that key. Raises Untrue if there is none."""
+    by_kid = {key.kid: key for key in keys}
+    for box in boxes:
+        if box.kid in by_kid:
+            return box, by_kid[box.kid]
+    offered = ", ".join(kid.hex()[:16] for kid in by_kid)
+    sealed_to = ", ".join(f"{box.authority} {box.kid.hex()[:16]}" for box in boxes)
+    raise Untrue("not_for_this_key", f"no copy is for key {offered}; there are copies for {sealed_to}")
 
 
 def open_envelope(envelope: Envelope, key: EnvelopePrivateKey) -> tuple[Opening, ...]:
     """What the copy for this key holds. Untrue where there is none, or it is not what it should be."""
-    box = next((box for box in envelope.boxes if box.kid == key.kid), None)
-    if box is None:
-        sealed_to = ", ".join(f"{box.authority} {box.kid.hex()[:16]}" for box in envelope.boxes)
-        raise Untrue("not_for_this_key", f"no copy is for key {key.kid.hex()[:16]}; there are copies for {sealed_to}")
+    box, _ = find_box(envelope.boxes, [key])
     try:
         plaintext = sodium_unpad(SealedBox(key.secret).decrypt(box.sealed), PADDING_BYTES)
         value = decode(plaintext, max_bytes=MAX_OPENINGS_BYTES)

@@ -8,7 +8,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from comity.api.attachments.documents import MAX_SEALED_DOCUMENT_BYTES, check_sealed_document
 from comity.api.attachments.envelope import MAX_ENVELOPE_BYTES, parse_envelope
+from comity.contracts.attachment_references import attachment_references
 from comity.contracts.declaration.goods_list import MAX_GOODS_LIST_BYTES, parse_goods_list
 from comity.contracts.telemetry import MAX_TELEMETRY_BYTES, parse_telemetry
 from comity.ledger.errors import Malformed, Misuse
@@ -64,7 +66,14 @@ GOODS = Kind(
     parse_goods_list,
     frozenset({"declarant", "customs.officer", "customs.system"}),
 )
-KINDS = {kind.name: kind for kind in (TELEMETRY, ENVELOPE, PHOTO, GOODS)}
+DOCUMENT = Kind(
+    "document",
+    "application/comity.document.v1",
+    MAX_SEALED_DOCUMENT_BYTES,
+    check_sealed_document,
+    frozenset({"declarant", "customs.officer", "customs.system"}),
+)
+KINDS = {kind.name: kind for kind in (TELEMETRY, ENVELOPE, PHOTO, GOODS, DOCUMENT)}
 KIND_OF_MEDIA_TYPE = {kind.media_type: kind for kind in KINDS.values()}
 
 
@@ -77,21 +86,5 @@ def kind_of(media_type: str) -> Kind:
 
 
 def references_of(kind: str, payload: object) -> dict[bytes, Kind]:
-    """What a statement refers to by hash: its telemetry batch; the goods list and the envelope of its content; the
-    photo that was taken, or the picture of a scan.
-    """
-    if not isinstance(payload, dict):
-        return {}
-    places: tuple[tuple[object, str, Kind], ...] = ()
-    if kind == "escort.position":
-        places = ((payload.get("batch"), "sha256", TELEMETRY),)
-    elif kind.startswith("declaration.") and isinstance(content := payload.get("content"), dict):
-        places = ((content.get("goods_list"), "sha256", GOODS), (content, "envelope_sha256", ENVELOPE))
-    elif kind.startswith("escort."):
-        places = ((payload, "sha256" if kind == "escort.control" else "photo_sha256", PHOTO),)
-    found = {}
-    for holder, name, referred in places:
-        digest = holder.get(name) if isinstance(holder, dict) else None
-        if isinstance(digest, bytes) and len(digest) == HASH_BYTES:
-            found[digest] = referred
-    return found
+    """Return the files that a statement names by hash, each with its kind."""
+    return {sha256: KINDS[name] for sha256, name in attachment_references(kind, payload).items()}

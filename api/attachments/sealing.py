@@ -19,8 +19,10 @@ from typing import Any, Protocol
 
 from comity.api.attachments.envelope import Envelope, seal_envelope
 from comity.contracts.declaration.commitments import Opening, Salts
-from comity.contracts.declaration.goods_list import GoodsList, fold_if_large
-from comity.contracts.declaration.private_fields import ENVELOPE, conceal
+from comity.contracts.declaration.goods_list import GoodsList, check_whole, fold_if_large, unfold
+from comity.contracts.declaration.private_fields import ENVELOPE, conceal, private_fields_refusal, reveal
+from comity.contracts.declaration.v3.payloads import IMPORT_FIGURES
+from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.registry.envelope_keys import X25519_KEY_BYTES
 from comity.ledger.errors import Misuse, Untrue
 from comity.ledger.tlog.proof_check import check_proof
@@ -66,6 +68,39 @@ def seal_content(
     concealed[ENVELOPE] = envelope.sha256
     folded, goods = fold_if_large(subject, concealed, salts)
     return SealedContent(folded, envelope, openings, goods)
+
+
+def unseal_content(
+    subject: str, content: Mapping[str, Any], openings: Collection[Opening], goods_list: bytes | None = None
+) -> dict[str, Any]:
+    """Return a signed content with its goods items and its sealed fields in place: the inverse of `seal_content`.
+
+    Raises Untrue unless the openings match the commitments and the result could have been lodged openly.
+    """
+    try:
+        check_whole(content)
+        unfolded = unfold(subject, content, goods_list)
+    except PayloadError as error:
+        raise Untrue("content_refused", str(error)) from error
+    refusal = private_fields_refusal(unfolded)
+    if refusal is not None:
+        raise Untrue("content_refused", refusal.fact.replace("_", " "))
+    revealed = reveal(unfolded, openings)
+    try:
+        check_whole(revealed)
+    except PayloadError as error:
+        raise Untrue("revealed_content_refused", f"a sealed value is not valid in a declaration: {error}") from error
+    return revealed
+
+
+def unseal_figures(figures: Mapping[str, Any], openings: Collection[Opening]) -> dict[str, Any]:
+    """Return the figures of an import declaration with their sealed values in place. Raises Untrue."""
+    try:
+        revealed = reveal(figures, openings)
+        IMPORT_FIGURES.check("figures", revealed)
+    except (PayloadError, IndexError) as error:
+        raise Untrue("revealed_content_refused", f"a sealed value is not valid in the figures: {error}") from error
+    return revealed
 
 
 def envelope_key_of(policy: bytes, proof: bytes, statement: bytes) -> tuple[str, bytes]:

@@ -13,8 +13,9 @@ import time
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from comity.api.attachments.documents import Document
+from comity.api.client import _documents, exchange
 from comity.api.client import answers as client_answers
-from comity.api.client import exchange
 from comity.api.client._ledger_discovery import LedgerDiscovery
 from comity.api.client.exchange import (
     ClientError,
@@ -209,6 +210,22 @@ class Driver:
 
     def attachment(self, sha256: str, statement_id: str | None) -> Conversation[bytes]:
         return exchange.attachment(sha256, statement_id, self.retry, self._rng)
+
+    def attachment_part(self, sha256: str, offset: int, length: int) -> Conversation[tuple[bytes, int]]:
+        return _documents.attachment_part(sha256, offset, length, self.retry, self._rng)
+
+    def documents(self, ucr: str) -> Conversation[list[dict[str, Any]]]:
+        return _documents.documents(ucr, self.retry, self._rng)
+
+    def open_document(self, ucr: str, sha256: str) -> Conversation[Document]:
+        return _documents.open_document(ucr, sha256, self.retry, self._rng)
+
+    def open_content(self, ucr: str) -> Conversation[dict[str, Any]]:
+        return self.document(f"/v1/declarations/{exchange.segment(ucr)}/content", authenticated=True)
+
+    def openings_page(self, subject: str, cursor: str | None) -> Conversation[Page]:
+        query = {"about": subject, "cursor": cursor}
+        return exchange.page_of("/v1/openings", "openings", query, self.retry, self._rng)
 
     def has_attachment(self, sha256: str) -> Conversation[bool]:
         return exchange.has_attachment(sha256, self.retry, self._rng)

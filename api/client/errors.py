@@ -73,6 +73,10 @@ class NotFound(ProblemError):
     """Nothing there that the caller may see."""
 
 
+class NotCopied(NotFound):
+    """The caller may read the file, but it has not reached this gateway yet."""
+
+
 class NotFinal(ProblemError):
     """Committed, but not cosigned by both authorities yet, or not by the further cosigners that were asked for."""
 
@@ -96,6 +100,7 @@ class GatewayAway(Unavailable):
 
 _BY_CODE: dict[str, type[ProblemError]] = {
     "not_found": NotFound,
+    "attachment_not_copied": NotCopied,
     "not_final": NotFinal,
     "not_further_cosigned": NotFinal,
     "bad_signature": UntrueStatement,

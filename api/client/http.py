@@ -24,10 +24,12 @@ from typing import Any, Self, TypeVar
 
 import httpx
 
+from comity.api.attachments.documents import Document
 from comity.api.client import exchange
 from comity.api.client._ledger_discovery import STATUS_REQUEST, discovery_error
 from comity.api.client.async_http import AsyncClient
 from comity.api.client.driving import Driver, TokenSigner
+from comity.api.client.errors import NotCopied
 from comity.api.client.exchange import (
     ClientError,
     Conversation,
@@ -78,6 +80,7 @@ __all__ = [
     "GatewayAway",
     "MalformedStatement",
     "NotAuthenticated",
+    "NotCopied",
     "NotFinal",
     "NotFound",
     "Overloaded",
@@ -312,6 +315,26 @@ class Client:
     def attachment(self, sha256: str, *, statement_id: str | None = None) -> bytes:
         """What a statement refers to by hash; name the statement where the bytes are not your own."""
         return self._run(self._driver.attachment(sha256, statement_id))
+
+    def attachment_part(self, sha256: str, offset: int, length: int) -> tuple[bytes, int]:
+        """Return up to `length` bytes of a file from `offset`, unverified, and the size of the whole file."""
+        return self._run(self._driver.attachment_part(sha256, offset, length))
+
+    def documents(self, ucr: str) -> list[dict[str, Any]]:
+        """List a declaration's documents, envelope and goods list, each with its state at this gateway."""
+        return self._run(self._driver.documents(ucr))
+
+    def open_document(self, ucr: str, sha256: str) -> Document:
+        """Have the gateway open a document, which it logs. Raises NotCopied while the file is on its way."""
+        return self._run(self._driver.open_document(ucr, sha256))
+
+    def open_content(self, ucr: str) -> dict[str, Any]:
+        """Have the gateway open the sealed fields of a declaration's present content, which it logs."""
+        return self._run(self._driver.open_content(ucr))
+
+    def openings(self, subject: str = "") -> Iterator[dict[str, Any]]:
+        """Iterate over the gateway's log of openings: of one declaration, or all."""
+        return self._pages(lambda cursor: self._driver.openings_page(subject, cursor))
 
     def has_attachment(self, sha256: str) -> bool:
         """Whether the gateway has bytes of this hash that the caller may fetch."""

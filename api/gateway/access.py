@@ -278,6 +278,10 @@ class Access:
     async def may_see_declaration(self, principal: Principal, ucr: str) -> bool:
         return await self.may_see_record(principal, "declaration", ucr)
 
+    async def acts_for(self, principal: Principal, participant: str) -> bool:
+        """Whether the caller is this participant, or one of its successors."""
+        return principal.id == participant or principal.id in await self._successors_of_one(participant)
+
     async def may_see_movement(self, principal: Principal, mrn: str) -> bool:
         return await self.may_see_record(principal, "escort", mrn)
 

@@ -9,7 +9,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
 
+from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.tracing import TracingTarget
+from comity.ledger.algorithms import PrivateKey
 
 
 class ValidatorEndpoint(NamedTuple):
@@ -65,6 +67,24 @@ class AttachmentLimits:
     envelope_days: int = 5 * 366
 
 
+class CopySource(NamedTuple):
+    """Another gateway to copy attachments from. `ca_certificate` replaces the system's trusted roots for it."""
+
+    authority: str
+    url: str
+    ca_certificate: Path | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class CopySettings:
+    """How the gateway copies attachments by itself. `participant` is enrolled with the role `auditor` alone."""
+
+    participant: str
+    key: PrivateKey = field(repr=False)
+    sources: tuple[CopySource, ...]
+    rate_bytes_per_s: int = 1024 * 1024
+
+
 @dataclass(frozen=True, slots=True)
 class ReferenceFiles:
     """The operator's tables of places and goods, and whether what is not in them is refused or only reported."""
@@ -110,3 +130,6 @@ class GatewayConfig:
     # Whether `/console/` is served.
     console: bool = True
     tracing: TracingTarget | None = None
+    # The authority's envelope keys, present and earlier ones. With any, the gateway opens sealed fields and documents.
+    envelope_keys: tuple[EnvelopePrivateKey, ...] = field(default=(), repr=False)
+    copying: CopySettings | None = None

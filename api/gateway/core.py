@@ -29,6 +29,7 @@ from comity.api.gateway.files.attaching import Attaching
 from comity.api.gateway.files.erasing import Erasing
 from comity.api.gateway.files.holding import Holding
 from comity.api.gateway.files.notices import Notices
+from comity.api.gateway.files.opening import Opener
 from comity.api.gateway.given_proofs import GivenProofs
 from comity.api.gateway.given_tiles import GivenTiles
 from comity.api.gateway.listing import Listing
@@ -38,6 +39,7 @@ from comity.api.gateway.submission import Signed
 from comity.api.gateway.validators import ValidatorPool
 from comity.api.problems import Problem, of_malformed, of_rejection
 from comity.api.proto import validator_pb2 as wire
+from comity.contracts.attachment_references import document_references
 from comity.contracts.governance.v4.binding import other_ledger_detail
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.binding import genesis_sha256_of, is_bound_elsewhere
@@ -111,6 +113,7 @@ class Gateway:
         self.attended = Attended(notices=self.notices)
         self.erasing = Erasing(self)
         self.holding = Holding(self)
+        self.opener = Opener(self)
         self.refusals = Refusals(self)
         # Read at the start, as TLS reads them.
         self.endings = _own_endings(config)
@@ -160,9 +163,8 @@ class Gateway:
         envelope = next((sha256 for sha256, kind in references.items() if kind is ENVELOPE), None)
         goods = next((sha256 for sha256, kind in references.items() if kind is GOODS), None)
         unlisted = self.listing.tables.unlisted(statement.kind, statement.payload)
-        return Signed(
-            statement.id, raw, envelope, unlisted, goods, is_for_other_ledger=self.is_for_other_ledger(statement)
-        )
+        documents = document_references(statement.kind, statement.payload)
+        return Signed(statement.id, raw, envelope, unlisted, goods, self.is_for_other_ledger(statement), documents)
 
     async def require(self, signed: Signed) -> None:
         """Raise unless everything is here that must be before a statement is handed on."""
@@ -382,5 +384,6 @@ class Gateway:
         await self.pool.close()
         self.erasing.close()
         self.holding.close()
+        self.opener.close()
         self.notices.close()
         self.attaching.close()

@@ -29,6 +29,7 @@ from comity.api.gateway.routes import (
     certificates,
     console,
     contracts,
+    documents,
     enrolments,
     erasures,
     events,
@@ -58,6 +59,7 @@ ROUTES = (
     attachments,
     erasures,
     holds,
+    documents,
     certificates,
     proofs,
     formats,  # before the records: a UCR may have slashes, and then anything follows it

@@ -51,6 +51,9 @@ class GatewayMetrics:
         self._rejected = statements.labels("rejected")
         self._refused = statements.labels("refused")
         self._unavailable = statements.labels("unavailable")
+        self.openings = Counter(
+            "comity_gateway_openings", "Sealed files that were opened for a caller", ["kind"], registry=self.registry
+        )
         self._streams = Gauge("comity_gateway_streams", "Open streams", ["kind"], registry=self.registry)
         self._in_flight = Gauge("comity_gateway_in_flight", "Statements not answered yet", registry=self.registry)
         self._in_flight_bytes = Gauge(

@@ -32,6 +32,7 @@ class Signed(NamedTuple):
     unlisted: tuple[Unlisted, ...] = ()
     goods: bytes | None = None
     is_for_other_ledger: bool = False
+    documents: tuple[bytes, ...] = ()
 
 
 class Submitted(NamedTuple):

@@ -290,17 +290,20 @@ def envelope_open(
     Exit status: 0 they are, 1 it belongs to another statement or key, or contains other fields than were signed.
     """
     from comity.api.attachments.envelope import open_envelope, parse_envelope
+    from comity.api.attachments.kinds import ENVELOPE, GOODS
+    from comity.api.attachments.sealing import unseal_content
     from comity.contracts.declaration.commitments import encode_openings
 
     key, statement = _private_key(key_path), _statement(statement_path)
-    data = read_small_file(file)
+    data = read_small_file(file, ENVELOPE.max_bytes)
     try:
         content = _content_that_refers_to(statement, data)
         closed = parse_envelope(data)
         if closed.subject != statement.sub:  # somebody else's, whose commitments were copied with it
             raise Untrue("envelope_of_another", f"expected one about {statement.sub}, got {closed.subject!r}")
         openings = open_envelope(closed, key)
-        revealed = _revealed(statement, content, openings, None if list_path is None else read_small_file(list_path))
+        goods_list = None if list_path is None else read_small_file(list_path, GOODS.max_bytes)
+        revealed = unseal_content(statement.sub, content, openings, goods_list)
     except LedgerError as error:
         stop(f"{file}: {error}", EXIT_DOES_NOT_HOLD)
     if openings_path is not None:
@@ -323,33 +326,6 @@ def _content_that_refers_to(statement: Statement, data: bytes) -> dict[str, Any]
         expected = content["envelope_sha256"].hex()
         raise Untrue("envelope_of_another", f"expected the envelope of hash {expected}, got {got.hex()}")
     return content
-
-
-def _revealed(
-    statement: Statement, content: dict[str, Any], openings: tuple[Opening, ...], goods_list: bytes | None
-) -> dict[str, Any]:
-    """The open content, which must be one that could have been lodged openly."""
-    from comity.contracts.declaration.goods_list import check_whole, unfold
-    from comity.contracts.declaration.private_fields import private_fields_refusal, reveal
-    from comity.contracts.kernel.schema import PayloadError
-
-    # The file may hold what no ledger would take.
-    try:
-        check_whole(content)
-        content = unfold(statement.sub, content, goods_list)
-    except PayloadError as error:
-        raise Untrue("content_refused", str(error)) from error
-    refusal = private_fields_refusal(content)
-    if refusal is not None:
-        raise Untrue("content_refused", refusal.fact.replace("_", " "))
-    revealed = reveal(content, openings)
-    try:
-        check_whole(revealed)
-    except PayloadError as error:
-        raise Untrue(
-            "revealed_content_refused", f"{statement.iss} committed to what no declaration holds: {error}"
-        ) from error
-    return revealed
 
 
 def _statement(path: Path) -> Statement:

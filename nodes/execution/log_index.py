@@ -35,7 +35,8 @@ from comity.nodes.execution.dwell_index import Span, dwell_writes, passages_in
 
 # Raised when what is written under the keys above changes: an index of another version is made again.
 # Since 2 a declarant is found by its id, since 3 who named a telemetry batch first, since 4 a decision is taken back.
-VERSION = 4
+# Since 5 every kind of attachment is indexed, not only telemetry.
+VERSION = 5
 PREFIX = b"index/"
 AT = b"index/at"
 MENTION = b"index/m/"

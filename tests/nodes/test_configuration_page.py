@@ -32,6 +32,12 @@ endpoint = "http://127.0.0.1:4318/v1/traces"
 [public_tls]
 certificate = "public.pem"
 certificate_key = "public.key"
+[attachments.copy]
+participant = "kz-kgd/copier"
+key = "../../authorities/kz-kgd/system.key"
+[[attachments.copy.sources]]
+authority = "cn-gacc"
+url = "https://gateway.example"
 [limits]
 page_items = 3
 [reference]
@@ -96,7 +102,8 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> set[str]:
         (
             "gateway.toml",
             GATEWAY,
-            {"listen", "keys", "validators", "public_tls", "limits", "attachments", "reference", "tracing"},
+            {"listen", "keys", "validators", "public_tls", "limits", "attachments", "reference", "tracing"}
+            | {"attachments.copy", "attachments.copy.sources"},
         ),
     ],
 )

@@ -1,12 +1,14 @@
 """Attachments at the gateway: who may upload and read them, and which must be here before a statement is accepted.
 
 Customs, auditors and the sender may read an attachment. Those who may see a statement that names a telemetry batch, a
-photo or a goods list may read that file too: the reader names the statement. Nobody else may read an envelope.
+photo or a goods list may read that file too: the reader names the statement. A declarant may read the documents
+of its declaration. Nobody else may read an envelope or a document.
 
-Promises: a declaration with hidden fields or a goods list is accepted only if the envelope and the list are here.
+Promises: a statement that names an envelope, a goods list or documents is accepted only if these are here.
 Otherwise the authorities would find a hash on the ledger, and no file for it. There are two exceptions: the statement
 is on the ledger already, or an earlier final statement about the same subject names the same file, which was deleted
-since. If somebody may not read a file, the answer is the same as if there were none.
+since. If somebody may not read a file, the answer is the same as if there were none. A file belongs to one
+subject (`owner`), whoever else signs its hash.
 
 Does not: delete what a legal hold covers (`api.gateway.files.holding`).
 """
@@ -17,11 +19,12 @@ import asyncio
 import time
 from collections import Counter
 from collections.abc import AsyncIterator, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, contextmanager, suppress
 from typing import TYPE_CHECKING, Any
 
-from comity.api.attachments.envelope import parse_envelope
-from comity.api.attachments.kinds import ENVELOPE, TELEMETRY, Kind, references_of
+from comity.api.attachments.documents import DECLARANT, parse_document_header
+from comity.api.attachments.envelope import Box, parse_envelope
+from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, TELEMETRY, Kind, references_of
 from comity.api.gateway.access import Principal
 from comity.api.gateway.config import AttachmentLimits
 from comity.api.gateway.feed import PAGE_MAX_ENTRIES
@@ -29,7 +32,9 @@ from comity.api.gateway.files.attachments import AttachmentStore, Deleted, Entry
 from comity.api.gateway.files.notices import of_disk
 from comity.api.gateway.submission import Signed
 from comity.api.problems import Problem, of_rejection
+from comity.contracts.catalogue import read_record
 from comity.contracts.declaration.goods_list import unfold
+from comity.contracts.declaration.record import declaration_key
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import parameter_key, parameter_value
 from comity.contracts.mentions import BATCH
@@ -45,9 +50,14 @@ if TYPE_CHECKING:
 # Bodies that are being received are in memory: so many at a time, so many of one participant.
 UPLOADS_MAX = 32
 UPLOADS_OF_ONE_MAX = 2
+_DOWNLOADS_MAX = 32
+_DOWNLOADS_OF_ONE_MAX = 8
 # A key that is not known may be on its way: looked for so often, so long apart.
 KEY_LOOKS = 5
 KEY_LOOK_S = 0.2
+_NOT_COPIED_RETRY_MS = 5_000
+# What these participants upload is about themselves: their tracks, their declarations.
+_FILE_SUBJECT_ROLES = frozenset({"truck", "eseal", "declarant"})
 
 
 class Attaching:
@@ -57,6 +67,7 @@ class Attaching:
         self._gateway = gateway
         self._store = AttachmentStore(limits, time.time) if limits is not None else None
         self._uploading: Counter[str] = Counter()
+        self._downloading: Counter[str] = Counter()
         self._writing = asyncio.Semaphore(1)  # parsing a long batch takes a core
 
     @property
@@ -99,10 +110,13 @@ class Attaching:
             statement = parse_statement((await self._gateway.visible_statement(principal, statement_id)).statement)
             if sha256 in references_of(statement.kind, statement.payload):
                 is_copy = statement.iss != principal.id
-                about = statement.sub if kind is not TELEMETRY else await self.whose_batch(sha256)
+                about = await self.whose_batch(sha256) or (None if kind is TELEMETRY else statement.sub)
         try:
-            if kind is ENVELOPE:
-                await self._check_recipients(data)
+            # What is on the ledger already was checked when it was lodged, against the keys of that day.
+            if kind is ENVELOPE and not is_copy:
+                await self._check_recipients(parse_envelope(data).boxes)
+            elif kind is DOCUMENT and not is_copy:
+                await self._check_document_recipients(parse_document_header(data).boxes)
             async with self._writing:
                 return await asyncio.to_thread(store.put, sha256, kind, principal.id, data, about, is_copy=is_copy)
         except Malformed as error:
@@ -126,25 +140,27 @@ class Attaching:
         """How many bodies are on their way in."""
         return self._uploading.total()
 
-    @contextmanager
-    def uploading(self, principal: Principal) -> Iterator[None]:
+    def uploading(self, principal: Principal) -> AbstractContextManager[None]:
         """A place to receive a body in; Problem("overloaded") if there is none."""
-        if self.receiving >= UPLOADS_MAX or self._uploading[principal.id] >= UPLOADS_OF_ONE_MAX:
-            detail = f"{UPLOADS_MAX} bodies are being received at most, {UPLOADS_OF_ONE_MAX} of one participant"
-            raise Problem("overloaded", detail, retry_after_ms=1_000)
-        self._uploading[principal.id] += 1
-        try:
-            yield
-        finally:
-            self._uploading[principal.id] -= 1
-            if not self._uploading[principal.id]:
-                del self._uploading[principal.id]
+        return _slot(self._uploading, principal, UPLOADS_MAX, UPLOADS_OF_ONE_MAX, "received")
 
-    async def _check_recipients(self, data: bytes) -> None:
+    def downloading(self, principal: Principal) -> AbstractContextManager[None]:
+        """Reserve memory for a file until it has been sent. Raises Problem("overloaded")."""
+        return _slot(self._downloading, principal, _DOWNLOADS_MAX, _DOWNLOADS_OF_ONE_MAX, "sent")
+
+    async def _check_document_recipients(self, sealed_to: tuple[Box, ...]) -> None:
+        allowed = {DECLARANT, *await self.envelope_keys()}
+        for box in sealed_to:
+            if box.authority not in allowed:
+                detail = f"a document is for the authorities and the declarant alone, got {box.authority!r}"
+                raise Problem("bad_attachment", detail)
+        await self._check_recipients(sealed_to)
+
+    async def _check_recipients(self, sealed_to: tuple[Box, ...]) -> None:
         """A copy for every authority, by its key or one that was its key until lately: a statement may be as old as
         `iat_skew_hard_s` when it is taken, so that is how long a key of before is sealed to without anybody being late.
         """
-        boxes = {box.authority: box.kid for box in parse_envelope(data).boxes}
+        boxes = {box.authority: box.kid for box in sealed_to}
         since_ms = int(time.time() * 1000) - 1000 * await self.skew_hard_s()
         for name, keys in (await self.envelope_keys()).items():
             taken = {key.kid for key in keys.keys if key.until_ms is None or key.until_ms > since_ms}
@@ -177,17 +193,60 @@ class Attaching:
     async def get(self, principal: Principal, sha256: bytes, statement_id: bytes | None) -> tuple[Entry, bytes]:
         """An attachment that the caller may read; Problem("not_found") for all else."""
         entry = await self.entry(principal, sha256, statement_id)
-        data = await asyncio.to_thread(self.store.get, sha256)
+        return entry, await self.read(entry)
+
+    async def read(self, entry: Entry, part: range | None = None) -> bytes:
+        """Return the bytes of an entry that the caller was allowed to read, or a part of them.
+
+        Reading the first part verifies the whole file, so that a damaged one is noticed here, too.
+        """
+        if part is not None and part.start > 0:
+            data = await asyncio.to_thread(self.store.get_part, entry.sha256, part.start, len(part))
+        else:
+            data = await asyncio.to_thread(self.store.get, entry.sha256)
         if data is None:
             raise Problem("not_found")
-        return entry, data
+        return data if part is None else data[: len(part)]
 
     async def entry(self, principal: Principal, sha256: bytes, statement_id: bytes | None) -> Entry:
         """What is known of it, the bytes not looked at."""
         entry = self.store.entry(sha256)
-        if entry is None or not await self._may_read(principal, entry, statement_id):
-            raise Problem("not_found")
-        return entry
+        if entry is not None and await self._may_read(principal, entry, statement_id):
+            return entry
+        if entry is None and statement_id is not None:
+            kind = await self._awaited(principal, sha256, statement_id)
+            if kind is not None:
+                raise self.not_copied(sha256, kind)
+        raise Problem("not_found")
+
+    def not_copied(self, sha256: bytes, kind: Kind) -> Problem:
+        """Return the answer for a reader who is entitled to a file that has not arrived."""
+        detail = f"{kind.name} {sha256.hex()} has not been copied to this gateway yet"
+        if self._gateway.config.copying is None:
+            detail += "; it copies nothing by itself (`[attachments.copy]` in gateway.toml)"
+        return Problem("attachment_not_copied", detail, retry_after_ms=_NOT_COPIED_RETRY_MS)
+
+    async def _awaited(self, principal: Principal, sha256: bytes, statement_id: bytes) -> Kind | None:
+        """Return the kind of an absent file if the caller could read it once it is here, and it may still come."""
+        statement = parse_statement((await self._gateway.visible_statement(principal, statement_id)).statement)
+        kind = references_of(statement.kind, statement.payload).get(sha256)
+        if kind is None or await asyncio.to_thread(self.store.is_deleted, sha256):
+            return None
+        if principal.sees_all:
+            return kind
+        # Otherwise, signing another subject's hash would tell whether this gateway has that file.
+        if await self.whose_batch(sha256) != statement.sub:
+            return None
+        if kind is DOCUMENT:
+            return kind if await self._is_declarant(principal, statement.sub) else None
+        return kind if kind is not ENVELOPE or principal.id == statement.iss else None
+
+    async def _is_declarant(self, principal: Principal, ucr: str) -> bool:
+        key = declaration_key(ucr)
+        raw = (await self._gateway.pool.records([key])).get(key)
+        return raw is not None and await self._gateway.access.acts_for(
+            principal, read_record("declaration", raw)[1].declarant
+        )
 
     async def _may_read(self, principal: Principal, entry: Entry, statement_id: bytes | None) -> bool:
         if principal.sees_all or (principal.id == entry.by and not principal.came_after(1000 * entry.stored_s)):
@@ -198,6 +257,8 @@ class Attaching:
         statement = parse_statement(info.statement)
         if entry.sha256 not in references_of(statement.kind, statement.payload):
             return False
+        if entry.kind is DOCUMENT:
+            return await self._is_about(entry, statement.sub) and await self._is_declarant(principal, statement.sub)
         return statement.iss == entry.by or await self._is_about(entry, statement.sub)
 
     async def _is_about(self, entry: Entry, subject: str) -> bool:
@@ -212,31 +273,58 @@ class Attaching:
         return subject == whose
 
     async def whose_batch(self, sha256: bytes) -> str | None:
-        """The movement whose statement was the first to name a telemetry batch; None where none is known to.
-
-        The device signs the hash of what it has; whoever signs it later has read it somewhere.
-        """
+        """Return the subject whose statement first named a file; None if none did, or the validators cannot say."""
         try:
-            reply = await self._gateway.pool.find(BATCH, sha256.hex(), b"", 1, oldest_first=True)
+            return await self._first_named_by(sha256)
         except Problem as problem:
-            if problem.code in ("bad_request", "index_incomplete"):  # a validator of before, or one that is at it
+            if problem.code in ("bad_request", "index_incomplete"):  # an older validator, or one that is indexing
                 return None
             raise
+
+    async def _first_named_by(self, sha256: bytes) -> str | None:
+        reply = await self._gateway.pool.find(BATCH, sha256.hex(), b"", 1, oldest_first=True)
         return reply.found[0].key.partition("/")[2] if reply.found else None
 
+    async def owner(self, sha256: bytes) -> str:
+        """Return the one subject to which a file belongs that a final statement names.
+
+        That is the subject written inside the file, or else the first that named it: whoever signs the hash later has
+        read it somewhere. Raises Problem("index_incomplete") rather than guess, because erasure relies on the answer.
+        """
+        entry = self.store.entry(sha256)
+        if entry is not None and entry.kind in (ENVELOPE, GOODS, DOCUMENT):
+            for subject in await asyncio.to_thread(self.store.subjects, sha256):
+                return subject
+        first = await self._first_named_by(sha256)
+        if first is None:
+            raise Problem("index_incomplete", "the validators cannot say yet whose file this is", retry_after_ms=5_000)
+        return first
+
+    async def _is_evidence_of_others(self, sha256: bytes, subject: str) -> bool:
+        """Whether `subject` only uploaded a file, as a gate or an officer does, and it documents somebody else."""
+        entry = self.store.entry(sha256)
+        if entry is None or entry.by != subject or await self._gateway.access.roles_of(subject) & _FILE_SUBJECT_ROLES:
+            return False
+        return await self._first_named_by(sha256) is not None
+
     async def about(self, principal: Principal, subject: str) -> list[dict[str, Any]]:
-        """All that there is, or was, about a declaration or a movement, or that a participant left: what any statement
-        on the log refers to, each version's, and what no statement refers to. For customs and auditors.
+        """List what there is, or was, about a declaration, a movement or a participant: what `comity erase` deletes.
+
+        That includes the files of every version, and files that no statement names. It never includes a file that
+        belongs to another subject. For customs and auditors.
         """
         if not principal.sees_all:
             raise Problem("not_found")
         store = self.store
-        named = {sha256: kind.name async for sha256, kind in self._referred(subject)}
-        for sha256 in [sha256 for sha256, kind in named.items() if kind == TELEMETRY.name]:
-            if await self.whose_batch(sha256) not in (None, subject):
-                del named[sha256]  # somebody has signed another's
+        referred = {sha256: kind.name async for sha256, kind in self._referred(subject)}
+        named = {sha256: kind for sha256, kind in referred.items() if await self.owner(sha256) == subject}
+        stored = [
+            sha256
+            for sha256 in await asyncio.to_thread(store.about, subject)
+            if sha256 not in referred and not await self._is_evidence_of_others(sha256, subject)
+        ]
         found = []
-        for sha256 in dict.fromkeys([*named, *await asyncio.to_thread(store.about, subject)]):
+        for sha256 in (*named, *stored):
             entry = store.entry(sha256)
             if entry is not None:
                 state = "kept"
@@ -297,11 +385,12 @@ class Attaching:
 
         What is here is told to nobody whose signature does not hold.
         """
-        if signed.envelope is None and signed.goods is None:
+        if signed.envelope is None and signed.goods is None and not signed.documents:
             return
         if not await self._signature_holds(signed):
             return  # validators refuse it, whatever is here
         await self._require_goods(signed)
+        await self._require_documents(signed)
         wanted = signed.envelope
         if wanted is None:
             return
@@ -332,6 +421,25 @@ class Attaching:
         problem = of_rejection(Outcome.KEY_UNKNOWN, Outcome.KEY_UNKNOWN.fact)
         problem.statement_id = signed.id.hex()
         raise problem
+
+    async def _require_documents(self, signed: Signed) -> None:
+        """Raise unless each document is here and about the statement's subject, or was named about it before."""
+        if not signed.documents:
+            return
+        subject = parse_statement(signed.raw).sub
+        missing = await asyncio.to_thread(lambda: [h for h in signed.documents if not self._has_document(h, subject)])
+        if not missing or (await self._gateway.pool.statement(signed.id)).found:
+            return
+        earlier = {sha256 async for sha256, kind in self._referred(subject) if kind is DOCUMENT}
+        for sha256 in missing:
+            if sha256 not in earlier:
+                # The same answer whether it is absent or another declaration's.
+                detail = f"there is no document {sha256.hex()} about {subject!r:.80} here"
+                raise Problem("document_missing", detail, statement_id=signed.id.hex())
+
+    def _has_document(self, sha256: bytes, subject: str) -> bool:
+        entry = None if self._store is None else self._store.entry(sha256)
+        return entry is not None and entry.kind is DOCUMENT and subject in self.store.subjects(sha256)
 
     async def _require_goods(self, signed: Signed) -> None:
         """The list says what the statement says of it: validators see the statement alone."""
@@ -377,6 +485,20 @@ class Attaching:
         entry = self.store.entry(sha256)
         signer = await self._gateway.access.principal(statement.iss, statement.kid)
         return entry is not None and signer is not None and (signer.sees_all or entry.by == signer.id)
+
+
+@contextmanager
+def _slot(used: Counter[str], principal: Principal, in_all: int, of_one: int, action: str) -> Iterator[None]:
+    if used.total() >= in_all or used[principal.id] >= of_one:
+        detail = f"{in_all} bodies are being {action} at most, {of_one} of one participant"
+        raise Problem("overloaded", detail, retry_after_ms=1_000)
+    used[principal.id] += 1
+    try:
+        yield
+    finally:
+        used[principal.id] -= 1
+        if not used[principal.id]:
+            del used[principal.id]
 
 
 def _cosigned_at_s(checkpoint: bytes) -> int | None:

@@ -1,4 +1,4 @@
-"""Stores the files that statements name by their hash: telemetry batches, envelopes, goods lists and photos.
+"""Stores the files that statements name by their hash: telemetry batches, envelopes, goods lists, photos, documents.
 
 All are stored as bytes under their SHA-256. A gateway can lose everything else and ask for it again, but not these
 files. So each is written like a file of the ledger: under another name, synced, renamed, and then the folder is synced.
@@ -10,7 +10,7 @@ space of all files, for the space of each participant, and for the time for whic
 the disk, where a file of ten bytes takes a whole block: so many small files cannot fill disk or memory unnoticed. A
 file that was deleted or has expired is not accepted again: nobody can undo a deletion.
 
-Does not: keep anything for ever, copy files to other gateways (`comity attachment mirror` does), or know who may read
+Does not: keep anything for ever, copy files to other gateways (`api.gateway.files.copying` does), or know who may read
 what (`api.gateway.access`).
 
 Only one process may use the folder: a second one is refused.
@@ -30,8 +30,9 @@ from typing import BinaryIO, cast
 
 import structlog
 
+from comity.api.attachments.documents import parse_document_header
 from comity.api.attachments.envelope import parse_envelope
-from comity.api.attachments.kinds import ENVELOPE, GOODS, HASH_BYTES, KINDS, TELEMETRY, Kind
+from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, HASH_BYTES, KINDS, TELEMETRY, Kind
 from comity.api.gateway.config import AttachmentLimits
 from comity.api.gateway.files.attachment_index import AttachmentIndex, File
 from comity.contracts.declaration.goods_list import parse_goods_list
@@ -218,7 +219,7 @@ class AttachmentStore:
             if self._index.is_deleted(sha256):
                 raise Deleted(f"{sha256.hex()} was deleted here, and is not taken again")
             self._make_room(entry, is_copy=is_copy)
-            subject = _SUBJECTS[kind](data) if kind in _SUBJECTS else about
+            subject = subject_in(kind, data) or about
             # First: of a file that was not written, the next start forgets it.
             self._index.keep([_row_of(entry)], subject)
             self._write(entry, data)
@@ -245,6 +246,21 @@ class AttachmentStore:
                 self._set_aside(path, str(error))
                 return None
         return data
+
+    def get_part(self, sha256: bytes, offset: int, length: int) -> bytes | None:
+        """Return up to `length` bytes from `offset`, or None. A part cannot be verified: its reader must do that."""
+        entry = self._entries.get(sha256)
+        if entry is None:
+            return None
+        path = self._path(sha256)
+        try:
+            with path.open("rb") as file:
+                _read_header(file, sha256, path.stat().st_size)
+                file.seek(offset, os.SEEK_CUR)
+                return file.read(length)
+        except (FileNotFoundError, LedgerError):
+            data = self.get(sha256)  # sets a damaged file aside
+            return None if data is None else data[offset : offset + length]
 
     def delete(self, sha256: bytes, *, absent: bool = False) -> bool:
         """Do away with it, whole or damaged, for ever; False if it is not here.
@@ -362,7 +378,13 @@ class AttachmentStore:
 _SUBJECTS: dict[Kind, Callable[[bytes], str]] = {
     ENVELOPE: lambda data: parse_envelope(data).subject,
     GOODS: lambda data: parse_goods_list(data).subject,
+    DOCUMENT: lambda data: parse_document_header(data).subject,
 }
+
+
+def subject_in(kind: Kind, data: bytes) -> str | None:
+    """Return the subject that a file names itself; None for kinds that name none. Raises Malformed."""
+    return _SUBJECTS[kind](data) if kind in _SUBJECTS else None
 
 
 def _row_of(entry: Entry) -> File:

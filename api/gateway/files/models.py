@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Any, Literal
 
 from pydantic import Field
 
@@ -13,7 +13,7 @@ class AttachmentResult(Model):
     """An attachment that is on the gateway's disk."""
 
     sha256: Hex32
-    kind: Literal["telemetry", "envelope", "photo", "goods"]
+    kind: Literal["telemetry", "envelope", "photo", "goods", "document"]
     size_bytes: int
     new: bool = Field(description="The gateway did not have it before.")
 
@@ -22,7 +22,7 @@ class AttachmentAbout(Model):
     """An attachment that there is or was, without its bytes."""
 
     sha256: Hex32
-    kind: Literal["telemetry", "envelope", "photo", "goods"] | None = Field(
+    kind: Literal["telemetry", "envelope", "photo", "goods", "document"] | None = Field(
         description="null if the file is not complete here, and no statement names its kind."
     )
     state: Literal["kept", "damaged", "deleted", "absent"]
@@ -41,6 +41,57 @@ class DeletedAttachment(Model):
 
     sha256: Hex32
     deleted: Literal[True]
+
+
+class DeclarationFile(Model):
+    """A file of a declaration. The last four members describe the plain file, and are null unless it was opened."""
+
+    sha256: Hex32
+    kind: Literal["envelope", "goods", "document"]
+    state: Literal["available", "not_copied", "deleted", "unreadable"]
+    current: bool = Field(description="False if only another version, or a requested amendment, names it.")
+    statement: Hex32 = Field(description="The statement that names it.")
+    by: str
+    name: str | None
+    media_type: str | None
+    size_bytes: int | None
+    plain_sha256: Hex32 | None
+
+
+class DeclarationFiles(Model):
+    """The files of one declaration."""
+
+    subject: str
+    version: int
+    files: list[DeclarationFile]
+
+
+class OpenedContent(Model):
+    """A declaration's present content, with its sealed fields opened."""
+
+    subject: str
+    version: int
+    statement: Hex32 = Field(description="The statement with this content.")
+    content: dict[str, Any]
+
+
+class OpeningDocument(Model):
+    """One entry in a gateway's log of openings."""
+
+    time_ms: int
+    by: str
+    kid: Hex32 = Field(description="The key with which the reader authenticated.")
+    subject: str
+    kind: Literal["envelope", "document", "names"]
+    sha256: Hex32 | None = Field(description="null where only the names of documents were listed.")
+    purpose: str
+
+
+class OpeningPage(Model):
+    """A page of the log, oldest first."""
+
+    openings: list[OpeningDocument]
+    next: str | None
 
 
 class ErasureTaken(Model):

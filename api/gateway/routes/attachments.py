@@ -6,14 +6,17 @@
 from __future__ import annotations
 
 import re
+from contextlib import ExitStack
 from typing import Annotated, Any
 
-from fastapi import APIRouter, Path, Query, Request
+from fastapi import APIRouter, Header, Path, Query, Request
 from fastapi.responses import Response
 
-from comity.api.attachments.kinds import KIND_OF_MEDIA_TYPE, kind_of
+from comity.api.attachments.kinds import DOCUMENT, KIND_OF_MEDIA_TYPE, PHOTO, kind_of
 from comity.api.gateway.examples import EXAMPLE_ID, EXAMPLE_UCR
+from comity.api.gateway.files.attachments import Entry
 from comity.api.gateway.files.models import AttachmentResult, AttachmentsAbout, DeletedAttachment, EnvelopeKeysDocument
+from comity.api.gateway.routes._downloads import Download, download_headers, requested_range
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -29,8 +32,11 @@ from comity.api.problems import Problem
 from comity.contracts.registry.envelope_keys import envelope_keys_view
 from comity.ledger.errors import Misuse
 
-# Two megabytes over a poor radio link.
+# Two megabytes over a poor radio link; a document may take as much longer as it may be larger.
 UPLOAD_TIMEOUT_S = 120.0
+_DOCUMENT_TIMEOUT_FACTOR = 8
+# Smaller files are limited only by the number of open requests.
+_SMALL_FILE_BYTES = 256 * 1024
 
 router = APIRouter(tags=["attachments"])
 
@@ -39,7 +45,7 @@ _BINARY = {"schema": {"type": "string", "format": "binary"}, "example": "8201828
 _BODY: dict[str, Any] = {
     "requestBody": {
         "required": True,
-        "description": "A telemetry batch, an envelope or a goods list, in its canonical form.",
+        "description": "A telemetry batch, a photo, an envelope, a goods list or a sealed document.",
         "content": dict.fromkeys(KIND_OF_MEDIA_TYPE, _BINARY),
     }
 }
@@ -64,7 +70,8 @@ _KEYS_EXAMPLE = {
 Sha256 = Annotated[str, Path(description="SHA-256 of the bytes, 64 lower-case hex digits.", examples=[EXAMPLE_ID])]
 
 
-def _hash(text: str) -> bytes:
+def attachment_hash(text: str) -> bytes:
+    """Parse the hash in an address."""
     if not _HEX_HASH.fullmatch(text):
         raise Problem("bad_identifier", "hash of an attachment must be 64 lower-case hex digits")
     return bytes.fromhex(text)
@@ -75,9 +82,9 @@ def _hash(text: str) -> bytes:
     operation_id="putAttachment",
     summary="Upload a file that a statement names by its hash",
     description=(
-        "A device or terminal uploads telemetry batches; a declarant uploads envelopes and goods lists. "
-        "When the gateway answers, the file is on its disk. You may upload it again. Upload an envelope or "
-        "goods list before its statement, telemetry before or after. The gateway keeps files for a limited "
+        "A device or terminal uploads telemetry and photos; a declarant uploads envelopes, goods lists and sealed "
+        "documents. When the gateway answers, the file is on its disk. You may upload it again. Upload what a "
+        "declaration names before its statement, telemetry before or after. The gateway keeps files for a limited "
         "time, and has a space limit for each participant."
     ),
     response_model=AttachmentResult,
@@ -117,7 +124,7 @@ async def put_attachment(
         str | None, Query(description="For a copy that customs make: the statement that names the file.")
     ] = None,
 ) -> Response:
-    digest = _hash(sha256)
+    digest = attachment_hash(sha256)
     copied_for = None if statement is None else statement_id_of(statement)
     media_type = request.headers.get("content-type", "").partition(";")[0].strip().lower()
     try:
@@ -126,7 +133,8 @@ async def put_attachment(
         raise Problem("unsupported_media_type", str(error)) from error
     gateway.attaching.admit(caller, kind)
     with gateway.attaching.uploading(caller):
-        data = await body_within(request, kind.max_bytes, UPLOAD_TIMEOUT_S)
+        timeout_s = UPLOAD_TIMEOUT_S * (_DOCUMENT_TIMEOUT_FACTOR if kind is DOCUMENT else 1)
+        data = await body_within(request, kind.max_bytes, timeout_s)
         if not data:
             raise Problem("empty_body")
         new = await gateway.attaching.put(caller, digest, kind, data, copied_for)
@@ -139,14 +147,25 @@ async def put_attachment(
     operation_id="getAttachment",
     summary="A file that a statement names by its hash",
     description=(
-        "For its sender, customs and auditors. Name a `statement` that refers to the file: those who may "
-        "see that statement may also read telemetry. Everybody else gets 404, and so does everybody if this"
-        " gateway does not have the file any more."
+        "For its sender, customs and auditors. Name a `statement` that refers to the file: those who may see it may "
+        "also read telemetry, photos and goods lists, and the declarant its documents. Such a reader gets "
+        "`attachment_not_copied` while the file is on its way. Everybody else gets `not_found`, and so does everybody "
+        "once the file is deleted. `Range: bytes=FIRST-LAST` fetches a part."
     ),
     response_class=Response,
     responses={
         200: {"description": "OK", "content": dict.fromkeys(KIND_OF_MEDIA_TYPE, _BINARY)},
-        **problems("bad_identifier", *AUTHENTICATION, "not_found", "attachments_not_kept", "validators_unreachable"),
+        206: {"description": "The requested part", "content": dict.fromkeys(KIND_OF_MEDIA_TYPE, _BINARY)},
+        **problems(
+            "bad_identifier",
+            *AUTHENTICATION,
+            "not_found",
+            "attachment_not_copied",
+            "attachments_not_kept",
+            "range_not_satisfiable",
+            "overloaded",
+            "validators_unreachable",
+        ),
     },
 )
 async def get_attachment(
@@ -154,10 +173,23 @@ async def get_attachment(
     gateway: GatewayDep,
     caller: CallerDep,
     statement: Annotated[str | None, Query(description="Id of a statement that names the file.")] = None,
+    byte_range: Annotated[str | None, Header(alias="Range", description="`bytes=FIRST-LAST`, for a part.")] = None,
 ) -> Response:
-    digest = _hash(sha256)
-    entry, data = await gateway.attaching.get(caller, digest, None if statement is None else statement_id_of(statement))
-    return Response(data, media_type=entry.kind.media_type, headers=NO_STORE)  # a copy outlives a deletion
+    named = None if statement is None else statement_id_of(statement)
+    entry = await gateway.attaching.entry(caller, attachment_hash(sha256), named)
+    part, headers = requested_range(byte_range, entry.size_bytes), _headers_of(entry)
+    if part is not None:
+        headers["Content-Range"] = f"bytes {part.start}-{part.stop - 1}/{entry.size_bytes}"
+    with ExitStack() as slot:
+        if entry.size_bytes > _SMALL_FILE_BYTES:
+            slot.enter_context(gateway.attaching.downloading(caller))
+        data = await gateway.attaching.read(entry, part)
+        return Download(data, entry.kind.media_type, headers, slot.pop_all().close, 200 if part is None else 206)
+
+
+def _headers_of(entry: Entry) -> dict[str, str]:
+    suffix = "jpg" if entry.kind is PHOTO else entry.kind.name
+    return {**download_headers(f"{entry.sha256.hex()}.{suffix}"), "Accept-Ranges": "bytes"}
 
 
 @router.get(
@@ -167,8 +199,8 @@ async def get_attachment(
     description=(
         "For customs and auditors: every file that a final statement about the subject names, of all "
         "versions; envelopes and goods lists about it that no statement names; and, for a participant, the "
-        "files that it uploaded. `state`: `kept`, `damaged` (never served), `deleted` (for ever), `absent` "
-        "(never uploaded here)."
+        "files that it uploaded. Never a file that belongs to another subject. `state`: `kept`, `damaged` (never "
+        "served), `deleted` (for ever), `absent` (not uploaded or copied here yet)."
     ),
     response_model=AttachmentsAbout,
     responses={
@@ -178,7 +210,14 @@ async def get_attachment(
                 "attachments": [{"sha256": EXAMPLE_ID, "kind": "envelope", "state": "kept", "on_ledger": True}],
             }
         ),
-        **problems("bad_request", *AUTHENTICATION, "not_found", "attachments_not_kept", "validators_unreachable"),
+        **problems(
+            "bad_request",
+            *AUTHENTICATION,
+            "not_found",
+            "attachments_not_kept",
+            "index_incomplete",
+            "validators_unreachable",
+        ),
     },
 )
 async def list_attachments(
@@ -196,9 +235,9 @@ async def head_attachment(
 ) -> Response:
     """As GET, without the bytes and without looking at them."""
     named = None if statement is None else statement_id_of(statement)
-    entry = await gateway.attaching.entry(caller, _hash(sha256), named)
+    entry = await gateway.attaching.entry(caller, attachment_hash(sha256), named)
     headers = {"Content-Type": entry.kind.media_type, "Content-Length": str(entry.size_bytes)}
-    return Response(headers={**headers, **NO_STORE})
+    return Response(headers={**headers, **_headers_of(entry)})
 
 
 @router.delete(
@@ -231,7 +270,7 @@ async def delete_attachment(
         bool, Query(description="Also if the file is not here: then nobody can upload it later.")
     ] = False,
 ) -> Response:
-    await gateway.attaching.delete(caller, _hash(sha256), absent=absent)
+    await gateway.attaching.delete(caller, attachment_hash(sha256), absent=absent)
     return json_response({"sha256": sha256, "deleted": True}, 200, NO_STORE)
 
 

@@ -80,6 +80,7 @@ _SUBMIT_PROBLEMS = (
     "bound_to_other_ledger",
     "ledger_binding_required",
     "envelope_missing",
+    "document_missing",
     "goods_list_missing",
     "goods_list_differs",
     "envelope_of_other_subject",

@@ -29,7 +29,7 @@ from comity.contracts.mentions import mentions
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import parse_statement
 from tests.api import tales
-from tests.api.access.story import DAY_MS, Story
+from tests.api.access.story import DAY_MS, ENVELOPE_KEYS, Story
 from tests.api.conftest import bearer
 from tests.api.fakes import FakeLedger, FakeValidator
 from tests.api.gateway.test_reference_tables import GOODS, LOCODES
@@ -208,6 +208,7 @@ async def both_gateways(story: Story[RealLedger], directory: Path) -> AsyncItera
                 origin=ORIGIN,
                 validators=(endpoint,),
                 attachments=AttachmentLimits(directory / authority),
+                envelope_keys=(ENVELOPE_KEYS[authority],),
             )
             pool = ValidatorPool(config.validators, None)
             gateway = UntilNow(config, pool)

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Mapping
 from hashlib import sha256
 from typing import Any, Generic, Protocol, TypeVar
 
+from comity.api.attachments.documents import Document, seal_document
 from comity.api.attachments.envelope import EnvelopePrivateKey, seal_envelope
 from comity.contracts.catalogue import usual_versions
 from comity.contracts.declaration.commitments import Opening
@@ -53,12 +54,14 @@ TRACK = encode_telemetry([Fix(c.START_MS, 46_660_000, 82_750_000, 12_000)])
 PICTURE = b"\xff\xd8\xff a picture"
 BOXES = [c.BOX, FELLOW_BOX]
 BECAUSE = {"reason": "because"}
+# Nobody has published these, so that a gateway asks for no others.
+ENVELOPE_KEYS = {name: EnvelopePrivateKey.generate() for name in ("kz-kgd", "cn-gacc")}
+SEALED_TO = {name: key.public for name, key in ENVELOPE_KEYS.items()}
 
 
 def envelope(ucr: str = UCR) -> bytes:
-    """What opens the consignee; sealed to keys that nobody published, so that a gateway asks for no other."""
-    keys = {name: EnvelopePrivateKey.generate().public for name in ("kz-kgd", "cn-gacc")}
-    return seal_envelope(ucr, (Opening("consignee", bytes(16), "Tacheng Flour Mill"),), keys).encode()
+    """What opens the consignee."""
+    return seal_envelope(ucr, (Opening("consignee", bytes(16), "Tacheng Flour Mill"),), SEALED_TO).encode()
 
 
 class Book(Protocol):
@@ -83,6 +86,7 @@ class Story(Generic[B]):
         self.book, self._soon_ms = book, soon_ms
         self._last: dict[tuple[str, str], Statement] = {}
         self.envelope = envelope()
+        self.document = seal_document(UCR, Document("invoice.pdf", "application/pdf", b"%PDF-1.7"), SEALED_TO).raw
         content, goods = fold(UCR, c.content(), lambda size: bytes(size))
         self.goods = goods.encode()
         content = {name: value for name, value in content.items() if name != "consignee"}

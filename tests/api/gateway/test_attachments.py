@@ -86,7 +86,13 @@ def test_what_was_put_is_there_after_the_process_died(opened: Opener, clock: Clo
     assert entry is not None
     assert (entry.kind, entry.by, entry.stored_s, entry.size_bytes) == (TELEMETRY, TRUCK, clock.now_s, len(data))
     assert again.used_bytes == BLOCK_BYTES
-    assert again.counts() == {"telemetry": (1, len(data)), "envelope": (0, 0), "photo": (0, 0), "goods": (0, 0)}
+    assert again.counts() == {
+        "telemetry": (1, len(data)),
+        "envelope": (0, 0),
+        "photo": (0, 0),
+        "goods": (0, 0),
+        "document": (0, 0),
+    }
 
 
 def test_bytes_of_another_hash_or_of_no_form_leave_no_trace(opened: Opener, tmp_path: Path) -> None:
@@ -282,6 +288,7 @@ def test_a_crowd_of_small_ones_takes_the_room_that_it_takes_on_the_disk(opened: 
         "envelope": (0, 0),
         "photo": (0, 0),
         "goods": (0, 0),
+        "document": (0, 0),
     }
     assert store.delete(sha(large))
     store.close()
@@ -290,7 +297,7 @@ def test_a_crowd_of_small_ones_takes_the_room_that_it_takes_on_the_disk(opened: 
     assert (
         again.counts()
         == store.counts()
-        == {"telemetry": (10, small), "envelope": (0, 0), "photo": (0, 0), "goods": (0, 0)}
+        == {"telemetry": (10, small), "envelope": (0, 0), "photo": (0, 0), "goods": (0, 0), "document": (0, 0)}
     )
 
 

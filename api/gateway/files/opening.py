@@ -1,0 +1,307 @@
+"""Opens sealed fields and documents at a gateway to which its authority has given its envelope keys.
+
+The gateway opens for the officers and the customs system of its own authority, and for the declarant. The other
+authority's officers use their own gateway. Auditors, registrars and carriers are refused.
+
+Promises: every opening is in the log on the disk before the caller gets anything; if the log cannot be written, nothing
+is returned. A file is opened only for the declaration that it is about, and only if a statement about that declaration
+names it. Callers who may not see the declaration get `not_found`, whatever is stored here.
+
+Does not: write anything readable to the disk.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import AsyncIterator, Callable, Mapping
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Any, TypeVar
+
+import structlog
+
+from comity.api.attachments.documents import (
+    MAX_HEAD_BYTES,
+    Description,
+    Document,
+    describe_document,
+    open_document,
+    parse_document_header,
+)
+from comity.api.attachments.envelope import find_box, open_envelope, parse_envelope
+from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, Kind
+from comity.api.attachments.sealing import unseal_content, unseal_figures
+from comity.api.gateway.access import Principal
+from comity.api.gateway.files._opening_log import LoggedOpening, OpeningLog
+from comity.api.gateway.files.notices import of_disk
+from comity.api.problems import Problem
+from comity.contracts.attachment_references import document_references
+from comity.contracts.catalogue import read_record
+from comity.contracts.declaration.commitments import Opening, commitments_of
+from comity.contracts.declaration.goods_list import LISTED, unfold
+from comity.contracts.declaration.private_fields import ENVELOPE as ENVELOPE_HASH
+from comity.contracts.declaration.record import Declaration, content_of, declaration_key
+from comity.ledger.errors import LedgerError, Untrue
+from comity.ledger.statement import Statement, parse_statement
+
+if TYPE_CHECKING:
+    from comity.api.gateway.core import Gateway
+
+# What a route that opens something can answer, for its OpenAPI description.
+PROBLEMS = (
+    "not_found",
+    "not_yours_to_open",
+    "envelope_key_not_held",
+    "attachment_not_copied",
+    "attachment_deleted",
+    "attachment_does_not_open",
+    "attachments_not_kept",
+    "not_final",
+    "overloaded",
+    "validators_unreachable",
+)
+_LOG_FILE = "openings.sqlite"
+_CUSTOMS_ROLES = frozenset({"customs.officer", "customs.system"})
+_CONCURRENT_DECRYPTIONS = 2
+_T = TypeVar("_T")
+
+log = structlog.get_logger("comity.api.gateway.files.opening")
+
+
+@dataclass(frozen=True, slots=True)
+class OpenedDeclaration:
+    """A declaration's present content in the form of a payload, with its goods items in place.
+
+    `statement` is the id of the statement with that content. `sealed` names the fields that stayed sealed, and `reason`
+    says why.
+    """
+
+    record: Declaration
+    statement: bytes
+    content: dict[str, Any]
+    sealed: tuple[str, ...] = ()
+    reason: Problem | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class ListedFile:
+    """A file of a declaration, and the statement that named it. `current` is false for those of other versions."""
+
+    sha256: bytes
+    kind: Kind
+    statement: Statement
+    current: bool
+    state: str = "available"
+    description: Description | None = None
+
+
+class Opener:
+    """Decrypts on behalf of entitled callers, and logs it. Every method raises one of `PROBLEMS`."""
+
+    def __init__(self, gateway: Gateway) -> None:
+        self._gateway = gateway
+        self._keys = gateway.config.envelope_keys
+        limits = gateway.config.attachments
+        self._log = None if limits is None else OpeningLog(limits.directory / _LOG_FILE)
+        self._decrypting = asyncio.Semaphore(_CONCURRENT_DECRYPTIONS)
+
+    def close(self) -> None:
+        if self._log is not None:
+            self._log.close()
+
+    async def declaration(
+        self, caller: Principal, ucr: str, *, purpose: str, required: bool = True
+    ) -> OpenedDeclaration:
+        """Return a declaration's present content with its sealed fields opened. `purpose` is a word for the log.
+
+        Unless `required`, fields that cannot be opened for this caller stay sealed instead of raising.
+        """
+        record = await self._visible_record(caller, ucr)
+        statement = await self._content_statement(record)
+        signed: Any = statement.payload["content"]
+        goods_list = await self._read(signed[LISTED]["sha256"], GOODS) if LISTED in signed else None
+        try:
+            if ENVELOPE_HASH in signed:
+                openings = await self._open_envelope(caller, record, signed[ENVELOPE_HASH], purpose)
+                content = await self._run(unseal_content, ucr, signed, openings, goods_list)
+                return OpenedDeclaration(record, statement.id, content)
+            reason = None
+        except Problem as problem:
+            if required or problem.is_for_later:
+                raise
+            reason = problem
+        content = await self._run(unfold, ucr, signed, goods_list)
+        return OpenedDeclaration(record, statement.id, content, tuple(commitments_of(content)), reason)
+
+    async def figures(self, caller: Principal, ucr: str, figures: Mapping[str, Any], *, purpose: str) -> dict[str, Any]:
+        """Return the figures of an import declaration with their sealed values opened.
+
+        `figures` must come from the ledger, in the form of a payload. They are the importer's, so only customs read
+        them.
+        """
+        record = await self._visible_record(caller, ucr)
+        if ENVELOPE_HASH not in figures:
+            return dict(figures)
+        if not self._is_own_customs(caller):
+            raise Problem("not_yours_to_open", f"import figures are opened for {self._own_customs()}")
+        openings = await self._open_envelope(caller, record, figures[ENVELOPE_HASH], purpose)
+        return await self._run(unseal_figures, figures, openings)
+
+    async def document(self, caller: Principal, ucr: str, sha256: bytes, *, purpose: str) -> Document:
+        """Return a document of any version of a declaration, decrypted."""
+        record = await self._visible_record(caller, ucr)
+        await self._check_may_open(caller, record)
+        if not any(each.sha256 == sha256 and each.kind is DOCUMENT for each in await self._files(record)):
+            raise Problem("not_found", f"{ucr} has no such document")
+        document = await self._run(open_document, await self._read(sha256, DOCUMENT), self._keys, ucr)
+        await self._record(caller, ucr, DOCUMENT.name, sha256, purpose)
+        return document
+
+    async def files(self, caller: Principal, ucr: str) -> tuple[Declaration, list[ListedFile]]:
+        """List a declaration's envelope, goods list and documents, with names where the caller may have them opened."""
+        record = await self._visible_record(caller, ucr)
+        if not caller.sees_all and not await self._gateway.access.acts_for(caller, record.declarant):
+            raise Problem("not_yours_to_open", "documents are for the two authorities and the declarant")
+        may_open = bool(self._keys) and await self._is_entitled(caller, record)
+        files = await self._files(record)
+        listed = await asyncio.to_thread(lambda: [self._inspect(each, ucr, may_open) for each in files])
+        if any(each.description is not None for each in listed):
+            await self._record(caller, ucr, "names", None, "list")
+        return record, listed
+
+    async def log_page(
+        self, caller: Principal, subject: str, after: int, limit: int
+    ) -> list[tuple[int, LoggedOpening]]:
+        """Return a page of the log, for customs and auditors of this gateway's authority."""
+        if not caller.sees_all or caller.authority != self._gateway.config.authority:
+            raise Problem("not_found")
+        if self._log is None:
+            raise Problem("attachments_not_kept")
+        try:
+            return await asyncio.to_thread(self._log.page, subject, after, limit)
+        except OSError as error:
+            raise of_disk(error) from error
+
+    # ---- access
+
+    async def _visible_record(self, caller: Principal, ucr: str) -> Declaration:
+        key = declaration_key(ucr)
+        may_see = await self._gateway.access.may_see_declaration(caller, ucr)
+        raw = (await self._gateway.pool.records([key])).get(key) if may_see else None
+        if raw is None:
+            raise Problem("not_found")
+        record: Declaration = read_record("declaration", raw)[1]
+        return record
+
+    def _is_own_customs(self, caller: Principal) -> bool:
+        return caller.authority == self._gateway.config.authority and bool(caller.roles & _CUSTOMS_ROLES)
+
+    def _own_customs(self) -> str:
+        return f"the officers of {self._gateway.config.authority}"
+
+    async def _is_entitled(self, caller: Principal, record: Declaration) -> bool:
+        return self._is_own_customs(caller) or await self._gateway.access.acts_for(caller, record.declarant)
+
+    async def _check_may_open(self, caller: Principal, record: Declaration) -> None:
+        if not await self._is_entitled(caller, record):
+            raise Problem("not_yours_to_open", f"this gateway opens for {self._own_customs()} and for the declarant")
+        if not self._keys:
+            raise Problem("envelope_key_not_held", "this gateway has no envelope key")
+
+    # ---- finding the files
+
+    async def _content_statement(self, record: Declaration) -> Statement:
+        """Return a statement whose content is the record's present one."""
+        async for statement in self._statements(record):
+            content: Any = statement.payload.get("content")
+            if content is not None and content_of(content).encoded == record.content.encoded:
+                return statement
+        raise Problem("not_final", "the statement with the present content is not final yet", retry_after_ms=1_000)
+
+    async def _statements(self, record: Declaration) -> AsyncIterator[Statement]:
+        """Yield the statements that the record points to, which may not be final yet, and then all final ones."""
+        for statement_id in dict.fromkeys((record.lodged_statement, record.since_statement)):
+            info = await self._gateway.pool.statement(statement_id)
+            statement = parse_statement(info.statement) if info.found else None
+            if statement is not None and statement.sub == record.ucr and statement.kind.startswith("declaration."):
+                yield statement
+        async for _, statement in self._gateway.attaching.statements_about(record.ucr):
+            if statement.kind.startswith("declaration."):
+                yield statement
+
+    async def _files(self, record: Declaration) -> list[ListedFile]:
+        """Return the files of the present content, and then the documents that other statements name."""
+        present = await self._content_statement(record)
+        content: Any = present.payload["content"]
+        named = [(content.get(ENVELOPE_HASH), ENVELOPE), (content.get(LISTED, {}).get("sha256"), GOODS)]
+        named += [(sha256, DOCUMENT) for sha256 in document_references(present.kind, present.payload)]
+        files = {sha256: ListedFile(sha256, kind, present, True) for sha256, kind in named if sha256 is not None}
+        async for statement in self._statements(record):
+            current = "content" not in statement.payload  # attached to the declaration, not to one version
+            for sha256 in document_references(statement.kind, statement.payload):
+                if sha256 not in files or (current and not files[sha256].current):
+                    files[sha256] = ListedFile(sha256, DOCUMENT, statement, current)
+        return list(files.values())
+
+    def _inspect(self, file: ListedFile, ucr: str, may_open: bool) -> ListedFile:
+        """Add a file's state at this gateway, and a document's description. Blocks on the disk."""
+        store = self._gateway.attaching.store
+        entry = store.entry(file.sha256)
+        if entry is None:
+            return replace(file, state="deleted" if store.is_deleted(file.sha256) else "not_copied")
+        if entry.kind is not file.kind or ucr not in store.subjects(file.sha256):
+            return replace(file, state="unreadable")
+        if file.kind is not DOCUMENT or not may_open:
+            return file
+        try:
+            header = parse_document_header(store.get_part(file.sha256, 0, MAX_HEAD_BYTES) or b"")
+            return replace(file, description=describe_document(header, self._keys))
+        except LedgerError as error:
+            return file if _lacks_key(error) else replace(file, state="unreadable")
+
+    # ---- opening
+
+    async def _read(self, sha256: bytes, kind: Kind) -> bytes:
+        store = self._gateway.attaching.store
+        data = await asyncio.to_thread(store.get, sha256)
+        if data is not None:
+            return data
+        if await asyncio.to_thread(store.is_deleted, sha256):
+            raise Problem("attachment_deleted", f"{kind.name} {sha256.hex()} was erased, or has expired")
+        raise self._gateway.attaching.not_copied(sha256, kind)
+
+    async def _open_envelope(
+        self, caller: Principal, record: Declaration, sha256: bytes, purpose: str
+    ) -> tuple[Opening, ...]:
+        await self._check_may_open(caller, record)
+        envelope = await self._run(parse_envelope, await self._read(sha256, ENVELOPE))
+        if envelope.subject != record.ucr:
+            raise Problem("attachment_does_not_open", f"the envelope is not about {record.ucr}")
+        _, key = await self._run(find_box, envelope.boxes, self._keys)
+        openings = await self._run(open_envelope, envelope, key)
+        await self._record(caller, record.ucr, ENVELOPE.name, sha256, purpose)
+        return openings
+
+    async def _run(self, work: Callable[..., _T], *arguments: object) -> _T:
+        """Run parsing or decryption in a thread, and report its failure as a Problem."""
+        try:
+            async with self._decrypting:
+                return await asyncio.to_thread(work, *arguments)
+        except LedgerError as error:
+            code = "envelope_key_not_held" if _lacks_key(error) else "attachment_does_not_open"
+            raise Problem(code, str(error)) from error
+
+    async def _record(self, caller: Principal, ucr: str, kind: str, sha256: bytes | None, purpose: str) -> None:
+        if self._log is None:
+            raise Problem("attachments_not_kept")
+        opening = LoggedOpening(time.time_ns() // 1_000_000, caller.id, caller.kid, ucr, kind, sha256, purpose)
+        try:
+            await asyncio.to_thread(self._log.append, opening)
+        except OSError as error:
+            log.error("opening_not_logged", error=str(error))
+            raise of_disk(error) from error
+        self._gateway.metrics.openings.labels(kind).inc()
+
+
+def _lacks_key(error: LedgerError) -> bool:
+    return isinstance(error, Untrue) and error.code == "not_for_this_key"
