@@ -25,7 +25,7 @@ from comity.nodes.finality.witness_client import Answer, post
 from comity.nodes.intake.service import ValidatorService, serve
 from comity.nodes.proto import peer_pb2
 from comity.nodes.protocol_versions import Announcement
-from comity.nodes.storage.checked_stores import open_checked
+from comity.nodes.storage.checksummed_stores import open_checked
 from comity.nodes.transport.peers import MembershipExchange, PeerTransport, ServeFetch
 
 

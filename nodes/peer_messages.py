@@ -16,7 +16,7 @@ from comity import consensus
 from comity.ledger.errors import UnknownDurableState
 from comity.ledger.tlog.note import NoteSignature
 from comity.nodes.proto import peer_pb2
-from comity.nodes.storage.stale_copy import FORGOTTEN
+from comity.nodes.storage.rollback_detector import FORGOTTEN
 from comity.nodes.transport import codec as wire
 
 if TYPE_CHECKING:

@@ -63,10 +63,10 @@ from comity.nodes.ordering.read_index import FreshReads
 from comity.nodes.peer_messages import PeerMessages
 from comity.nodes.protocol_versions import SINCE, SPOKEN, Feature, VersionRange, Versions
 from comity.nodes.statesync.snapshots import Snapshots
-from comity.nodes.storage.last_signed import Promises
 from comity.nodes.storage.open_stores import open_stores
+from comity.nodes.storage.rollback_detector import Recollection
 from comity.nodes.storage.scrub import Scrub, walk_ledger, walk_order
-from comity.nodes.storage.stale_copy import Recollection
+from comity.nodes.storage.signing_watermark import Promises
 from comity.nodes.transport.certificates import PeerDirectory
 from comity.nodes.transport.misbehaviour import Offences
 from comity.nodes.transport.peers import MembershipExchange

@@ -5,6 +5,13 @@ from typing import Final
 # Released module -> current module.
 MODULES: Final[dict[str, str]] = {
     "moved": "compat._layout_0_1",
+    "nodes.ordering.order_tail": "nodes.ordering.log_retention",
+    "nodes.statesync.held_snapshot": "nodes.statesync.pinned_snapshot",
+    "nodes.statesync.room": "nodes.statesync.disk_space",
+    "nodes.storage.adopt": "nodes.storage.install_snapshot",
+    "nodes.storage.checked_stores": "nodes.storage.checksummed_stores",
+    "nodes.storage.last_signed": "nodes.storage.signing_watermark",
+    "nodes.storage.stale_copy": "nodes.storage.rollback_detector",
     "old_names": "compat._finder",
 }
 

@@ -173,7 +173,7 @@ def downgrade(directory: Path) -> None:
     """
     from comity.ledger.errors import Misuse, UnknownDurableState
     from comity.ledger.store.interface import StoreUnavailable
-    from comity.nodes.storage.checked_stores import take_back
+    from comity.nodes.storage.checksummed_stores import take_back
 
     try:
         with progress_count("records rewritten") as on_rewritten:

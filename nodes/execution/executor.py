@@ -299,7 +299,7 @@ class Execution:
             ended[:] = ended_in(indexed)
             if self._state_lists is not None:
                 own.update(self._state_lists.additions(changes, checkpoint.size))
-            # Asked about every checkpoint, signed or not: see `nodes.storage.last_signed`.
+            # Asked about every checkpoint, signed or not: see `nodes.storage.signing_watermark`.
             if self._permits(checkpoint) and sign:
                 intents.append(self._cosigner.intend(checkpoint, self._clock.now_ms() // 1000))
                 own[INTENT_KEY] = intents[0].encode()

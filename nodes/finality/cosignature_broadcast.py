@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from comity.nodes.environment import Transport
     from comity.nodes.execution.executor import Signed
     from comity.nodes.ordering.raft_ordering import RaftOrdering
-    from comity.nodes.storage.stale_copy import Recollection
+    from comity.nodes.storage.rollback_detector import Recollection
 
 
 # A signature that nobody seems to need is sent all the same if nothing has become final for so long.
@@ -62,7 +62,9 @@ class Publishing:
             asyncio.get_running_loop().call_later(LATE_S, self._publish_late)
 
     def remind_of_us(self) -> None:
-        """Tell everybody our newest cosignature, for when we no longer know of it (`nodes.storage.stale_copy`)."""
+        """Tell everybody our newest cosignature, for when we no longer know of it
+        (`nodes.storage.rollback_detector`).
+        """
         if self._finality.own is not None:
             checkpoint, lines = self._finality.own
             own = self._recollection.own(lines)

@@ -12,8 +12,8 @@ somebody else's vote and log, it could break promises.
 
 Keys: `n` the name of the validator; `s` term, vote, commit; `b` the base: index and term of the newest deleted entry
 and the membership at that point (thesis section 5.1), and `until`, the end of a log that is being deleted; `d` how far
-the entries before the base are deleted; `p` what may have been signed (`nodes.storage.last_signed`); `c` + index: this
-entry changes the membership; `e` + index (8 bytes, big-endian): term, type, data.
+the entries before the base are deleted; `p` what may have been signed (`nodes.storage.signing_watermark`); `c` + index:
+this entry changes the membership; `e` + index (8 bytes, big-endian): term, type, data.
 """
 
 from __future__ import annotations

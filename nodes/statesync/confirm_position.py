@@ -18,7 +18,7 @@ import structlog
 
 from comity.ledger.store.interface import Store, StoreUnavailable
 from comity.nodes.statesync.positions import confirms
-from comity.nodes.storage.adopt import UNCONFIRMED, Place
+from comity.nodes.storage.install_snapshot import UNCONFIRMED, Place
 from comity.nodes.transport.fetching import Fetch
 
 ASK_EVERY_S = 2.0

@@ -6,7 +6,7 @@ It builds a new ledger in a folder beside the present one, and verifies each pie
 A validator that has executed half of the Raft log or more makes only an increment to its ledger instead
 (`ledger.chain.increment_building`); after two that were refused it takes the whole. Meanwhile the validator continues
 to vote and to store the Raft log. The old ledger stays as it is until the new one is complete. Then the process ends,
-the new ledger or the increment is adopted (`nodes.storage.adopt`), and the validator starts again.
+the new ledger or the increment is adopted (`nodes.storage.install_snapshot`), and the validator starts again.
 
 Promises: it keeps verified pieces over a lost connection, a dead sender or a restart. Only entries beyond the final
 checkpoint, for which nobody vouches, give way to a peer that has others. It takes entries that the present
@@ -46,9 +46,9 @@ from comity.ledger.tlog.policy import Policy
 from comity.ledger.tlog.tiles import entries_path, tile_path
 from comity.nodes.data_files import Files
 from comity.nodes.proto import peer_pb2
+from comity.nodes.statesync.disk_space import MIB, NoRoom, check_room, expected_bytes, folder_bytes
 from comity.nodes.statesync.positions import Agreement
-from comity.nodes.statesync.room import MIB, NoRoom, check_room, expected_bytes, folder_bytes
-from comity.nodes.storage.adopt import INCREMENT, LEDGER, ORDER_BASE, STAGING, UNCONFIRMED, OrderBase, Place
+from comity.nodes.storage.install_snapshot import INCREMENT, LEDGER, ORDER_BASE, STAGING, UNCONFIRMED, OrderBase, Place
 from comity.nodes.transport.fetching import TOO_FAR, Fetch, PeerFailed
 
 # A bundle: 256 statements of the largest size.

@@ -12,7 +12,7 @@ from contextlib import aclosing
 
 from comity.ledger.errors import Untrue
 from comity.nodes.proto import peer_pb2
-from comity.nodes.storage.adopt import Place
+from comity.nodes.storage.install_snapshot import Place
 from comity.nodes.transport.fetching import Fetch, PeerFailed
 
 # How long the peers may take to have executed what one of them sent as final.

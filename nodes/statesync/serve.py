@@ -1,10 +1,10 @@
 """Sends a snapshot to a validator that fell behind, without falling behind itself (docs/design.md#snapshots).
 
 A session is one stream, and sends the ledger as it was when the session began (`ledger.chain.snapshot`). If that does
-not become final, it sends the newest state that did (`nodes.statesync.held_snapshot`). There are few sessions, one for
-each peer and one for each party, so one side cannot use up the room of the other. A thread reads some pieces, and then
-rests as long as the reading took, so that new statements are not delayed. A receiver that takes no more
-pieces loses its session.
+not become final, it sends the newest state that did (`nodes.statesync.pinned_snapshot`). There are few sessions, one
+for each peer and one for each party, so one side cannot use up the room of the other. A thread reads some pieces, and
+then rests as long as the reading took, so that new statements are not delayed. A receiver that takes no more pieces
+loses its session.
 
 It also answers which position in the Raft log belongs to which block, from what was executed here. The ledger itself
 does not say this, so the receiver asks several validators.
@@ -27,7 +27,7 @@ from comity.ledger.chain.snapshot import Descriptor, SnapshotSource
 from comity.ledger.state.statepages import are_part_hashes
 from comity.ledger.store.interface import Store
 from comity.nodes.proto import peer_pb2
-from comity.nodes.statesync.held_snapshot import HeldSnapshot
+from comity.nodes.statesync.pinned_snapshot import HeldSnapshot
 from comity.nodes.transport.fetching import TOO_FAR, FetchRefused
 
 # Two authorities, and a neutral party.

@@ -1,7 +1,7 @@
 """What a validator does with snapshots: it serves them, fetches one if it needs one, and shortens the Raft log.
 
-Executed blocks stay in the Raft log for a while (`nodes.ordering.order_tail`). So a validator that was away for a short
-time gets them from the leader. One that was away for longer gets a snapshot (docs/design.md#snapshots).
+Executed blocks stay in the Raft log for a while (`nodes.ordering.log_retention`). So a validator that was away for a
+short time gets them from the leader. One that was away for longer gets a snapshot (docs/design.md#snapshots).
 
 Promises: a block may be deleted from the Raft log only when the ledger has it on the disk.
 """
@@ -30,17 +30,17 @@ from comity.nodes.environment import Environment
 from comity.nodes.execution.record_index import index_keys
 from comity.nodes.membership.identity import Identity
 from comity.nodes.membership.roster import configuration_of
-from comity.nodes.ordering.order_tail import OrderTail
+from comity.nodes.ordering.log_retention import OrderTail
 from comity.nodes.ordering.raft_store import changes_in, membership_from_bytes
 from comity.nodes.proto import peer_pb2
 from comity.nodes.statesync.confirm_position import Corroboration
+from comity.nodes.statesync.disk_space import folder_bytes
 from comity.nodes.statesync.fetch import CatchUp
-from comity.nodes.statesync.held_snapshot import REFRESH_ENTRIES, HeldSnapshot
 from comity.nodes.statesync.log_key_check import check_signed_by_each
+from comity.nodes.statesync.pinned_snapshot import REFRESH_ENTRIES, HeldSnapshot
 from comity.nodes.statesync.restore_archive import execute_again
-from comity.nodes.statesync.room import folder_bytes
 from comity.nodes.statesync.serve import OrderRecord, SnapshotServer
-from comity.nodes.storage.adopt import LEDGER, STAGING
+from comity.nodes.storage.install_snapshot import LEDGER, STAGING
 from comity.nodes.storage.open_stores import RESTORED, Stores
 from comity.nodes.transport.fetching import Fetch, PeerFailed
 

@@ -24,9 +24,9 @@ from comity.nodes.finality.cosigning import INTENT_KEY, Intent
 from comity.nodes.membership.identity import Identity
 from comity.nodes.membership.roster import Roster
 from comity.nodes.ordering.raft_store import RaftStore, changes_in, membership_from_bytes
-from comity.nodes.storage.adopt import adopt, install_order_base, order_base_of
-from comity.nodes.storage.last_signed import Promise
-from comity.nodes.storage.stale_copy import FORGOTTEN
+from comity.nodes.storage.install_snapshot import adopt, install_order_base, order_base_of
+from comity.nodes.storage.rollback_detector import FORGOTTEN
+from comity.nodes.storage.signing_watermark import Promise
 
 if TYPE_CHECKING:
     from comity.nodes.environment import Environment

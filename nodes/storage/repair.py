@@ -9,7 +9,7 @@ FAST 2018: what a node does about damage depends on what it has promised to othe
 - The ledger follows from the Raft log. If the ledger is damaged, lost or an older copy, and the Raft log is whole, the
   ledger is moved aside, and the validator makes it again when it starts: from the Raft log if that still has its
   beginning, else from a snapshot. The Raft log's store says up to which size this validator may have signed. Nothing up
-  to that size is signed again (`nodes.storage.last_signed`).
+  to that size is signed again (`nodes.storage.signing_watermark`).
 - The Raft log is what this validator has told others: its vote, and every entry that it has acknowledged. If a part of
   that is lost, nobody can give it back. If the validator took part again, a term could get a second leader, or
   committed entries could be lost. So the repair is refused. A new validator with a new name takes its place, by a
@@ -33,11 +33,11 @@ from comity.ledger.store.interface import Store, StoreUnavailable
 from comity.nodes.data_files import Files, give_to_owner
 from comity.nodes.finality.cosigning import INTENT_KEY, Intent
 from comity.nodes.ordering.raft_store import RaftStore
-from comity.nodes.storage.checked_stores import open_checked
-from comity.nodes.storage.last_signed import Promise
+from comity.nodes.storage.checksummed_stores import open_checked
 from comity.nodes.storage.record_names import LEDGER, ORDER
+from comity.nodes.storage.rollback_detector import FORGOTTEN
 from comity.nodes.storage.scrub import Step, walk_ledger, walk_order
-from comity.nodes.storage.stale_copy import FORGOTTEN
+from comity.nodes.storage.signing_watermark import Promise
 
 Progress = Callable[[str, int], None]
 

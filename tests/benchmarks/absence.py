@@ -44,7 +44,7 @@ from comity.nodes.membership.identity import load_identity
 from comity.nodes.ordering.raft_store import membership_from_bytes, membership_to_bytes
 from comity.nodes.provisioning.rehearsal_network import init_network, load_network
 from comity.nodes.statesync import fetch, serve
-from comity.nodes.storage.adopt import adopt
+from comity.nodes.storage.install_snapshot import adopt
 from tests.benchmarks.catching_up import latencies, progress
 from tests.benchmarks.crossings_ledger import make_crossings_ledger
 from tests.benchmarks.long_ledger import copy_ledger, make_long_ledger

@@ -18,7 +18,7 @@ from comity.ledger.archive.export import archive_policy, export_archive
 from comity.ledger.chain.chain import Chain
 from comity.ledger.tlog.policy import parse_policy
 from comity.nodes.provisioning.rehearsal_network import Network
-from comity.nodes.storage.checked_stores import open_checked
+from comity.nodes.storage.checksummed_stores import open_checked
 from tests.benchmarks.machine import REPOSITORY
 
 JOBS = 2

@@ -41,7 +41,7 @@ from comity.nodes.membership.identity import load_identity
 from comity.nodes.metrics import Metrics
 from comity.nodes.ordering.blocks import decode_block, encode_block
 from comity.nodes.provisioning.rehearsal_network import Network, init_network
-from comity.nodes.storage.checked_stores import open_checked
+from comity.nodes.storage.checksummed_stores import open_checked
 from tests.benchmarks.processes import AUTHORITIES, ORIGIN
 from tests.benchmarks.signatures import bare_check_us
 from tests.benchmarks.workload import STEPS_PER_PASS, Workload

@@ -18,7 +18,7 @@ from pathlib import Path
 
 from comity.ledger.store.interface import Store
 from comity.ledger.store.leveldb import LevelDBStore
-from comity.nodes.storage.checked_stores import open_checked
+from comity.nodes.storage.checksummed_stores import open_checked
 from comity.nodes.storage.repair import check
 from tests.nodes.stored import make
 from tests.nodes.world import World

@@ -30,7 +30,7 @@ from comity.ledger.tlog.entry import parse_entry
 from comity.ledger.tlog.note import format_note, parse_note
 from comity.ledger.tlog.signed_changes import split_chain
 from comity.nodes.finality.cosigning import Intent
-from comity.nodes.storage.last_signed import Promise
+from comity.nodes.storage.signing_watermark import Promise
 from tests.corpus.formats import FORMATS, Format
 from tests.corpus.mutations import mutations
 from tests.ledger import corridor

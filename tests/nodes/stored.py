@@ -13,8 +13,8 @@ from comity.ledger.tlog.note import Note, format_note
 from comity.nodes.finality.cosigning import INTENT_KEY, Intent
 from comity.nodes.ordering.blocks import encode_block
 from comity.nodes.ordering.raft_store import RaftStore
-from comity.nodes.storage.checked_stores import open_checked
-from comity.nodes.storage.last_signed import Promises, growth
+from comity.nodes.storage.checksummed_stores import open_checked
+from comity.nodes.storage.signing_watermark import Promises, growth
 from tests.nodes.world import Node, World
 
 NODE = "kz-kgd-1"

@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 
 from comity.nodes.provisioning.rehearsal_network import init_network
-from comity.nodes.storage.checked_stores import open_checked
+from comity.nodes.storage.checksummed_stores import open_checked
 from tests.benchmarks.long_calls import LongCalls, lines, watched_classes
 from tests.benchmarks.merges import beside_merges, merges_in
 from tests.benchmarks.processes import AUTHORITIES, ORIGIN

@@ -29,7 +29,7 @@ from comity.ledger.tlog.membership import Register, Role
 from comity.ledger.tlog.note import NoteSigner, parse_note
 from comity.ledger.tlog.proof_check import check_proof
 from comity.nodes.membership.member_policy import policy_of_members
-from comity.nodes.storage.checked_stores import open_checked
+from comity.nodes.storage.checksummed_stores import open_checked
 from comity.nodes.transport import certificates
 from tests.nodes.network import Client, Processes, Signer, accepted, all_final, make_network, until, wait_ready
 from tests.nodes.statesync.test_catch_up_processes import TAIL_ENTRIES, keep_a_short_order, said

@@ -22,7 +22,7 @@ from comity.ledger.store.interface import Store, StoreUnavailable
 from comity.nodes.config import ValidatorConfig
 from comity.nodes.environment import Environment, Server, Transport
 from comity.nodes.intake.service import ValidatorService
-from comity.nodes.storage.adopt import INCREMENT, STAGING
+from comity.nodes.storage.install_snapshot import INCREMENT, STAGING
 from comity.nodes.storage.open_stores import FIRST_START
 from comity.nodes.validator import EXIT_DURABLE_STATE, EXIT_UNAVAILABLE, REOPEN, Validator
 from tests.simulation.corridor import START_MS, Corridor

@@ -16,7 +16,7 @@ from comity.nodes.finality.cosignature_broadcast import Publishing
 from comity.nodes.finality.cosigning import Finality
 from comity.nodes.membership.own_role import Participation
 from comity.nodes.provisioning.rehearsal_network import policy_text
-from comity.nodes.storage.stale_copy import Recollection
+from comity.nodes.storage.rollback_detector import Recollection
 from tests.nodes.world import ORIGIN, World
 
 WORLD = World()

@@ -22,7 +22,7 @@ from comity.ledger.tlog.note import NoteSigner
 from comity.ledger.tlog.policy import parse_policy
 from comity.nodes.statesync.fetch import CatchUp
 from comity.nodes.statesync.snapshots import judge_by_ledger
-from comity.nodes.storage.adopt import LEDGER, STAGING
+from comity.nodes.storage.install_snapshot import LEDGER, STAGING
 from tests.contracts.rotated import CN, OVERLAP_S, RotatedWorld
 from tests.ledger.snapshots import Piece, genesis_state_root, take
 from tests.nodes.statesync import test_fetch as test_catch_up

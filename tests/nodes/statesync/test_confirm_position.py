@@ -14,7 +14,7 @@ from comity.ledger.store.interface import MemoryStore
 from comity.ledger.store.leveldb import LevelDBStore
 from comity.nodes.proto import peer_pb2
 from comity.nodes.statesync.confirm_position import Corroboration
-from comity.nodes.storage.adopt import LEDGER, STAGING, UNCONFIRMED, Place
+from comity.nodes.storage.install_snapshot import LEDGER, STAGING, UNCONFIRMED, Place
 from comity.nodes.transport.fetching import PeerFailed
 from tests.ledger.toy import World
 from tests.nodes.statesync.test_fetch import MEMBERS, TERM, Peers, make_catch_up, run

@@ -30,7 +30,7 @@ from comity.nodes.statesync import positions
 from comity.nodes.statesync import serve as catch_up_serving
 from comity.nodes.statesync.fetch import CatchUp
 from comity.nodes.statesync.serve import SnapshotServer
-from comity.nodes.storage.adopt import LEDGER, ORDER_BASE, STAGING, OrderBase
+from comity.nodes.storage.install_snapshot import LEDGER, ORDER_BASE, STAGING, OrderBase
 from comity.nodes.transport.fetching import FetchRefused, PeerFailed
 from tests.ledger.snapshots import make_builder
 from tests.ledger.toy import World

@@ -20,7 +20,7 @@ from comity.nodes.proto import peer_pb2
 from comity.nodes.statesync.fetch import CatchUp
 from comity.nodes.statesync.serve import SnapshotServer
 from comity.nodes.statesync.snapshots import Snapshots
-from comity.nodes.storage.adopt import LEDGER, STAGING
+from comity.nodes.storage.install_snapshot import LEDGER, STAGING
 from comity.nodes.transport.fetching import PeerFailed
 from tests.ledger.toy import World
 from tests.nodes.statesync.test_fetch import (

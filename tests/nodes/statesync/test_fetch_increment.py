@@ -22,8 +22,8 @@ from comity.ledger.tlog.policy import parse_policy
 from comity.nodes.data_files import Files
 from comity.nodes.proto import peer_pb2
 from comity.nodes.statesync.fetch import CatchUp
-from comity.nodes.storage.adopt import INCREMENT, LEDGER, STAGING, OrderBase, adopt, order_base_of
-from comity.nodes.storage.checked_stores import take_back
+from comity.nodes.storage.checksummed_stores import take_back
+from comity.nodes.storage.install_snapshot import INCREMENT, LEDGER, STAGING, OrderBase, adopt, order_base_of
 from comity.nodes.transport.fetching import FetchRefused, PeerFailed
 from tests.ledger.snapshots import genesis_state_root
 from tests.ledger.toy import World

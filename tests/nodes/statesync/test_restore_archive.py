@@ -37,7 +37,7 @@ from comity.nodes.membership.own_role import Participation
 from comity.nodes.provisioning.new_validator import Addresses, make_newcomer
 from comity.nodes.provisioning.rehearsal_network import Network, init_network
 from comity.nodes.statesync.restore_archive import restore
-from comity.nodes.storage.checked_stores import open_checked
+from comity.nodes.storage.checksummed_stores import open_checked
 from comity.nodes.storage.open_stores import open_stores
 from comity.nodes.storage.scrub import walk_ledger
 from tests.benchmarks.micro import InProcessLedger

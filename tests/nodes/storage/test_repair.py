@@ -20,9 +20,9 @@ from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.store.leveldb import LevelDBStore, plyvel
 from comity.nodes.cli import comity
 from comity.nodes.finality.cosigning import INTENT_KEY
-from comity.nodes.storage.checked_stores import open_checked, take_back
-from comity.nodes.storage.last_signed import Promise
+from comity.nodes.storage.checksummed_stores import open_checked, take_back
 from comity.nodes.storage.repair import Refused, check, read_what_is_out_of_use, repair
+from comity.nodes.storage.signing_watermark import Promise
 from tests.nodes.stored import Stored, make
 from tests.nodes.world import World
 
@@ -310,7 +310,7 @@ def test_a_folder_that_may_not_be_read_is_not_available_and_no_bug(
         raise PermissionError(13, "Permission denied")
 
     monkeypatch.setattr("comity.nodes.storage.repair._stopped", refuse)
-    monkeypatch.setattr("comity.nodes.storage.checked_stores.LevelDBStore", refuse)
+    monkeypatch.setattr("comity.nodes.storage.checksummed_stores.LevelDBStore", refuse)
     result = CliRunner().invoke(comity, ["storage", command, str(data)])
     assert (result.exit_code, "Permission denied" in result.output) == (3, True)
 
@@ -465,7 +465,7 @@ def test_a_way_back_that_a_power_cut_ends_at_its_last_step_leaves_a_folder_that_
         if len(taken_back) == at:
             raise OSError("the machine is gone")
 
-    monkeypatch.setattr("comity.nodes.storage.checked_stores.write_unchecked", dies)
+    monkeypatch.setattr("comity.nodes.storage.checksummed_stores.write_unchecked", dies)
     for at in (1, 2):
         taken_back.clear()
         with pytest.raises(OSError, match="gone"):

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from comity.nodes.storage.checked_stores import open_checked
+from comity.nodes.storage.checksummed_stores import open_checked
 from tests.ledger.store.test_leveldb import newest_log
 
 

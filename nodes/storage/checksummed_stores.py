@@ -22,10 +22,10 @@ from comity.ledger.store.checked import CHECKSUM_BYTES, CheckedStore, holds, wri
 from comity.ledger.store.leveldb import DISK_RESERVE_BYTES, WRITE_BUFFER_BYTES, LevelDBStore
 from comity.nodes.data_files import Files, give_to_owner
 from comity.nodes.ordering.raft_store import RaftStore
-from comity.nodes.storage.adopt import ADOPTED, STAGING
-from comity.nodes.storage.last_signed import Promise
+from comity.nodes.storage.install_snapshot import ADOPTED, STAGING
 from comity.nodes.storage.record_names import LEDGER, ORDER, describe
-from comity.nodes.storage.stale_copy import FORGOTTEN
+from comity.nodes.storage.rollback_detector import FORGOTTEN
+from comity.nodes.storage.signing_watermark import Promise
 
 # How often a rewriting that takes long says how far it is.
 PROGRESS_S = 2.0

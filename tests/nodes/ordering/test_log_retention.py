@@ -14,7 +14,7 @@ from comity.ledger.store.interface import MemoryStore
 from comity.nodes.config import load_validator_config
 from comity.nodes.environment import Environment
 from comity.nodes.membership.identity import load_identity
-from comity.nodes.ordering.order_tail import BUCKET, COUNT_BYTES, OrderTail
+from comity.nodes.ordering.log_retention import BUCKET, COUNT_BYTES, OrderTail
 from comity.nodes.ordering.raft_store import RaftStore
 from comity.nodes.proto.peer_pb2 import FetchPiece
 from comity.nodes.provisioning.rehearsal_network import init_network

@@ -11,7 +11,7 @@ from comity.ledger.store.interface import Batch, StoreUnavailable, check_batch
 from comity.ledger.store.leveldb import LevelDBStore
 from comity.nodes.data_files import Files
 from comity.nodes.environment import STAGING_RESERVE_BYTES
-from comity.nodes.statesync.room import MIB, NoRoom, check_room, expected_bytes
+from comity.nodes.statesync.disk_space import MIB, NoRoom, check_room, expected_bytes
 from tests.ledger.toy import World
 from tests.nodes.statesync.test_fetch import Peers, check, impatient, make_catch_up, run, trouble_of, world
 from tests.nodes.test_validator import made, make_network

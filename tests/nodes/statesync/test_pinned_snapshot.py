@@ -11,9 +11,9 @@ import pytest
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Untrue
 from comity.ledger.store.leveldb import LevelDBStore
-from comity.nodes.statesync.held_snapshot import HeldSnapshot
+from comity.nodes.statesync.pinned_snapshot import HeldSnapshot
 from comity.nodes.statesync.serve import SnapshotServer
-from comity.nodes.storage.adopt import LEDGER, STAGING
+from comity.nodes.storage.install_snapshot import LEDGER, STAGING
 from tests.ledger.toy import World
 from tests.nodes.statesync.test_fetch import MEMBERS, NETWORK, TERM, Peers, impatient, make_catch_up, run, trouble_of
 

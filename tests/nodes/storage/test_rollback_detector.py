@@ -13,9 +13,9 @@ from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.note import NoteSignature
 from comity.nodes.config import load_validator_config
 from comity.nodes.membership.identity import load_identity
-from comity.nodes.storage.checked_stores import take_back
+from comity.nodes.storage.checksummed_stores import take_back
 from comity.nodes.storage.repair import Refused, check, repair
-from comity.nodes.storage.stale_copy import FORGOTTEN, SIGNED_MAX, Recollection
+from comity.nodes.storage.rollback_detector import FORGOTTEN, SIGNED_MAX, Recollection
 from comity.nodes.transport import codec as wire
 from comity.nodes.validator import EXIT_DURABLE_STATE, Validator
 from tests.nodes.network import Client, Signer, all_final, make_network, until, wait_ready

@@ -20,7 +20,7 @@ from comity.ledger.store.leveldb import LevelDBStore
 from comity.nodes.data_files import Files
 from comity.nodes.finality.cosigning import INTENT_KEY, Intent
 from comity.nodes.ordering.raft_store import RaftStore, membership_from_bytes, membership_to_bytes
-from comity.nodes.storage.adopt import (
+from comity.nodes.storage.install_snapshot import (
     ADOPTED,
     LEDGER,
     ORDER_BASE,

@@ -15,8 +15,8 @@ from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.nodes.finality.cosigning import INTENT_KEY, Intent
 from comity.nodes.ordering.blocks import encode_block
 from comity.nodes.ordering.raft_store import RaftStore
-from comity.nodes.storage import last_signed
-from comity.nodes.storage.last_signed import Promise, Promises, growth
+from comity.nodes.storage import signing_watermark
+from comity.nodes.storage.signing_watermark import Promise, Promises, growth
 from tests.nodes.world import Node, World
 
 MEMBERSHIP = Membership(Configuration({"kz-kgd-1": "kz-kgd", "cn-gacc-1": "cn-gacc"}))
@@ -133,7 +133,7 @@ def test_whatever_is_appended_cut_off_executed_and_started_again_the_ceiling_cov
 
 def test_while_nothing_is_executed_the_ceiling_is_kept_in_little_memory(monkeypatch: pytest.MonkeyPatch) -> None:
     """A validator that has halted follows the order for as long as people need."""
-    monkeypatch.setattr(last_signed, "MAX_PENDING", 4)
+    monkeypatch.setattr(signing_watermark, "MAX_PENDING", 4)
     part = Part(World())
     for index in range(1, 21):
         part.append(index, [block(part.world, index % 3)])

@@ -15,7 +15,7 @@ from comity.ledger.store.interface import Store
 from comity.ledger.store.leveldb import LevelDBStore
 from comity.nodes.finality.cosigning import INTENT_KEY
 from comity.nodes.ordering.blocks import encode_block
-from comity.nodes.storage.checked_stores import open_checked
+from comity.nodes.storage.checksummed_stores import open_checked
 from comity.nodes.storage.record_names import ledger_record, order_record
 from tests.nodes.world import World
 
