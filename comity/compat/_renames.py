@@ -4,6 +4,12 @@ from typing import Final
 
 # Released module -> current module.
 MODULES: Final[dict[str, str]] = {
+    "ledger.chain.increment_building": "ledger.chain.increment_builder",
+    "ledger.chain.snapshot_building": "ledger.chain.snapshot_builder",
+    "ledger.state.recent_state": "ledger.state.value_cache",
+    "ledger.store.checked": "ledger.store.checksummed",
+    "ledger.store.in_order": "ledger.store.sequential_reader",
+    "ledger.store.recent_reads": "ledger.store.read_cache",
     "moved": "compat._layout_0_1",
     "nodes.ordering.order_tail": "nodes.ordering.log_retention",
     "nodes.statesync.held_snapshot": "nodes.statesync.pinned_snapshot",

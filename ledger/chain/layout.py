@@ -1,6 +1,6 @@
 """The keys under which `ledger.chain.chain` stores things.
 
-Keys from 0x01 up to 0x10 belong to the ledger, and those below to the store itself (`ledger.store.checked`). In the
+Keys from 0x01 up to 0x10 belong to the ledger, and those below to the store itself (`ledger.store.checksummed`). In the
 same store, a node keeps its own records under readable names. Numbers are eight bytes, big-endian, so the order of keys
 is the order of numbers.
 """
@@ -23,7 +23,7 @@ TILE = b"\x01t"  # + level (1 byte) + tile index -> 256 hashes
 CHUNK = b"\x01p"  # + level (1 byte) + tile index + offset (1 byte) -> hashes of a tile that is not yet full
 NOTE = b"\x01n"  # + size -> note of a final checkpoint
 STATE = b"\x02"  # prefix of the state map
-# There while an increment is being folded in (`ledger.chain.increment_building`), and `HEAD` is not.
+# There while an increment is being folded in (`ledger.chain.increment_builder`), and `HEAD` is not.
 TAKING_OVER = b"\x01o"
 
 # Readable names begin above this.

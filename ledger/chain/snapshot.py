@@ -6,7 +6,7 @@ bundles (C2SP tlog-tiles, "Log Entries"), the last one partial; the records of t
 
 The descriptor has a final checkpoint, of the same size as the snapshot or larger, and the proof that the larger tree
 continues the smaller one. From this and a policy, the receiver knows the root of the tree before it has one entry, and
-verifies each bundle as it arrives (`ledger.chain.snapshot_building`). Bundles are always the same, whoever sends them.
+verifies each bundle as it arrives (`ledger.chain.snapshot_builder`). Bundles are always the same, whoever sends them.
 So an interrupted transfer continues, also with another sender. The state changes with each block, so its transfer
 begins again. If an authority has lost all its validators, nothing new becomes final until it has others. Then the
 checkpoint may be smaller than the snapshot, and the receiver executes the rest itself.

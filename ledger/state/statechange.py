@@ -20,8 +20,8 @@ from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.state.statemap import MAX_STATE_KEY_BYTES, StateMap
 from comity.ledger.state.statepages import Parts
 from comity.ledger.state.statestream import LENGTH_BYTES
-from comity.ledger.store.in_order import InOrder
 from comity.ledger.store.interface import Store
+from comity.ledger.store.sequential_reader import InOrder
 
 # In one piece, removed ones included: an honest piece of `statestream.CHUNK_BYTES` is far below. About 2 KB each.
 MAX_CHANGES = 50_000

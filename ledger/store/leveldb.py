@@ -41,7 +41,7 @@ except ImportError:  # on Python 3.13 and later the same binding goes by another
 from comity.ledger.errors import Misuse, UnknownDurableState, WriteFailed
 from comity.ledger.store.interface import Batch, Store, StoreUnavailable, check_batch
 from comity.ledger.store.leveldb_log import drop_torn_tail, has_hole
-from comity.ledger.store.recent_reads import RecentReads
+from comity.ledger.store.read_cache import RecentReads
 
 # Twice LevelDB's own: what is rewritten in the background grows with every level, and the levels with small buffers.
 WRITE_BUFFER_BYTES = 8 * 1024 * 1024

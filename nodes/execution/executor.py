@@ -29,7 +29,7 @@ from comity.contracts.releases import ReleaseNeeded
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Malformed, UnknownDurableState, WriteFailed
 from comity.ledger.keys.token import KeyUnavailable
-from comity.ledger.state.recent_state import RecentState
+from comity.ledger.state.value_cache import RecentState
 from comity.ledger.statement import Statement
 from comity.ledger.store.interface import Store, StoreUnavailable
 from comity.ledger.tlog.checkpoint import Checkpoint

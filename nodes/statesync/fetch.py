@@ -2,9 +2,9 @@
 
 Reasons: docs/design.md#snapshots.
 
-It builds a new ledger in a folder beside the present one, and verifies each piece (`ledger.chain.snapshot_building`).
+It builds a new ledger in a folder beside the present one, and verifies each piece (`ledger.chain.snapshot_builder`).
 A validator that has executed half of the Raft log or more makes only an increment to its ledger instead
-(`ledger.chain.increment_building`); after two that were refused it takes the whole. Meanwhile the validator continues
+(`ledger.chain.increment_builder`); after two that were refused it takes the whole. Meanwhile the validator continues
 to vote and to store the Raft log. The old ledger stays as it is until the new one is complete. Then the process ends,
 the new ledger or the increment is adopted (`nodes.storage.install_snapshot`), and the validator starts again.
 
@@ -33,10 +33,10 @@ import structlog
 
 from comity.consensus import Membership
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.increment_building import IncrementBuilder, open_increment
+from comity.ledger.chain.increment_builder import IncrementBuilder, open_increment
 from comity.ledger.chain.layout import HEAD
 from comity.ledger.chain.snapshot import Descriptor
-from comity.ledger.chain.snapshot_building import MAKING, STATE_BEGUN, SnapshotBuilder
+from comity.ledger.chain.snapshot_builder import MAKING, STATE_BEGUN, SnapshotBuilder
 from comity.ledger.errors import LedgerError, Malformed, Misuse, UnknownDurableState, Untrue
 from comity.ledger.merkle import INCONSISTENT, TILE_WIDTH
 from comity.ledger.store.interface import Store, StoreUnavailable, flush

@@ -28,7 +28,7 @@ from comity.ledger.archive.proving import ArchiveFolder
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.layout import BLOCK_AT, HEAD, encode_head
 from comity.ledger.errors import Malformed, Misuse, Untrue
-from comity.ledger.state.recent_state import RecentState
+from comity.ledger.state.value_cache import RecentState
 from comity.ledger.statement import Statement
 from comity.ledger.store.interface import Batch, Store, flush
 from comity.ledger.tlog.checkpoint import Checkpoint

@@ -17,9 +17,9 @@ from comity.contracts.execute import genesis_state
 from comity.contracts.governance.authority_keys import read_authority_keys
 from comity.contracts.kernel.working import UnreadableRecord
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.increment_building import IncrementBuilder
+from comity.ledger.chain.increment_builder import IncrementBuilder
 from comity.ledger.chain.layout import STATE
-from comity.ledger.chain.snapshot_building import JudgeNote, SnapshotBuilder
+from comity.ledger.chain.snapshot_builder import JudgeNote, SnapshotBuilder
 from comity.ledger.errors import Untrue
 from comity.ledger.state.statemap import StateMap
 from comity.ledger.store.interface import MemoryStore, Store

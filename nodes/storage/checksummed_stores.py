@@ -18,7 +18,7 @@ import structlog
 
 from comity.ledger.chain.layout import TAKING_OVER
 from comity.ledger.errors import Misuse, UnknownDurableState
-from comity.ledger.store.checked import CHECKSUM_BYTES, CheckedStore, holds, write_unchecked
+from comity.ledger.store.checksummed import CHECKSUM_BYTES, CheckedStore, holds, write_unchecked
 from comity.ledger.store.leveldb import DISK_RESERVE_BYTES, WRITE_BUFFER_BYTES, LevelDBStore
 from comity.nodes.data_files import Files, give_to_owner
 from comity.nodes.ordering.raft_store import RaftStore

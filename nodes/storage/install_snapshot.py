@@ -1,7 +1,7 @@
 """Puts the ledger that was made from a snapshot in the place of the old one. Reasons: docs/design.md#snapshots.
 
 This happens at every start, before the stores are opened for work. So it makes no difference whether the validator was
-stopped for this or crashed on the way. An increment (`ledger.chain.increment_building`) is added to the present ledger
+stopped for this or crashed on the way. An increment (`ledger.chain.increment_builder`) is added to the present ledger
 instead, which keeps all else that it has. The steps for a whole ledger:
 
 1. The new ledger is complete, and both are opened. The new one must continue the old one: at the old one's size, both
@@ -31,7 +31,7 @@ from comity.consensus import Membership
 from comity.consensus.messages import SnapshotMetadata
 from comity.ledger import cbor
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.increment_building import BASE, base_of, is_taking_over, take_over
+from comity.ledger.chain.increment_builder import BASE, base_of, is_taking_over, take_over
 from comity.ledger.chain.layout import HEAD, NOTE
 from comity.ledger.errors import LedgerError, UnknownDurableState
 from comity.ledger.store.interface import Store, flush

@@ -18,8 +18,8 @@ from typing import Any
 
 from comity.contracts.execute import BlockExecution, genesis_state
 from comity.ledger.algorithms import PublicKey
-from comity.ledger.state.recent_state import RecentState
 from comity.ledger.state.statemap import StateMap
+from comity.ledger.state.value_cache import RecentState
 from comity.ledger.statement import Statement, parse_statement
 from comity.ledger.store.leveldb import LevelDBStore
 from comity.ledger.tlog.entry import Genesis

@@ -26,7 +26,7 @@ from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.chain.chain import Chain
 from comity.ledger.statement import Statement, sign_statement
 from comity.ledger.store import leveldb
-from comity.ledger.store.checked import CheckedStore
+from comity.ledger.store.checksummed import CheckedStore
 from comity.nodes.provisioning.rehearsal_network import init_network
 from tests.benchmarks.catching_up import progress
 from tests.benchmarks.long_ledger import RECORD_BYTES, make_long_ledger

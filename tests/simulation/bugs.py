@@ -21,8 +21,8 @@ from comity.consensus.raft import Raft
 from comity.consensus.reads import ReadRounds
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.layout import STATE
-from comity.ledger.chain.snapshot_building import SnapshotBuilder
-from comity.ledger.store.checked import CheckedStore, sealed
+from comity.ledger.chain.snapshot_builder import SnapshotBuilder
+from comity.ledger.store.checksummed import CheckedStore, sealed
 from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.store.overlay import OverlayStore
 from comity.ledger.tlog.membership import Member

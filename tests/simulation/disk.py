@@ -7,7 +7,7 @@ whatever is synced since. A process that is merely killed loses nothing that it 
 
 `Disk` counts what is done to it and can end the node just before, in the middle of or just after the n-th operation. It
 can be full (`StoreUnavailable`, nothing written), fail (`UnknownDurableState`, the batch may be there or not), be slow,
-fail to read, and turn a bit of what it keeps over: that is for `ledger.store.checked` above it to notice.
+fail to read, and turn a bit of what it keeps over: that is for `ledger.store.checksummed` above it to notice.
 """
 
 from __future__ import annotations

@@ -17,7 +17,7 @@ import grpc
 from comity import consensus
 from comity.api.proto import validator_pb2
 from comity.ledger.errors import LedgerError, UnknownDurableState
-from comity.ledger.store.checked import CheckedStore
+from comity.ledger.store.checksummed import CheckedStore
 from comity.ledger.store.interface import Store, StoreUnavailable
 from comity.nodes.config import ValidatorConfig
 from comity.nodes.environment import Environment, Server, Transport

@@ -16,7 +16,7 @@ from comity.consensus.messages import Entry, EntryType, HardState, MessageType
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import LedgerError, UnknownDurableState
 from comity.ledger.statement import Statement
-from comity.ledger.store.checked import CHECKSUM_BYTES
+from comity.ledger.store.checksummed import CHECKSUM_BYTES
 from comity.ledger.tlog.note import parse_note
 from comity.nodes.execution.executor import Accepted
 from comity.nodes.finality.cosigning import INTENT_KEY, Intent

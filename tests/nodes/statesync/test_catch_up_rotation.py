@@ -14,7 +14,7 @@ import pytest
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.layout import HEAD
 from comity.ledger.chain.snapshot import Descriptor, SnapshotSource
-from comity.ledger.chain.snapshot_building import SnapshotBuilder
+from comity.ledger.chain.snapshot_builder import SnapshotBuilder
 from comity.ledger.errors import Untrue
 from comity.ledger.store.interface import MemoryStore, Store
 from comity.ledger.store.leveldb import LevelDBStore

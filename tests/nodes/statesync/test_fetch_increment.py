@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.increment_building import IncrementBuilder
+from comity.ledger.chain.increment_builder import IncrementBuilder
 from comity.ledger.chain.layout import HEAD
 from comity.ledger.errors import UnknownDurableState
 from comity.ledger.store.interface import Batch, Store, StoreUnavailable

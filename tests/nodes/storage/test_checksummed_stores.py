@@ -10,7 +10,7 @@ import pytest
 from comity.ledger.chain import layout
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import UnknownDurableState
-from comity.ledger.store.checked import DamagedRecord
+from comity.ledger.store.checksummed import DamagedRecord
 from comity.ledger.store.interface import Store
 from comity.ledger.store.leveldb import LevelDBStore
 from comity.nodes.finality.cosigning import INTENT_KEY

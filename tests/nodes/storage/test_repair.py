@@ -15,7 +15,7 @@ from click.testing import CliRunner
 
 from comity.ledger.chain import layout
 from comity.ledger.errors import LedgerError, Misuse, UnknownDurableState
-from comity.ledger.store.checked import write_unchecked
+from comity.ledger.store.checksummed import write_unchecked
 from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.store.leveldb import LevelDBStore, plyvel
 from comity.nodes.cli import comity

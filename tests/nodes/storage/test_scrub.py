@@ -10,7 +10,7 @@ import pytest
 
 from comity.ledger.chain import layout
 from comity.ledger.errors import UnknownDurableState
-from comity.ledger.store.checked import CheckedStore
+from comity.ledger.store.checksummed import CheckedStore
 from comity.ledger.store.interface import MemoryStore, Store
 from comity.nodes.storage.scrub import Scrub, Step, walk_ledger, walk_order
 from tests.nodes.stored import Stored

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 import pytest
 
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.increment_building import PARCEL, IncrementBuilder, is_taking_over, open_increment, take_over
+from comity.ledger.chain.increment_builder import PARCEL, IncrementBuilder, is_taking_over, open_increment, take_over
 from comity.ledger.chain.layout import BLOCK_AT, HEAD
 from comity.ledger.chain.snapshot import SnapshotSource
 from comity.ledger.errors import LedgerError, UnknownDurableState, Untrue
@@ -140,7 +140,7 @@ def test_wherever_the_power_is_cut_the_old_ledger_or_the_new_one_comes_back(
     away: Away, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("comity.ledger.store.overlay.FOLD_BATCH_BYTES", 20_000)
-    monkeypatch.setattr("comity.ledger.chain.increment_building.UNPACK_BATCH_BYTES", 10_000)
+    monkeypatch.setattr("comity.ledger.chain.increment_builder.UNPACK_BATCH_BYTES", 10_000)
     above = MemoryStore()
     builder = away.builder(begun(away.ledger(), above))
     take(builder, away.pieces(builder))

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.ledger.errors import Misuse, UnknownDurableState
-from comity.ledger.store.checked import (
+from comity.ledger.store.checksummed import (
     CHECKSUM_BYTES,
     FORMAT_KEY,
     CheckedStore,
@@ -147,7 +147,7 @@ class DyingStore(MemoryStore):
 def test_a_rewriting_that_is_cut_off_anywhere_goes_on_at_the_next_start(
     keeps_unsynced: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("comity.ledger.store.checked.REWRITE_BATCH_BYTES", 30)
+    monkeypatch.setattr("comity.ledger.store.checksummed.REWRITE_BATCH_BYTES", 30)
     old = {b"key-%02d" % number: b"value %d" % number for number in range(20)}
     for lives in range(1, 30):
         disk = DyingStore()
@@ -170,7 +170,7 @@ def test_a_rewriting_that_is_cut_off_anywhere_goes_on_at_the_next_start(
 def test_a_way_back_that_is_cut_off_anywhere_is_ended_later_and_not_opened_before(
     keeps_unsynced: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("comity.ledger.store.checked.REWRITE_BATCH_BYTES", 30)
+    monkeypatch.setattr("comity.ledger.store.checksummed.REWRITE_BATCH_BYTES", 30)
     old = {b"key-%02d" % number: b"value %d" % number for number in range(20)}
     for lives in range(1, 30):
         disk = DyingStore()
@@ -205,7 +205,7 @@ def test_a_damaged_record_is_not_taken_back_to_where_nothing_would_notice() -> N
 
 
 def test_progress_of_a_rewriting_is_told(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("comity.ledger.store.checked.REWRITE_BATCH_BYTES", 30)
+    monkeypatch.setattr("comity.ledger.store.checksummed.REWRITE_BATCH_BYTES", 30)
     disk = MemoryStore()
     disk.write({b"key-%02d" % number: b"value" for number in range(20)})
     told: list[int] = []

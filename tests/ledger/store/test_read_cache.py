@@ -5,7 +5,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.ledger.store.interface import MemoryStore
-from comity.ledger.store.recent_reads import REMEMBERED_MAX_KEYS, REMEMBERED_MAX_VALUE_BYTES, RecentReads
+from comity.ledger.store.read_cache import REMEMBERED_MAX_KEYS, REMEMBERED_MAX_VALUE_BYTES, RecentReads
 
 LARGE = bytes(REMEMBERED_MAX_VALUE_BYTES + 1)
 

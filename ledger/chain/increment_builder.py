@@ -4,7 +4,7 @@ The present ledger stays as it is, below; everything new is written over it (`le
 the ledger has are not asked for: their hashes take part in the root that leads to the final checkpoint, so a ledger
 that is not the beginning of the cosigned log is noticed before the first piece is taken. Of the state only records that
 differ are hashed and written (`ledger.state.statechange`). All other checks are those of
-`ledger.chain.snapshot_building`, in the same order.
+`ledger.chain.snapshot_builder`, in the same order.
 
 Nobody looks for a statement before it is in the ledger. So those of full bundles wait in parcels, and so do the keys to
 find them by: the chain that `finish` returns has blocks, tree and state. Only where it goes beyond the final
@@ -23,7 +23,7 @@ import cbor2
 
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.layout import ENTRY, HEAD, STATE, TAKING_OVER, numbered_key
-from comity.ledger.chain.snapshot_building import MAKING, PROGRESS, Progress, SnapshotBuilder, bundle_key
+from comity.ledger.chain.snapshot_builder import MAKING, PROGRESS, Progress, SnapshotBuilder, bundle_key
 from comity.ledger.errors import Misuse, UnknownDurableState
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, leaf_hash
 from comity.ledger.state.statechange import StateChange
