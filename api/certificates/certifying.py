@@ -2,7 +2,7 @@
 
 Promises: everybody gets the same certificate for the same checkpoint. Only the movement's record with its state proof
 is missing if it was made from an archive. Every entry of an archive is compared with the root of the checkpoint, so no
-entry about the movement is left out. Each certificate is verified before it is returned.
+entry about the movement is overlooked. Each certificate is verified before it is returned.
 
 Does not: decide who may have a certificate. `api.gateway.routes.certificates` does.
 """
@@ -10,15 +10,16 @@ Does not: decide who may have a certificate. `api.gateway.routes.certificates` d
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator
-from dataclasses import dataclass
 from pathlib import Path
 
-from comity.contracts.documents.certificate import MAX_CERTIFICATE_ENTRIES, belongs, make_certificate
+from comity.contracts.documents.certificate import Abridgement, make_certificate
 from comity.contracts.documents.certificate_check import check_certificate
+from comity.contracts.documents.certificate_selection import Selected, StatementSelector
 from comity.ledger.archive.export import CHECKPOINT, MAX_BUNDLE_BYTES
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, Frontier, leaf_hash
 from comity.ledger.statement import Statement, parse_statement
+from comity.ledger.tlog.entry import Genesis
 from comity.ledger.tlog.multiproof import multiproof_tiles
 from comity.ledger.tlog.note import MAX_NOTE_BYTES
 from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
@@ -46,24 +47,6 @@ def declarations_of(statements: Iterable[Statement], mrn: str) -> tuple[str, ...
 # --- from an archive -------------------------------------------------------------------------------------------------
 
 
-@dataclass(slots=True)
-class _Found:
-    """What one walk over an archive finds: statements whose bytes hold one of the subjects, and their block records."""
-
-    subjects: tuple[bytes, ...]
-    entries: dict[int, bytes]
-    open: bool = False  # a statement was found whose block record has not come yet
-
-    def look_at(self, index: int, raw: bytes) -> None:
-        if raw[:1] == bytes((_STATEMENT_START,)):
-            if any(subject in raw for subject in self.subjects):
-                self.entries[index] = raw
-                self.open = True
-        elif self.open or index == 0:
-            self.entries[index] = raw
-            self.open = False
-
-
 def certificate_of_archive(
     directory: Path, policy: bytes, mrn: str, *, declarations: bool = True, progress: Progress | None = None
 ) -> bytes:
@@ -76,24 +59,29 @@ def certificate_of_archive(
     checkpoint = verify_checkpoint(note, parse_policy(policy))
     size = checkpoint.size
     tree = Frontier()
-    found = _Found((mrn.encode(),), {})
+    genesis = b""
+    plans: list[Statement] = []
     for raw in _archive_entries(directory, size, lambda done: progress and progress(done, 2 * size)):
-        found.look_at(tree.size, raw)
+        genesis = genesis or raw
+        statement = None if plans else _statement_naming(raw, (mrn.encode(),))
+        if statement is not None and (statement.kind, statement.sub) == (PLAN, mrn):
+            plans.append(statement)
         tree.append(leaf_hash(raw))
     if tree.root() != checkpoint.root:
         raise Untrue("archive_differs", f"the entries of {directory} are not those of its checkpoint")
-    ucrs = declarations_of((s for _, s in _statements(found.entries)), mrn)
-    if declarations:
-        found = _Found((mrn.encode(), *(ucr.encode() for ucr in ucrs)), {})
-        reading = _archive_entries(directory, size, lambda done: progress and progress(size + done, 2 * size))
-        for index, raw in enumerate(reading):
-            found.look_at(index, raw)
-    entries = _chosen(found.entries, mrn, ucrs if declarations else ())
+    planned = declarations_of(plans, mrn)
+    ucrs = planned if declarations else ()
+    selector = StatementSelector(mrn, ucrs, Genesis.decode(genesis), size)
+    reading = _archive_entries(directory, size, lambda done: progress and progress(size + done, 2 * size))
+    _feed(selector, reading, tuple(subject.encode() for subject in (mrn, *ucrs)))
+    selection = selector.select()
+    entries = {0: genesis, **{each.index: each.statement.raw for each in selection.statements}}
+    entries |= dict(each.block for each in selection.statements if each.block is not None)
 
     def read_tile(level: int, index: int, width: int) -> bytes:
         return _read(directory / tile_path(level, index, tile_width(level, index, size)), TILE_WIDTH * HASH_BYTES)
 
-    return verified(policy, make_certificate(mrn, note, size, entries, read_tile))
+    return verified(policy, make_certificate(mrn, note, size, entries, read_tile, None, selection.abridgement))
 
 
 def _archive_entries(directory: Path, size: int, done: Callable[[int], object]) -> Iterator[bytes]:
@@ -111,30 +99,22 @@ def _read(path: Path, max_bytes: int) -> bytes:
     return data
 
 
-def _statements(entries: dict[int, bytes]) -> Iterator[tuple[int, Statement]]:
-    for index, raw in entries.items():
-        if raw[:1] == bytes((_STATEMENT_START,)):
-            yield index, parse_statement(raw)
+def _statement_naming(raw: bytes, subjects: Collection[bytes]) -> Statement | None:
+    """Parse an entry only if it is a statement whose bytes contain one of the subjects."""
+    is_wanted = raw[:1] == bytes((_STATEMENT_START,)) and any(subject in raw for subject in subjects)
+    return parse_statement(raw) if is_wanted else None
 
 
-def _chosen(found: dict[int, bytes], mrn: str, ucrs: Collection[str]) -> dict[int, bytes]:
-    """Of what mentions the subjects, what the certificate has: the genesis record, its statements, their block records.
-
-    Each block record found follows the statements of its block that were found.
-    """
-    chosen: dict[int, bytes] = {}
-    kept = False
-    for index, raw in found.items():
-        if raw[:1] == bytes((_STATEMENT_START,)):
-            if belongs(parse_statement(raw), mrn, ucrs):
-                chosen[index] = raw
-                kept = True
-        elif kept or index == 0:
-            chosen[index] = raw
-            kept = False
-        if len(chosen) > MAX_CERTIFICATE_ENTRIES:
-            raise Malformed("too_many", f"expected at most {MAX_CERTIFICATE_ENTRIES} entries about {mrn}")
-    return chosen
+def _feed(selector: StatementSelector, entries: Iterable[bytes], subjects: Collection[bytes]) -> None:
+    """Give the selector the statements about the subjects, and note the block record of each."""
+    in_block: list[Selected] = []
+    for index, raw in enumerate(entries):
+        if raw[:1] != bytes((_STATEMENT_START,)):
+            for each in in_block:
+                each.block = index, raw
+            in_block.clear()
+        elif (statement := _statement_naming(raw, subjects)) and (selected := selector.add(index, statement)):
+            in_block.append(selected)
 
 
 def verified(policy: bytes, certificate: bytes) -> bytes:
@@ -151,7 +131,13 @@ Tile = Callable[[str], Awaitable[bytes | None]]
 
 
 async def certificate_of_entries(
-    mrn: str, note: bytes, size: int, entries: dict[int, bytes], tile: Tile, record: tuple[bytes, bytes] | None = None
+    mrn: str,
+    note: bytes,
+    size: int,
+    entries: dict[int, bytes],
+    tile: Tile,
+    record: tuple[bytes, bytes] | None = None,
+    abridgement: Abridgement | None = None,
 ) -> bytes:
     """The certificate of entries that were gathered, with hashes from tiles that are fetched."""
     tiles: dict[tuple[int, int, int], bytes] = {}
@@ -161,4 +147,6 @@ async def certificate_of_entries(
         if data is None or len(data) < width * HASH_BYTES:
             raise Malformed("bad_tile", f"{path} is not there")
         tiles[level, index, width] = data
-    return make_certificate(mrn, note, size, entries, lambda level, index, width: tiles[level, index, width], record)
+    return make_certificate(
+        mrn, note, size, entries, lambda level, index, width: tiles[level, index, width], record, abridgement
+    )

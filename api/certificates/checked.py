@@ -35,7 +35,7 @@ def checked(report: CertificateReport, policy: Policy, language: str = "en") -> 
         return [(check.name, check.detail) for check in report.checks]
     certificate, checkpoint, quorum, story = report.certificate, report.checkpoint, report.quorum, report.story
     if certificate is None or checkpoint is None or quorum is None or story is None:
-        raise Misuse("certificate_does_not_hold", "only what holds is told")
+        raise Misuse("cannot print a certificate that failed verification")
     custody, size = story.custody[-1], checkpoint.size
     genesis = certificate.genesis
     is_replaced = not any(log.key.public_key in {each.log_key for each in genesis.authorities} for log in policy.logs)
@@ -60,13 +60,30 @@ def checked(report: CertificateReport, policy: Policy, language: str = "en") -> 
         "record": report.record is not None
         and say(language, "check.record", state=word(language, "movement.state", report.record.state), index=size - 1),
     }
+    if report.replayed_until is not None:
+        found["story"] = say(language, "check.story.partial", index=report.replayed_until, story=found["story"])
     return [(say(language, f"check.name.{check.name}"), str(found[check.name])) for check in report.checks]
+
+
+def omissions(report: CertificateReport, language: str = "en") -> list[str]:
+    """`CertificateReport.omissions`, in any language."""
+    if language == "en" or report.abridgement is None:
+        return list(report.omissions)
+    kinds = _LISTED.get(language, ", ").join(
+        say(language, "check.omitted", count=count, kind=word(language, "event", kind), subject=subject)
+        for subject, kind, count in report.abridgement.omitted
+    )
+    lines = [say(language, "check.not.omitted", kinds=kinds or say(language, "check.none"))]
+    if report.replayed_until is not None:
+        lines.append(say(language, "check.not.replayed", index=report.replayed_until))
+    return lines
 
 
 def not_checked(report: CertificateReport, language: str = "en") -> list[str]:
     """`CertificateReport.not_checked`, in any language."""
     without = report.story.not_told() if report.story is not None else ()
-    told = [say(language, f"check.not.{name}") for name in ("signatures", "after", "attached")]
+    told = omissions(report, language)
+    told += [say(language, f"check.not.{name}") for name in ("signatures", "after", "attached")]
     if report.record is None:
         told.append(say(language, "check.not.last"))
     told.append(say(language, "check.not.record"))

@@ -121,7 +121,7 @@ def certificate_pdf(
     languages = tuple(dict.fromkeys((language, second or language)))
     for each in languages:
         if each not in LANGUAGES:
-            raise Misuse("language_unknown", f"expected one of {', '.join(LANGUAGES)}, got {each[:20]}")
+            raise Misuse(f"language: expected one of {', '.join(LANGUAGES)}, got {each[:20]}")
     report = check_certificate(policy, raw)
     for check in report.checks:
         if check.verdict is not Verdict.HOLDS:
@@ -258,6 +258,8 @@ class _Document:
         names = ", ".join(f"{name} ({self._authorities[name]})" for name in self._ordered_authorities())
         title = self._t("paper.certificate")
         stands = self._in(lambda language: state_words(self._report, language)).upper()
+        if self._report.record is None and self._report.replayed_until is not None:
+            stands = self._t("paper.state_unknown")
         state = Paragraph(safe(stands), style_of(11, bold=True, color=self._state_color()))
         left = [
             text_in(title, 20 if len(self._languages) == 1 else 14, bold=True),
@@ -272,7 +274,17 @@ class _Document:
         caption = self._lines(partial(say, key="paper.code"), 6, color=FAINT, align=TA_RIGHT)
         head = _Rows([[left, [code, *caption]]], colWidths=[WIDTH - QR_SIZE - 2 * mm, QR_SIZE + 2 * mm])
         head.setStyle([("VALIGN", (0, 0), (-1, -1), "TOP"), *_NO_PADDING])
-        return [head, Spacer(0, GAP), self._summary(), Spacer(0, GAP)]
+        return [head, Spacer(0, GAP), *self._abridged(), self._summary(), Spacer(0, GAP)]
+
+    def _abridged(self) -> list[Flowable]:
+        """The notice on the first page of an abridged certificate."""
+        abridgement, until = self._report.abridgement, self._report.replayed_until
+        if abridgement is None:
+            return []
+        notice = self._lines(partial(say, key="paper.abridged", count=abridgement.count()), 9, bold=True, color=BAD)
+        if until is not None:
+            notice += self._lines(partial(say, key="paper.partial", index=until), 9, bold=True, color=BAD)
+        return [*notice, Spacer(0, GAP)]
 
     def _state_color(self) -> Color:
         return GOOD if self._story.discharged is not None else INK

@@ -96,7 +96,7 @@ export function kindOf(data) {
   const text = beginning(data);
   if (text.startsWith("c2sp.org/tlog-proof@")) return "tlog-proof";
   if (startsWith(data, tagged(7, "comity.status.v1"))) return "status-proof";
-  if (startsWith(data, tagged(6, "comity.crossing.v1"))) return "crossing";
+  if (startsWith(data, tagged(6, "comity.crossing.v1")) || startsWith(data, tagged(7, "comity.crossing.v2"))) return "crossing";
   if (startsWith(data, Uint8Array.of(0xd8, 0x62, 0x84)) || scannedText(data) !== null) return "pass";
   if (startsWith(data, Uint8Array.of(0xd2, 0x84))) return { receipts: "transparent-statement", proof: "receipt" }[openHeaderOf(data)] ?? "statement";
   if (data[0] >= 0xa3 && data[0] <= 0xa5 && new TextDecoder("latin1").decode(data.subarray(0, 8192)).includes("dtypercomity.evidence.v1")) return "evidence";
@@ -391,6 +391,7 @@ async function pass(checks, data, context, report) {
     }
     return [null, said("goods", { names: facts.declarations.map(([ucr, , version]) => said("goods.version", { ucr, version })) })];
   });
+  if (facts.dangerous?.length === 99) report.notChecked.push(said("not.more_dangers", { count: 99 }));
   const some = (names) => (names.length ? names : said("none"));
   const goods = (facts.dangerous ?? []).map(([number, ...more]) => `UN ${number}${more.some(Boolean) ? ` (${more.filter(Boolean).join(", ")})` : ""}`);
   const seen = { vehicle: facts.vehicle, containers: some(facts.containers), seals: some(facts.seals) };
@@ -447,11 +448,32 @@ async function crossing(checks, data, context, report) {
   if (certificate.record !== null) await movementRecord(checks, certificate, checkpoint, told, report);
   else report.notChecked.push(WITHOUT_RECORD);
   report.notChecked.push(NOT_IN_THE_RECORD);
+  if (certificate.abridgement !== null) sayAbridged(certificate.abridgement, told?.until ?? null, report);
+}
+
+const countOmitted = (rows) => rows.reduce((sum, [, , count]) => sum + count, 0);
+
+function sayAbridged({ omitted }, until, report) {
+  const kinds = omitted.map(([subject, kind, count]) => said("omitted", { count, kind: kindSaid(kind), subject }));
+  if (until !== null) report.notChecked.unshift(said("not.replayed", { index: until }));
+  report.notChecked.unshift(said("not.omitted", { kinds: kinds.length ? kinds : said("none") }));
+  report.summary = said("says.abridged", { count: countOmitted(omitted), says: report.summary });
+}
+
+function parseAbridgement(value, statements) {
+  const [omitted, listed, partial] = Array.isArray(value) && value.length === 3 ? value : [];
+  if (!Array.isArray(omitted) || omitted.length > 1024 || !Array.isArray(listed) || typeof partial !== "boolean") throw new Malformed("expected [omitted, listed, partial]");
+  const isRow = (row) => Array.isArray(row) && row.length === 3 && row.slice(0, 2).every((name) => typeof name === "string" && name.length <= 64) && /^(escort|declaration)\.[a-z_]+$/.test(row[1]) && Number.isSafeInteger(row[2]) && row[2] > 0;
+  const follows = ([subject, kind], at) => at === 0 || omitted[at - 1][0] < subject || (omitted[at - 1][0] === subject && omitted[at - 1][1] < kind);
+  if (!omitted.every(isRow) || !omitted.every(follows)) throw new Malformed("expected omitted statements as [subject, kind, count], sorted by subject and kind");
+  const indexes = new Set(statements.map(({ index }) => index));
+  if (!listed.every((index, at) => indexes.has(index) && (at === 0 || listed[at - 1] < index))) throw new Malformed("expected the listed statements as rising indexes of statements in the file");
+  return { omitted, listed: new Set(listed), partial };
 }
 
 async function parseCrossing(data) {
   const parts = decode(data, MAX_BYTES.crossing);
-  if (!Array.isArray(parts) || parts.length !== 6) throw new Malformed("certificate must be an array of six");
+  if (!Array.isArray(parts) || parts.length !== (parts[0] === "comity.crossing.v2" ? 7 : 6)) throw new Malformed("certificate must be an array of six, or of seven if it is abridged");
   const [, mrn, note, hashes, pairs, record] = parts;
   if (typeof mrn !== "string" || !isMrn(mrn) || !(note instanceof Uint8Array)) throw new Malformed("certificate has no movement or no checkpoint");
   if (!Array.isArray(pairs) || !pairs.length || pairs.length > 2048) throw new Malformed("expected 1 to 2048 entries");
@@ -470,7 +492,9 @@ async function parseCrossing(data) {
   if (!entries[0].genesis) throw new Malformed("expected the genesis record first");
   const good = record === null || (Array.isArray(record) && record.length === 2 && record.every((part) => part instanceof Uint8Array));
   if (!good) throw new Malformed("expected null or [record, proof]");
-  return { mrn, note, hashes: hashesOf(hashes), entries, record, genesis: entries[0].genesis, statements: entries.filter(({ statement }) => statement) };
+  const statements = entries.filter(({ statement }) => statement);
+  const abridgement = parts.length === 7 ? parseAbridgement(parts[6], statements) : null;
+  return { mrn, note, hashes: hashesOf(hashes), entries, record, genesis: entries[0].genesis, statements, abridgement };
 }
 
 function blockTimes(certificate, checkpoint) {
@@ -510,11 +534,13 @@ function story(certificate, times, report) {
   const order = new Order();
   const custody = [];
   const declared = [];
+  const { listed = new Set(), omitted = [], partial = false } = certificate.abridgement ?? {};
   let plan = null;
   for (const { index, statement } of certificate.statements) {
     const [contract, event] = statement.kind.split(".");
     const authority = authorityOf(certificate.genesis, statement.issuer);
-    if (contract === "escort" && statement.subject === certificate.mrn) {
+    const isOfMovement = contract === "escort" && statement.subject === certificate.mrn;
+    if (isOfMovement && !listed.has(index)) {
       order.take(index, event, statement.payload, statement.issuer, authority, hex(statement.id));
       if (event === "plan") {
         plan = statement.payload;
@@ -527,7 +553,7 @@ function story(certificate, times, report) {
       }
     } else if (contract === "declaration") {
       declared.push([index, statement]);
-    } else {
+    } else if (!isOfMovement || event === "position") {
       throw new Untrue(`entry ${index}: ${statement.kind} about ${statement.subject} does not belong`);
     }
     report.told.push({ at: time(Math.floor(times.get(index) / 1000)), what: eventOf(statement.kind), by: statement.issuer, index });
@@ -538,12 +564,15 @@ function story(certificate, times, report) {
   }
   const [holder, liable, since] = custody.at(-1);
   const state = term("movement.state", order.state);
-  report.summary = said(certificate.record === null ? "says.unproven" : "says.movement", { mrn: certificate.mrn, state, custody: holder, liable });
+  const until = partial ? certificate.statements.findLast(({ index }) => !listed.has(index)).index : null;
+  report.summary = said(certificate.record === null && !partial ? "says.unproven" : "says.movement", { mrn: certificate.mrn, state, custody: holder, liable });
+  if (partial) report.summary = said("says.partial", { index: until, says: report.summary });
   report.notChecked.push(said("not.order"));
-  const incidents = certificate.statements.filter(({ statement }) => statement.kind === "escort.incident" && statement.subject === certificate.mrn).length;
+  const incidents = certificate.statements.filter(({ statement }) => statement.kind === "escort.incident" && statement.subject === certificate.mrn).length + countOmitted(omitted.filter(([, kind]) => kind === "escort.incident"));
   const idAt = (index) => hex(certificate.statements.find((each) => each.index === index).statement.id);
   const facts = { custody: holder, "liable party": liable, handover: idAt(since), plan: idAt(custody[0][2]), vehicle: order.vehicle, containers: order.containers.join(" "), incidents, seals: sealsIn(order.seals) };
-  return [{ facts, states: order.statesNow() }, said("story", { state, custody: holder, liable })];
+  const detail = said("story", { state, custody: holder, liable });
+  return [{ facts, states: order.statesNow(), until }, partial ? said("story.partial", { index: until, story: detail }) : detail];
 }
 
 async function movementRecord(checks, certificate, checkpoint, told, report) {
@@ -556,9 +585,11 @@ async function movementRecord(checks, certificate, checkpoint, told, report) {
     await verifyStateProof(last.block.state_root, key, value, parseStateProof(decode(proof, 16_384)));
     const record = readRecord(key, value);
     const found = { custody: record.custody, "liable party": record.liable, handover: hex(record.handover), plan: hex(record.planned), vehicle: record.vehicle, containers: record.containers.join(" "), incidents: Number(record.incidents), seals: sealsIn(record.seals) };
-    for (const [name, got] of Object.entries(found)) if (got !== told.facts[name]) throw new Untrue(`${name}: the record says ${got}, the statements ${told.facts[name]}`);
+    // A story that stops early has only these in common with the record.
+    const compared = Object.entries(found).filter(([name]) => told.until === null || name === "plan" || name === "incidents");
+    for (const [name, got] of compared) if (got !== told.facts[name]) throw new Untrue(`${name}: the record says ${got}, the statements ${told.facts[name]}`);
     // A time limit may have passed of which no statement tells; nothing else changes a state without one.
-    if (!told.states.includes(record.state)) throw new Untrue(`state: the record says ${record.state}, the statements ${told.states[0]}`);
+    if (told.until === null && !told.states.includes(record.state)) throw new Untrue(`state: the record says ${record.state}, the statements ${told.states[0]}`);
     const state = term("movement.state", record.state);
     report.summary = said("says.movement", { mrn: certificate.mrn, state, custody: record.custody, liable: record.liable });
     return [null, said("record", { state, index: last.index })];

@@ -6,6 +6,13 @@
     hashes      = the hashes of one `ledger.tlog.multiproof` for all entries, end to end
     record      = null, or [value, state proof] of the movement's own record under the checkpoint's last block
 
+If the statements do not fit, the certificate is abridged (`contracts.documents.certificate_selection`):
+
+    certificate = ["comity.crossing.v2", mrn, checkpoint, hashes, entries, record, [omitted, listed, partial]]
+    omitted     = [[subject, kind, count], ...]    sorted; the maker's count of the statements that are not in the file
+    listed      = [index, ...]                     rising; statements in the file that the story does not replay
+    partial     = true if the replayed statements do not reach the movement's latest state
+
 All entries are proven in the tree of one checkpoint, which both authorities cosigned. The block records say when each
 statement was written to the ledger. The cosignatures say when each side vouched for all of it.
 
@@ -18,8 +25,10 @@ Does not: contain positions (there are thousands), attachments, or openings of p
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import pairwise
 
 from comity.contracts.catalogue import kind_parts
 from comity.contracts.documents.crossing_story import DECLARATION, ESCORT, told_in_a_certificate
@@ -36,14 +45,33 @@ from comity.ledger.tlog.tiles import MAX_ENTRY_BYTES
 TAG = "comity.crossing.v1"
 # How a file begins: an array of six, the tag first.
 START = b"\x86" + encode(TAG)
+ABRIDGED_TAG = "comity.crossing.v2"
+ABRIDGED_START = b"\x87" + encode(ABRIDGED_TAG)
 MEDIA_TYPE = "application/vnd.comity.crossing+cbor"
 SUFFIX = ".crossing"
 MAX_CERTIFICATE_BYTES = 4 * 1024 * 1024
 MAX_CERTIFICATE_ENTRIES = 2048
 MAX_CERTIFICATE_RECORD_BYTES = 256 * 1024
+MAX_OMITTED_ROWS = 1024
+_MAX_NAME_CHARS = 64
+_KIND = re.compile(r"(escort|declaration)\.[a-z_]+")
+_MAX_OMITTED = 2**53 - 1  # the largest integer that a browser reads exactly
 _CODE = "bad_certificate"
 
 Entry = Genesis | Statement | BlockRecord
+
+
+@dataclass(frozen=True, slots=True)
+class Abridgement:
+    """What an abridged certificate omits, and which of its statements the story does not replay."""
+
+    omitted: tuple[tuple[str, str, int], ...]
+    listed: tuple[int, ...]
+    is_partial: bool
+
+    def count(self, kind: str = "") -> int:
+        """Return the number of omitted statements of one kind, or of all kinds."""
+        return sum(count for _, each, count in self.omitted if kind in ("", each))
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,6 +84,7 @@ class Certificate:
     raw_entries: tuple[tuple[int, bytes], ...]
     record: tuple[bytes, bytes] | None
     entries: tuple[tuple[int, Entry], ...]
+    abridgement: Abridgement | None = None
 
     @property
     def genesis(self) -> Genesis:
@@ -78,7 +107,11 @@ class Certificate:
     def encode(self) -> bytes:
         """The file."""
         hashes = b"".join(self.hashes)
-        return encode((TAG, self.mrn, self.checkpoint_note, hashes, self.raw_entries, self.record))
+        fields = (self.mrn, self.checkpoint_note, hashes, self.raw_entries, self.record)
+        if self.abridgement is None:
+            return encode((TAG, *fields))
+        abridged = self.abridgement
+        return encode((ABRIDGED_TAG, *fields, (abridged.omitted, abridged.listed, abridged.is_partial)))
 
 
 def belongs(statement: Statement, mrn: str, declarations: Iterable[str]) -> bool:
@@ -96,12 +129,13 @@ def make_certificate(
     entries: Mapping[int, bytes],
     read_tile: TileReader,
     record: tuple[bytes, bytes] | None = None,
+    abridgement: Abridgement | None = None,
 ) -> bytes:
     """The certificate of these entries of the log of `size`. Misuse if they make none. Nothing is verified."""
     indexes = sorted(entries)
     hashes = multiproof(indexes, size, read_tile)
     raw_entries = tuple((index, entries[index]) for index in indexes)
-    raw = Certificate(mrn, checkpoint_note, tuple(hashes), raw_entries, record, ()).encode()
+    raw = Certificate(mrn, checkpoint_note, tuple(hashes), raw_entries, record, (), abridgement).encode()
     try:
         parse_certificate(raw)
     except Malformed as error:
@@ -112,9 +146,9 @@ def make_certificate(
 def parse_certificate(raw: bytes) -> Certificate:
     """Malformed for anything but the one spelling of a certificate. Nothing is verified."""
     value = decode(raw, max_bytes=MAX_CERTIFICATE_BYTES)
-    if not isinstance(value, list) or len(value) != 6 or value[0] != TAG:
+    if not isinstance(value, list) or not raw.startswith((START, ABRIDGED_START)):
         raise Malformed(_CODE, f"expected [{TAG}, mrn, checkpoint, hashes, entries, record]")
-    _, mrn, note, hashes, entries, record = value
+    _, mrn, note, hashes, entries, record, *abridgement = value
     if not isinstance(mrn, str):
         raise Malformed(_CODE, "expected the mrn as text")
     try:
@@ -126,14 +160,38 @@ def parse_certificate(raw: bytes) -> Certificate:
     if not isinstance(hashes, bytes) or len(hashes) % HASH_BYTES:
         raise Malformed(_CODE, f"expected the hashes as bytes, {HASH_BYTES} each")
     raw_entries = _raw_entries(entries)
+    parsed = _parsed(raw_entries)
     return Certificate(
         mrn,
         note,
         tuple(hashes[at : at + HASH_BYTES] for at in range(0, len(hashes), HASH_BYTES)),
         raw_entries,
         _record(record),
-        _parsed(raw_entries),
+        parsed,
+        _abridgement(abridgement[0], parsed) if abridgement else None,
     )
+
+
+def _abridgement(value: object, entries: Sequence[tuple[int, Entry]]) -> Abridgement:
+    match value:
+        case [list(rows), list(listed), bool(is_partial)] if len(rows) <= MAX_OMITTED_ROWS:
+            omitted = tuple(_omitted_row(row) for row in rows)
+        case _:
+            raise Malformed(_CODE, f"expected [omitted, listed, partial], with at most {MAX_OMITTED_ROWS} rows omitted")
+    if any(earlier[:2] >= later[:2] for earlier, later in pairwise(omitted)):
+        raise Malformed(_CODE, "expected the omitted statements sorted by subject and kind")
+    statements = {index for index, entry in entries if isinstance(entry, Statement)}
+    if not all(type(index) is int and index in statements for index in listed) or listed != sorted(set(listed)):
+        raise Malformed(_CODE, "expected the listed statements as rising indexes of statements in the file")
+    return Abridgement(omitted, tuple(listed), is_partial)
+
+
+def _omitted_row(value: object) -> tuple[str, str, int]:
+    match value:
+        case [str(subject), str(kind), count] if type(count) is int and 0 < count <= _MAX_OMITTED:
+            if max(len(subject), len(kind)) <= _MAX_NAME_CHARS and _KIND.fullmatch(kind):
+                return subject, kind, count
+    raise Malformed(_CODE, "expected omitted statements as [subject, kind, count]")
 
 
 def _raw_entries(value: object) -> tuple[tuple[int, bytes], ...]:

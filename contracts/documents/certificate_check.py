@@ -23,7 +23,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from comity.contracts.documents.certificate import Certificate, belongs, parse_certificate
+from comity.contracts.documents.certificate import Abridgement, Certificate, belongs, parse_certificate
 from comity.contracts.documents.crossing_story import Story, tell
 from comity.contracts.escort.record import Movement, decode_movement, movement_key
 from comity.contracts.kernel.working import UnreadableRecord
@@ -79,6 +79,30 @@ class CertificateReport:
         return "" if self.story is None else self.story.state
 
     @property
+    def abridgement(self) -> Abridgement | None:
+        return None if self.certificate is None else self.certificate.abridgement
+
+    @property
+    def replayed_until(self) -> int | None:
+        """The last entry that the story replays, if it stops short of the movement's latest state."""
+        if self.story is None or self.abridgement is None or not self.abridgement.is_partial:
+            return None
+        return max(told.index for told in self.story.told if told.state)
+
+    @property
+    def omissions(self) -> tuple[str, ...]:
+        """In plain words, what an abridged certificate omits."""
+        if self.abridgement is None:
+            return ()
+        kinds = ", ".join(f"{count} {kind} ({subject})" for subject, kind, count in self.abridgement.omitted)
+        omitted = f"statements that this abridged certificate omits, as its maker counted them: {kinds or 'none'}"
+        until = self.replayed_until
+        partial = (
+            f"the story after entry {until}: later statements are proven but not replayed, and some may be omitted"
+        )
+        return (omitted,) if until is None else (omitted, partial)
+
+    @property
     def not_checked(self) -> tuple[str, ...]:
         """In plain words, what this certificate cannot tell."""
         without = self.story.not_told() if self.story is not None else ()
@@ -88,20 +112,29 @@ class CertificateReport:
             else ()
         )
         unproven = (_NOT_CHECKED_WITHOUT_RECORD,) if self.record is None else ()
-        return (*_ALWAYS_NOT_CHECKED, *unproven, _NOT_IN_THE_RECORD, *undeclared)
+        return (*self.omissions, *_ALWAYS_NOT_CHECKED, *unproven, _NOT_IN_THE_RECORD, *undeclared)
 
     @property
     def summary(self) -> str:
         """In one sentence, what it says; empty where that cannot be believed."""
         if not self.holds or self.story is None or self.checkpoint is None:
             return ""
-        story, custody = self.story, self.story.custody[-1]
-        unproven = "; that nothing came after it is not proven" if self.record is None else ""
-        return (
-            f"movement {story.mrn} with {story.vehicle} is {self.state.replace('_', ' ')}; custody has been with "
-            f"{custody.authority}, and {custody.liable} liable, since {time_text_ms(custody.since.block_time_ms)}"
-            f"{unproven}"
+        story, record, until = self.story, self.record, self.replayed_until
+        last = story.custody[-1]
+        vehicle, authority, liable, since_ms = story.vehicle, last.authority, last.liable, last.since.block_time_ms
+        if record is not None and until is not None:
+            vehicle, (authority, liable, since_ms, _) = record.vehicle, record.custody.fields()
+        said = (
+            f"movement {story.mrn} with {vehicle} is {self.state.replace('_', ' ')}; custody has been with "
+            f"{authority}, and {liable} liable, since {time_text_ms(since_ms)}"
         )
+        if record is None and until is not None:
+            said = f"as of entry {until}, not of the checkpoint: {said}"
+        elif record is None:
+            said += "; that nothing came after it is not proven"
+        if self.abridgement is not None:
+            said = f"ABRIDGED, {self.abridgement.count()} statements omitted: {said}"
+        return said
 
     def add(self, number: int, name: str, verdict: Verdict, detail: str) -> None:
         self.checks.append(Check(number, name, verdict, detail))
@@ -260,17 +293,20 @@ def _story(report: CertificateReport, certificate: Certificate | None, times: di
                 (index, times[index], statement, authority_of(genesis, statement.iss))
                 for index, statement in certificate.statements
             ),
+            frozenset(certificate.abridgement.listed if certificate.abridgement is not None else ()),
         )
         for index, statement in certificate.statements:
-            if not belongs(statement, certificate.mrn, story.declarations):
+            if not belongs(statement, certificate.mrn, story.plan["declarations"]):
                 raise Untrue("story_breaks", f"entry {index}: {statement.kind} about {statement.sub} does not belong")
     except LedgerError as error:
         report.add(8, "story", Verdict.FAILS, str(error))
         return
     report.story = story
-    last = story.told[-1]
+    last = next(told for told in reversed(story.told) if told.state)
     detail = f"{story.state.replace('_', ' ')} since {time_text_ms(last.block_time_ms)}, custody "
     detail += f"{story.custody[-1].authority}, liable {story.custody[-1].liable}"
+    if report.replayed_until is not None:
+        detail = f"up to entry {report.replayed_until}: {detail}"
     report.add(8, "story", Verdict.HOLDS, detail)
 
 
@@ -284,7 +320,7 @@ def _record(report: CertificateReport, certificate: Certificate | None) -> None:
         return
     try:
         record = _proven_record(certificate, checkpoint)
-        _compare(story, record)
+        _compare(story, record, certificate.abridgement)
     except LedgerError as error:
         report.add(9, "record", Verdict.FAILS, str(error))
         return
@@ -305,8 +341,18 @@ def _proven_record(certificate: Certificate, checkpoint: Checkpoint) -> Movement
         raise Malformed("bad_record", f"record cannot be read by this release: {error}") from error
 
 
-def _compare(story: Story, record: Movement) -> None:
+def _compare(story: Story, record: Movement, abridgement: Abridgement | None = None) -> None:
     """Untrue where the record says otherwise than the statements: then some of them are missing."""
+    omitted = 0 if abridgement is None else abridgement.count("escort.incident")
+    found = differences(story, record, len(story.incidents) + omitted)
+    if abridgement is not None and abridgement.is_partial:
+        found = {name: text for name, text in found.items() if name in ("plan", "incidents")}
+    for name, text in found.items():
+        raise Untrue("record_differs", f"{name}: {text}")
+
+
+def differences(story: Story, record: Movement, incident_count: int) -> dict[str, str]:
+    """Return each fact on which the movement's record and its story disagree, with both values."""
     custody = story.custody[-1]
     pairs: tuple[tuple[str, object, object], ...] = (
         ("custody", record.custody.authority, custody.authority),
@@ -315,15 +361,18 @@ def _compare(story: Story, record: Movement) -> None:
         ("plan", record.plan.planned_statement, story.custody[0].since.statement.id),
         ("vehicle", record.vehicle, story.vehicle),
         ("containers", record.plan.containers, story.containers),
-        ("incidents", record.incident_count, len(story.incidents)),
+        ("incidents", record.incident_count, incident_count),
         ("seals", _seals_of(record), {seal.id: seal.state for seal in story.seals.values()}),
     )
-    for name, got, told in pairs:
-        if got != told:
-            raise Untrue("record_differs", f"{name}: the record says {_shown(got)}, the statements {_shown(told)}")
+    found = {
+        name: f"the record says {_shown(got)}, the statements {_shown(told)}"
+        for name, got, told in pairs
+        if got != told
+    }
     # A time limit may have passed of which no statement tells; nothing else changes a state without one.
     if record.state not in story.states_now():
-        raise Untrue("record_differs", f"state: the record says {record.state}, the statements {story.state}")
+        found["state"] = f"the record says {record.state}, the statements {story.state}"
+    return found
 
 
 def _seals_of(record: Movement) -> dict[str, str]:

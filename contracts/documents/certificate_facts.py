@@ -31,6 +31,16 @@ def certificate_facts(report: CertificateReport) -> Facts:
         }
     if report.story is not None:
         facts |= _story(report.story) | {"state": report.state}
+    if report.abridgement is not None:
+        facts["abridged"] = {
+            "omitted": [
+                {"subject": subject, "kind": kind, "count": count}
+                for subject, kind, count in report.abridgement.omitted
+            ],
+            "not_replayed": list(report.abridgement.listed),
+            # If set, custody, seals, vehicle and declarations are as of this entry.
+            "replayed_until": report.replayed_until,
+        }
     return facts
 
 

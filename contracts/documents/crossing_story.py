@@ -14,8 +14,8 @@ time limits again; both authorities did.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from collections.abc import Container, Iterable, Mapping
+from dataclasses import dataclass, field, fields
 from typing import Any
 
 from comity.contracts.catalogue import CONTRACTS, kind_parts
@@ -179,14 +179,7 @@ class Story:
 
     def take(self, index: int, block_time_ms: int, statement: Statement, authority: str) -> None:
         """Follow the next statement. Untrue if it cannot be the next; the story is then of no use any more."""
-        try:
-            validate_payload(statement.kind, statement.payload)  # type: ignore[arg-type]
-        except PayloadError as error:
-            raise Untrue(_CODE, f"entry {index}, {statement.kind}: {error}") from error
-        if statement.id in self._ids:
-            raise Untrue(_CODE, f"entry {index}, {statement.kind}, was told before")
-        self._ids.add(statement.id)
-        told = Told(index, block_time_ms, statement, authority)
+        told = self._admit(index, block_time_ms, statement, authority)
         contract, event = kind_parts(statement.kind)
         if contract == ESCORT and statement.sub == self.mrn:
             told = self._move(told, event)
@@ -197,6 +190,59 @@ class Story:
         else:
             raise Untrue(_CODE, f"entry {index}: {statement.kind} about {statement.sub} is not about {self.mrn}")
         self.told.append(told)
+
+    def list_only(self, index: int, block_time_ms: int, statement: Statement, authority: str) -> None:
+        """Show a statement of an abridged certificate without replaying it. Its `state` stays empty."""
+        told = self._admit(index, block_time_ms, statement, authority)
+        self.told.append(told)
+        if statement.kind == "escort.incident":
+            self.incidents.append(told)
+        if statement.sub == self.mrn:
+            if "mass_g" in told.payload:
+                self.masses_g.append((told, told.payload["mass_g"]))
+            for reading in told.payload.get("seals", ()):
+                if "class" not in reading:
+                    self._tell_seal(reading, told)
+
+    def _admit(self, index: int, block_time_ms: int, statement: Statement, authority: str) -> Told:
+        try:
+            validate_payload(statement.kind, statement.payload)  # type: ignore[arg-type]
+        except PayloadError as error:
+            raise Untrue(_CODE, f"entry {index}, {statement.kind}: {error}") from error
+        if statement.id in self._ids:
+            raise Untrue(_CODE, f"entry {index}, {statement.kind}, was told before")
+        self._ids.add(statement.id)
+        return Told(index, block_time_ms, statement, authority)
+
+    def snapshot(self, subject: str) -> dict[str, object]:
+        """Return the present condition of the movement or of a declaration, without history, as hashable values."""
+        if subject != self.mrn:
+            record = self.declarations.get(subject) or DeclarationTold(subject)
+            names = (each.name for each in fields(record) if each.name not in ("told", "content"))  # see `content_of`
+            return {name: _frozen(getattr(record, name)) for name in names}
+        found = self._as_it_stands()
+        # One name for each member, so that adding to a collection does not look like overwriting it.
+        found |= {f"seal {name}": state for name, (state, _) in found.pop("seals").items()}
+        found |= {f"at border {by_truck}": True for by_truck in found.pop("_at_border")}
+        found |= {f"decision {side}": decision for side, decision in found.pop("_decisions").items()}
+        # Of the plan, only the posts can change.
+        found["plan"] = (self.plan.get("exit_post"), self.plan.get("entry_post"))
+        found["custody"] = len(self.custody)
+        return {name: _frozen(value) for name, value in found.items()}
+
+    @property
+    def undoable(self) -> bytes | None:
+        """The id of the decision that can still be taken back."""
+        return None if self._before is None else self._before[0]
+
+    def forget_history(self) -> None:
+        """Drop what grows with the number of statements. Later statements are followed as before."""
+        for history in (self.told, self.incidents, self.masses_g, self._ids):
+            history.clear()
+        for seal in self.seals.values():
+            seal.readings.clear()
+        for declaration in self.declarations.values():
+            declaration.told.clear()
 
     def states_now(self) -> tuple[str, ...]:
         """Where the movement can stand: as its last statement left it, or where the passing of a time limit leads."""
@@ -506,6 +552,18 @@ class Story:
             record.recognition = d.NONE
 
 
+def _frozen(value: object) -> object:
+    if isinstance(value, Told):
+        return value.index
+    if isinstance(value, Statement):
+        return value.id
+    if isinstance(value, Mapping):
+        return frozenset((name, _frozen(each)) for name, each in value.items())
+    if isinstance(value, list):
+        return tuple(map(_frozen, value))
+    return frozenset(value) if isinstance(value, set) else value
+
+
 def _with(told: Told, *, state: str = "", lapsed: str = "") -> Told:
     return Told(
         told.index, told.block_time_ms, told.statement, told.authority, state or told.state, lapsed or told.lapsed
@@ -543,11 +601,14 @@ def told_in_a_certificate(kind: str) -> bool:
     return kind_parts(kind)[0] in (ESCORT, DECLARATION) and kind != POSITION
 
 
-def tell(mrn: str, statements: Iterable[tuple[int, int, Statement, str]]) -> Story:
-    """The story of statements in the order of the log: index, block time, statement, its signer's authority."""
+def tell(mrn: str, statements: Iterable[tuple[int, int, Statement, str]], listed: Container[int] = ()) -> Story:
+    """The story of statements in the order of the log: index, block time, statement, its signer's authority.
+
+    Statements whose index is in `listed` are shown but not replayed.
+    """
     story = Story(mrn)
     for index, block_time_ms, statement, authority in statements:
-        story.take(index, block_time_ms, statement, authority)
+        (story.list_only if index in listed else story.take)(index, block_time_ms, statement, authority)
     if not story.plan:
         raise Untrue(_CODE, f"no statement plans movement {mrn}")
     return story

@@ -174,6 +174,7 @@ def _check_evidence(data: bytes, context: Context) -> Verification:
 
 # `contracts.documents.certificate.START` and `MAX_CERTIFICATE_BYTES`, held equal by a test.
 _CROSSING = b"\x86\x72comity.crossing.v1"
+_ABRIDGED_CROSSING = b"\x87\x72comity.crossing.v2"
 _MAX_CROSSING_BYTES = 4 * 1024 * 1024
 
 
@@ -241,7 +242,7 @@ KINDS: tuple[Kind, ...] = (
         "a crossing certificate",
         ".crossing",
         _MAX_CROSSING_BYTES,
-        lambda data: data.startswith(_CROSSING),
+        lambda data: data.startswith((_CROSSING, _ABRIDGED_CROSSING)),
         _check_crossing,
     ),
 )

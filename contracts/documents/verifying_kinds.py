@@ -16,6 +16,7 @@ from typing import Any
 from comity.contracts.documents import crossing_pass
 from comity.contracts.documents.crossing_pass import (
     GOING_BACK,
+    MAX_DANGERS,
     CrossingPass,
     PassFacts,
     check_seen,
@@ -419,6 +420,8 @@ def _pass_says(checks: Checks, crossing: CrossingPass, context: Context) -> tupl
         named = ", ".join(f"{each.ucr} (version {each.version})" for each in facts.declarations)
         checks.holds("goods", f"released, recognised in the version planned with, not suspended: {named}")
     not_checked = list(OF_A_PASS)
+    if len(facts.dangerous) == MAX_DANGERS:
+        not_checked.append(f"further dangerous goods: a pass lists at most {MAX_DANGERS}; read the declarations")
     if context.vehicle is None:
         not_checked.append(_VEHICLE_NOT_CHECKED)
     else:

@@ -19,6 +19,7 @@ from tests.api.conftest import Running
 from tests.api.fakes import ORIGIN
 from tests.api.people import enrol, participant
 from tests.contracts import corridor as c
+from tests.contracts import floods
 from tests.contracts.crossings import POLICY, RealLedger, crossed
 
 OFFICER, TRUCK, STRANGER = "kz-kgd/officer", "kz/truck/t-001", "kz/truck/t-002"
@@ -26,11 +27,11 @@ DECLARANT = "kz/declarant/agro"
 
 
 @pytest.fixture
-async def told(running: Running, monkeypatch: pytest.MonkeyPatch) -> RealLedger:
+async def told(running: Running, monkeypatch: pytest.MonkeyPatch, request: pytest.FixtureRequest) -> RealLedger:
     """The fake validators serve a real ledger; people keep the keys that the tests gave them."""
     from comity.ledger.algorithms import PrivateKey
 
-    book = crossed()
+    book = floods.flooded(request.param) if hasattr(request, "param") else crossed()
     fake = running.ledger
     running.people[DECLARANT] = PrivateKey.generate()
     enrol(fake, participant(DECLARANT, running.people[DECLARANT], ("declarant",)))
@@ -94,6 +95,14 @@ async def test_it_is_for_whom_the_movement_is_and_for_nobody_else(running: Runni
         assert (answer.status_code, answer.json()["type"]) == (404, type_of("not_found"))
     wrong = await running.http.get("/v1/movements/19GBCKKCQSXV2FGVA9/certificate", headers=running.auth(OFFICER))
     assert (wrong.status_code, wrong.json()["type"]) == (400, type_of("bad_identifier"))
+
+
+@pytest.mark.parametrize("told", ["same incident", "carriers", "large amendments"], indirect=True)
+async def test_a_flood_of_statements_gives_an_abridged_certificate(running: Running, told: RealLedger) -> None:
+    running.ledger.status_proof = told.status_proof
+    answer = await running.http.get(f"/v1/movements/{c.MRN}/certificate", headers=running.auth(OFFICER), timeout=60)
+    assert answer.status_code == 200, answer.text
+    assert answer.content == floods.certificate(told)
 
 
 async def test_both_clients_fetch_it(running: Running, told: RealLedger) -> None:

@@ -13,6 +13,7 @@ from comity.ledger import cbor
 from comity.ledger.tlog.proof_check import Verdict
 from tests.browser.cases import Case, good, on_the_way, tampered
 from tests.contracts import corridor as c
+from tests.contracts import floods
 from tests.contracts.crossings import DECLARED, RealLedger
 
 HERE = Path(__file__).parent
@@ -37,6 +38,23 @@ def test_good_files_hold_with_the_same_checks_and_the_same_words(node: str, tmp_
         assert report["summary"] != "", case.name
         left_out = [line for line in expected.not_checked if "left out" in line]
         assert [line for line in report["notChecked"] if "left out" in line] == left_out, case.name
+
+
+def test_the_page_says_of_abridged_certificates_what_the_command_line_says(node: str, tmp_path: Path) -> None:
+    books = (floods.flooded("holds"), floods.flooded("carriers"), floods.with_ever_new_vehicles())
+    cases = tuple(Case("a.crossing", floods.certificate(book, record)) for book in books for record in (True, False))
+    for case, report in zip(cases, run(node, cases, tmp_path), strict=True):
+        expected = case.expected()
+        assert report["holds"], report["checks"]
+        assert report["summary"].partition("movement")[0] == expected.summary.partition("movement")[0]
+        assert ("is discharged" in report["summary"]) == ("is discharged" in expected.summary)
+        assert report["notChecked"][:2] == list(expected.not_checked[:2])
+        assert not any("{" in line for said in report["said"].values() for line in said)
+    fields = cbor.decode(cases[0].file, max_bytes=MAX_CERTIFICATE_BYTES)
+    omitted, listed, _ = fields[6]
+    forged = ([[], listed, False], [omitted, [0], False], [omitted[::-1], listed, False], None)
+    cases = tuple(Case("a.crossing", cbor.encode([*fields[:6], each])) for each in forged)
+    assert [report["holds"] for report in run(node, cases, tmp_path)] == [False] * len(forged)
 
 
 def test_a_reader_gets_all_that_was_found_in_the_own_language(node: str, tmp_path: Path) -> None:

@@ -7,7 +7,7 @@ if the certificate holds by the gateway's own policy file.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable
+from collections.abc import AsyncIterator, Iterable
 from contextlib import suppress
 from typing import Annotated, Literal
 
@@ -17,18 +17,18 @@ from fastapi.responses import Response
 from comity.api.certificates.certifying import NoSuchMovement, certificate_of_entries, declarations_of
 from comity.api.gateway.access import Principal
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.feed import PAGE_MAX_ENTRIES
+from comity.api.gateway.feed import PAGE_MAX_ENTRIES, FeedEntry
 from comity.api.gateway.routes.common import AUTHENTICATION, NO_STORE, CallerDep, GatewayDep, problems
 from comity.api.gateway.routes.formats import preferred
 from comity.api.gateway.routes.subjects import MrnInPath, check_sees_movement
 from comity.api.problems import Problem
-from comity.contracts.documents.certificate import MAX_CERTIFICATE_ENTRIES, MEDIA_TYPE, SUFFIX, belongs
-from comity.contracts.escort.record import movement_key
+from comity.contracts.documents.certificate import MAX_CERTIFICATE_RECORD_BYTES, MEDIA_TYPE, SUFFIX
+from comity.contracts.documents.certificate_selection import StatementSelector
+from comity.contracts.escort.record import decode_movement, movement_key
 from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.state.status_proof import StatusProof, parse_status_proof
-from comity.ledger.statement import Statement
 from comity.ledger.tlog.checkpoint import parse_checkpoint
-from comity.ledger.tlog.entry import MAX_BLOCK_STATEMENTS
+from comity.ledger.tlog.entry import MAX_BLOCK_STATEMENTS, Genesis
 from comity.ledger.tlog.note import parse_note
 
 _STATEMENT_START = b"\xd2"
@@ -44,9 +44,8 @@ def _behind() -> Problem:
     return Problem("validators_unreachable", "the validator that answers is behind", retry_after_ms=1_000)
 
 
-async def _statements_about(gateway: Gateway, subject: str, size: int) -> dict[int, Statement]:
-    """Every statement about a subject among the first `size` entries."""
-    found: dict[int, Statement] = {}
+async def _statements_about(gateway: Gateway, subject: str, size: int) -> AsyncIterator[FeedEntry]:
+    """Yield every statement about a subject among the first `size` entries."""
     position = 0
     while position < size:
         page = await gateway.feed.page(position, subject)
@@ -54,9 +53,28 @@ async def _statements_about(gateway: Gateway, subject: str, size: int) -> dict[i
             raise _behind()
         for entry in page.entries:
             if entry.index < size and entry.statement.sub == subject:
-                found[entry.index] = entry.statement
+                yield entry
         position = page.next
-    return found
+
+
+async def _planned_declarations(gateway: Gateway, mrn: str, size: int) -> tuple[str, ...]:
+    async for entry in _statements_about(gateway, mrn, size):
+        with suppress(NoSuchMovement):
+            return declarations_of((entry.statement,), mrn)
+    raise Problem("not_found", f"nothing on the ledger plans movement {mrn}, as far as both authorities have cosigned")
+
+
+async def _feed(selector: StatementSelector, gateway: Gateway, subjects: Iterable[str], size: int) -> None:
+    """Give the selector the statements about all subjects in log order, with one page of each in memory."""
+    streams = [_statements_about(gateway, subject, size) for subject in subjects]
+    heads = {stream: entry for stream in streams if (entry := await anext(stream, None)) is not None}
+    while heads:
+        stream = min(heads, key=lambda each: heads[each].index)
+        entry = heads.pop(stream)
+        selector.add(entry.index, entry.statement)
+        await asyncio.sleep(0)  # a long history must not delay other requests
+        if (following := await anext(stream, None)) is not None:
+            heads[stream] = following
 
 
 async def _block_records(gateway: Gateway, indexes: Iterable[int], size: int) -> dict[int, bytes]:
@@ -100,28 +118,23 @@ async def _certificate(gateway: Gateway, caller: Principal, mrn: str, declaratio
     if not note:
         raise Problem("not_found", "no checkpoint has been cosigned by both authorities yet")
     size = parse_checkpoint(parse_note(note).text).size
-    statements = await _statements_about(gateway, mrn, size)
-    try:
-        ucrs = declarations_of(statements.values(), mrn)
-    except NoSuchMovement as error:
-        raise Problem("not_found", f"{error}, as far as both authorities have cosigned") from error
+    ucrs = await _planned_declarations(gateway, mrn, size)
     visible = [ucr for ucr in ucrs if declarations and await gateway.access.may_see_declaration(caller, ucr)]
-    for ucr in visible:
-        statements |= await _statements_about(gateway, ucr, size)
-    chosen = {index: each for index, each in sorted(statements.items()) if belongs(each, mrn, visible)}
-    if 2 * len(chosen) > MAX_CERTIFICATE_ENTRIES:
-        raise Problem("too_many", f"expected at most {MAX_CERTIFICATE_ENTRIES // 2} statements about {mrn}")
     genesis = await gateway.pool.entries(0, 1)
     if not genesis.entries:
         raise _behind()
-    entries = {0: genesis.entries[0].raw, **{index: each.raw for index, each in chosen.items()}}
-    entries |= await _block_records(gateway, chosen, size)
-    record = None
-    if standing is not None and standing.value is not None:
-        record = standing.value, standing.state_proof.encode()
+    entries = {0: genesis.entries[0].raw}
+    record = movement = None
+    if standing is not None and standing.value is not None and len(standing.value) <= MAX_CERTIFICATE_RECORD_BYTES:
+        record, movement = (standing.value, standing.state_proof.encode()), decode_movement(standing.value)
         entries[size - 1] = standing.block.encode()
     try:
-        return await certificate_of_entries(mrn, note, size, entries, gateway.pool.tile, record)
+        selector = StatementSelector(mrn, visible, Genesis.decode(entries[0]), size)
+        await _feed(selector, gateway, (mrn, *visible), size)
+        selection = await asyncio.to_thread(selector.select, movement)
+        entries |= {each.index: each.statement.raw for each in selection.statements}
+        entries |= await _block_records(gateway, (each.index for each in selection.statements), size)
+        return await certificate_of_entries(mrn, note, size, entries, gateway.pool.tile, record, selection.abridgement)
     except (Malformed, Misuse) as error:
         raise _behind() from error
 
@@ -135,7 +148,8 @@ async def _certificate(gateway: Gateway, caller: Principal, mrn: str, declaratio
         "and about those of its declarations that the caller may see, proven under the newest final "
         "checkpoint. `comity verify` verifies it offline (docs/proofs.md). If possible, it has the "
         "movement's record with its proof: the record shows whether a statement of the movement is missing,"
-        " but not what became of the declarations. With `Accept: application/pdf`: the same certificate to print, in "
+        " but not what became of the declarations. If the statements do not fit, it is abridged and says what it "
+        "omits. With `Accept: application/pdf`: the same certificate to print, in "
         "one language or two, if this gateway prints and the certificate holds by its policy file."
     ),
     response_class=Response,
@@ -153,7 +167,6 @@ async def _certificate(gateway: Gateway, caller: Principal, mrn: str, declaratio
             *AUTHENTICATION,
             "not_found",
             "not_printed",
-            "too_many",
             "validators_unreachable",
         ),
     },

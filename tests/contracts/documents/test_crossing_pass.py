@@ -84,6 +84,14 @@ def test_dangerous_goods_are_the_first_thing_that_a_gate_reads() -> None:
     assert said.summary.startswith("DANGEROUS GOODS: UN 1202 (3, III), UN 1203 (3); compare: vehicle")
 
 
+def test_a_pass_whose_list_of_dangerous_goods_is_full_says_that_there_may_be_more() -> None:
+    for count, warned in ((crossing_pass.MAX_DANGERS - 1, False), (crossing_pass.MAX_DANGERS, True)):
+        facts = replace(FACTS, dangerous=tuple((str(1000 + number), "3", "III") for number in range(count)))
+        said = check_pass(signed(facts).encode(), Context(corridor.policy_text("kz"), AT_S))
+        assert said.holds
+        assert any("further dangerous goods" in line for line in said.not_checked) is warned
+
+
 def test_a_driver_whose_vehicle_has_no_computer_shows_a_pass_for_which_the_carrier_answers() -> None:
     ledger = c.to_declaration(today.ledger(), "recognise")
     manned = {name: value for name, value in c.plan(manned=True, vehicle="KZ/123ABC02").items() if name != "truck"}

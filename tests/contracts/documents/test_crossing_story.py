@@ -9,7 +9,9 @@ from typing import Any
 
 import pytest
 
-from comity.contracts.documents.crossing_story import Story, told_in_a_certificate
+from comity.contracts.documents import certificate_selection
+from comity.contracts.documents.certificate_check import differences
+from comity.contracts.documents.crossing_story import Story, tell, told_in_a_certificate
 from comity.contracts.escort import record as m
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.errors import Untrue
@@ -221,6 +223,31 @@ def test_a_movement_that_was_sent_another_way_is_told_over_its_new_posts_until_t
     telling.must("escort.undo", "kz-kgd/officer", c.MRN, wrong)
     assert telling.story().plan["entry_post"] == "CNBKT"
     same(telling.story(), telling.ledger.movement(c.MRN))
+
+
+@pytest.mark.parametrize("seed", range(12))
+def test_an_abridged_story_ends_where_the_record_is_whichever_way_the_movement_went(seed, monkeypatch) -> None:
+    monkeypatch.setattr(certificate_selection, "SAMPLES_AT_EACH_END", 1)
+    rng = random.Random(seed)
+    telling = Telling(3).declared()
+    for _, event, iss, payload in c.ESCORT_STEPS[:4]:
+        telling.must(f"escort.{event}", iss, c.MRN, payload)
+    for _ in range(400):
+        kind, iss, payload = _random_event(telling, rng)
+        if payload.get("code") != "goods_destroyed" and kind not in ("escort.abort", "escort.turn_back"):
+            telling.send(kind, iss, c.MRN, dict(payload))
+    selector = certificate_selection.StatementSelector(c.MRN, (c.UCR,), c.genesis(), 1000)
+    for index, (_, statement) in enumerate(telling.accepted):
+        selector.add(index, statement)
+    selector._all = None  # as if they had not fitted
+    selection = selector.select()
+    abridgement = selection.abridgement
+    rows = ((each.index, 0, each.statement, authority_of(each.statement.iss)) for each in selection.statements)
+    story = tell(c.MRN, rows, abridgement.listed)
+    assert abridgement.count() > 0
+    assert not abridgement.is_partial
+    incidents = len(story.incidents) + abridgement.count("escort.incident")
+    assert differences(story, telling.ledger.movement(c.MRN), incidents) == {}
 
 
 def happy() -> list[Accepted]:
