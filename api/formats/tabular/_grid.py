@@ -1,0 +1,86 @@
+"""The cells of a sheet, whether it came from a workbook or from CSV, and the limits on their number."""
+
+from __future__ import annotations
+
+import enum
+from dataclasses import dataclass, field
+
+from comity.api.formats.errors import FormatError
+from comity.api.formats.report import Report, Value
+
+MAX_CELLS = 100_000  # that are not empty, in all sheets together
+
+
+class Kind(enum.Enum):
+    """What the file says that a cell is. CSV says nothing, so its cells are UNTYPED."""
+
+    UNTYPED = enum.auto()
+    TEXT = enum.auto()
+    NUMBER = enum.auto()
+    DATE = enum.auto()
+    ERROR = enum.auto()
+    FORMULA = enum.auto()  # whose result was not saved
+
+
+@dataclass(slots=True, eq=False)
+class Cell:
+    """A cell that is not empty. Rows and columns count from 1. A merged cell extends to `last_row`, `last_column`."""
+
+    row: int
+    column: int
+    kind: Kind
+    value: Value
+    number_format: str = ""
+    last_row: int = 0
+    last_column: int = 0
+
+    @property
+    def text(self) -> str:
+        return self.value.text
+
+    @property
+    def is_broken(self) -> bool:
+        return self.kind in (Kind.ERROR, Kind.FORMULA)
+
+
+@dataclass(slots=True)
+class Sheet:
+    """Cells by row and column. Each is registered in the report when it is added. CSV has one sheet without a name."""
+
+    name: str
+    report: Report
+    hidden: bool = False
+    rows: dict[int, dict[int, Cell]] = field(default_factory=dict)
+    hidden_rows: set[int] = field(default_factory=set)
+    widths: dict[int, int] = field(default_factory=dict)  # CSV only: how many fields each row has
+
+    def add(self, row: int, column: int, text: str, kind: Kind, number_format: str = "") -> None:
+        if not text.strip():
+            return
+        if len(self.report.values) >= MAX_CELLS:
+            raise FormatError("too_many", f"expected at most {MAX_CELLS} cells that are not empty")
+        value = self.report.add(self.place(row, column), row, text)
+        self.rows.setdefault(row, {})[column] = Cell(row, column, kind, value, number_format)
+
+    def place(self, row: int, column: int) -> str:
+        """Name a cell as a spreadsheet does: `Invoice!C7`."""
+        return f"{self.name}{'!' if self.name else ''}{column_letters(column)}{row}"
+
+    def skip_row(self, row: int, why: str) -> None:
+        for cell in self.rows[row].values():
+            cell.value.skip(why)
+
+
+def column_letters(column: int) -> str:
+    letters = ""
+    while column:
+        column, rest = divmod(column - 1, 26)
+        letters = chr(ord("A") + rest) + letters
+    return letters
+
+
+def column_number(letters: str) -> int:
+    number = 0
+    for letter in letters:
+        number = number * 26 + ord(letter) - ord("A") + 1
+    return number

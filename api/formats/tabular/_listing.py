@@ -1,0 +1,343 @@
+"""Reads the values of one goods table: a line for each item, and the sums of its columns."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from decimal import Decimal
+from typing import Any
+
+from comity.api.formats.codes import CodeTables
+from comity.api.formats.errors import FormatError
+from comity.api.formats.model import MAX_ITEMS, Money, Quantity
+from comity.api.formats.tabular import _vocabulary as words
+from comity.api.formats.tabular._grid import Cell, Kind
+from comity.api.formats.tabular._headings import Table
+from comity.api.formats.tabular._mapping import SUMMED, ColumnMapping, lookup_key
+from comity.api.formats.tabular._numbers import decimal_mark, read_code, read_number, require_value
+from comity.api.formats.tabular._rows import Role, Row, sort_rows
+from comity.api.formats.tabular._totals import ColumnSum
+from comity.ledger.by_hand.text import NotUnderstood
+
+# The field of `model.Item` that each column goes into. `Declaration` has the same names for the sums.
+FIELDS = {
+    "description": "description",
+    "specification": "specification",
+    "tariff_code": "hs",
+    "origin": "origin",
+    "quantity": "quantities",
+    "net_mass": "net_mass_kg",
+    "gross_mass": "gross_mass_kg",
+    "packages": "packages",
+    "value": "value",
+}
+_MASSES = ("net_mass", "gross_mass")
+# Text in a number format: `0.00 "kg"`, `[$USD] 0.00`, `\$0.00`. `[$-409]` only names a locale.
+_FORMAT_LITERAL = re.compile(r'"([^"]*)"|\[\$([^\]-]*)[^\]]*\]|([$¥￥€₸₽])')
+
+
+class _MissingUnit(NotUnderstood):
+    """A figure has no unit. This is reported once for its column."""
+
+
+@dataclass(slots=True)
+class Line:
+    """One item: its values by column, each ready for its field of the model."""
+
+    row: Row
+    table: Table
+    values: dict[str, Any] = field(default_factory=dict)
+
+    def text(self, name: str) -> str:
+        return "; ".join(dict.fromkeys(cell.text for cell in self.row.cells.get(name, ())))
+
+    def place(self, name: str) -> str:
+        """Name the cell of this column, or that of the description if the table has no such column."""
+        columns = self.table.columns.get(name) or self.table.columns["description"]
+        return self.table.sheet.place(self.row.number, columns[0])
+
+
+@dataclass(slots=True)
+class Listing:
+    lines: list[Line]
+    totals: dict[str, Any]
+
+
+def read_listing(table: Table, mapping: ColumnMapping, tables: CodeTables) -> Listing:
+    return _TableReader(table, mapping, tables).read()
+
+
+class _TableReader:
+    def __init__(self, table: Table, mapping: ColumnMapping, tables: CodeTables) -> None:
+        self._table = table
+        self._mapping = mapping
+        self._tables = tables
+        self._report = table.sheet.report
+        self._rows = list(sort_rows(table, mapping))
+        figures = (cell for row in self._rows for name in (*SUMMED, "unit_price") for cell in row.cells.get(name, ()))
+        self._mark = mapping.decimal or decimal_mark(figures)
+        self._sums = {name: ColumnSum(FIELDS[name]) for name in SUMMED}
+        self._currencies: set[str] = set()
+        self._without_unit: set[str] = set()
+        self._labelled_currency = self._find_currency_label()
+        self._findings: dict[str, list[str]] = {}  # a warning, and the cells that it is about
+
+    def read(self) -> Listing:
+        items = sum(row.role is Role.ITEM for row in self._rows)
+        if items > MAX_ITEMS:
+            message = f"expected at most {MAX_ITEMS} items, got {items}: split the list"
+            raise FormatError("too_many", message, where=self._table.sheet.name)
+        lines: list[Line] = []
+        for row in self._rows:
+            if row.role is Role.ITEM:
+                lines.append(self._item(row, f"items[{len(lines)}]"))
+            else:
+                self._total_or_charge(row)
+        totals = {name: total for name in SUMMED[1:] if (total := self._total(name, lines)) is not None}
+        for message, places in self._findings.items():
+            more = f" and {len(places) - 3} more" if len(places) > 3 else ""
+            self._report.warn(f"{', '.join(places[:3])}{more}: {message}")
+        return Listing(lines, totals)
+
+    def _warn(self, place: str, message: str) -> None:
+        self._findings.setdefault(message, []).append(place)
+
+    def _item(self, row: Row, item: str) -> Line:
+        line = Line(row, self._table)
+        self._check_width(row)
+        if row.number in self._table.sheet.hidden_rows:
+            self._warn(
+                line.place("description"), "the row is hidden, but is read; list it in skip_rows to leave it out"
+            )
+        readers: dict[str, Callable[[Line, str, str], Any]] = {
+            "description": self._text,
+            "specification": self._text,
+            "tariff_code": self._code,
+            "origin": self._country,
+        }
+        for name, target in FIELDS.items():
+            cell, to = row.cell(name), f"{item}.{target}"
+            if cell is None:
+                continue
+            try:
+                value = readers.get(name, self._figure)(line, name, to)
+            except NotUnderstood as error:
+                self._fault(cell, name, to, error)
+            else:
+                if value is not None:
+                    line.values[name] = value
+        self._check_price(line, f"{item}.value")
+        return line
+
+    def _fault(self, cell: Cell, name: str, to: str, error: NotUnderstood) -> None:
+        if isinstance(error, _MissingUnit) and name in self._without_unit:
+            cell.value.skip(error.message)
+        else:
+            # A missing unit concerns the whole column, so replacing one item's field does not resolve it.
+            cell.value.fault("" if isinstance(error, _MissingUnit) else to, error.message)
+        if isinstance(error, _MissingUnit):
+            self._without_unit.add(name)
+        if name in self._sums:
+            self._sums[name].is_readable = False
+
+    def _check_width(self, row: Row) -> None:
+        """In CSV, a separator inside a value shifts every later value into the wrong column."""
+        sheet = self._table.sheet
+        expected = max((sheet.widths.get(each, 0) for each in self._table.heading_rows), default=0)
+        got = sheet.widths.get(row.number, 0)
+        last_read = max(max(columns) for columns in self._table.columns.values())
+        if expected and (max(sheet.rows[row.number]) > expected or got < last_read):
+            advice = "put values that contain the separator in quotation marks, and check that the file is complete"
+            message = f"expected {expected} fields as in the headings, got {got}: {advice}"
+            self._report.problem(message, path=f"row {row.number}", line=row.number)
+
+    def _text(self, line: Line, name: str, to: str) -> str:
+        for cell in line.row.cells[name]:
+            require_value(cell)
+            cell.value.take(to)
+        return line.text(name)
+
+    def _code(self, line: Line, name: str, to: str) -> str:
+        cell = line.row.cells[name][0]
+        code, restored = read_code(cell)
+        if restored and cell.number_format.count("0") != len(code):
+            self._warn(cell.value.path, "the tariff code was saved as a number: its leading zero is restored")
+        cell.value.take(to)
+        return code
+
+    def _country(self, line: Line, name: str, to: str) -> str:
+        text = self._text(line, name, to)
+        text = self._mapping.countries.get(lookup_key(text), text)
+        country = self._tables.get("sheet-countries").to_standard(lookup_key(text))
+        if not country and not re.fullmatch("[A-Za-z]{2}", text):
+            advice = "write its two-letter code, or add it to [countries] in the mapping"
+            raise NotUnderstood(f"expected a country, got {text!r:.40}: {advice}")
+        return country or text.upper()
+
+    def _figure(self, line: Line, name: str, to: str) -> Any:
+        """Read a quantity, mass, number of packages or value. One that several items share counts once, in the sum."""
+        cell = line.row.cells[name][0]
+        if cell.row != line.row.number:
+            return None
+        number, unit = self._number(line.row, name, to)
+        self._sums[name].add_item(number)
+        if name == "value":
+            self._currencies.add(unit)
+        if cell.last_row > cell.row and self._is_shared(cell):
+            cell.value.derive(FIELDS[name], "shared by several items")
+            where = "it is not carried" if name == "quantity" else "it counts in the total only"
+            self._warn(cell.value.path, f"several items share this merged cell, so {where}")
+            return None
+        cell.value.take(to)
+        return _converted(name, number, unit)
+
+    def _is_shared(self, cell: Cell) -> bool:
+        return any(cell.row < row.number <= cell.last_row for row in self._rows if row.role is Role.ITEM)
+
+    def _number(self, row: Row, name: str, to: str) -> tuple[Decimal, str]:
+        """Return a figure and its unit or currency. Masses are in kilograms."""
+        cell = row.cells[name][0]
+        number, written = read_number(cell, self._mark)
+        if name in _MASSES:
+            return number * words.KILOGRAMS[self._mass_unit(cell, written)], "kg"
+        if row.role is not Role.ITEM:
+            return number, ""
+        if name == "value":
+            return number, self._currency(row, cell, written, to)
+        if name == "quantity":
+            return number, self._unit(row, cell, written, to)
+        if number != number.to_integral_value() or re.search(r"\d", written):
+            raise NotUnderstood(f"expected a whole number of packages, got {cell.text!r:.40}")
+        return number, ""
+
+    def _stated(self, cell: Cell, find: Callable[[str], set[str]]) -> set[str]:
+        """Return the units or currencies that a cell's number format and its heading name."""
+        literals = " ".join("".join(found) for found in _FORMAT_LITERAL.findall(cell.number_format))
+        return (find(literals) if cell.kind is Kind.NUMBER else set()) | find(self._table.heading(cell.column))
+
+    def _mass_unit(self, cell: Cell, written: str) -> str:
+        if written and not words.as_mass_unit(written):
+            raise NotUnderstood(f"expected a mass such as 1234.5 or 1234.5 kg, got {cell.text!r:.40}")
+        units = {words.as_mass_unit(written)} if written else self._stated(cell, words.mass_units_in)
+        return _only(units, self._mapping.mass_unit, "unit of mass", 'mass_unit = "kg"')
+
+    def _currency(self, row: Row, cell: Cell, written: str, to: str) -> str:
+        if written and not words.as_currency(written):
+            raise NotUnderstood(f"expected an amount such as 1234.50 or 1234.50 USD, got {cell.text!r:.40}")
+        found = words.currencies_in(written) | self._stated(cell, words.currencies_in)
+        if own := row.cell("currency"):
+            code = words.as_currency(own.text) or own.text.upper()
+            if not re.fullmatch("[A-Z]{3}", code):
+                raise NotUnderstood(f"expected a currency such as USD in {own.value.path}, got {own.text!r:.40}")
+            own.value.take(to)
+            found.add(code)
+        if not found and (price := row.cell("unit_price")):
+            found = self._stated(price, words.currencies_in)
+        return _only(found or self._labelled_currency, self._mapping.currency, "currency", 'currency = "USD"')
+
+    def _find_currency_label(self) -> set[str]:
+        """Return the currencies named above the table, as `Currency: USD` in one cell or in two."""
+        found = set()
+        for number, cells in self._table.sheet.rows.items():
+            if number >= min(self._table.heading_rows, default=0):
+                continue
+            row = list(cells.values())
+            for cell, following in zip(row, [*row[1:], None], strict=True):
+                label, _, rest = cell.text.replace("：", ":").partition(":")
+                source = cell if rest or following is None else following
+                currency = words.as_currency(rest or source.text)
+                if currency and (words.column_of((label,)) or ("",))[0] == "currency":
+                    source.value.derive("value", "the currency")
+                    found.add(currency)
+        return found
+
+    def _unit(self, row: Row, cell: Cell, written: str, to: str) -> str:
+        own = row.cell("unit")
+        texts = [text for text in (written, own.text if own else "") if text]
+        for text in texts:
+            if not self._unit_code(text):
+                advice = 'add it to [units] in the mapping, as "pcs" or as a code of UN/ECE Recommendation 20'
+                raise NotUnderstood(f"expected a known unit of the quantity, got {text!r:.40}: {advice}")
+        if own:
+            own.value.take(to)
+        in_heading = re.findall(r"[^\W_]+", self._table.heading(cell.column))[1:]
+        units = {code for text in texts or in_heading if (code := self._unit_code(text))}
+        return _only(units, self._unit_code(self._mapping.unit), "unit of the quantity", 'unit = "pcs"')
+
+    def _unit_code(self, text: str) -> str:
+        table, key = self._tables.get("sheet-units"), lookup_key(text)
+        stated = self._mapping.units.get(key) or self._mapping.units.get(key.replace(".", ""), "")
+        code = table.to_standard(lookup_key(stated or text).replace(".", ""))
+        return code or stated.upper() or (text if table.to_national(text) else "")
+
+    def _check_price(self, line: Line, to: str) -> None:
+        cell, quantity, value = line.row.cell("unit_price"), line.values.get("quantity"), line.values.get("value")
+        if cell is None or quantity is None or value is None:
+            return
+        try:
+            price, _ = read_number(cell, self._mark)
+        except NotUnderstood:
+            cell.value.skip("an unreadable unit price; the item's value is taken from its own column")
+            return
+        cell.value.derive(to, "compared with quantity and value")
+        # The price may have been rounded for display, and the value to the currency's smallest unit.
+        if abs(price * quantity.amount - value.amount) > quantity.amount * Decimal("0.005") + 1:
+            self._warn(line.place("value"), "the value is not the quantity times the unit price")
+
+    def _total_or_charge(self, row: Row) -> None:
+        self._table.sheet.skip_row(row.number, "in a total row" if row.role is Role.TOTAL else "a charge, not an item")
+        for name in SUMMED:
+            cell = row.cell(name)
+            if cell is None or cell.row != row.number or not (cell.is_broken or re.search(r"\d", cell.text)):
+                continue
+            try:
+                number, _ = self._number(row, name, "")
+            except NotUnderstood as error:
+                if self._sums[name].is_readable:
+                    self._warn(cell.value.path, f"this total is not checked: {error.message}")
+                continue
+            if row.role is Role.TOTAL:
+                self._sums[name].check_total(cell, number)
+            else:
+                self._sums[name].add_charge(number)
+                self._warn(cell.value.path, "this amount belongs to no item, and is not part of the declared value")
+
+    def _total(self, name: str, lines: list[Line]) -> Any:
+        """Return the sum of a column for the whole declaration, or None if it is not known."""
+        column = self._sums[name]
+        if not column.is_readable or (name == "value" and len(self._currencies) != 1):
+            return None
+        if not column.count:
+            return None if column.stated is None else _converted(name, column.stated, "")
+        empty = [line for line in lines if name not in line.row.cells]
+        for line in empty:
+            if name == "gross_mass" and not column.is_confirmed:
+                message = "expected a gross mass, as other items have one, or a total row that confirms their sum"
+                self._report.problem(message, FIELDS[name], line.place(name), line.row.number)
+            else:
+                self._warn(
+                    line.place(name), "the cell is empty: check whether the figure above it covers this item too"
+                )
+        if empty and not column.is_confirmed:
+            return None
+        return _converted(name, column.sum, next(iter(self._currencies), ""))
+
+
+def _converted(name: str, number: Decimal, unit: str) -> Any:
+    if name == "value":
+        return Money(number, unit)
+    if name == "quantity":
+        return Quantity(number, unit, "commercial")
+    return int(number) if name == "packages" else number
+
+
+def _only(found: set[str], default: str, what: str, setting: str) -> str:
+    """Return the one unit that the file names. The mapping's applies only where the file names none, or several."""
+    if len(found) == 1:
+        return next(iter(found))
+    if default and (not found or default in found):
+        return default
+    if found:
+        raise NotUnderstood(f"expected one {what}, got {' and '.join(sorted(found))}")
+    raise _MissingUnit(f"expected a {what}, got none: name it in the heading, or set {setting} in a mapping")

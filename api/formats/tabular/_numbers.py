@@ -1,0 +1,105 @@
+"""Reads numbers and tariff codes as people and spreadsheets spell them. Raises NotUnderstood instead of guessing."""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+from collections.abc import Iterable
+from decimal import Decimal
+
+from comity.api.formats.tabular._grid import Cell, Kind
+from comity.ledger.by_hand.codes import code_digits, plainly
+from comity.ledger.by_hand.text import NotUnderstood
+
+MAX_WHOLE_DIGITS = 15
+# Thirteen digits are China's ten and its CIQ code.
+CODE_LENGTHS = (6, 8, 10, 13)
+# The last heading of each chapter of the Harmonized System 2022 that begins with a zero.
+_LAST_HEADINGS = dict(zip("123456789", (6, 10, 9, 10, 11, 4, 14, 14, 10), strict=True))
+
+_AFFIXED = re.compile(r"'?([^\d.,(+−-]*)\+?([.,]?\d(?:[\d.,'’ ]*\d)?)(|\D.*)", re.ASCII)
+_SPELLINGS = {
+    mark: re.compile(rf"(\d*|[1-9]\d{{0,2}}([{other} '’])\d{{3}}(?:\2\d{{3}})*)(?:[{mark}](\d+))?", re.ASCII)
+    for mark, other in (".,", ",.")
+}
+_PLACEHOLDERS = frozenset(("-", "--", "–", "—", "/", "\\", "n/a", "нет", "无"))
+
+
+def is_placeholder(text: str) -> bool:
+    """Whether the text only says that there is no value."""
+    return text.casefold() in _PLACEHOLDERS
+
+
+def split_number(text: str) -> tuple[str, str] | None:
+    """Split `$1,200.50` or `25 kg` into the digits and the unit. Return None if the text has another shape."""
+    found = _AFFIXED.fullmatch(unicodedata.normalize("NFKC", text[:80]))
+    return (found[2], f"{found[1]} {found[3]}".strip()) if found and len(text) <= 80 else None
+
+
+def _readings(digits: str) -> dict[str, Decimal]:
+    """Return the value under each decimal mark with which the spelling is valid."""
+    return {
+        mark: Decimal(re.sub(r"\D", "", found[1]) + (f".{found[3]}" if found[3] else ""))
+        for mark, pattern in _SPELLINGS.items()
+        if (found := pattern.fullmatch(digits))
+    }
+
+
+def decimal_mark(cells: Iterable[Cell]) -> str:
+    """Return the decimal mark if the unambiguous numbers among these cells all use the same one."""
+    marks: set[str] = set()
+    for cell in cells:
+        if cell.kind in (Kind.TEXT, Kind.UNTYPED) and not cell.text.isdigit() and (parts := split_number(cell.text)):
+            readings = _readings(parts[0])
+            if len(readings) == 1:
+                marks.update(readings)
+    return marks.pop() if len(marks) == 1 else ""
+
+
+def require_value(cell: Cell) -> None:
+    """Refuse a cell that has an error or a formula in the place of its value."""
+    if cell.kind is Kind.ERROR:
+        raise NotUnderstood(f"expected a value, got the error {cell.text:.20}: repair the formula")
+    if cell.kind is Kind.FORMULA:
+        advice = "open the file in a spreadsheet program and save it, so that the result is stored"
+        raise NotUnderstood(f"expected a value, got the formula {cell.text!r:.40} without a result: {advice}")
+
+
+def read_number(cell: Cell, mark: str) -> tuple[Decimal, str]:
+    """Return a number that is not negative, and the unit written beside it. `mark` decides what `1,234` means."""
+    require_value(cell)
+    if cell.kind is Kind.DATE:
+        raise NotUnderstood(
+            f"expected a number, got the date {cell.text}: format the cell as a number and type it again"
+        )
+    parts = split_number(cell.text)
+    readings = _readings(parts[0]) if parts else {}
+    if parts is None or not readings:
+        raise NotUnderstood(f"expected a number that is not negative, such as 1234.5, got {cell.text!r:.40}")
+    if cell.kind is Kind.NUMBER:
+        mark = "."
+    if len(set(readings.values())) > 1 and not mark:
+        low, high = sorted(readings.values())
+        advice = 'set decimal = "." or decimal = "," in the mapping'
+        raise NotUnderstood(f"{cell.text!r:.40} is ambiguous: it can mean {high} or {low.normalize():f}; {advice}")
+    if mark and mark not in readings:
+        raise NotUnderstood(f"expected the decimal mark {mark!r}, as the mapping says, got {cell.text!r:.40}")
+    number = readings[mark] if mark else next(iter(readings.values()))
+    if number.adjusted() >= MAX_WHOLE_DIGITS:
+        raise NotUnderstood(f"expected a number of at most {MAX_WHOLE_DIGITS} digits, got {cell.text!r:.40}")
+    return number, parts[1]
+
+
+def read_code(cell: Cell) -> tuple[str, bool]:
+    """Return the digits of a tariff code, and whether a leading zero had to be restored."""
+    require_value(cell)
+    if cell.kind is Kind.DATE:
+        raise NotUnderstood(f"expected a tariff code, got the date {cell.text}: format the column as text")
+    text = re.sub(r"(?<=\d{5})[.,]0+$", "", plainly(cell.text))  # data tools write whole numbers as 1001990000.0
+    typed_as_text = cell.kind is Kind.TEXT or " " in cell.text
+    if not typed_as_text and len(text) + 1 in CODE_LENGTHS and text.isascii() and text.isdigit():
+        # A number cannot keep its leading zero. Without such a heading, a digit is missing somewhere else.
+        if not 1 <= int(text[1:3]) <= _LAST_HEADINGS.get(text[0], 0):
+            raise NotUnderstood(f"expected a tariff code of 6, 8 or 10 digits, got {len(text)}: {text}")
+        return f"0{text}", True
+    return code_digits(text, CODE_LENGTHS), False

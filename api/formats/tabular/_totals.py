@@ -1,0 +1,65 @@
+"""Adds up a column, and checks its total rows against the items."""
+
+from __future__ import annotations
+
+from decimal import Decimal
+
+from comity.api.formats.model import plain
+from comity.api.formats.tabular._grid import Cell
+
+_MAX_ROUNDING_SHARE = Decimal("0.001")
+
+
+def _half_unit(number: Decimal) -> Decimal:
+    """Return half a unit of the last digit that is written."""
+    return Decimal(5).scaleb(int(number.as_tuple().exponent) - 1)
+
+
+class ColumnSum:
+    """Receives the figures of one column from top to bottom. `to` is the field that the sum goes into."""
+
+    def __init__(self, to: str) -> None:
+        self.to = to
+        self.sum = Decimal(0)
+        self.count = 0
+        self.is_readable = True  # false once an item's figure could not be read
+        self.is_confirmed = False  # a total below the last item equals the sum
+        self.stated: Decimal | None = None  # a total of a column in which no item has a figure
+        self._sum_at_last_total = Decimal(0)
+        self._totals = self._charges = Decimal(0)
+        self._half_unit = Decimal("0.5")
+
+    def add_item(self, number: Decimal) -> None:
+        self.sum += number
+        self.count += 1
+        self.is_confirmed = False
+        self._half_unit = min(self._half_unit, _half_unit(number))
+
+    def add_charge(self, number: Decimal) -> None:
+        self._charges += number
+
+    def check_total(self, cell: Cell, total: Decimal) -> None:
+        """Accept a subtotal or a grand total. Record a problem if the figure is neither."""
+        value = cell.value
+        since_last_total, earlier_totals = self.sum - self._sum_at_last_total, self._totals
+        self._sum_at_last_total, self._totals = self.sum, self._totals + total
+        if not self.is_readable:
+            value.skip("a total that cannot be checked, because an item's figure is unreadable")
+        elif not self.count:
+            self.stated = total
+            value.take(self.to)
+        elif any(self._equal(total, each) for each in (self.sum, since_last_total, self.sum + self._charges)):
+            self.is_confirmed = self.is_confirmed or self._equal(total, self.sum)
+            value.derive(self.to, "a total, which agrees with the items")
+        elif self._equal(total, self.sum + earlier_totals):
+            value.skip("a total that also adds up the totals above it")
+            message = f"the total {cell.text} also adds up the totals above it; the items' {plain(self.sum)} is used"
+            value.report.warn(f"{value.path}: {message}")
+        else:
+            advice = f"correct it, describe the item if the row is one, or add skip_rows = [{cell.row}] to the mapping"
+            value.fault("", f"expected the total of the items above, {plain(self.sum)}, got {plain(total)}: {advice}")
+
+    def _equal(self, total: Decimal, expected: Decimal) -> bool:
+        # CSV has the figures as displayed, so the items and the total were each rounded.
+        of_items = self.count * self._half_unit if self._half_unit < Decimal("0.5") else 0
+        return abs(total - expected) <= _half_unit(total) + min(of_items, total * _MAX_ROUNDING_SHARE)

@@ -1,0 +1,178 @@
+"""Reads the cells of an `.xlsx` workbook with openpyxl, within limits.
+
+`openpyxl.load_workbook` creates a cell for every position of a merged range and of the gaps between cells, so a tiny
+file could fill the memory. It also shows either a formula or its result, never that the result is missing. This module
+therefore drives openpyxl's parsers itself. They yield only the cells that the file has.
+"""
+
+from __future__ import annotations
+
+import re
+import warnings
+from collections.abc import Iterator
+from contextlib import suppress
+from decimal import Decimal
+from io import BytesIO
+from typing import IO, Any
+from xml.parsers import expat
+from zipfile import ZIP_DEFLATED, ZIP_STORED, ZipFile
+
+from openpyxl.reader.excel import ExcelReader
+from openpyxl.styles.numbers import BUILTIN_FORMATS, is_date_format
+from openpyxl.utils.escape import unescape
+from openpyxl.worksheet._reader import FORMULA_TAG, VALUE_TAG, WorkSheetParser
+from openpyxl.xml.constants import ARC_STYLE
+from openpyxl.xml.functions import fromstring
+
+from comity.api.formats.errors import FormatError
+from comity.api.formats.model import plain
+from comity.api.formats.report import Report
+from comity.api.formats.tabular._grid import Kind, Sheet
+
+MAX_PARTS = 2_000
+MAX_SHEETS = 50
+MAX_UNPACKED_BYTES = 32 * 1024 * 1024  # of the parts that are read; pictures are not
+MAX_TAGS = 600_000
+MAX_COMPRESSION_RATIO = 200
+_RATIO_FROM_BYTES = 1024 * 1024
+_TRIM = "copy the goods table into a new workbook"
+# Date formats that Chinese versions of Excel have built in, and openpyxl does not know.
+_CHINESE_DATE_FORMATS = frozenset((*range(27, 37), *range(50, 59)))
+_EXCEL_DIGITS = 15
+_SURROGATE = re.compile("[\ud800-\udfff]")
+
+
+def read_sheets(data: bytes, report: Report) -> list[Sheet]:
+    """Return every worksheet. Raise FormatError if the workbook is damaged or exceeds a limit."""
+    # A central directory is parsed whole, so count its entries first.
+    if data.count(b"PK\x01\x02") > MAX_PARTS:
+        raise FormatError("too_many", f"the workbook has too many parts: expected at most {MAX_PARTS}; {_TRIM}")
+    try:
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore")  # about styles and extensions, which are not read
+            return list(_sheets(data, report))
+    except FormatError:
+        raise
+    except Exception as error:  # zipfile and openpyxl have no common error type for damaged input
+        message = f"the workbook is damaged: open it and save it again as .xlsx ({str(error) or repr(error):.120})"
+        raise FormatError("malformed", message) from error
+
+
+class _LimitedArchive:
+    """Stands in for openpyxl's ZipFile, and checks each part before a parser sees it."""
+
+    def __init__(self, archive: ZipFile) -> None:
+        self._archive = archive
+        # 1C writes `SharedStrings.xml` and refers to it as `sharedStrings.xml`. Excel ignores the case too.
+        self._parts = {info.filename.lower(): info for info in archive.infolist()}
+        self._bytes = self._tags = 0
+
+    def has(self, name: str) -> bool:
+        return name.lower() in self._parts
+
+    def open(self, name: str) -> IO[bytes]:
+        return BytesIO(self.read(name))
+
+    def read(self, name: str) -> bytes:
+        info = self._parts[name.lower()]
+        if info.flag_bits & 1 or info.compress_type not in (ZIP_STORED, ZIP_DEFLATED):
+            raise FormatError("unsupported_format", "is encrypted or packed unusually: save it without a password")
+        self._bytes += info.file_size
+        if self._bytes > MAX_UNPACKED_BYTES:
+            raise FormatError("too_large", f"expected at most {MAX_UNPACKED_BYTES} bytes when unpacked; {_TRIM}")
+        if info.file_size > max(_RATIO_FROM_BYTES, info.compress_size * MAX_COMPRESSION_RATIO):
+            message = f"is compressed too highly: expected at most {MAX_COMPRESSION_RATIO} to 1; {_TRIM}"
+            raise FormatError("too_large", message, where=name)
+        with self._archive.open(info) as part:
+            data = part.read(info.file_size)  # bounded, even if the stated size is false
+        self._tags += data.count(b"<")
+        if self._tags > MAX_TAGS:
+            raise FormatError("too_many", f"expected at most {MAX_TAGS} XML tags in the workbook; {_TRIM}")
+        _refuse_doctype(name, data)
+        return data
+
+
+class _RootReached(Exception):
+    """Ends the parsing of an XML prolog."""
+
+
+def _refuse_doctype(name: str, data: bytes) -> None:
+    def doctype(*_: object) -> None:
+        raise FormatError("doctype", "expected no DOCTYPE or entities, which Excel never writes", where=name)
+
+    def root(*_: object) -> None:
+        raise _RootReached
+
+    parser = expat.ParserCreate()
+    parser.StartDoctypeDeclHandler, parser.StartElementHandler = doctype, root
+    with suppress(_RootReached):
+        parser.Parse(data, True)
+
+
+class _SheetParser(WorkSheetParser):
+    """Also marks formulas whose result was not saved."""
+
+    def parse_cell(self, element: Any) -> Any:
+        cell: Any = super().parse_cell(element)
+        if cell["value"] is None and (formula := element.find(FORMULA_TAG)) is not None:
+            gave_empty_text = element.get("t") == "str" and element.find(VALUE_TAG) is not None
+            if not gave_empty_text:
+                cell.update(data_type="f", value=f"={formula.text or ''}")
+        return cell
+
+
+def _sheets(data: bytes, report: Report) -> Iterator[Sheet]:
+    reader: Any = ExcelReader(BytesIO(data), read_only=True, data_only=True, keep_links=False)
+    archive = reader.archive = _LimitedArchive(reader.archive)
+    if archive.has("xl/workbook.bin"):
+        raise FormatError("unsupported_format", "save it as .xlsx or CSV", found="binary Excel workbook (.xlsb)")
+    reader.read_manifest()
+    reader.read_workbook()
+    found = [(entry, link) for entry, link in reader.parser.find_sheets() if link.Type.endswith("/worksheet")]
+    if not found:
+        raise FormatError("unsupported_format", "has no readable sheet: save it as an ordinary .xlsx, not as Strict")
+    if len(found) > MAX_SHEETS:
+        raise FormatError("too_many", f"expected at most {MAX_SHEETS} sheets, got {len(found)}; {_TRIM}")
+    sources = [archive.open(link.target) for _, link in found]  # every limit is checked before the slow part
+    formats = _number_formats(archive)
+    dates = {style for style, code in formats.items() if is_date_format(code)}
+    reader.read_strings()
+    for (entry, _), source in zip(found, sources, strict=True):
+        sheet = Sheet(" ".join(entry.name.split()), report, hidden=entry.state != "visible")
+        parser = _SheetParser(source, reader.shared_strings, True, reader.wb.epoch, dates)
+        _fill(sheet, parser, formats)
+        yield sheet
+
+
+def _number_formats(archive: _LimitedArchive) -> dict[int, str]:
+    """Return the number format of each cell style. The rest of the styles is often invalid, and is not needed."""
+    if not archive.has(ARC_STYLE):
+        return {}
+    root = fromstring(archive.read(ARC_STYLE))
+    codes = dict.fromkeys(_CHINESE_DATE_FORMATS, "yyyy-mm-dd") | BUILTIN_FORMATS
+    for each in root.iterfind("{*}numFmts/{*}numFmt"):
+        codes[int(each.get("numFmtId", 0))] = each.get("formatCode", "")[:255]
+    styles = root.iterfind("{*}cellXfs/{*}xf")
+    return {number: codes.get(int(style.get("numFmtId", 0)), "") for number, style in enumerate(styles)}
+
+
+def _fill(sheet: Sheet, parser: Any, formats: dict[int, str]) -> None:
+    for _, cells in parser.parse():
+        for cell in cells:
+            if cell["value"] is not None:
+                kind, text = _text(cell["data_type"], cell["value"])
+                sheet.add(cell["row"], cell["column"], text, kind, formats.get(cell["style_id"], ""))
+    for merged in parser.merged_cells.mergeCell if parser.merged_cells else ():
+        if first := sheet.rows.get(merged.min_row, {}).get(merged.min_col):
+            first.last_row, first.last_column = merged.max_row, merged.max_col
+    sheet.hidden_rows = {int(row) for row, own in parser.row_dimensions.items() if own.get("hidden") in ("1", "true")}
+
+
+def _text(data_type: str, value: Any) -> tuple[Kind, str]:
+    if data_type == "n":
+        # Excel shows 15 digits. The rest is the noise of binary fractions: 557.1030649999999.
+        return Kind.NUMBER, plain(Decimal(f"{value:.{_EXCEL_DIGITS}g}"))
+    if data_type == "d":
+        return Kind.DATE, str(value).removesuffix(" 00:00:00")
+    text = _SURROGATE.sub("\ufffd", unescape(str(value)))
+    return {"e": Kind.ERROR, "f": Kind.FORMULA}.get(data_type, Kind.TEXT), text
