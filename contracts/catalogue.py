@@ -15,6 +15,7 @@ from typing import Any
 
 from comity.contracts.declaration.contract import DECLARATION
 from comity.contracts.declaration.declaration_2 import DECLARATION_2
+from comity.contracts.declaration.v3.contract import DECLARATION_3
 from comity.contracts.escort.contract import ESCORT, ESCORT_2
 from comity.contracts.escort.escort_3 import ESCORT_3
 from comity.contracts.governance.contract import GOVERNANCE, GOVERNANCE_2, GOVERNANCE_3
@@ -49,6 +50,7 @@ CONTRACTS = _catalogue(
     REGISTRY_3,
     DECLARATION,
     DECLARATION_2,
+    DECLARATION_3,
     ESCORT,
     ESCORT_2,
     ESCORT_3,

@@ -18,7 +18,6 @@ changes). Nothing that is hashed depends on it.
 from __future__ import annotations
 
 import datetime
-from collections import defaultdict
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import lru_cache
@@ -26,6 +25,7 @@ from operator import attrgetter
 from typing import Any, NamedTuple
 
 from comity.contracts.declaration.record import ACCEPTED, CLEARED, RELEASED, UNDER_CONTROL, Declaration
+from comity.contracts.declaration.v3.net_mass import net_masses
 from comity.contracts.declaration.views import declaration_pending
 from comity.contracts.escort.record import DISCHARGED, REFUSED, Movement, movement_parties, terminals_at_work
 from comity.contracts.escort.views import movement_pending
@@ -168,13 +168,7 @@ def shares_of(record: Any) -> tuple[Share, ...]:
     if not isinstance(record, Declaration) or record.status not in _IN_TRADE:
         return ()
     month = _month_of(record.lodged_ms // 1000 // _DAY_S)
-    masses: defaultdict[str, int] = defaultdict(int)
-    for goods in record.content.goods:
-        masses[goods.hs[:HEADING_DIGITS]] += goods.mass_g
-    listed = record.content.listed
-    if listed is not None:  # its items stand beside the log: only their mass together is known here
-        headings = {hs[:HEADING_DIGITS] for hs in listed.hs}
-        masses[headings.pop() if len(headings) == 1 else SEVERAL] += listed.mass_g
+    masses = net_masses(record.content, HEADING_DIGITS, SEVERAL)
     recognised = record.recognised()
     return tuple(
         Share(month, heading, record.home, record.partner, mass_g, mass_g if recognised else None)

@@ -12,6 +12,8 @@ from typing import Any
 
 from comity.contracts.catalogue import CONTRACTS, contract_of, kind_parts
 from comity.contracts.declaration.sealed import sealed_fields_fault
+from comity.contracts.declaration.v3.content_rules import Fault, consistency_fault, figures_fault
+from comity.contracts.declaration.v3.payloads import MAX_DOCUMENTS
 from comity.contracts.identify import exactly
 from comity.contracts.kernel.identifiers import IdentifierError
 from comity.contracts.kernel.outcome import Outcome
@@ -84,11 +86,17 @@ def validate_signable(kind: str, sub: str, payload: Mapping[Any, Any]) -> None:
         older = [contract.schemas.get(event) for (each, _), contract in CONTRACTS.items() if each == name]
         if not any(schema is not None and _takes(schema, payload) for schema in older):
             raise
-    content = payload.get("content") if kind.startswith("declaration.") else None
-    fault = sealed_fields_fault(content) if isinstance(content, dict) else None
+    fault = _declaration_fault(payload) if kind.startswith("declaration.") else None
     if fault is not None:
         raise PayloadError(fault[0], "", fault[1])
     validate_size(kind, sub, payload)
+
+
+def _declaration_fault(payload: Mapping[Any, Any]) -> Fault | None:
+    if "content" in payload:
+        content = payload["content"]
+        return consistency_fault(content) or sealed_fields_fault(content, max_documents=MAX_DOCUMENTS)
+    return figures_fault(payload["figures"]) if "figures" in payload else None
 
 
 def _takes(schema: Schema, payload: Mapping[str, object]) -> bool:

@@ -11,9 +11,11 @@ from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
 
 from comity.contracts.declaration.record import Content
+from comity.contracts.declaration.v3.net_mass import net_masses
 from comity.contracts.listed import SEVERAL, Share, shares_of
 
 MAX_MONTHS = 24
+_CODE_DIGITS = 10
 MONTH = r"^20[0-9]{2}-(0[1-9]|1[0-2])$"
 
 
@@ -91,20 +93,14 @@ def goods_of(records: Iterable[Any], first_month: str, last_month: str) -> list[
 
 def _by_code(content: Content) -> dict[str, tuple[int, Counter[str]]]:
     """Net mass and open value of each HS code; no value where that of one of its items is not open."""
-    listed = content.listed
-    if listed is not None:  # its items, and their values, stand beside the log
-        code = listed.hs[0] if len(listed.hs) == 1 else SEVERAL
-        found = {code: (listed.mass_g, Counter[str]())}
-    else:
-        found = {}
-        for hs in {goods.hs for goods in content.goods}:
-            items = [goods for goods in content.goods if goods.hs == hs]
-            value = Counter[str]()
-            if all(goods.value is not None for goods in items):
-                for goods in items:
-                    if goods.value is not None:
-                        value[goods.value[1]] += goods.value[0]
-            found[hs] = (sum(goods.mass_g for goods in items), value)
+    found = {}
+    for hs, mass_g in net_masses(content, _CODE_DIGITS, SEVERAL).items():
+        values = [goods.value for goods in content.goods if goods.hs == hs]
+        value = Counter[str]()
+        if None not in values:
+            for amount, currency in filter(None, values):
+                value[currency] += amount
+        found[hs] = (mass_g, value)
     if len(found) == 1 and content.value is not None:  # then the invoice is for these goods alone
         ((code, (mass_g, value)),) = found.items()
         found[code] = (mass_g, value or Counter({content.value[1]: content.value[0]}))

@@ -32,7 +32,13 @@ from nacl.bindings import sodium_pad, sodium_unpad
 from nacl.exceptions import CryptoError
 from nacl.public import PrivateKey, PublicKey, SealedBox
 
-from comity.contracts.declaration.commitments import MAX_OPENINGS_BYTES, Opening, openings_of, openings_value
+from comity.contracts.declaration.commitments import (
+    MAX_OPENINGS_BYTES,
+    MAX_OPENINGS_ITEMS,
+    Opening,
+    openings_of,
+    openings_value,
+)
 from comity.contracts.registry.envelope_keys import X25519_KEY_BYTES, envelope_kid
 from comity.ledger.algorithms.pkcs8 import parse_private_key
 from comity.ledger.cbor import decode, encode
@@ -144,7 +150,7 @@ def open_envelope(envelope: Envelope, key: EnvelopePrivateKey) -> tuple[Opening,
     box, _ = find_box(envelope.boxes, [key])
     try:
         plaintext = sodium_unpad(SealedBox(key.secret).decrypt(box.sealed), PADDING_BYTES)
-        value = decode(plaintext, max_bytes=MAX_OPENINGS_BYTES)
+        value = decode(plaintext, max_bytes=MAX_OPENINGS_BYTES, max_items=MAX_OPENINGS_ITEMS)
     except (CryptoError, ValueError, LedgerError) as error:
         raise Untrue(
             "box_does_not_open", f"the copy for {box.authority} is not what this key opens: {error}"

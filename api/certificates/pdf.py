@@ -69,6 +69,7 @@ from comity.api.certificates.words import (
     word,
 )
 from comity.contracts.declaration.commitments import Opening, check_opening
+from comity.contracts.declaration.list_summary import listed_codes
 from comity.contracts.documents.certificate import Certificate
 from comity.contracts.documents.certificate_check import CertificateReport, check_certificate
 from comity.contracts.documents.crossing_story import DeclarationTold, SealTold, Story, Told
@@ -405,8 +406,9 @@ class _Document:
         lines = []
         if "goods_list" in content:
             listed = content["goods_list"]
-            net = self._net(listed["mass_g"])
-            return f"{self._t('paper.items', items=listed['items'])}, {net}; HS {', '.join(listed['hs'])}"
+            count = self._t("paper.items", items=listed["items"])
+            net = f", {self._net(listed['mass_g'])}" if "mass_g" in listed else ""
+            return f"{count}{net}; HS {', '.join(listed_codes(listed))}"
         for number, goods in enumerate(content["goods"]):
             name = f"goods/{number}/description"
             words = (
@@ -414,8 +416,9 @@ class _Document:
                 or opened.get(name)
                 or (self._t("paper.committed") if name in committed else "")
             )
-            net = self._net(goods["mass_g"])
-            lines.append(f"HS {goods['hs']}{' ' + str(words) if words else ''}, {net}")
+            quantities = [f"{each['amount']} {each['unit']}" for each in goods.get("quantities", ())]
+            amounts = [self._net(goods["mass_g"])] if "mass_g" in goods else quantities
+            lines.append(", ".join((f"HS {goods['hs']}{' ' + str(words) if words else ''}", *amounts)))
         return "; ".join(lines)
 
     def _net(self, mass_g: int) -> str:

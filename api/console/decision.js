@@ -3,7 +3,7 @@
 import { isNew, likeBefore, newSubject, titleOf } from "./beginning.js";
 import { dangerOn, findDangerous } from "./dangerous.js";
 import { make, show } from "./dom.js";
-import { fields, label, missing, payloadOf, Unfinished } from "./forms.js";
+import { fields, label, missing, payloadOf, Unfinished, withParents } from "./forms.js";
 import { get, health, query } from "./gateway.js";
 import { ifNobody, sides, story } from "./movement.js";
 import { onChange, submit } from "./outbox.js";
@@ -55,6 +55,9 @@ async function known(kind, schema, record) {
   const properties = schema.properties ?? {};
   if (properties.seals?.items.properties?.state) values.seals = record.seals.filter(({ state }) => state === INTACT).map(({ id }) => ({ id }));
   if (needsSeals(kind, record)) values.seals = opened(record).map(({ container }) => (container ? { container } : {}));
+  // Most exports have one import declaration.
+  const imports = kind.endsWith("_import") && kind !== "declaration.declare_import" ? record.imports.filter(({ state }) => state !== "cancelled") : [];
+  if (imports.length === 1) values.number = imports[0].number;
   if (properties.legal_basis) {
     const basis = await basisOf(record);
     if (basis) values.legal_basis = { agreement: basis.agreement, article: basis.article, effective: basis.effective };
@@ -86,7 +89,7 @@ export const decision = {
       show(page, make("p", { class: "bad" }, offer ? word("outcome", offer.refused.outcome) : t("sign.gone")), back());
       return;
     }
-    const schema = await get(offer.schema.slice(1), { open: true });
+    const schema = withParents(await get(offer.schema.slice(1), { open: true }));
     if (schema.properties?.number) schema.properties.number.examples = [NUMBERS[ownCountry()]];
     for (const name of ["home", "partner"]) if (schema.properties?.[name]) schema.properties[name].enum = health.status.authorities.map((each) => each.name);
     for (const name of PHOTOS[kind] ?? PHOTOS[contract] ?? []) if (schema.properties?.[name]) schema.properties[name].isPhoto = true;
@@ -162,7 +165,7 @@ const STEPS = ["signed", "recorded", "final"];
 // Which field a refusal is about: the ledger names its place in the payload, as `seals[0].id`.
 function fieldOf(outcome, detail) {
   const [, path] = (outcome.startsWith("payload_") && detail.match(/\b([a-z][\w.[\]]*): /)) || [];
-  const names = path?.split(".").map((part) => part.split(/[[\]]/)).map(([name, at]) => (at ? `${label(name)} ${Number(at) + 1}` : label(name)));
+  const names = path?.split(".").map((part) => part.split(/[[\]]/)).map(([name, at], depth, parts) => label(name, { parent: parts[depth - 1]?.[0] }) + (at ? ` ${Number(at) + 1}` : ""));
   return names ? ` (${names.join(", ")})` : "";
 }
 

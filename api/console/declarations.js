@@ -3,8 +3,10 @@
 import { beginButtons, beginnings } from "./beginning.js";
 import { dangerIn, dangerWords } from "./dangerous.js";
 import { make } from "./dom.js";
+import { inWords } from "./entry.js";
 import { label } from "./forms.js";
 import { get, query } from "./gateway.js";
+import { fullCode, importsOf, quantitiesOf } from "./imports.js";
 import { signedAbout, story } from "./movement.js";
 import { shownNumber } from "./numbers.js";
 import { authorityName, buttons, entryLink, linkTo, refusals, standsSince, table, turn, when } from "./parts.js";
@@ -54,7 +56,7 @@ export const declaration = {
     return { ...found, events, goods: found.record.content.goods_list ? await listed(found.record, address) : found.record.content.goods };
   },
   draw({ record, possible, goods: items, events }, { caller }) {
-    const version = versionOf(events) ?? record.lodged.statement;
+    const version = record.content_statement ?? versionOf(events) ?? record.lodged.statement;
     const lodged = (text) => entryLink(version, text);
     const written = (text) => text && entryLink(events.findLast(({ payload }) => [...payload.values()].flat().includes(text))?.id, inParts(text));
     const { content, recognition, numbers } = record;
@@ -74,6 +76,9 @@ export const declaration = {
       [t("movement.containers"), content.containers.length ? lodged(content.containers.join(", ")) : "—"],
       [t("declaration.version"), lodged(record.version)],
     ];
+    const { delivery_terms: terms, net_mass_g: net_g } = content;
+    if (net_g) facts.push([t("field.net_mass_g"), lodged(mass(net_g))]);
+    if (terms) facts.push([t("field.delivery_terms"), lodged([terms.code, terms.place].filter(Boolean).join(" "))]);
     const { consignment } = record;
     if (consignment) facts.push([t("declaration.gone"), consignment.gone_g ? make("a", { class: "fact", href: `#/search/${encodeURIComponent(record.ucr)}`, title: t("passages.open") }, mass(consignment.gone_g)) : mass(0)], [t("declaration.under_way"), [mass(consignment.under_way_g), consignment.under_way.map(({ mrn }) => [" ", linkTo("movement", mrn)])]], [t("declaration.to_come"), mass(consignment.to_come_g)]);
     // It is nobody's turn while the ledger would refuse the only thing that is waited for.
@@ -88,6 +93,7 @@ export const declaration = {
       make("dl", { class: "facts" }, facts.map(([name, value]) => [make("dt", {}, name), make("dd", {}, value)])),
       make("h2", {}, t("declaration.goods")),
       goodsTable(items, lodged),
+      importsOf(record),
       record.amendment && [make("h2", {}, t("declaration.do.request_amendment")), changes(content, record.amendment.content), goodsTable(record.amendment.content.goods, (text) => text)],
       make("h2", {}, t("movement.what")),
       signedAbout(events),
@@ -97,7 +103,7 @@ export const declaration = {
 };
 
 // `entry`: makes of a text the link to the entry that it comes from.
-const goodsTable = (items, entry) => table([t("field.hs"), t("field.description"), t("field.mass_g"), t("field.packages"), t("field.dangerous")], items.map((goods) => [entry(goods.hs), goods.description ? entry(goods.description) : hidden(), entry(mass(goods.mass_g)), goods.packages ? entry(goods.packages) : "—", goods.dangerous ? make("span", { class: "bad" }, entry(dangerWords(goods.dangerous))) : "—"]), { label: t("declaration.goods") });
+const goodsTable = (items, entry) => table([t("field.hs"), t("field.description"), t("field.mass_g"), t("field.packages"), t("field.dangerous")], items.map((goods) => [[entry(goods.hs), (goods.tariff_codes ?? []).map(({ country, code, extension }) => make("div", { class: "faint" }, entry(`${country} ${fullCode(code, extension)}`)))], goods.description ? entry(goods.description) : hidden(), [goods.mass_g ? entry(mass(goods.mass_g)) : !goods.quantities && "—", goods.quantities && make("div", {}, entry(quantitiesOf(goods)))], goods.packages ? entry(goods.packages) : "—", goods.dangerous ? make("span", { class: "bad" }, entry(dangerWords(goods.dangerous))) : "—"]), { label: t("declaration.goods") });
 const hidden = () => make("span", { class: "faint" }, t("declaration.hidden"));
 
 // What somebody wants to have changed beside the goods, as it is and as it would be.
@@ -106,13 +112,16 @@ const IN_WORDS = {
   containers: (all) => all.join(", "),
   documents: (all) => all.map(({ kind, number }) => `${kind} ${number}`).join(", "),
   value: ({ amount, currency }) => `${shownNumber("amount", amount)} ${currency}`,
-  goods_list: ({ items, mass_g }) => `${t("declaration.items", { items })}, ${mass(mass_g)}`,
+  goods_list: ({ items, mass_g }) => [t("declaration.items", { items }), mass(mass_g)].filter(Boolean).join(", "),
+  net_mass_g: mass,
   commitments: hidden,
   envelope_sha256: hidden,
 };
+const asMap = (value) => (Array.isArray(value) ? value.map(asMap) : typeof value === "object" ? new Map(Object.entries(value).map(([name, each]) => [name, asMap(each)])) : value);
+const nested = (name, value) => [asMap(value)].flat().map((each) => (each instanceof Map ? inWords(each, name) : make("div", {}, each)));
 function changes(before, after) {
-  const said = (name, value) => (value === null || value.length === 0 ? "—" : (IN_WORDS[name]?.(value) ?? value));
-  const changed = Object.keys(after).filter((name) => name !== "goods" && JSON.stringify(before[name]) !== JSON.stringify(after[name]));
+  const said = (name, value) => (value === null || value === undefined || value.length === 0 ? "—" : (IN_WORDS[name]?.(value) ?? nested(name, value)));
+  const changed = Object.keys({ ...before, ...after }).filter((name) => name !== "goods" && JSON.stringify(before[name]) !== JSON.stringify(after[name]));
   return changed.length > 0 && table(["", t("sign.now"), t("entry.says")], changed.map((name) => [label(name), said(name, before[name]), said(name, after[name])]), { labelled: true, class: "changes", label: t("declaration.do.request_amendment") });
 }
 

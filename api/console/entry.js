@@ -38,10 +38,11 @@ export const entry = {
   },
 };
 
-const inWords = (payload) => make("dl", { class: "facts" }, [...payload].map(([name, value]) => [make("dt", {}, label(name)), make("dd", {}, said(name, value))]));
+// Only an incident's own `code` has words: a nested one is that of an office, a tariff or a procedure.
+export const inWords = (payload, parent) => make("dl", { class: "facts" }, [...payload].map(([name, value]) => [make("dt", {}, label(name, { parent })), make("dd", {}, parent && name === "code" ? value : said(name, value))]));
 
 function said(name, value) {
-  if (value instanceof Map) return inWords(value);
+  if (value instanceof Map) return inWords(value, name);
   if (Array.isArray(value)) return value.length ? value.map((each) => make("div", {}, said(name, each))) : "—";
   if (typeof value === "boolean") return t(value ? "yes" : "no");
   if (value instanceof Uint8Array) return hex(value);

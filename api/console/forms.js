@@ -8,17 +8,28 @@ import { inFull, isMoment, momentField, readMoment, readNumber, shownNumber, unc
 import { authorityName } from "./parts.js";
 import { asPhoto } from "./photos.js";
 import { thumbprint } from "./signing.js";
-import { pair, spoken, t, word } from "./speech.js";
+import { isSaid, pair, spoken, t, word } from "./speech.js";
 
 const FEW_CHOICES = 4;
 const LONG_TEXT = 200;
 const BASE16 = "base16";
 const ALWAYS_SHOWN = ["photo_sha256", "note"];
+const USUAL_WITHIN = { goods: ["mass_g"], documents: ["sha256"] };
 
+// `schema.parent` is the name of the enclosing field: `code` is one thing in an incident and another in an office.
 export const label = (name, schema = {}) => {
-  const said = word("field", name);
+  const said = isSaid("field", `${schema.parent}.${name}`) ? t(`field.${schema.parent}.${name}`) : word("field", name);
   return said === name.replaceAll("_", " ") && schema.description && spoken() === "en" ? schema.description : said;
 };
+
+// Gives every nested field of a schema its `parent`.
+export function withParents(schema, parent) {
+  for (const [name, each] of Object.entries(schema.properties ?? {})) {
+    each.parent = parent;
+    withParents(each.items ?? each, name);
+  }
+  return schema;
+}
 
 // `values`: what is in the fields, by name, as the person sees it. `changed()` after each change; `redraw()` after those
 // that add or remove fields. `needed`: what the ledger would ask for as things stand, though the schema does not;
@@ -29,7 +40,7 @@ export function fields(schema, values, changed, redraw, needed = [], usual = [])
   const first = [];
   const further = [];
   for (const [name, each] of Object.entries(schema.properties ?? {})) {
-    const shown = required.has(name) || values[name] !== undefined || [...ALWAYS_SHOWN, ...usual].includes(name) || either.has(name);
+    const shown = required.has(name) || values[name] !== undefined || [...ALWAYS_SHOWN, ...usual].includes(name) || either.has(name) || USUAL_WITHIN[each.parent]?.includes(name);
     (shown ? first : further).push(field(name, each, required.has(name), values, changed, redraw, either.has(name) ? "form.either" : "optional"));
   }
   return [first, further.length > 0 && make("details", {}, make("summary", {}, t("form.other")), further)];
@@ -140,13 +151,13 @@ function list(name, title, schema, values, changed, redraw) {
       items[at] = event.target.value;
       changed();
     };
-    return make("div", { class: "item" }, make("input", { value: item, "aria-label": label(name, inner), oninput: input }), remove);
+    return make("div", { class: "item" }, make("input", { value: item, "aria-label": label(name, schema), oninput: input }), remove);
   });
   const add = make("button", { type: "button", class: "quiet", "data-add": name, onclick: () => {
     values[name] = [...items, inner.type === "object" ? {} : ""];
     changed();
     redraw();
-  } }, t("form.add", { what: label(name) }));
+  } }, t("form.add", { what: label(name, schema) }));
   return make("fieldset", {}, make("legend", {}, title), rows, add);
 }
 

@@ -10,12 +10,12 @@ const MINUTE_MS = 60_000;
 // Fields that people fill in in another unit than the payload has. Their words in words.js name it: a field that is not
 // here is shown, and signed, as it is.
 const UNITS = {
-  mass_g: KG, gross_mass_g: KG, estimate_g: KG, tare_g: KG,
+  mass_g: KG, gross_mass_g: KG, net_mass_g: KG, estimate_g: KG, tare_g: KG,
   limit_s: MINUTE, limit_to_border_s: MINUTE, limit_to_destination_s: MINUTE, overlap_s: MINUTE,
 };
 const unitOf = (name) => UNITS[name] ?? 1;
 // Points in time, in milliseconds since 1970: people see them, and enter them, by the official time of their country.
-const MOMENTS = ["at_ms", "from_ms", "until_ms", "valid_from_ms", "valid_until_ms"];
+const MOMENTS = ["at_ms", "time_ms", "from_ms", "until_ms", "valid_from_ms", "valid_until_ms"];
 export const isMoment = (name) => MOMENTS.includes(name);
 const offset_ms = () => utcOffsetMin(ownCountry()) * MINUTE_MS;
 export const momentField = (ms) => new Date(ms + offset_ms()).toISOString().slice(0, 16);

@@ -14,8 +14,8 @@ from comity.api.formats.model import MAX_ITEMS, Charge, Declaration, Document, I
 from comity.api.formats.registry import document_table
 from comity.api.formats.report import Fate, Report, Value, parent_field
 from comity.api.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
+from comity.contracts.declaration.quantities import DECIMALS
 from comity.contracts.declaration.v3.payloads import CONTENT_3, DOCUMENT_3, GOODS_ITEM_3, MAX_DOCUMENTS
-from comity.contracts.declaration.v3.quantities import DECIMALS
 from comity.contracts.identify import as_written
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container
 from comity.contracts.kernel.schema import PayloadError, Schema

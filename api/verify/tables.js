@@ -592,6 +592,13 @@ export const MOVEMENT_PROGRESS = [
 ];
 
 export const EVENTS = {
+  "declaration.attach": "Files attached",
+  "declaration.declare_import": "Import declaration recorded",
+  "declaration.amend_import": "Import figures changed",
+  "declaration.control_import": "Import control ordered",
+  "declaration.release_import": "Import released",
+  "declaration.clear_import": "Import closed",
+  "declaration.cancel_import": "Import declaration cancelled",
   "declaration.lodge": "Declaration lodged",
   "declaration.register": "Declaration received",
   "declaration.reject": "Registration refused",

@@ -4,7 +4,7 @@ There is one `Response` for each decision, in the order of the ledger, within on
 the order and lengths that the schema of the profile demands. Texts are those of the ledger; characters that XML 1.0
 cannot have become U+FFFD. The same entries give the same bytes.
 
-Does not: report what a declarant or an escort did, or contain commercial fields.
+Does not: report what a declarant or an escort did, or the partner's own import declarations; contain commercial fields.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ from typing import Any, cast
 from xml.sax.saxutils import escape
 
 from comity.api.history import History, Recorded
+from comity.contracts.declaration.v3.payloads import IMPORT_SCHEMAS
 
 RESPONSE_NAMESPACE = "urn:wco:datamodel:WCO:RES-DMS:2"
 RESPONSE_TYPES_NAMESPACE = "urn:wco:datamodel:WCO:Response_DS:DMS:2"
@@ -112,7 +113,7 @@ def notifications_document(ucr: str, history: History) -> bytes:
 def _follow(declaration: _Declaration, recorded: Recorded, history: History) -> Row | None:
     """Take one entry into account; the row of its notification, if it is an authority's answer."""
     contract, _, event = recorded.statement.kind.partition(".")
-    if contract != CONTRACT:
+    if contract != CONTRACT or event in IMPORT_SCHEMAS:
         return None
     payload = cast(dict[str, Any], recorded.statement.payload)
     if event == "lodge":

@@ -25,10 +25,12 @@ from comity.ledger.errors import Malformed, Misuse, Untrue
 
 SALT_BYTES = 16
 MAX_OPENINGS = 256  # of a content that stands whole in a statement
-# Descriptions and values of 999 goods items, and what else a declaration may commit to.
-MAX_OPENINGS_TOGETHER = 2_048
+# Five fields of 999 goods items, and what else a declaration may commit to.
+MAX_OPENINGS_TOGETHER = 5_376
 MAX_NAME_CHARS = 40
 MAX_OPENINGS_BYTES = 1792 * 1024
+# Of CBOR. Sealed fields have more than three bytes for each, so the limit in bytes is reached first.
+MAX_OPENINGS_ITEMS = MAX_OPENINGS_BYTES // 3
 
 Salts = Callable[[int], bytes]
 
@@ -119,7 +121,7 @@ def encode_openings(openings: Sequence[Opening]) -> bytes:
 
 def parse_openings(raw: bytes) -> tuple[Opening, ...]:
     """The inverse of `encode_openings`; Malformed for anything else."""
-    return openings_of(decode(raw, max_bytes=MAX_OPENINGS_BYTES))
+    return openings_of(decode(raw, max_bytes=MAX_OPENINGS_BYTES, max_items=MAX_OPENINGS_ITEMS))
 
 
 def commitments_of(content: object) -> dict[str, bytes]:

@@ -1,12 +1,17 @@
 """The goods list: the items of a large declaration, in a file beside the ledger. The statement has its hash.
 
     list = [1, subject, salt, [item, ...], [{name, sha256}, ...]]      deterministic CBOR
+         = [2, subject, salt, [item, ...], [{name, sha256}, ...], [document, ...]]
 
 A customs declaration has up to 999 items, and a statement 32 KiB. So the statement has a summary for contracts, gates
 and officers (`goods_list`: the number of items, their total mass, each tariff code, dangerous goods), and the SHA-256
 of this file. Gateways keep the file as they keep envelopes, and whoever may see the declaration may read it. Items are
 as in a statement, and may have commitments for a description or a value. The commitments are in the list; the
 declaration's envelope has what opens them.
+
+Format 2 is for a content that needs version 3 of the contract, and has a fuller summary
+(`contracts.declaration.list_summary`). If the documents are too many for a statement, the list has all of them, and the
+statement repeats those that have a hash.
 
 Promises: each list has exactly one form. `summary_of` computes the summary from the list, so everybody who reads both
 can find a difference; a gateway does first. The salt, 16 secret bytes, is only in the list. When all copies are
@@ -23,23 +28,40 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, cast
 
-from comity.contracts.declaration.commitments import SALT_BYTES, Salts
+from comity.contracts.declaration.commitments import MAX_OPENINGS, SALT_BYTES, Salts
+from comity.contracts.declaration.field_forms import SEALABLE_ITEM_FIELDS
+from comity.contracts.declaration.list_summary import summarize
 from comity.contracts.declaration.payloads import COMMITMENT, MAX_GOODS_ITEMS
-from comity.contracts.declaration.payloads_2 import CONTENT_2, GOODS_ITEM_2, MAX_LISTED_ITEMS
-from comity.contracts.kernel.schema import PayloadError
+from comity.contracts.declaration.payloads_2 import GOODS_ITEM_2, MAX_LISTED_ITEMS
+from comity.contracts.declaration.record import is_version_2_content
+from comity.contracts.declaration.v3.content_rules import consistency_fault, item_inconsistency
+from comity.contracts.declaration.v3.payloads import CONTENT_3, DOCUMENT_3, GOODS_ITEM_3, MAX_DOCUMENTS
+from comity.contracts.kernel.schema import PayloadError, Schema, list_of, map_of
 from comity.ledger.cbor import decode, encode
 from comity.ledger.errors import Malformed, Misuse, Untrue
+from comity.ledger.statement import MAX_PAYLOAD_ITEMS
 
 FORMAT = 1
+FORMAT_2 = 2
 # 999 items, each with the longest description there may be in Chinese or Cyrillic.
-MAX_GOODS_LIST_BYTES = 1792 * 1024
+MAX_GOODS_LIST_BYTES = 4 * 1024 * 1024
+_MAX_CBOR_ITEMS = 1 << 19
 MAX_SUBJECT_CHARS = 64
 # A larger content leaves a statement no room for the reasons, ids and signature beside it.
 MAX_WHOLE_BYTES = 28 * 1024
+_MAX_WHOLE_CBOR_ITEMS = MAX_PAYLOAD_ITEMS - 64
+# Beside a goods list's summary, a statement has room for so much of documents.
+_MAX_DOCUMENTS_BYTES = 2 * 1024
+DOCUMENTS = "documents"
 GOODS = "goods"
 LISTED = "goods_list"
 COMMITMENTS = "commitments"
-_match_name = re.compile(r"goods/(0|[1-9]\d{0,2})/(description|value)", re.ASCII).fullmatch
+_match_name = re.compile(rf"goods/(0|[1-9]\d{{0,2}})/({'|'.join(SEALABLE_ITEM_FIELDS)})", re.ASCII).fullmatch
+# By format: the length of the array, the schema of an item, and the fields of an item that may be sealed.
+_LENGTHS = {FORMAT: 5, FORMAT_2: 6}
+_ITEMS = {FORMAT: GOODS_ITEM_2, FORMAT_2: GOODS_ITEM_3}
+_SEALABLE = {FORMAT: ("description", "value"), FORMAT_2: SEALABLE_ITEM_FIELDS}
+_DOCUMENTS = list_of(map_of(DOCUMENT_3, name="document"), 0, MAX_DOCUMENTS)
 
 Item = Mapping[str, Any]
 Content = Mapping[str, Any]
@@ -53,10 +75,13 @@ class GoodsList:
     salt: bytes
     items: tuple[Item, ...]
     commitments: tuple[tuple[str, bytes], ...] = ()
+    format: int = FORMAT
+    documents: tuple[Mapping[str, Any], ...] = ()  # only in format 2
 
     def encode(self) -> bytes:
         listed: Any = tuple({"name": name, "sha256": digest} for name, digest in self.commitments)
-        return encode((FORMAT, self.subject, self.salt, cast(Any, self.items), listed))
+        fields: Any = (self.format, self.subject, self.salt, self.items, listed, self.documents)
+        return encode(fields[: _LENGTHS[self.format]])
 
     @property
     def sha256(self) -> bytes:
@@ -65,10 +90,12 @@ class GoodsList:
 
 def parse_goods_list(raw: bytes) -> GoodsList:
     """Malformed for anything but a list that a declaration can have."""
-    value = decode(raw, max_bytes=MAX_GOODS_LIST_BYTES)
-    if not isinstance(value, list) or len(value) != 5 or value[0] != FORMAT or value[0] is True:
+    value = decode(raw, max_bytes=MAX_GOODS_LIST_BYTES, max_items=_MAX_CBOR_ITEMS)
+    if not isinstance(value, list) or not value or type(value[0]) is not int or len(value) != _LENGTHS.get(value[0]):
         raise Malformed("bad_goods_list", f"expected [{FORMAT}, subject, salt, items, commitments]")
-    _, subject, salt, items, commitments = value
+    form = value[0]
+    subject, salt, items, commitments = value[1:5]
+    documents: Any = value[5] if form == FORMAT_2 else []
     if not isinstance(subject, str) or not 1 <= len(subject) <= MAX_SUBJECT_CHARS:
         raise Malformed("bad_goods_list", f"subject: expected 1 to {MAX_SUBJECT_CHARS} characters")
     if not isinstance(salt, bytes) or len(salt) != SALT_BYTES:
@@ -76,8 +103,14 @@ def parse_goods_list(raw: bytes) -> GoodsList:
     if not isinstance(items, list) or not isinstance(commitments, list) or not 1 <= len(items) <= MAX_LISTED_ITEMS:
         raise Malformed("bad_goods_list", f"expected 1 to {MAX_LISTED_ITEMS} items, and commitments")
     committed = tuple(_commitment(entry) for entry in commitments)
-    _check_items(items, [name for name, _ in committed])
-    return GoodsList(subject, salt, tuple(cast(Any, items)), committed)
+    _check_items(items, [name for name, _ in committed], form)
+    try:
+        _DOCUMENTS.check(DOCUMENTS, documents)
+    except PayloadError as error:
+        raise Malformed("bad_goods_list", str(error)) from error
+    if any(max(document.get("items", (1,))) > len(items) for document in documents):
+        raise Malformed("bad_goods_list", f"{DOCUMENTS}: expected references to items 1 to {len(items)}")
+    return GoodsList(subject, salt, tuple(cast(Any, items)), committed, form, tuple(documents))
 
 
 def _commitment(entry: object) -> tuple[str, bytes]:
@@ -91,17 +124,19 @@ def _commitment(entry: object) -> tuple[str, bytes]:
     return name, digest
 
 
-def _check_items(items: Sequence[object], names: list[str]) -> None:
+def _check_items(items: Sequence[object], names: list[str], form: int) -> None:
     """Each item is one that a payload may have, its description open or committed to, and nothing both."""
     if sorted(set(names)) != names:
         raise Malformed("bad_goods_list", "commitments: expected them in the order of their names, none twice")
     committed = set(names)
     for position, item in enumerate(items):
         try:
-            GOODS_ITEM_2.check(f"item {position + 1}", cast(Any, item) if isinstance(item, dict) else {})
+            _ITEMS[form].check(f"item {position + 1}", cast(Any, item) if isinstance(item, dict) else {})
         except PayloadError as error:
             raise Malformed("bad_goods_list", str(error)) from error
-        for name in ("description", "value"):
+        if (problem := item_inconsistency(cast(Any, item))) is not None:
+            raise Malformed("bad_goods_list", f"item {position + 1}.{problem}")
+        for name in _SEALABLE[form]:
             field = f"goods/{position}/{name}"
             if name in cast(Any, item):
                 if field in committed:
@@ -117,49 +152,90 @@ def summary_of(goods: GoodsList) -> dict[str, Any]:
     """What the statement says of the list: `goods_list` of its content."""
     dangerous = {encode(item["dangerous"]): item["dangerous"] for item in goods.items if "dangerous" in item}
     sealed = sorted({name.rpartition("/")[2] for name, _ in goods.commitments})
-    summary: dict[str, Any] = {
-        "sha256": goods.sha256,
-        "items": len(goods.items),
-        "mass_g": sum(item["mass_g"] for item in goods.items),
-        "hs": sorted({item["hs"] for item in goods.items}),
-    }
+    summary: dict[str, Any] = {"sha256": goods.sha256, "items": len(goods.items)}
     if dangerous:
         summary["dangerous"] = [dangerous[key] for key in sorted(dangerous)]
-    return summary | ({"sealed": sealed} if sealed else {})
+    if sealed:
+        summary["sealed"] = sealed
+    if goods.format == FORMAT_2:
+        return summarize(summary, goods.items, goods.documents)
+    mass_g = sum(item["mass_g"] for item in goods.items)
+    return summary | {"mass_g": mass_g, "hs": sorted({item["hs"] for item in goods.items})}
 
 
 def check_whole(content: Content) -> None:
     """Raise PayloadError unless a declaration can have this content, its items in the statement or in a list."""
-    items = content.get(GOODS)
+    items, head = content.get(GOODS), content
     if isinstance(items, list) and MAX_GOODS_ITEMS < len(items) <= MAX_LISTED_ITEMS:
         for position, item in enumerate(items):
             if not isinstance(item, dict):
                 break  # refused as that of a small content is
-            GOODS_ITEM_2.check(f"content.goods[{position}]", item)
+            GOODS_ITEM_3.check(f"content.goods[{position}]", item)
         else:
-            content = {**content, GOODS: items[:1]}
-    CONTENT_2.check("content", content)
+            head = {**content, GOODS: items[:1]}
+    CONTENT_3.check("content", head)
+    fault = consistency_fault(content)
+    if fault is not None:
+        raise PayloadError(fault[0], "", fault[1])
 
 
 def fold(subject: str, content: Content, salts: Salts) -> tuple[dict[str, Any], GoodsList]:
-    """The content of a statement, with the hash of its goods list, and the list; of a content that has its items."""
+    """Move a content's items to a goods list. Return the content for the statement, and the list.
+
+    The list has format 1 if version 2 of the contract can take the content, so that it works on every network.
+    """
     if GOODS not in content:
         raise Misuse(f"expected a content with {GOODS}, got {', '.join(content)}")
     committed = [(entry["name"], entry["sha256"]) for entry in content.get(COMMITMENTS, ())]
     of_items = tuple(each for each in committed if each[0].startswith("goods/"))
-    goods = parse_goods_list(GoodsList(subject, salts(SALT_BYTES), tuple(content[GOODS]), of_items).encode())
     folded = {name: value for name, value in content.items() if name not in (GOODS, COMMITMENTS)}
     left = [{"name": name, "sha256": digest} for name, digest in committed if not name.startswith("goods/")]
-    return {**folded, LISTED: summary_of(goods), **({COMMITMENTS: left} if left else {})}, goods
+    if left:
+        folded[COMMITMENTS] = left
+    items = tuple(content[GOODS])
+    is_old = (
+        all(_accepts(GOODS_ITEM_2, item) for item in items)
+        and all(name.endswith(_SEALABLE[FORMAT]) for name, _ in of_items)
+        and is_version_2_content({**folded, GOODS: list(items[:1])})
+    )
+    has_many_documents = not is_old and len(encode(content.get(DOCUMENTS, []))) > _MAX_DOCUMENTS_BYTES
+    documents = tuple(folded.pop(DOCUMENTS)) if has_many_documents else ()
+    unchecked = GoodsList(subject, salts(SALT_BYTES), items, of_items, FORMAT if is_old else FORMAT_2, documents)
+    goods = parse_goods_list(unchecked.encode())
+    if repeated := _documents_with_hash(goods):
+        folded[DOCUMENTS] = repeated
+    return {**folded, LISTED: summary_of(goods)}, goods
+
+
+def _accepts(schema: Schema, value: object) -> bool:
+    try:
+        schema.check("", value if isinstance(value, dict) else {})
+    except PayloadError:
+        return False
+    return True
+
+
+def _documents_with_hash(goods: GoodsList) -> list[dict[str, Any]]:
+    """Return the documents of a list that the statement repeats, so that the ledger itself has every file's hash."""
+    return [{name: each[name] for name in ("kind", "number", "sha256")} for each in goods.documents if "sha256" in each]
 
 
 def fold_if_large(subject: str, content: Content, salts: Salts) -> tuple[dict[str, Any], GoodsList | None]:
     """The content as it is, if a statement has room for it; else that with a goods list, and the list."""
-    if GOODS not in content:
-        return dict(content), None
-    if len(content[GOODS]) <= MAX_GOODS_ITEMS and len(encode(cast(Any, dict(content)))) <= MAX_WHOLE_BYTES:
+    if GOODS not in content or _fits_statement(content):
         return dict(content), None
     return fold(subject, content, salts)
+
+
+def _fits_statement(content: Content) -> bool:
+    if len(content[GOODS]) > MAX_GOODS_ITEMS or len(content.get(COMMITMENTS, ())) > MAX_OPENINGS:
+        return False
+    encoded = encode(cast(Any, dict(content)))
+    try:
+        decode(encoded, max_bytes=MAX_WHOLE_BYTES, max_items=_MAX_WHOLE_CBOR_ITEMS)
+    except Malformed:
+        return False
+    return True
 
 
 def unfold(subject: str, content: Content, raw: bytes | None) -> dict[str, Any]:
@@ -179,11 +255,15 @@ def unfold(subject: str, content: Content, raw: bytes | None) -> dict[str, Any]:
         raise Untrue("goods_list_differs", f"expected goods of {subject}, got those of {goods.subject!r:.80}")
     summary = summary_of(goods)
     wrong = sorted(name for name in summary.keys() | said.keys() if summary.get(name) != said.get(name))
+    if goods.documents and content.get(DOCUMENTS, []) != _documents_with_hash(goods):
+        wrong.append(DOCUMENTS)
     if wrong:
         raise Untrue("goods_list_differs", f"the statement says something else than its list: {', '.join(wrong)}")
     committed = {entry["name"]: entry["sha256"] for entry in content.get(COMMITMENTS, ())} | dict(goods.commitments)
     unfolded = {name: value for name, value in content.items() if name not in (LISTED, COMMITMENTS)}
     unfolded[GOODS] = [dict(item) for item in goods.items]
+    if goods.documents:
+        unfolded[DOCUMENTS] = [dict(document) for document in goods.documents]
     if committed:
         unfolded[COMMITMENTS] = [{"name": name, "sha256": committed[name]} for name in sorted(committed)]
     return unfolded

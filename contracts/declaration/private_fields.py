@@ -25,7 +25,7 @@ from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
 from comity.contracts.declaration.commitments import Opening, Salts, check_openings, commit_fields, commitments_of
-from comity.contracts.declaration.v3.identifiers import SEALABLE_FIELDS, SEALABLE_ITEM_FIELDS, parse_sealed_name
+from comity.contracts.declaration.field_forms import SEALABLE_FIELDS, SEALABLE_ITEM_FIELDS, parse_sealed_name
 from comity.contracts.kernel.identifiers import IdentifierError
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.errors import Misuse
@@ -74,7 +74,9 @@ def private_fields_refusal(content: Mapping[str, Any]) -> Outcome | None:
     return None if fault is None else fault[0]
 
 
-def private_fields_fault(content: Mapping[str, Any]) -> tuple[Outcome, str] | None:
+def private_fields_fault(
+    content: Mapping[str, Any], *, max_documents: int | None = None, names_required: bool = True
+) -> tuple[Outcome, str] | None:
     """The same, with which field it is, as paths in payloads are written."""
     names = [entry["name"] for entry in content.get(COMMITMENTS, ())]
     if sorted(set(names)) != names:
@@ -86,11 +88,11 @@ def private_fields_fault(content: Mapping[str, Any]) -> tuple[Outcome, str] | No
             return Outcome.FIELD_OPEN_AND_COMMITTED, f"{_path(name)}: expected it open or as a commitment, got both"
         part, _, rest = name.partition("/")
         if (part == "goods" and int(rest.partition("/")[0]) >= len(goods)) or (
-            part == "documents" and int(rest) >= MAX_DOCUMENTS
+            part == "documents" and int(rest) >= (max_documents or MAX_DOCUMENTS)
         ):
             return Outcome.COMMITMENT_OF_NOTHING, f"{_path(name)}: committed to, and not there"
     needed = (*_PARTIES, *(f"goods/{position}/description" for position in range(len(goods))))
-    for name in needed:
+    for name in needed if names_required else ():
         if name not in committed and _open_value(content, name) is None:
             detail = f"{_path(name)}: expected it open or as a commitment, got neither"
             return Outcome.FIELD_NEITHER_OPEN_NOR_COMMITTED, detail

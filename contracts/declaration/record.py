@@ -4,7 +4,8 @@ Two state machines of the contract `declaration` change it: the home authority d
 recognition. The content is encoded once for each version, because it changes less often than the rest.
 
 Promises: each record has exactly one form. What version 2 of the contract adds is in one array at the end, and only if
-there is something in it. So a record without such events is the same, byte for byte, as under version 1.
+there is something in it. So a record without such events is the same, byte for byte, as under version 1. What
+version 3 adds is one more element of that array. A content that version 2 could not have is stored as its payload.
 """
 
 from __future__ import annotations
@@ -14,10 +15,14 @@ from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from typing import Any, cast
 
+from comity.contracts.declaration.additions import NO_ADDITIONS, Additions, ImportDeclaration, additions_of
 from comity.contracts.declaration.consignment import Consignment, consignment_of
+from comity.contracts.declaration.list_summary import listed_codes
+from comity.contracts.declaration.payloads_2 import CONTENT_2
 from comity.contracts.kernel.amending import amender
+from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.kernel.working import Working, record_fields
-from comity.ledger.cbor import encode, encode_sequence, head
+from comity.ledger.cbor import decode, encode, encode_sequence, head
 
 TAG = "declaration.v1"
 _FIELDS = 27
@@ -51,7 +56,7 @@ WITHDRAWN = "withdrawn"
 class Goods:
     hs: str
     description: str
-    mass_g: int
+    mass_g: int  # 0 if the item has no net mass; since version 3
     packages: int
     value: tuple[int, str] | None = None  # amount in the smallest unit, currency
     dangerous: tuple[str, str, str] | None = None  # UN number, class, packing group or nothing; since version 2
@@ -65,7 +70,7 @@ class Goods:
 class Document:
     kind: str
     number: str
-    sha256: bytes
+    sha256: bytes  # empty for a document that is named by its number alone; since version 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -99,6 +104,8 @@ class Content:
     commitments: tuple[tuple[str, bytes], ...] = ()
     envelope: bytes | None = None
     listed: ListedGoods | None = None  # in the place of goods; since version 2
+    # The encoded payload, if it uses version 3. The fields above are then derived from it: see `payload`.
+    extended: bytes | None = None
     # Spelled once: a declaration changes many times, its content seldom.
     encoded: bytes = field(init=False, compare=False, repr=False)
 
@@ -106,8 +113,14 @@ class Content:
         object.__setattr__(self, "encoded", encode(self.fields()))
 
     def fields(self) -> tuple[Any, ...]:
+        if self.extended is not None:
+            return (self.extended,)
         fields = self._fields()
         return fields if self.listed is None else (*fields, self.listed.fields())
+
+    def payload(self) -> dict[str, Any]:
+        """Return the content in the form of a payload, with all fields of version 3. Each call makes a new copy."""
+        return _payload_of(self) if self.extended is None else cast(dict[str, Any], decode(self.extended))
 
     def _fields(self) -> tuple[Any, ...]:
         return (
@@ -193,6 +206,26 @@ class Declaration:
     recognition_before: Recognition | None = None
     ended_from: str = ""  # the status before its end: where it goes on if it is reopened
     recognised_g: int | None = None  # the gross mass of the version that `recognition_before` is of
+    additions: Additions = NO_ADDITIONS  # since version 3
+
+    @property
+    def imports(self) -> tuple[ImportDeclaration, ...]:
+        """The partner's import declarations, in the order in which they were recorded."""
+        return self.additions.imports
+
+    @property
+    def attachments(self) -> tuple[bytes, ...]:
+        """The hashes of the files added with `attach`. Those of the content are in `content.payload()`."""
+        return self.additions.attachments
+
+    @property
+    def content_statement(self) -> bytes | None:
+        """The id of the statement that has the present content; None if it was signed as a change before version 3."""
+        return self.lodged_statement if self.version == 1 else self.additions.revision_statement
+
+    def with_additions(self, **changes: Any) -> Declaration:
+        """Return the record with some fields of `additions` changed."""
+        return self.amended(additions=replace(self.additions, **changes))
 
     def recognised(self) -> bool:
         """Whether the partner recognises the present version: what a new movement is planned on."""
@@ -245,7 +278,8 @@ class Declaration:
             self.control_result,
             self.reasons,
         )
-        later = bool(self.consignment or self.recognition_before or self.ended_from)
+        added = self.additions.encoded != NO_ADDITIONS.encoded
+        later = bool(added or self.consignment or self.recognition_before or self.ended_from)
         return b"".join(
             (
                 _START_WITH_LATER if later else _START,
@@ -254,14 +288,16 @@ class Declaration:
                 _NOTHING_ASKED if between == _ASKED_NOTHING else encode_sequence(between),
                 self.recognition.encoded,
                 encode_sequence((self.movements_open, self.exits, evidence, self.flagged)),
-                self._encode_later() if later else b"",
+                self._encode_later(added) if later else b"",
             )
         )
 
-    def _encode_later(self) -> bytes:
+    def _encode_later(self, added: bool) -> bytes:
         taken = _NOTHING if self.consignment is None else self.consignment.encode()
         before = _NOTHING if self.recognition_before is None else self.recognition_before.encoded
         ended_from = encode(self.ended_from) if self.ended_from else _EMPTY
+        if added:
+            return head(4, 5) + taken + before + ended_from + encode(self.recognised_g) + self.additions.encoded
         if self.recognised_g is None:
             return _THREE + taken + before + ended_from
         return _FOUR + taken + before + ended_from + encode(self.recognised_g)
@@ -271,6 +307,8 @@ _amend = amender(Declaration)
 
 
 def _content_of_fields(fields: Any) -> Content:
+    if len(fields) == 1:
+        return _content_of(cast(Any, decode(fields[0])), fields[0])
     fields[5] = tuple(_goods_of_fields(*goods) for goods in fields[5])
     fields[6] = tuple(fields[6])
     fields[7] = tuple(Document(*document) for document in fields[7])
@@ -300,7 +338,9 @@ def _listed_of(payload: Mapping[str, Any]) -> ListedGoods | None:
         return None
     dangerous = tuple(_danger(each) for each in said.get("dangerous", ()))
     sealed = tuple(said.get("sealed", ()))
-    return ListedGoods(said["sha256"], said["items"], said["mass_g"], tuple(said["hs"]), dangerous, sealed)
+    return ListedGoods(
+        said["sha256"], said["items"], said.get("mass_g", 0), tuple(listed_codes(said)), dangerous, sealed
+    )
 
 
 def _amount(value: Any) -> tuple[int, str] | None:
@@ -326,17 +366,31 @@ def decode_declaration(raw: bytes) -> Declaration:
     fields[21] = tuple(fields[21])
     fields[22] = _recognition_of_fields(fields[22])
     fields[25] = None if fields[25] is None else Document(*fields[25])
-    consignment, recognition_before, ended_from, *recognised_g = later
+    consignment, recognition_before, ended_from, *rest = later
     fields += [
         None if consignment is None else consignment_of(consignment),
         None if recognition_before is None else _recognition_of_fields(recognition_before),
         ended_from,
-        *recognised_g,
+        *rest[:1],
+        *map(additions_of, rest[1:]),
     ]
     return Declaration(*fields)
 
 
+def is_version_2_content(payload: Mapping[str, Any]) -> bool:
+    """Return whether the schema of version 2 accepts this content."""
+    try:
+        CONTENT_2.check("content", payload)
+    except PayloadError:
+        return False
+    return True
+
+
 def content_of(payload: Mapping[str, Any]) -> Content:
+    return _content_of(payload, None if is_version_2_content(payload) else encode(dict(payload)))
+
+
+def _content_of(payload: Mapping[str, Any], extended: bytes | None) -> Content:
     return Content(
         consignor=payload.get("consignor", ""),
         consignee=payload.get("consignee", ""),
@@ -344,15 +398,74 @@ def content_of(payload: Mapping[str, Any]) -> Content:
         destination=payload["destination"],
         gross_mass_g=payload["gross_mass_g"],
         goods=tuple(
-            Goods(g["hs"], g.get("description", ""), g["mass_g"], g.get("packages", 0), _amount_of(g), _dangerous_of(g))
+            Goods(
+                g["hs"],
+                g.get("description", ""),
+                g.get("mass_g", 0),
+                g.get("packages", 0),
+                _amount_of(g),
+                _dangerous_of(g),
+            )
             for g in payload.get("goods", ())
         ),
         containers=tuple(payload["containers"]),
-        documents=tuple(Document(d["kind"], d["number"], d["sha256"]) for d in payload.get("documents", ())),
+        documents=tuple(Document(d["kind"], d["number"], d.get("sha256", b"")) for d in payload.get("documents", ())),
         value=_amount_of(payload),
         commitments=tuple((c["name"], c["sha256"]) for c in payload.get("commitments", ())),
         envelope=payload.get("envelope_sha256"),
         listed=_listed_of(payload),
+        extended=extended,
+    )
+
+
+def _present(**fields: Any) -> dict[str, Any]:
+    return {name: value for name, value in fields.items() if value}
+
+
+def _money_payload(value: tuple[int, str] | None) -> dict[str, Any] | None:
+    return None if value is None else {"amount": value[0], "currency": value[1]}
+
+
+def _danger_payload(danger: tuple[str, str, str] | None) -> dict[str, Any] | None:
+    return None if danger is None else _present(**dict(zip(("un", "class", "packing_group"), danger, strict=True)))
+
+
+def _item_payload(goods: Goods) -> dict[str, Any]:
+    return _present(
+        hs=goods.hs,
+        description=goods.description,
+        mass_g=goods.mass_g,
+        packages=goods.packages,
+        value=_money_payload(goods.value),
+        dangerous=_danger_payload(goods.dangerous),
+    )
+
+
+def _listed_payload(listed: ListedGoods) -> dict[str, Any]:
+    return _present(
+        sha256=listed.sha256,
+        items=listed.items,
+        mass_g=listed.mass_g,
+        hs=list(listed.hs),
+        dangerous=[_danger_payload(each) for each in listed.dangerous],
+        sealed=list(listed.sealed),
+    )
+
+
+def _payload_of(content: Content) -> dict[str, Any]:
+    """The inverse of `content_of` for a content of version 1 or 2."""
+    return {"containers": list(content.containers)} | _present(
+        consignor=content.consignor,
+        consignee=content.consignee,
+        origin=content.origin,
+        destination=content.destination,
+        gross_mass_g=content.gross_mass_g,
+        goods=[_item_payload(goods) for goods in content.goods],
+        goods_list=content.listed and _listed_payload(content.listed),
+        documents=[{"kind": d.kind, "number": d.number, "sha256": d.sha256} for d in content.documents],
+        value=_money_payload(content.value),
+        commitments=[{"name": name, "sha256": digest} for name, digest in content.commitments],
+        envelope_sha256=content.envelope,
     )
 
 

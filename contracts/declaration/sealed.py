@@ -14,22 +14,23 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from comity.contracts.declaration.field_forms import SEALABLE_FIELDS, SEALABLE_ITEM_FIELDS
 from comity.contracts.declaration.private_fields import COMMITMENTS, ENVELOPE, private_fields_fault
 from comity.contracts.declaration.record import Content, content_of
 from comity.contracts.kernel.machine import Context, refuses
 from comity.contracts.kernel.outcome import Outcome
 
 
-def sealed_fields_fault(content: Mapping[str, Any]) -> tuple[Outcome, str] | None:
+def sealed_fields_fault(content: Mapping[str, Any], *, max_documents: int | None = None) -> tuple[Outcome, str] | None:
     """Why open and committed fields do not fit together, and which; of listed goods, those beside the list."""
     listed = content.get("goods_list")
     if listed is None:
-        return private_fields_fault(content)
+        return private_fields_fault(content, max_documents=max_documents)
     beside = {**content, "goods": []}
     # The envelope may open nothing but what the list commits to.
     if "sealed" in listed and not content.get(COMMITMENTS) and beside.pop(ENVELOPE, None) is None:
         return Outcome.ENVELOPE_MISSING, f"content.{ENVELOPE}: expected beside a goods list that commits to fields"
-    return private_fields_fault(beside)
+    return private_fields_fault(beside, max_documents=max_documents)
 
 
 def _sort_of(name: str) -> str:
@@ -40,29 +41,33 @@ def _sort_of(name: str) -> str:
 
 def _open_fields(content: Content) -> dict[str, list[object]]:
     """What stands open in a content, by its sort."""
+    payload = content.payload()
+    items = payload.get("goods", ())
     return {
-        "consignor": [content.consignor] if content.consignor else [],
-        "consignee": [content.consignee] if content.consignee else [],
-        "value": [content.value] if content.value is not None else [],
-        "goods/description": [goods.description for goods in content.goods if goods.description],
-        "goods/value": [goods.value for goods in content.goods if goods.value is not None],
-        "documents": list(content.documents),
+        **{name: [payload[name]] if name in payload else [] for name in SEALABLE_FIELDS},
+        **{f"goods/{name}": [item[name] for item in items if name in item] for name in SEALABLE_ITEM_FIELDS},
+        "documents": list(payload.get("documents", ())),
     }
 
 
 def opens_what_was_sealed(before: Content, payload: Mapping[str, Any]) -> bool:
     """Whether a new content shows something of a sort that was sealed, and that did not stand open before."""
     after = content_of(payload)
-    sealed = _sealed_sorts(before)
+    sealed = sealed_sorts(before)
+    if not sealed:
+        return False
     known, shown = _open_fields(before), _open_fields(after)
     if any(value not in known[sort] for sort in sealed for value in shown[sort]):
         return True
     # What a list shows, no contract sees: it goes on committing to what was committed to.
     of_items = {sort for sort in sealed if sort.startswith("goods/")}
-    return after.listed is not None and not of_items <= _sealed_sorts(after)
+    if "documents" in payload.get("goods_list", ()):
+        of_items |= sealed & {"documents"}
+    return after.listed is not None and not of_items <= sealed_sorts(after)
 
 
-def _sealed_sorts(content: Content) -> set[str]:
+def sealed_sorts(content: Content) -> set[str]:
+    """Return the kinds of field that a content has sealed, such as `consignee` and `goods/value`."""
     listed = () if content.listed is None else content.listed.sealed
     return {_sort_of(name) for name, _ in content.commitments} | {f"goods/{name}" for name in listed}
 

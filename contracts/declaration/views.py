@@ -2,7 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from dataclasses import asdict
+from typing import Any
+
 from comity.contracts.declaration import record as d
+from comity.contracts.declaration.additions import ImportDeclaration
+from comity.contracts.declaration.comparison import compare
 from comity.contracts.declaration.record import Content, Declaration
 from comity.contracts.kernel.plain_view import View, hex_view, pending_view
 
@@ -40,14 +46,60 @@ def _listed_view(content: Content) -> View | None:
     return {
         "sha256": listed.sha256.hex(),
         "items": listed.items,
-        "mass_g": listed.mass_g,
+        "mass_g": listed.mass_g or None,
         "hs": list(listed.hs),
         "dangerous": [_dangerous_view(each) for each in listed.dangerous],
         "sealed": list(listed.sealed),
     }
 
 
+def _plain(value: Any) -> Any:
+    """Return a part of a payload as JSON data."""
+    if isinstance(value, dict):
+        return {name: _plain(each) for name, each in value.items()}
+    if isinstance(value, list):
+        return [_plain(each) for each in value]
+    return value.hex() if isinstance(value, bytes) else value
+
+
+def _completed(view: View, payload: Mapping[str, Any]) -> View:
+    """Return a view with the fields of the payload that it does not have yet."""
+    return view | {name: _plain(value) for name, value in payload.items() if name not in view}
+
+
 def _content_view(content: Content) -> View:
+    """The fields of versions 1 and 2 are always there. Those of version 3 are as in the payload, if it has them."""
+    view = _common_content_view(content)
+    if content.extended is None:
+        return view
+    payload = content.payload()
+    for name in ("goods", "documents"):
+        view[name] = [_completed(*pair) for pair in zip(view[name], payload.get(name, ()), strict=True)]
+    if "goods_list" in payload:
+        view["goods_list"] = _completed(view["goods_list"], payload["goods_list"])
+    return _completed(view, payload)
+
+
+def _import_view(declared: ImportDeclaration) -> View:
+    code, time_ms = declared.receipt or ("", 0)
+    return {
+        "number": declared.number,
+        "state": declared.state,
+        "since": {"time_ms": declared.since_ms, "statement": declared.since_statement.hex(), "by": declared.by},
+        "control": declared.control or None,
+        "receipt": declared.receipt and {"code": code or None, "time_ms": time_ms or None},
+        "figures": _plain(declared.figures_payload()),
+        "figures_statement": hex_view(declared.figures_statement),
+    }
+
+
+def _differences_view(record: Declaration) -> list[View]:
+    """Compare what is open on the ledger: the export's present content, and all import figures together."""
+    figures = [found for each in record.imports if (found := each.figures_payload()) is not None]
+    return [asdict(each) for each in compare(record.content.payload(), figures)] if figures else []
+
+
+def _common_content_view(content: Content) -> View:
     """A field that is committed to is null here: `commitments` has its hash, the envelope what opens it."""
     return {
         "consignor": content.consignor or None,
@@ -59,7 +111,7 @@ def _content_view(content: Content) -> View:
             {
                 "hs": goods.hs,
                 "description": goods.description or None,
-                "mass_g": goods.mass_g,
+                "mass_g": goods.mass_g or None,
                 "packages": goods.packages,
                 "value": _value_view(goods.value),
                 "dangerous": _dangerous_view(goods.dangerous),
@@ -69,7 +121,7 @@ def _content_view(content: Content) -> View:
         "goods_list": _listed_view(content),
         "containers": list(content.containers),
         "documents": [
-            {"kind": document.kind, "number": document.number, "sha256": document.sha256.hex()}
+            {"kind": document.kind, "number": document.number, "sha256": document.sha256.hex() or None}
             for document in content.documents
         ],
         "value": _value_view(content.value),
@@ -114,6 +166,8 @@ def declaration_view(record: Declaration) -> View:
         "carrier": record.carrier,
         "numbers": {record.home_country: record.number or None, record.partner_country: recognition.number or None},
         "content": _content_view(record.content),
+        "content_statement": hex_view(record.content_statement),
+        "attachments": [digest.hex() for digest in record.attachments],
         "lodged": {"time_ms": record.lodged_ms, "statement": record.lodged_statement.hex()},
         "since": {"time_ms": record.since_ms, "statement": record.since_statement.hex(), "by": record.by},
         "amendment": None
@@ -137,6 +191,8 @@ def declaration_view(record: Declaration) -> View:
                 "by": recognition.by or None,
             },
         },
+        "imports": [_import_view(each) for each in record.imports],
+        "differences": _differences_view(record),
         "movements_open": record.movements_open,
         "exits": record.exits,
         "consignment": _consignment_view(record),

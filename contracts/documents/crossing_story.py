@@ -20,6 +20,7 @@ from typing import Any
 
 from comity.contracts.catalogue import CONTRACTS, kind_parts
 from comity.contracts.declaration import record as d
+from comity.contracts.declaration.v3.payloads import IMPORT_SCHEMAS
 from comity.contracts.escort import record as m
 from comity.contracts.escort.escort_3 import DEADLINES_3 as DEADLINES
 from comity.contracts.escort.incidents import INCIDENTS
@@ -505,6 +506,10 @@ class Story:
     def _declare(self, told: Told, event: str) -> Told:
         ucr = told.statement.sub
         record = self.declarations.setdefault(ucr, DeclarationTold(ucr))
+        if event in IMPORT_SCHEMAS:  # the partner's own procedure changes nothing that a crossing rests on
+            told = _with(told, state=record.status)
+            record.told.append(told)
+            return told
         state = record.recognition if event in _RECOGNITION_EVENTS else record.status
         to = (_RECOGNITION if event in _RECOGNITION_EVENTS else _STATUS).get((state, event))
         if to is None:

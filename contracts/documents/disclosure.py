@@ -35,12 +35,14 @@ from comity.ledger.tlog.proof_check import Check, ProofReport, Verdict, check_pr
 
 FORMAT = 1
 FORMAT_WITH_LIST = 2
-MAX_DISCLOSURE_BYTES = 4 * 1024 * 1024  # a goods list, one long field, a statement and its proof
+MAX_DISCLOSURE_BYTES = 5 * 1024 * 1024  # a goods list, one long field, a statement and its proof
 DECLARING_KINDS = (
     "declaration.lodge",
     "declaration.request_amendment",
     "declaration.control_result",
     "declaration.correct",
+    "declaration.declare_import",
+    "declaration.amend_import",
 )
 NOT_CHECKED = (
     *proof_check.NOT_CHECKED,
@@ -82,7 +84,7 @@ def commitments_in(statement: Statement, goods_list: bytes | None = None) -> dic
     The statement may be one that no ledger took, made to be read here: names that no field has are not repeated.
     """
     payload = statement.payload if statement.kind in DECLARING_KINDS else {}
-    content: Any = payload.get("content") if isinstance(payload, dict) else None
+    content: Any = payload.get("content", payload.get("figures")) if isinstance(payload, dict) else None
     if goods_list is not None:
         if not isinstance(content, dict) or not isinstance(content.get("goods_list"), dict):
             raise Untrue("goods_list_not_expected", f"{statement.kind} refers to no goods list")

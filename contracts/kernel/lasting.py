@@ -31,6 +31,7 @@ LASTING: Mapping[str, str] = MappingProxyType(
             _TEXT,
         ),
         **dict.fromkeys(("consignor", "consignee", "description", "value", "documents"), _OPEN),
+        **dict.fromkeys(("parties", "vehicles", "valuation", "specification", "national_fields"), _OPEN),
         "vehicle": "Never erased. The fleet's own number tells less than a number plate.",
         "fix": "Never erased. With a driver aboard, send a batch, whose positions are beside the ledger.",
     }

@@ -251,6 +251,22 @@ ADVICE: dict[Outcome, Advice] = {
         "Copy the commitments and the hash of their envelope without changes. For a field that changes, make "
         "a new commitment and envelope with `comity envelope seal`.",
     ),
+    O.NOTHING_CHANGES: Advice(
+        "The declaration already has what the statement says, or a later receipt of the national system.",
+        "Nothing is left to do. If a program sent it, check that the program does not repeat itself.",
+    ),
+    O.CONTENT_INCONSISTENT: Advice(
+        "Two fields of the content contradict each other, or one refers to an item or container that is not there.",
+        "Correct the field that `detail` names. All tariff codes of an item begin with the same six digits.",
+    ),
+    O.IMPORT_TRANSITION_NOT_ALLOWED: Advice(
+        "No import declaration with this number is recorded here, or its state does not allow this event.",
+        "Read `imports` in the record. Send `declare_import` first, and `release_import` before `clear_import`.",
+    ),
+    O.DECLARATION_LIMIT_REACHED: Advice(
+        "The declaration has as many attachments, import declarations or import figures as it can hold.",
+        "Put several documents in one file, merge import items that have the same code, or cancel obsolete imports.",
+    ),
     O.DECLARATION_VERSION_DIFFERS: Advice(
         "The decision is about another version of the content than the present one.",
         "Read the present version, decide about it, and name it in `version`.",

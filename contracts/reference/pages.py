@@ -207,7 +207,7 @@ def _older(contract: Contract, newest: Contract) -> Iterator[str]:
         yield ""
     yield f"| from | event | in version {contract.version} | in version {newest.version} |"
     yield "| --- | --- | --- | --- |"
-    for machine, other in zip(contract.machines, newest.machines, strict=True):
+    for machine, other in zip(contract.machines, newest.machines, strict=False):
         for key in dict.fromkeys((*machine.transitions, *other.transitions)):
             old, new = machine.transitions.get(key), other.transitions.get(key)
             here, there = _row(old), _row(new)
@@ -216,6 +216,9 @@ def _older(contract: Contract, newest: Contract) -> Iterator[str]:
             if here != there:
                 yield f"| `{key[0]}` | `{key[1]}` | {here} | {there} |"
     yield ""
+    for added in newest.machines[len(contract.machines) :]:
+        yield f"It does not have the state machine `{added.name}`."
+        yield ""
     if guards := {guard: None for guard in _all_guards(contract) if guard not in _all_guards(newest)}:
         yield from _guard_table(guards)
 

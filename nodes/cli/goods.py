@@ -66,13 +66,12 @@ def goods_split(payload_path: Path, subject: str, out: Path, list_path: Path, as
         (list_path, listed.encode(), PUBLIC_FILE_MODE),
         (out, cbor.encode({**payload, "content": folded}), PUBLIC_FILE_MODE),
     )
-    shown = {"sha256": listed.sha256.hex(), "items": len(listed.items), "mass_g": folded["goods_list"]["mass_g"]}
+    shown = {"sha256": listed.sha256.hex(), "items": len(listed.items), "mass_g": folded["goods_list"].get("mass_g")}
     if as_json:
         click.echo(json.dumps(shown, indent=2))
     else:
-        click.echo(
-            f"{shown['items']} items, {shown['mass_g']} g net: list {shown['sha256']}; send it before the statement"
-        )
+        net = f", {shown['mass_g']} g net" if shown["mass_g"] else ""
+        click.echo(f"{shown['items']} items{net}: list {shown['sha256']}; send it before the statement")
 
 
 @goods.command("show")
@@ -106,4 +105,6 @@ def goods_show(file: Path, statement_path: Path, as_json: bool) -> None:
     for position, item in enumerate(whole["goods"]):
         hidden = f"goods/{position}/description" in committed
         words = "(committed to)" if hidden else printable(item["description"])
-        click.echo(f"{position + 1:>4}  HS {item['hs']}  {item['mass_g']:>12} g  {words}")
+        quantities = [f"{each['amount']} {each['unit']}" for each in item.get("quantities", ())]
+        amount = f"{item['mass_g']} g" if "mass_g" in item else ", ".join(quantities) or "-"
+        click.echo(f"{position + 1:>4}  HS {item['hs']}  {amount:>14}  {words}")

@@ -33,6 +33,7 @@ IN_ITSELF = frozenset(
         Outcome.PAYLOAD_FIELD_OUT_OF_LIMITS,
         Outcome.PAYLOAD_IDENTIFIER_INVALID,
         Outcome.GOODS_MASS_EXCEEDS_GROSS_MASS,
+        Outcome.CONTENT_INCONSISTENT,
         Outcome.SEALED_FIELD_OPENED,
         *PRIVATE_FIELD_REFUSALS,
     }
@@ -41,7 +42,7 @@ IN_ITSELF = frozenset(
 
 def wrong_in_itself(chain: Chain, statement: Statement) -> Rejected | None:
     """Why the statement, whose signature holds, need not be ordered; None if it is to be."""
-    if not statement.kind.startswith("declaration.") or "content" not in statement.payload:
+    if not statement.kind.startswith("declaration.") or statement.payload.keys().isdisjoint(("content", "figures")):
         return None
     for _ in range(LOOKS):
         last = chain.last_block

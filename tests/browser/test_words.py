@@ -76,6 +76,7 @@ def test_every_state_of_a_node_and_every_claim_of_evidence_has_a_word() -> None:
 def test_what_can_be_decided_and_where_things_stand_has_a_word_in_every_language() -> None:
     """A contract that brings new events or states brings their words: one line each in api/verify/words.js."""
     prefixes = {"movement": "movement.state", "status": "declaration.state", "recognition": "recognition.state"}
+    prefixes["import"] = "import.state"
     for name, of in (("escort", "movement"), ("declaration", "declaration")):
         contract = contract_of(name)
         assert contract is not None

@@ -13,6 +13,7 @@ from dataclasses import dataclass
 
 from comity.contracts.kernel.outcome import Outcome
 from tests.contracts import matrix_declaration_2 as declaration_2
+from tests.contracts import matrix_declaration_3 as declaration_3
 
 
 def words(text: str) -> list[str]:
@@ -432,12 +433,13 @@ def _registry(facts: str, taken: str = REGISTRY) -> Table:
 
 
 def _declaration(taken: str, facts: str) -> Table:
+    no_row = _no_row(Outcome.DECLARATION_TRANSITION_NOT_ALLOWED, Outcome.RECOGNITION_TRANSITION_NOT_ALLOWED)
     return Table(
         _taken(taken),
         _facts(facts),
         Outcome.DECLARATION_UNKNOWN,
         Outcome.DECLARATION_ALREADY_LODGED,
-        _no_row(Outcome.DECLARATION_TRANSITION_NOT_ALLOWED, Outcome.RECOGNITION_TRANSITION_NOT_ALLOWED),
+        lambda event: Outcome.IMPORT_TRANSITION_NOT_ALLOWED if event.endswith("_import") else no_row(event),
         "lodge",
     )
 
@@ -481,6 +483,7 @@ TABLES = {
     ("registry", 3): _registry(REGISTRY_3_FACTS, REGISTRY_3),
     ("declaration", 1): _declaration(DECLARATION, DECLARATION_FACTS),
     ("declaration", 2): _declaration(declaration_2.TAKEN, declaration_2.FACTS),
+    ("declaration", 3): _declaration(declaration_3.TAKEN, declaration_3.FACTS),
     ("escort", 1): _escort(ESCORT),
     ("escort", 2): _escort(ESCORT_2),
     ("escort", 3): _escort(ESCORT_3, ESCORT_3_FACTS),

@@ -79,6 +79,17 @@ CORRECTING_EVENTS: dict[str, Event] = {
     "reopen": Event(("kz-kgd/officer",), _fixed(reason="wrong line clicked")),
 }
 
+IMPORT_NUMBER = c.make_cn_number(5)
+VERSION_3_EVENTS: dict[str, Event] = {
+    "attach": Event(("kz/declarant/agro", *HOME, *PARTNER), _fixed(attachments=[bytes(range(32))])),
+    "declare_import": Event(PARTNER, _fixed(number=IMPORT_NUMBER)),
+    "amend_import": Event(PARTNER, _fixed(number=IMPORT_NUMBER, figures={"goods": [{"hs": "1001990001"}]})),
+    "control_import": Event(PARTNER, _fixed(number=IMPORT_NUMBER, control="scan")),
+    "release_import": Event(PARTNER, _fixed(number=IMPORT_NUMBER)),
+    "clear_import": Event(PARTNER, _fixed(number=IMPORT_NUMBER)),
+    "cancel_import": Event(PARTNER, _fixed(number=IMPORT_NUMBER, reason="withdrawn by the importer")),
+}
+
 RECOGNITION_EVENTS: dict[str, Event] = {
     "recognise": Event(PARTNER, lambda ledger: c.decision(number=c.make_cn_number(1))),
     "refuse_recognition": Event(PARTNER, lambda ledger: c.decision()),

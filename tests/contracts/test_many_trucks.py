@@ -2,34 +2,14 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from comity.contracts.declaration import contract as d
 from comity.contracts.declaration.views import declaration_view
 from comity.contracts.kernel.outcome import Outcome
 from tests.contracts import corridor as c
 from tests.contracts import today
-from tests.contracts.today import OFFICER, T, Today
+from tests.contracts.today import OFFICER, T, cross
 
 LOADED = 30 * T
-
-
-def cross(ledger: Today, number: int, last: str = "discharged", mass_g: int = LOADED) -> Outcome:
-    """One truck without containers along the happy path; the first refusal, or that it was accepted."""
-    mrn, seal = c.make_mrn(number), f"HS{number:08}"
-    changed: dict[str, dict[str, Any]] = {
-        "plan": {"containers": []},
-        "load": {"containers": [], "mass_g": mass_g},
-        "seal": {"seals": [{"id": seal, "class": "H"}]},
-    }
-    for reached, event, who, payload in c.ESCORT_STEPS:
-        given = {**payload, **changed.get(event, {})}
-        if event in ("offer", "accept", "unload"):
-            given |= {"seals": c.readings(seal), "mass_g": mass_g}
-        outcome = ledger.send(f"escort.{event}", who, mrn, given)
-        if outcome is not Outcome.ACCEPTED or reached == last:
-            return outcome
-    return Outcome.ACCEPTED
 
 
 def test_ten_trucks_carry_what_was_declared_and_the_declaration_ends_with_the_last() -> None:

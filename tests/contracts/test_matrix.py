@@ -23,6 +23,7 @@ from tests.contracts import corridor as c
 from tests.contracts import governing
 from tests.contracts import stages as s
 from tests.contracts.matrix import EVERYBODY, KEYS, TABLES, Sender, words
+from tests.contracts.matrix_declaration_3 import IMPORT_STATES
 
 NAMES = [f"{name}-{version}" for name, version in TABLES]
 
@@ -87,7 +88,22 @@ _RECOGNITIONS = {
 }
 
 
+_IMPORT_STEPS = {
+    "declared": (),
+    "under_control": (("control_import", {}),),
+    "released_on_guarantee": (("release_import", {"guarantee": True}),),
+    "released": (("release_import", {}),),
+    "cleared": (("release_import", {}), ("clear_import", {})),
+    "cancelled": (("cancel_import", s.REASON),),
+}
+
+
 def declaration_in(state: str, version: int = 1) -> c.Ledger:
+    if state.startswith("import:"):
+        ledger = declaration_in("recognised", version)
+        for event, payload in (("declare_import", {}), *_IMPORT_STEPS[state.removeprefix("import:")]):
+            ledger.must(f"declaration.{event}", s.PARTNER[0], c.UCR, {"number": s.IMPORT_NUMBER, **payload})
+        return ledger
     if state in _RECOGNITIONS:
         return _on_a_day_of(version, s.recognition_at(_RECOGNITIONS[state]))
     if state in ("moving", "exited", "returned"):
@@ -211,6 +227,7 @@ STATES: dict[tuple[str, int], tuple[list[str], Callable[[str], c.Ledger]]] = {
     ("registry", 3): (PARTICIPANT_STATES, partial(participant_in, version=3)),
     ("declaration", 1): (DECLARATION_STATES, declaration_in),
     ("declaration", 2): (DECLARATION_2_STATES, partial(declaration_in, version=2)),
+    ("declaration", 3): ([*DECLARATION_2_STATES, *IMPORT_STATES], partial(declaration_in, version=3)),
     ("escort", 1): (MOVEMENT_STATES, partial(movement_in, version=1)),
     ("escort", 2): (MOVEMENT_STATES, movement_in),
     ("escort", 3): (MOVEMENT_STATES, partial(movement_in, version=3)),
@@ -282,9 +299,11 @@ def _payload(contract: str, event: str, state: str, ledger: c.Ledger) -> dict[st
     if contract == "phytosanitary":
         return _certificate_payload(event, ledger)
     if contract == "declaration":
-        payload = (s.STATUS_EVENTS | s.CORRECTING_EVENTS | s.RECOGNITION_EVENTS)[event].payload(
+        payload = (s.STATUS_EVENTS | s.CORRECTING_EVENTS | s.RECOGNITION_EVENTS | s.VERSION_3_EVENTS)[event].payload(
             s.declaration_at("accepted")
         )
+        if event == "name_carrier":
+            payload = {**payload, "carrier": "kz/carrier/steppe"}
         numbered = state != "-" and bool(ledger.declaration(c.UCR).number)
         if event in ("accept_amendment", "refuse_amendment") and not numbered:
             payload["number"] = c.make_kz_number(7)

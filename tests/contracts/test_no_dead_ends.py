@@ -17,7 +17,8 @@ from tests.contracts.test_phytosanitary import CN, KZ, NUMBER, OTHER, REASON, _p
 from tests.contracts.today import DECLARANT, OFFICER, PARTNER, T, Today
 
 WRONG, RIGHT = c.make_kz_number(1), c.make_kz_number(8)
-EVENTS = CONTRACTS["declaration", newest_versions()["declaration"]].schemas
+# Import declarations have a state machine of their own, which no other event depends on.
+EVENTS = [e for e in CONTRACTS["declaration", newest_versions()["declaration"]].schemas if not e.endswith("_import")]
 
 
 def moves_of_people(ledger: Today) -> Iterator[Move]:
@@ -30,12 +31,12 @@ def moves_of_people(ledger: Today) -> Iterator[Move]:
         "accept_amendment": {} if record.number else {"number": free},
         "refuse_amendment": REASON if record.number else {**REASON, "number": free},
         "recognise": {**decided, "number": c.make_cn_number(1)},
-        "name_carrier": REASON,
+        "name_carrier": REASON if record.carrier else {**REASON, "carrier": "kz/carrier/steppe"},
     }
     for event in EVENTS:
         if event in ("lodge", "correct_number"):
             continue
-        usual = (s.STATUS_EVENTS | s.CORRECTING_EVENTS | s.RECOGNITION_EVENTS)[event]
+        usual = (s.STATUS_EVENTS | s.CORRECTING_EVENTS | s.RECOGNITION_EVENTS | s.VERSION_3_EVENTS)[event]
         payload = payloads.get(event) or (decided if event.endswith("recognition") else usual.payload(ledger))
         yield Move(f"declaration.{event}", usual.senders[0], c.UCR, payload, event)
     yield Move("declaration.clear", OFFICER, c.UCR, {"rest": "does not come"}, "clear, the rest stays")

@@ -59,3 +59,24 @@ def another(found: Today, last: str, number: int = 2) -> Today:
         if event == last:
             break
     return found
+
+
+def cross(
+    ledger: Today, number: int, last: str = "discharged", mass_g: int = 30 * T, resume_after: str = ""
+) -> Outcome:
+    """One truck without containers along the happy path; the first refusal, or that it was accepted."""
+    mrn, seal = c.make_mrn(number), f"HS{number:08}"
+    changed: dict[str, dict[str, Any]] = {
+        "plan": {"containers": []},
+        "load": {"containers": [], "mass_g": mass_g},
+        "seal": {"seals": [{"id": seal, "class": "H"}]},
+    }
+    done = [step[0] for step in c.ESCORT_STEPS].index(resume_after) + 1 if resume_after else 0
+    for reached, event, who, payload in c.ESCORT_STEPS[done:]:
+        given = {**payload, **changed.get(event, {})}
+        if event in ("offer", "accept", "unload"):
+            given |= {"seals": c.readings(seal), "mass_g": mass_g}
+        outcome = ledger.send(f"escort.{event}", who, mrn, given)
+        if outcome is not Outcome.ACCEPTED or reached == last:
+            return outcome
+    return Outcome.ACCEPTED

@@ -6,9 +6,19 @@ The gross mass of the whole stays required, because `escort` limits what trucks 
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import replace
 
 from comity.contracts.declaration.commitments import MAX_OPENINGS
+from comity.contracts.declaration.field_forms import (
+    LISTED_CODE_PATTERN,
+    SEALABLE_ITEM_FIELDS,
+    TARIFF_CODE_PATTERN,
+    parse_code_extension,
+    parse_listed_code,
+    parse_sealed_name,
+    parse_tariff_code,
+)
 from comity.contracts.declaration.payloads import (
     COMMITMENT,
     CONTAINER,
@@ -25,14 +35,14 @@ from comity.contracts.declaration.payloads import (
 )
 from comity.contracts.declaration.payloads_2 import CONTENT_2, GOODS_ITEM_2, GOODS_LIST, MAX_LISTED_ITEMS, SCHEMAS_2
 from comity.contracts.declaration.private_fields import parse_currency
-from comity.contracts.declaration.v3.identifiers import (
-    SEALABLE_ITEM_FIELDS,
-    parse_code_extension,
-    parse_listed_code,
-    parse_sealed_name,
-    parse_tariff_code,
+from comity.contracts.declaration.quantities import (
+    DECIMAL_PATTERN,
+    TOTAL_PATTERN,
+    UNIT_PATTERN,
+    parse_decimal,
+    parse_total,
+    parse_unit,
 )
-from comity.contracts.declaration.v3.quantities import parse_decimal, parse_total, parse_unit
 from comity.contracts.kernel.identifiers import parse_date
 from comity.contracts.kernel.schema import (
     Field,
@@ -47,6 +57,7 @@ from comity.contracts.kernel.schema import (
     sha256,
     text,
 )
+from comity.ledger.statement import MAX_IAT_S
 
 MAX_NAME_CHARS = 300
 MAX_DESCRIPTION_CHARS = 1024  # four lines of 250 characters, and their separators
@@ -62,11 +73,20 @@ MAX_ATTACHMENTS = 64
 PARTY_ROLES = ("consignor", "consignee", "declarant", "agent", "buyer", "seller", "owner", "payer", "carrier")
 CERTIFICATE_KINDS = ("phytosanitary", "veterinary", "origin", "health", "conformity", "permit")
 
-_DECIMAL = identifier(parse_decimal, "decimal number")
-_UNIT = identifier(parse_unit, "unit code")
+
+def _formed(parse: Callable[[str], object], what: str, pattern: str, example: str) -> Type:
+    """Return an identifier's type, with the pattern and the example that JSON Schemas and forms show."""
+    kind = identifier(parse, what)
+    return replace(kind, json_schema={**kind.json_schema, "pattern": f"^(?:{pattern})$", "examples": [example]})
+
+
+_DECIMAL = _formed(parse_decimal, "decimal number", DECIMAL_PATTERN, "24.5")
+_UNIT = _formed(parse_unit, "unit code", UNIT_PATTERN, "KGM")
+_LISTED_CODE = _formed(parse_listed_code, "tariff code", LISTED_CODE_PATTERN, "1001990001.101")
+_TOTAL = _formed(parse_total, "code and total", TOTAL_PATTERN, "100199 24500")
 _CURRENCY = identifier(parse_currency, "currency code")
 _DATE = identifier(parse_date, "date, YYYY-MM-DD")
-_CODE = identifier(parse_tariff_code, "tariff code")
+_CODE = _formed(parse_tariff_code, "tariff code", TARIFF_CODE_PATTERN, "1001990001")
 _EXTENSION = Field("extension", identifier(parse_code_extension, "additional code"), False, "such as China's CIQ code")
 _MONEY = map_of(INVOICE_VALUE, name="invoice value")
 _NAME = text(MAX_NAME_CHARS)
@@ -245,7 +265,7 @@ LISTED_CODES = Schema(
         Field("country", COUNTRY),
         Field(
             "codes",
-            list_of(identifier(parse_listed_code, "tariff code"), 1, MAX_LISTED_ITEMS, unique=True),
+            list_of(_LISTED_CODE, 1, MAX_LISTED_ITEMS, unique=True),
             meaning="each once, in order; an additional code follows a dot",
         ),
     )
@@ -255,7 +275,7 @@ LISTED_QUANTITIES = Schema(
         Field("unit", _UNIT, meaning="masses are in `KGM`"),
         Field(
             "totals",
-            list_of(identifier(parse_total, "code and total"), 1, MAX_LISTED_ITEMS, unique=True),
+            list_of(_TOTAL, 1, MAX_LISTED_ITEMS, unique=True),
             meaning="such as `100199 24500`; by four or two digits if six would not fit the statement",
         ),
     )
@@ -274,7 +294,7 @@ GOODS_LIST_3 = _extended(
     replace(_LIST_FIELDS["sealed"], type=list_of(choice(*SEALABLE_ITEM_FIELDS), 1, 5, unique=True)),
     replace(_LIST_FIELDS["mass_g"], name="gross_mass_g", required=False, meaning="their gross masses together"),
     _optional("tariff_codes", _maps(LISTED_CODES, "listed tariff codes", MAX_UNITS)),
-    _optional("quantities", _maps(LISTED_QUANTITIES, "listed quantities", MAX_UNITS)),
+    _optional("quantities", list_of(map_of(LISTED_QUANTITIES, name="listed quantities"), 0, MAX_UNITS)),
     _optional("origins", list_of(COUNTRY, 1, MAX_LISTED_ITEMS, unique=True)),
     _optional("producers", list_of(_REFERENCE, 1, MAX_LISTED_ITEMS, unique=True), "their registrations"),
     _optional("documents", integer(1, MAX_DOCUMENTS), "how many the list holds, if they are too many for a statement"),
@@ -334,6 +354,13 @@ IMPORT_FIGURES = Schema(
 _NUMBER = Field("number", NUMBER, meaning="the partner's number of the import declaration")
 _FIGURES = Field("figures", map_of(IMPORT_FIGURES, name="import figures"), meaning="as the importer declared them")
 _NOTE = _optional("note", text())
+RECEIPT = Schema(
+    (
+        _optional("code", text(16), "such as `P` in China"),
+        _optional("time_ms", integer(1, MAX_IAT_S * 1000), "when the national system decided"),
+    )
+)
+_RECEIPT = _optional("receipt", map_of(RECEIPT, name="receipt"), "the national system's message that is recorded")
 _REASON = Field("reason", text())
 _CONTENT = map_of(CONTENT_3, name="content")
 
@@ -343,6 +370,7 @@ IMPORT_SCHEMAS: dict[str, Schema] = {
             _NUMBER,
             _optional("version", integer(1, MAX_VERSION), "of the export declaration; refused if it has another"),
             replace(_FIGURES, required=False),
+            _RECEIPT,
             _NOTE,
         ),
         meaning="The partner records one of its own import declarations for these goods.",
@@ -351,16 +379,16 @@ IMPORT_SCHEMAS: dict[str, Schema] = {
         (_NUMBER, _FIGURES, _NOTE), meaning="The partner adds or replaces the figures of an import declaration."
     ),
     "control_import": Schema(
-        (_NUMBER, _optional("control", choice("documentary", "physical", "scan")), _NOTE),
+        (_NUMBER, _optional("control", choice("documentary", "physical", "scan")), _RECEIPT, _NOTE),
         meaning="The partner orders a control of the documents or goods of an import declaration.",
     ),
     "release_import": Schema(
-        (_NUMBER, _optional("guarantee", boolean(), "true if released against a guarantee"), _NOTE),
+        (_NUMBER, _optional("guarantee", boolean(), "true if released against a guarantee"), _RECEIPT, _NOTE),
         meaning="The partner releases the goods of an import declaration.",
     ),
-    "clear_import": Schema((_NUMBER, _NOTE), meaning="The partner closes an import declaration."),
+    "clear_import": Schema((_NUMBER, _RECEIPT, _NOTE), meaning="The partner closes an import declaration."),
     "cancel_import": Schema(
-        (_NUMBER, _REASON),
+        (_NUMBER, _REASON, _RECEIPT),
         meaning="The partner cancels an import declaration that was withdrawn, refused or recorded by mistake.",
     ),
 }

@@ -100,7 +100,7 @@ def test_a_national_subdivision_of_a_tariff_code_is_said_to_be_left_off() -> Non
         (("<TypeCode>DCR", "<TypeCode>MCR"), "subject: expected a UCR, got none: give the UCR"),
         (("<ExportCountry><ID>KZ", "<ExportCountry><ID>kz"), "content.origin: country: character 1"),
         (("<Name>Astyk Agro</Name>", ""), "content.consignor: expected a consignor, got none"),
-        (("Astyk Agro", "x" * 201), "content.consignor: expected 1 to 200 characters, got 201"),
+        (("Astyk Agro", "x" * 301), "content.consignor: expected 1 to 300 characters, got 301"),
         (
             ('currencyID="USD">7200.50', 'currencyID="JPY">7200.50'),
             "content.goods[0].value: amount: expected at most 0 digits",

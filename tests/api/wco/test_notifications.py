@@ -196,7 +196,8 @@ def test_every_decision_of_an_authority_has_a_row_and_no_row_is_of_another() -> 
     contract = contract_of("declaration")
     assert contract is not None
     events = {event for machine in contract.machines for _, event in machine.transitions}
-    assert events - set(ROWS) == {"lodge", "request_amendment", "request_invalidation", "name_carrier"}
+    untold = {event for event in events - set(ROWS) if not event.endswith("_import")}  # the partner's own declarations
+    assert untold == {"lodge", "request_amendment", "request_invalidation", "name_carrier", "attach"}
     assert set(ROWS) <= events
 
 

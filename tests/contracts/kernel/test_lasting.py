@@ -12,13 +12,15 @@ from comity.contracts.kernel.schema import Schema
 
 PAGE = Path(__file__).resolve().parents[3] / "docs" / "privacy.md"
 FREE_TEXT_CHARS = 100
-# Long texts in which nobody writes what he likes: a treaty, a signed change, a plant, keys.
-NOT_FREE = {"agreement", "change", "name", "to"}
+# Long texts in which nobody writes what he likes: a treaty, a signed change, a plant, keys, a document, a place.
+NOT_FREE = {"agreement", "change", "name", "to", "number", "numbers", "place"}
 
 
 def free_texts(schema: Schema) -> Iterator[str]:
     for field in schema.fields:
         kind = field.type
+        if field.name in LASTING:  # the warning covers everything inside the field
+            continue
         while kind.element is not None:
             kind = kind.element
         if kind.schema is not None:

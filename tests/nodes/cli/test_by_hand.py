@@ -70,7 +70,7 @@ def test_a_payload_is_the_same_however_it_is_saved_and_called(key: Path, name: s
         ('"CSQU3054383"', '"CSQU 305438 3"', "got ' '; CSQU3054383 would be one"),
         ('"CSQU3054383"', '"CSQU3054384"', "p.json, line 18: content.containers[0]: container: character 11"),
         ("24500000", "2.45E+07", "line 14: content.goods[0].mass_g: expected a whole number, got 2.45E+07"),
-        ('"Wheat"', f'"{"Пшеница " * 80}"', "p.json, line 13: content.goods[0].description: expected 1 to"),
+        ('"Wheat"', f'"{"Пшеница " * 130}"', "p.json, line 13: content.goods[0].description: expected 1 to"),
     ],
 )
 def test_what_is_wrong_with_a_payload_is_said_with_its_line_and_nothing_is_signed(

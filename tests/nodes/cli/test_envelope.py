@@ -96,7 +96,7 @@ def test_a_declarant_that_committed_to_nonsense_is_found_out_when_the_envelope_i
     from comity.api.attachments.sealing import seal_content
 
     keys = {"kz-kgd": public_key_of_pem(Path("kz.pub").read_bytes())}
-    bad = seal_content(UCR, content(consignee="x" * 201), ["consignee"], keys)
+    bad = seal_content(UCR, content(consignee="x" * 301), ["consignee"], keys)
     Path("bad.envelope").write_bytes(bad.envelope.encode())
     Path("bad.cose").write_bytes(signed("declaration.lodge", UCR, {"content": bad.content}))
     result = run("envelope", "open", "bad.envelope", "--key", "kz", "--statement", "bad.cose")

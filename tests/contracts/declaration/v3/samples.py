@@ -1,5 +1,9 @@
 """Model-written contents for version 3 of `declaration`."""
 
+from comity.contracts.declaration.private_fields import conceal, default_sealed_fields
+from tests.contracts import corridor as c
+from tests.contracts import large, today
+
 
 def usd(cents):
     return {"amount": cents, "currency": "USD"}
@@ -56,3 +60,23 @@ def wheat():
 def import_figures(tonnes="24.5", hs="1001990001", **more):
     """The figures of a Chinese import declaration for that wheat."""
     return {"goods": [{"hs": hs, "extension": "101", "quantities": [{"amount": tonnes, "unit": "TNE"}], **more}]}
+
+
+def sealed(content, names=None):
+    """A content or figures with the default fields sealed, or the named ones. The envelope's hash is a placeholder."""
+    concealed, _ = conceal(content, default_sealed_fields(content) if names is None else names, large.salts())
+    return {**concealed, "envelope_sha256": bytes(32)}
+
+
+def lodging(content):
+    return {"home": "kz-kgd", "partner": "cn-gacc", "content": content}
+
+
+def lodged(content, last="lodge"):
+    """A ledger with one declaration of this content, taken up to and including the event `last`."""
+    ledger = today.ledger()
+    for event, who, payload in c.DECLARATION_STEPS:
+        ledger.takes(who, event, lodging(content) if event == "lodge" else payload)
+        if event == last:
+            break
+    return ledger

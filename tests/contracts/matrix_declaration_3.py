@@ -1,0 +1,40 @@
+"""What version 3 of `declaration` adds to the tables of version 2, written by hand.
+
+`import:<state>` is a recognised declaration with one import declaration in that state.
+"""
+
+from tests.contracts import matrix_declaration_2 as version_2
+
+IMPORT_STATES = [
+    f"import:{state}"
+    for state in ("declared", "under_control", "released_on_guarantee", "released", "cleared", "cancelled")
+]
+_IMPORTS = " ".join(IMPORT_STATES)
+_IN_FORCE = " ".join(IMPORT_STATES[:-1])
+_NOT_ACCEPTED = """lodged lodged+invalidation registered registered+amendment registered+invalidation rejected refused
+    invalidated""".replace("\n", " ")
+_ACCEPTED = """accepted accepted+amendment accepted+invalidation under_control under_control+invalidation released
+    released+amendment released+invalidation recognised unrecognised suspended withdrawn moving exited returned cleared
+    cleared+amendment""".replace("\n", " ")
+
+
+def _as_if_recognised(table):
+    """An import declaration changes nothing for the events of version 2."""
+    table = table.replace(" recognised@partner ", f" recognised@partner {_IMPORTS.replace(' ', '@partner ')}@partner ")
+    return table.replace(" recognised ", f" recognised {_IMPORTS} ").replace(
+        " recognised\n", f" recognised {_IMPORTS}\n"
+    )
+
+
+TAKEN = f"""{_as_if_recognised(version_2.TAKEN)}
+attach          declarant@lodger customs@home customs@partner  {_NOT_ACCEPTED} {_ACCEPTED} {_IMPORTS}
+declare_import  customs@partner  {_ACCEPTED} import:cancelled
+amend_import    customs@partner  {_IN_FORCE}
+control_import  customs@partner  import:declared import:under_control import:released_on_guarantee import:released
+release_import  customs@partner  import:declared import:under_control import:released_on_guarantee
+clear_import    customs@partner  import:released_on_guarantee import:released
+cancel_import   customs@partner  {_IN_FORCE}
+"""
+FACTS = f"""{_as_if_recognised(version_2.FACTS)}
+declare_import  {_NOT_ACCEPTED}  declaration_not_accepted
+"""
