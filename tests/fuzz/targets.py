@@ -6,7 +6,9 @@ the very same bytes, where the format has one spelling. Time and memory are libF
 
 from __future__ import annotations
 
+import base64
 import itertools
+import json
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -15,7 +17,7 @@ from comity.api.problems import Problem
 from comity.api.tokens import parse_token
 from comity.api.wco.importing import Given, import_declaration
 from comity.api.wco.reading import XmlRefused
-from comity.contracts.declaration.commitments import encode_openings, parse_openings
+from comity.contracts.declaration.commitments import SALT_BYTES, Opening, encode_openings, parse_openings
 from comity.contracts.documents.verifying import Context, verify_file
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container, parse_mrn, parse_ucr, parse_vehicle
 from comity.ledger import cbor
@@ -75,7 +77,7 @@ def _of_format(format_: Format) -> Target:
         changed = (each.data for each in mutations(format_.good, *format_.rules))
         yield from itertools.islice((data for data in changed if len(data) <= MAX_SEED_BYTES), None, None, 7)
 
-    return Target(format_.name, seeds, run)
+    return Target(format_.name, seeds, run, max_bytes=max(Target.max_bytes, 2 * len(format_.good)))
 
 
 def _respelled(read: Callable[[bytes], object], write: Callable[[object], bytes]) -> Callable[[bytes], None]:
@@ -100,10 +102,17 @@ def _wco_seeds() -> Iterator[bytes]:
 
 
 def _token_seeds() -> Iterator[bytes]:
-    yield (
-        b"eyJhbGciOiJFZERTQSIsImtpZCI6IjAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwIn0"
-        b".eyJpc3MiOiJreiIsImF1ZCI6ImEiLCJpYXQiOjEsImV4cCI6Mn0.AAAA"
-    )
+    claims = {"iss": "kz/truck/t-001", "aud": "a", "iat": 1, "exp": 2}
+    parts = (json.dumps({"alg": "EdDSA", "kid": "00" * 32}).encode(), json.dumps(claims).encode(), bytes(64))
+    yield b".".join(base64.urlsafe_b64encode(part).rstrip(b"=") for part in parts)
+
+
+def _with_seed(seed: bytes) -> Callable[[], Iterator[bytes]]:
+    """The seeds of all CBOR formats, after one that this target accepts."""
+    return lambda: itertools.chain([seed], _cbor_seeds())
+
+
+_OPENINGS = encode_openings([Opening("consignor", bytes(SALT_BYTES), "Astyk LLP")])
 
 
 def _identifiers(data: bytes) -> None:
@@ -144,11 +153,11 @@ TARGETS: tuple[Target, ...] = (
     Target("entry", _cbor_seeds, parse_entry),
     Target("statement-sequence", _cbor_seeds, lambda data: parse_statement_sequence(data, MAX_STATEMENTS)),
     Target("membership-chain", _cbor_seeds, split_chain),
-    Target("openings", _cbor_seeds, _respelled(parse_openings, encode_openings)),  # type: ignore[arg-type]
+    Target("openings", _with_seed(_OPENINGS), _respelled(parse_openings, encode_openings)),  # type: ignore[arg-type]
     Target("verify", _cbor_seeds, _verify, ()),
     Target("identifiers", _text_seeds, _identifiers, (), 256),
-    Target("intent", _cbor_seeds, Intent.decode, (UnknownDurableState,), 512),
-    Target("promise", _cbor_seeds, Promise.decode, (UnknownDurableState,), 512),
+    Target("intent", _with_seed(Intent(7, bytes(32), 1).encode()), Intent.decode, (UnknownDurableState,), 512),
+    Target("promise", _with_seed(Promise(9, 7, bytes(32), 1).encode()), Promise.decode, (UnknownDurableState,), 512),
     Target("token", _token_seeds, lambda data: parse_token(data.decode("latin-1")), (Problem,), 2048),
     Target("by-hand", _written_seeds, _written, (), 4096),
     Target("wco", _wco_seeds, lambda data: import_declaration(data, Given()), (XmlRefused,), 32 * 1024),
