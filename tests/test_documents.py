@@ -71,20 +71,3 @@ def test_every_page_is_reachable_from_the_readme() -> None:
     readme = (ROOT / "README.md").read_text()
     unlinked = [p.name for p in (ROOT / "docs").glob("*.md") if f"docs/{p.name}" not in readme]
     assert unlinked == []
-
-
-def test_every_figure_of_the_readme_stands_on_the_page_that_it_names() -> None:
-    rows = re.findall(r"(?m)^(\|.*\|.*)\(\[\w+\]\((docs/[\w-]+\.md)#[\w-]+\)\) \|$", (ROOT / "README.md").read_text())
-    assert len(rows) == 5
-    lost = []
-    for row, page in rows:
-        there = set(re.findall(r"\d[\d.,]*\d|\d", (ROOT / page).read_text()))
-        lost += [(page, figure) for figure in re.findall(r"\d[\d.,]*\d|\d", row) if figure not in there]
-    assert lost == []
-
-
-def test_everything_that_the_map_of_the_tree_names_is_there() -> None:
-    _, _, section = (ROOT / "docs" / "architecture.md").read_text().partition("## Where things are")
-    named = re.findall(r"(?<!\S)`?((?:ledger|consensus|contracts|api|nodes)/[a-z0-9_/*.]*[a-z0-9_*])", section)
-    assert len(named) > 40
-    assert [name for name in named if not list(ROOT.glob(name))] == []

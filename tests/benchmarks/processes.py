@@ -91,7 +91,7 @@ class RunningNetwork:
         self._logs[name] = log
         # Its own session: an interrupt at the terminal reaches the benchmark alone, which then stops its nodes.
         self._processes[name] = subprocess.Popen(
-            [*_launcher(name, kind), kind, "run", "--config", str(config)],
+            [*_launcher(name), kind, "run", "--config", str(config)],
             cwd=REPOSITORY,
             stdin=subprocess.DEVNULL,
             stdout=log,
@@ -148,16 +148,11 @@ class RunningNetwork:
         self._processes.clear()
 
 
-def _launcher(name: str, kind: str) -> list[str]:
-    """What runs `comity`: under cProfile for the node that COMITY_BENCH_PROFILE names, as `name=file`; with its long
-    calls noted for each validator if COMITY_BENCH_LONG_CALLS names a folder.
-    """
+def _launcher(name: str) -> list[str]:
+    """What runs `comity`: under cProfile for the node that COMITY_BENCH_PROFILE names, as `name=file`."""
     wanted, _, output = os.environ.get("COMITY_BENCH_PROFILE", "").partition("=")
     if wanted == name and output:
         return [sys.executable, "-m", "cProfile", "-o", output, "-m", "comity.nodes.cli"]
-    folder = os.environ.get("COMITY_BENCH_LONG_CALLS")
-    if folder and kind == "validator":
-        return [sys.executable, "-m", "tests.benchmarks.long_calls", str(Path(folder).resolve() / f"{name}.json")]
     return [sys.executable, "-m", "comity.nodes.cli"]
 
 

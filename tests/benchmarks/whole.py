@@ -23,16 +23,13 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from comity.nodes.config import load_validator_config
 from tests.benchmarks.archive import export_and_audit
 from tests.benchmarks.machine import percentiles
-from tests.benchmarks.merges import Span, beside_merges, merges_in
 from tests.benchmarks.paced import Latencies, Request, run_paced
 from tests.benchmarks.paced_streams import FINAL, run_paced_streams
 from tests.benchmarks.processes import RunningNetwork, Usage, cpu_us_per_statement
 from tests.benchmarks.raw_http import Answer, HttpConnection
 from tests.benchmarks.saturated import LoadFailed, StreamTally, drive_all
-from tests.benchmarks.standstills import longest_s, read_all
 from tests.benchmarks.workload import Workload
 
 STAGES = ("saturated", "memory", "latency", "proofs", "half", "audit")
@@ -218,11 +215,8 @@ async def _memory(run: _Run) -> dict[str, Any]:
 
 async def _latency(run: _Run, per_s: int, streams: bool, *, mixed: bool = False) -> tuple[Any, dict[str, Any]]:
     """The percentiles, and how they came about."""
-    validators = {each.name: each.http_address for each in run.network.network.validators}
-    before = await read_all(validators)
     statements = await _signed_for(run, per_s, run.scale.latency_s, mixed=mixed)
     result, usage = await _paced_load(run, statements, per_s, streams)
-    after = await read_all(validators)
     if not result.milliseconds:
         raise LoadFailed(f"latency: no statement became final: {dict(result.outcomes)}")
     figures = percentiles(result.milliseconds)
@@ -234,21 +228,10 @@ async def _latency(run: _Run, per_s: int, streams: bool, *, mixed: bool = False)
         "outcomes": dict(result.outcomes),
         "cpu_us_per_statement": usage,
         "cpu_cores_busy": round(sum(usage.values()) * per_s / 1e6, 2),
-        "longest_standstill_s": {name: longest_s(before[name], after[name]) for name in validators},
-        "merges": beside_merges(result.answered_s, result.milliseconds, _merges(run, result.answered_s[0])),
     }
     if run.scale.mixed and not mixed:
         details["mixed_ms"], details["mixed"] = await _latency(run, per_s, streams, mixed=True)
     return figures, details
-
-
-def _merges(run: _Run, since_s: float) -> dict[str, list[Span]]:
-    """Of each validator, in either of its stores."""
-    found = {}
-    for each in run.network.network.validators:
-        logs = load_validator_config(each.config).data.glob("*/LOG")
-        found[each.name] = [span for log in logs for span in merges_in(log.read_text()) if span[1] > since_s - 1]
-    return found
 
 
 async def _signed_for(run: _Run, per_s: int, seconds: int, *, mixed: bool = False) -> list[bytes]:

@@ -6,7 +6,6 @@ import json
 import os
 import subprocess
 import sys
-import time
 from copy import deepcopy
 from pathlib import Path
 from typing import Any
@@ -14,9 +13,6 @@ from typing import Any
 import pytest
 
 from comity.nodes.provisioning.rehearsal_network import init_network
-from comity.nodes.storage.checksummed_stores import open_checked
-from tests.benchmarks.long_calls import LongCalls, lines, watched_classes
-from tests.benchmarks.merges import beside_merges, merges_in
 from tests.benchmarks.processes import AUTHORITIES, ORIGIN
 from tests.benchmarks.report import TARGETS, ratios, table, targets_met
 from tests.benchmarks.workload import Workload
@@ -151,11 +147,6 @@ def test_a_validator_that_missed_whole_crossings_comes_back_both_ways() -> None:
         assert 0 < network[way]["fetching_s"] < network[way]["seconds"]
 
 
-def test_a_short_run_of_what_leveldb_writes_reports_both_ways_to_find_a_key() -> None:
-    report = report_of("rewriting", "--entries", "500", "--statements", "200", "--per-s", "2000")
-    assert min(report[way]["written_bytes"] for way in ("cursor", "own_look_up")) > 500
-
-
 def test_a_short_run_of_verifying_one_proof_reports_every_figure() -> None:
     report = report_of("verifying", "--entries", "500", "--runs", "1")
     for figure in ("proof_bytes", "command_processor_s", "command_clock_s", "library_us", "bare_check_us"):
@@ -214,71 +205,3 @@ def test_the_table_has_the_baseline_beside_each_figure():
     before = {"commit": "52e1408669bc", "final_per_s": 440.0}
     report = {"targets": targets_met({"final_per_s": 1200.0}), "ratios": {}, "baseline": before}
     assert [line.split()[-1] for line in table(report).splitlines()[:3]] == ["52e14086", "440.0", "-"]
-
-
-def test_long_calls_are_noted_by_the_clock_and_in_processor_time() -> None:
-    clock = {"s": 0.0, "processor_s": 0.0}
-
-    class Disk:
-        def write(self, seconds: float, processor_s: float, *, fails: bool = False) -> float:
-            clock["s"] += seconds
-            clock["processor_s"] += processor_s
-            if fails:
-                raise OSError
-            return seconds
-
-    calls = LongCalls(lambda: clock["s"], lambda: clock["processor_s"])
-    calls.watch(Disk, "write")
-    disk = Disk()
-    assert disk.write(0.04, 0.001) == 0.04
-    disk.write(0.4, 0.001)
-    disk.write(0.02, 0.02)
-    with pytest.raises(OSError):
-        disk.write(0.1, 0.0, fails=True)
-    calls.collection("start", {"generation": 2})
-    clock["s"] += 0.07
-    calls.collection("stop", {"generation": 2})
-    assert [(each.call, each.clock_ms, each.processor_ms) for each in calls.found] == [
-        ("Disk.write", 400.0, 1.0),
-        ("Disk.write", 20.0, 20.0),
-        ("Disk.write", 100.0, 0.0),
-        ("garbage collection, generation 2", 70.0, 0.0),
-    ]
-    header, longest, second = lines({"kz-kgd-1": calls.found, "cn-gacc-1": calls.found[:1]})
-    assert header.split()[:2] == ["longest", "ms"]
-    assert longest.split() == ["400.0", "1.0", "4", "MainThread,", "Disk.write,", "kz-kgd-1"]
-    assert second.split()[:3] == ["70.0", "0.0", "1"]
-
-
-def test_the_merges_of_a_store_are_read_from_its_log(tmp_path):
-    store = open_checked(tmp_path)
-    began_s = time.time()
-    for _ in range(2):
-        store.write({b"key": b"value"})
-        store.flush()
-    store._inner._database.compact_range(start=b"a", stop=b"z")
-    store.close()
-    log = (tmp_path / "LOG").read_text()
-    spans = list(merges_in(log))
-    assert len(spans) == log.count(": started") + log.count("Compacting") >= 3
-    assert all(began_s <= since_s <= until_s <= time.time() for since_s, until_s in spans)
-
-
-def test_a_statement_has_met_a_merge_if_it_was_on_its_way_meanwhile():
-    found = beside_merges([10.0, 11.3, 11.9], [50.0, 400.0, 60.0], {"one": [(10.5, 11.0)], "other": [(12.0, 13.0)]})
-    assert (found["beside_a_merge"]["statements"], found["beside_none"]["max"]) == (1, 60.0)
-    assert found["slowest_seconds"] == [
-        {"second": 1, "ms": 400, "merging": ["one"]},
-        {"second": 0, "ms": 50, "merging": []},
-    ]
-
-
-def test_statements_are_counted_by_how_many_validators_merged_then_or_in_the_second_before():
-    merges = {"one": [(10.5, 10.7), (10.8, 11.0)], "other": [(11.2, 11.3)]}
-    found = beside_merges([10.0, 11.1, 11.9, 12.2, 12.4], [50.0, 400.0, 60.0, 70.0, 40.0], merges)
-    counted = {count: (each["statements"], each["max"]) for count, each in found["by_validators_merging"].items()}
-    assert counted == {"0": (2, 50.0), "1": (2, 400.0), "2": (1, 60.0)}
-
-
-def test_what_is_watched_for_long_calls_is_still_called_so() -> None:
-    assert all(callable(getattr(owner, method)) for owner, method in watched_classes())

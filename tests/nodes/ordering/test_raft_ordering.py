@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import re
 import time
 from collections.abc import AsyncIterator, Callable, Iterator, Mapping
 from dataclasses import replace
@@ -35,7 +36,6 @@ from comity.nodes.ordering.blocks import block_proposer, block_time_ms, encode_b
 from comity.nodes.ordering.raft_ordering import NotLeading, RaftOrdering
 from comity.nodes.ordering.raft_store import RaftStore
 from comity.nodes.proto import peer_pb2
-from tests.benchmarks.standstills import longest_s, read_buckets
 from tests.nodes.world import HandClock
 
 CLOCK = HandClock(1_795_000_000_000)
@@ -138,12 +138,11 @@ async def test_it_is_measured_for_how_long_all_messages_waited() -> None:
     async with group(ALONE, {"a-1": Disk()}) as made:
         leader = await made.leader()
         leader._metrics.gauges(dict, {})
-        before = read_buckets(leader._metrics.text().decode())
         time.sleep(0.3)  # noqa: ASYNC251, as whatever keeps the event loop would
         await asyncio.sleep(0.02)
-        late_s = longest_s(before, read_buckets(leader._metrics.text().decode()))["event loop"]
-    assert late_s is not None
-    assert late_s > 0.25
+        metrics = leader._metrics.text().decode()
+    buckets = dict(re.findall(r'comity_event_loop_late_seconds_bucket\{.*le="([^"]+)".*\} (\S+)', metrics))
+    assert float(buckets["+Inf"]) > float(buckets["0.25"])
 
 
 async def test_a_follower_says_who_leads() -> None:
