@@ -8,7 +8,7 @@ SOURCES := comity
 # benchmark compiles everything again, and takes twice as long to start.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: setup auditor demo up picture test check bench soak chaos model fuzz generate lock clean
+.PHONY: setup auditor demo up picture test test-all check bench soak chaos model fuzz generate lock clean
 
 setup: $(STAMP)
 
@@ -38,9 +38,13 @@ demo: setup
 up: setup
 	$(BIN)/comity up $(UP)
 
-# make test TESTS="tests/ledger -k proof"; three processes for two cores, as many tests wait for a network of processes
+# The quick tests, of every package. make test TESTS="tests/ledger -k proof"
 test: setup
-	$(BIN)/pytest -q -n 3 --dist worksteal $(TESTS)
+	$(BIN)/pytest -q -n 2 --dist worksteal -m 'not slow and not soak' $(TESTS)
+
+# The quick tests, then the slow ones: real processes, browsers, long simulations. These mostly wait, so three run at once.
+test-all: test
+	$(BIN)/pytest -q -n 3 --dist worksteal -m 'slow and not soak' $(TESTS)
 
 check: setup
 	$(BIN)/ruff format --no-cache --check .
@@ -51,6 +55,7 @@ check: setup
 	$(BIN)/hadolint -c docker/.hadolint.yaml docker/Dockerfile
 	$(BIN)/yamllint --strict -c docker/.yamllint.yaml docker
 	$(BIN)/check-jsonschema --builtin-schema vendor.compose-spec docker/compose.yaml
+	$(BIN)/check-jsonschema --builtin-schema vendor.github-workflows .github/workflows/ci.yml
 
 bench: setup
 	$(BIN)/python -m tests.benchmarks $(BENCH)

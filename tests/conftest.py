@@ -4,17 +4,14 @@ from __future__ import annotations
 
 import os
 
-import pytest
 from hypothesis import HealthCheck, settings
 
+pytest_plugins = ["tests.policy"]
+
 # Shared machines stall for seconds: a deadline per example would test the machine, not the code.
+# Examples are seeded, so that a run can be repeated. `make soak` searches with fresh ones.
 settings.register_profile(
-    "default", max_examples=60, deadline=None, suppress_health_check=[HealthCheck.too_slow], derandomize=False
+    "default", max_examples=60, deadline=None, suppress_health_check=[HealthCheck.too_slow], derandomize=True
 )
-settings.register_profile("soak", parent=settings.get_profile("default"), max_examples=2000)
+settings.register_profile("soak", parent=settings.get_profile("default"), max_examples=2000, derandomize=False)
 settings.load_profile(os.environ.get("COMITY_HYPOTHESIS_PROFILE", "default"))
-
-
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Tests over real processes first: they wait more than they work, and a long one begun last has a core idle."""
-    items.sort(key=lambda item: item.get_closest_marker("processes") is None)
