@@ -30,7 +30,7 @@ _CONTROL = re.compile(r"[\x00-\x08\x0e-\x19]")
 def looks_like_csv(data: bytes) -> bool:
     """Whether a file is text with a separator, and is neither XML, JSON nor PDF."""
     start = data[:_SAMPLE_CHARS].decode(utf_of(data), "replace").lstrip()
-    if start.startswith(("<", "{", "[", "%PDF-")) or _CONTROL.search(start):
+    if start.startswith(("<", "{", "[", "%PDF-")) or len(_CONTROL.findall(start)) > 1 + len(start) // 100:
         return False
     return any(separator in start for separator in SEPARATORS)
 

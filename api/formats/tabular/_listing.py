@@ -168,12 +168,12 @@ class _TableReader:
 
     def _country(self, line: Line, name: str, to: str) -> str:
         text = self._text(line, name, to)
-        text = self._mapping.countries.get(lookup_key(text), text)
-        country = self._tables.get("sheet-countries").to_standard(lookup_key(text))
-        if not country and not re.fullmatch("[A-Za-z]{2}", text):
+        key = lookup_key(self._mapping.countries.get(lookup_key(text), text)).replace(".", "")
+        country = self._tables.get("sheet-countries").to_standard(key)
+        if not country and not re.fullmatch("[a-z]{2}", key):
             advice = "write its two-letter code, or add it to [countries] in the mapping"
             raise NotUnderstood(f"expected a country, got {text!r:.40}: {advice}")
-        return country or text.upper()
+        return country or key.upper()
 
     def _figure(self, line: Line, name: str, to: str) -> Any:
         """Read a quantity, mass, number of packages or value. One that several items share counts once, in the sum."""

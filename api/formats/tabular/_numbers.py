@@ -22,6 +22,7 @@ _SPELLINGS = {
     mark: re.compile(rf"(\d*|[1-9]\d{{0,2}}([{other} '’])\d{{3}}(?:\2\d{{3}})*)(?:[{mark}](\d+))?", re.ASCII)
     for mark, other in (".,", ",.")
 }
+_SCIENTIFIC = re.compile(r"\d(?:[.,]\d{1,14})?[Ee][+-]?\d\d?", re.ASCII)
 _PLACEHOLDERS = frozenset(("-", "--", "–", "—", "/", "\\", "n/a", "нет", "无"))
 
 
@@ -72,6 +73,12 @@ def read_number(cell: Cell, mark: str) -> tuple[Decimal, str]:
         raise NotUnderstood(
             f"expected a number, got the date {cell.text}: format the cell as a number and type it again"
         )
+    # `3.31E+01` is exact. In `1.2E+07`, a narrow column may have hidden digits.
+    if (
+        _SCIENTIFIC.fullmatch(cell.text)
+        and int((exact := Decimal(cell.text.replace(",", "."))).as_tuple().exponent) <= 0
+    ):
+        return exact, ""
     parts = split_number(cell.text)
     readings = _readings(parts[0]) if parts else {}
     if parts is None or not readings:

@@ -75,11 +75,12 @@ def test_999_items_are_read_and_1000_are_refused():
         (b"a,b\n" + b"1,1\n" * 60_000, "at most 100000 cells"),
         (b"a,b\n" + b"," * 1_100_000, "1000000 fields"),
         (b'Goods,Qty\nTea,5\n"Rice,6\n', "row 3: expected CSV"),
+        (b"Goods,Qty\nTe\0a,5\n", "line 2: expected text, got a zero byte"),
         (b"name,age\nAsel,31\n", "got name | age"),
         (b"HS code,Qty\n100199,5\n", "expected a column that describes the goods, got A (HS code), B (Qty)"),
         (as_csv([HEADINGS]), "expected items below the headings"),
     ],
-    ids=range(9),
+    ids=range(10),
 )
 def test_a_refusal_names_its_cause(data, message):
     assert message in str(refusal(data))

@@ -35,7 +35,7 @@ def coded(code, save=as_csv):
         ("1234.5", "1234.5"), ("1234,5", "1234.5"), ("1 234,5", "1234.5"), ("1\u00a0234,500", "1234.5"),
         ("1,234.5", "1234.5"), ("1.234,5", "1234.5"), ("1'234.5", "1234.5"), ("1,234,567", "1234567"),
         ("0,125", "0.125"), (".5", "0.5"), ("１２３４．５", "1234.5"), ("12 kg", "12"), ("24,5 т", "24500"),
-        ("24.5吨", "24500"), ("12KGS", "12"), ("5 кг.", "5"),
+        ("24.5吨", "24500"), ("12KGS", "12"), ("5 кг.", "5"), ("3.31E+01", "33.1"), ("5,5e-03", "0.0055"),
     ],
 )  # fmt: skip
 def test_spellings_of_a_mass(cell, expected):
@@ -94,6 +94,11 @@ def test_items_in_different_currencies_have_no_total():
     declaration = read_cleanly(as_csv([["Goods", "Amount", "Currency"], ["Tea", "$5.50", None], ["Rice", 7, "RMB"]]))
     assert [item.value for item in declaration.items] == [Money(Decimal("5.5"), "USD"), Money(7, "CNY")]
     assert declaration.value is None
+
+
+@pytest.mark.parametrize("cell", ["CN", "cn", "ＣＮ", "CHN", "P. R. China", "КНР", "中国"])
+def test_spellings_of_a_country(cell):
+    assert read_cleanly(as_csv([["Goods", "Qty, pcs", "Origin"], ["Tea", 5, cell]])).items[0].origin == "CN"
 
 
 def test_units_and_countries_that_are_not_known_can_be_mapped():
