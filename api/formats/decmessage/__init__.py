@@ -1,0 +1,19 @@
+"""China's single-window customs declaration, `DecMessage`, and the receipts that answer it.
+
+No official schema is public. The mapping rests on third parties' samples; docs/china.md lists what to confirm.
+"""
+
+from comity.api.formats.decmessage._form import CHINA, ROOT
+from comity.api.formats.decmessage._reader import read
+from comity.api.formats.decmessage._writer import write
+from comity.api.formats.interface import Format
+
+FORMAT = Format(
+    name="cn-decmessage",
+    title="China's single-window DecMessage",
+    detect=lambda file: file.has_element(ROOT),
+    read=read,
+    write=write,
+    country=CHINA,
+    document_table="cn-documents",
+)

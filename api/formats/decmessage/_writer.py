@@ -1,0 +1,422 @@
+"""Writes a `DecMessage` draft: China's import from another country's export, or a Chinese declaration again.
+
+An element stays empty unless the declaration has its value. In particular, another country's tariff code, procedure,
+offices and tariff units are never written as China's. `Draft.missing` lists the required elements that are empty.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+from decimal import Decimal
+from xml.etree import ElementTree
+
+from comity.api.formats import model
+from comity.api.formats.decmessage import _form as form
+from comity.api.formats.decmessage._form import CHINA, national_name
+from comity.api.formats.interface import Draft, MissingField, WriteOptions
+from comity.api.formats.model import plain
+
+_Fields = dict[str, str]
+
+_MAX_ITEMS = 50
+_MAX_CHARS = {
+    "GName": 255,
+    "GModel": 255,
+    "NoteS": 255,
+    "TradeName": 70,
+    "ContrNo": 32,
+    "BillNo": 32,
+    "OverseasConsignorEname": 100,
+    "OverseasConsignorAddr": 100,
+    "OverseasConsigneeEname": 100,
+}
+_REQUIRED_IN_HEAD = {
+    "CustomMaster": "the code of the customs office that receives the declaration",
+    "IEPort": "the code of China's customs office at the border",
+    "TradeMode": "the customs procedure, such as 0110 for general trade",
+    "CutMode": "the kind of levy or exemption",
+    "TradeName": "the name of the Chinese party",
+    "TradeCoScc": "the unified social credit code of the Chinese party",
+    "OwnerName": "the name of the Chinese user or producer of the goods",
+    "OwnerCodeScc": "the unified social credit code of that user or producer",
+    "AgentName": "the name of the declaring company",
+    "AgentCodeScc": "the unified social credit code of the declaring company",
+    "ContrNo": "the number of the contract",
+    "BillNo": "the number of the waybill, as in the manifest",
+    "TrafMode": "the mode of transport",
+    "TransMode": "the delivery terms",
+    "TradeCountry": "the country of dispatch or destination",
+    "TradeAreaCode": "the country of the other party to the sale",
+    "DistinatePort": "the code of the foreign port of call or destination",
+    "EntyPortCode": "the code of the Chinese port of entry or exit",
+    "PackNo": "the number of packages",
+    "WrapType": "the kind of packaging",
+    "GrossWet": "the gross mass in kilograms",
+    "NetWt": "the net mass in kilograms",
+    "MarkNo": "the shipping marks, or N/M",
+    "EntryType": "the kind of declaration, such as M for paperless",
+    "PromiseItmes": "the confirmations on related parties, price influence and royalties",
+}
+_REQUIRED_ON_IMPORT = {
+    "IEDate": "the date of arrival",
+    "DespPortCode": "the code of the port of departure",
+    "GoodsPlace": "where the goods are stored",
+}
+_REQUIRED_IN_ITEM = {
+    "CodeTS": "China's ten-digit tariff code",
+    "CiqCode": "the CIQ code",
+    "GName": "the name of the goods in Chinese",
+    "GModel": "the declaration elements that China's tariff asks for",
+    "GQty": "the quantity sold, with its unit in GUnit",
+    "FirstQty": "the quantity in the first unit of China's tariff, with that unit in FirstUnit",
+    "DeclPrice": "the unit price",
+    "DeclTotal": "the value, with its currency in TradeCurr",
+    "DutyMode": "the way in which duty is levied",
+    "DistrictCode": "the code of the Chinese district of destination or origin",
+}
+_CERTIFICATE_KINDS = {
+    "phytosanitary": model.PHYTOSANITARY_CERTIFICATE,
+    "veterinary": model.VETERINARY_CERTIFICATE,
+    "origin": model.CERTIFICATE_OF_ORIGIN,
+}
+_HEAD_DOCUMENTS = {model.CONTRACT: "ContrNo", model.WAYBILL: "BillNo", model.ROAD_WAYBILL: "BillNo"}
+_CHINESE = re.compile("[\u4e00-\u9fff]")
+_CREDIT_CODE = re.compile("[0-9A-Z]{18}")
+_NOT_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
+
+
+def write(declaration: model.Declaration, options: WriteOptions) -> Draft:
+    """Return the draft, with the fields that the declarant in China must still supply."""
+    return _Writer(declaration, options).write()
+
+
+def _number(number: Decimal | int | None) -> str:
+    return "" if number is None else plain(Decimal(number))
+
+
+def _restored(national: Mapping[str, str], names: Iterable[str], group: str = "", key: str = "") -> _Fields:
+    """Return the elements that the reader kept as national fields."""
+    kept = ((name, national.get(national_name(name, group, key), "")) for name in names if national)
+    return {name: text for name, text in kept if text}
+
+
+def _merged(fields: _Fields, restored: _Fields) -> _Fields:
+    return {name: text for name, text in fields.items() if text} | restored
+
+
+class _Writer:
+    def __init__(self, declaration: model.Declaration, options: WriteOptions) -> None:
+        self._declaration = declaration
+        self._tables = options.tables
+        self._own = declaration.country == CHINA
+        if self._own and declaration.direction in form.DIRECTIONS:
+            self._importing = declaration.direction == "import"
+        else:
+            self._importing = declaration.dispatch_country != CHINA
+        self._direction = form.DIRECTIONS["import" if self._importing else "export"]
+        self._missing: list[MissingField] = []
+        self._notes: dict[str, None] = {}
+        self._hints: _Fields = {}  # what is known about the empty elements of the head or item being written
+        self._head_documents: _Fields = {}
+        self._licences: list[_Fields] = []
+        self._limits: dict[int, list[_Fields]] = {}
+        self._origin_links: list[_Fields] = []
+
+    def write(self) -> Draft:
+        declaration = self._declaration
+        national = declaration.national_fields
+        if CHINA not in (declaration.dispatch_country, declaration.destination_country):
+            self._note("the goods neither leave nor enter China: check IEFlag and the countries")
+        if len(declaration.items) > _MAX_ITEMS:
+            self._note(f"the single window takes {_MAX_ITEMS} items in one declaration: split these into several")
+        for document in declaration.documents:
+            self._place_document(document)
+        root = ElementTree.Element(form.ROOT, xmlns=form.NAMESPACE)
+        self._add(root, "DecHead", form.HEAD, self._head())
+        items = ElementTree.SubElement(root, "DecLists")
+        for position, item in enumerate(declaration.items, 1):
+            row = self._add(items, "DecList", form.ITEM, self._item(item, position))
+            for limit in self._limits.get(position, ()):
+                self._add(row[form.ITEM.index(form.LIMITS)], "DecGoodsLimit", form.LIMIT, limit)
+        self._add_list(root, "DecContainers", "Container", form.CONTAINER, self._containers())
+        self._add_list(root, "DecLicenseDocus", "LicenseDocu", form.LICENCE, self._licences)
+        for group, names in form.NATIONAL_LISTS.items():
+            rows = (_restored(national, names, group, str(count)) for count in range(1, len(national) + 1))
+            self._add_list(root, f"{group}s", group, names, filter(None, rows))
+        ElementTree.SubElement(root, "DecUsers")
+        self._add(root, "DecFreeTxt", form.FREE_TEXT, _restored(national, form.FREE_TEXT))
+        self._add(root, "DecSign", form.SIGNATURE, {})
+        self._missing.append(MissingField("DecSign", "operation, card and ClientSeqNo: the sending program adds them"))
+        for link in self._origin_links:
+            self._add(root, "EcoRelation", form.ORIGIN_LINK, link)
+        ElementTree.indent(root)
+        content = ElementTree.tostring(root, encoding="UTF-8", xml_declaration=True) + b"\n"
+        return Draft(content, tuple(self._missing), tuple(self._notes))
+
+    def _note(self, message: str) -> None:
+        self._notes[message] = None
+
+    def _add(self, parent: ElementTree.Element, tag: str, names: Iterable[str], fields: _Fields) -> ElementTree.Element:
+        element = ElementTree.SubElement(parent, tag)
+        for name in names:
+            text = _NOT_XML.sub(" ", fields.get(name, ""))
+            ElementTree.SubElement(element, name).text = text
+            if len(text) > _MAX_CHARS.get(name, len(text)):
+                self._note(f"{name} is longer than the {_MAX_CHARS[name]} characters of the form: shorten it")
+        return element
+
+    def _add_list(
+        self, root: ElementTree.Element, outer: str, tag: str, names: tuple[str, ...], rows: Iterable[_Fields]
+    ) -> None:
+        parent = ElementTree.SubElement(root, outer)
+        for row in rows:
+            self._add(parent, tag, names, row)
+
+    def _code(self, element: str, table: str, standard: str, digits: int = 0) -> str:
+        """Return China's code. If there is none, remember why the element stays empty."""
+        code = self._tables.get(table).to_national(standard)
+        if standard and not code:
+            self._hints[element] = f"{standard} has no code in the table {table}"
+        return code.zfill(digits) if code else ""  # a spreadsheet may have dropped a table's leading zeros
+
+    def _list_missing(self, path: str, required: _Fields, fields: _Fields) -> None:
+        for name in {**required, **self._hints}:
+            if not fields.get(name):
+                what = "; ".join(filter(None, (required.get(name), self._hints.get(name))))
+                self._missing.append(MissingField(f"{path}/{name}", what))
+        self._hints = {}
+
+    # The head.
+
+    def _head(self) -> _Fields:
+        declaration, direction = self._declaration, self._direction
+        offices = {office.role: office.code for office in declaration.offices if office.country == CHINA}
+        abroad = declaration.dispatch_country if self._importing else declaration.destination_country
+        fields = {
+            "IEFlag": direction.flag,
+            "CustomMaster": offices.get("declaration", ""),
+            "IEPort": offices.get(direction.office_role, ""),
+            "TradeCountry": self._code("TradeCountry", "cn-countries", abroad),
+            "TradeAreaCode": self._code("TradeAreaCode", "cn-countries", self._trade_country()),
+            "TrafMode": self._code("TrafMode", "cn-transport-modes", declaration.transport_mode),
+            "TrafName": declaration.vehicles[0].id if declaration.vehicles else "",
+            "TransMode": self._code("TransMode", "cn-delivery-terms", declaration.incoterm),
+            "WrapType": self._code("WrapType", "cn-package-kinds", self._package_kind(), 2),
+            "GrossWet": self._total(declaration.gross_mass_kg, [item.gross_mass_kg for item in declaration.items]),
+            "NetWt": self._total(declaration.net_mass_kg, [item.net_mass_kg for item in declaration.items]),
+            "PackNo": self._total(declaration.packages, [item.packages for item in declaration.items]),
+            **self._head_documents,
+            **self._parties(),
+            **self._charges(),
+        }
+        if self._own:
+            date = declaration.date.strftime("%Y%m%d") if declaration.date else ""
+            fields |= {"EntryId": declaration.number, "TradeMode": declaration.procedure, "PDate": date}
+        if len(declaration.vehicles) > 1:
+            self._note(f"TrafName has the first of {len(declaration.vehicles)} vehicles")
+        if declaration.incoterm_place:
+            self._note(f"the form has no element for the place of the delivery terms, {declaration.incoterm_place}")
+        fields = _merged(fields, _restored(declaration.national_fields, form.HEAD))
+        if declaration.ucr:
+            fields["NoteS"] = "; ".join(filter(None, (form.UCR_PREFIX + declaration.ucr, fields.get("NoteS"))))
+        required = _REQUIRED_IN_HEAD | {f"{direction.overseas}Ename": "the name of the foreign party"}
+        self._list_missing("DecHead", required | (_REQUIRED_ON_IMPORT if self._importing else {}), fields)
+        return fields
+
+    @staticmethod
+    def _total(whole: Decimal | int | None, parts: Iterable[Decimal | int | None]) -> str:
+        """Return the figure of the whole, else the sum over the items if every item has one."""
+        figures = list(parts)
+        if whole is None and figures and None not in figures:
+            whole = sum(filter(None, figures))
+        return _number(whole)
+
+    def _trade_country(self) -> str:
+        """Return the country of the Chinese party's trading partner. A foreign declaration names the opposite side."""
+        declaration = self._declaration
+        if self._own:
+            return declaration.trade_country
+        if declaration.trade_country not in ("", CHINA):
+            return ""
+        overseas: model.Party = getattr(declaration, self._direction.overseas_role)
+        return declaration.other_parties.get("seller" if self._importing else "buyer", overseas).address.country
+
+    def _package_kind(self) -> str:
+        kinds = {item.package_kind for item in self._declaration.items}
+        return self._declaration.package_kind or (kinds.pop() if len(kinds) == 1 else "")
+
+    def _parties(self) -> _Fields:
+        declaration, direction = self._declaration, self._direction
+        domestic: model.Party = getattr(declaration, direction.domestic_role)
+        overseas: model.Party = getattr(declaration, direction.overseas_role)
+        name, other_name = domestic.name, domestic.other_name
+        if not self._own and _CHINESE.search(other_name) and not _CHINESE.search(name):
+            name, other_name = other_name, name
+        if not self._own and name and not _CHINESE.search(name):
+            self._missing.append(MissingField("DecHead/TradeName", "the registered Chinese name, in place of this one"))
+        usable = self._own or _CREDIT_CODE.fullmatch(domestic.business_number)
+        address = overseas.address
+        aeo_prefix = (
+            "" if overseas.aeo_number.removeprefix("AEO").startswith(overseas.aeo_country) else overseas.aeo_country
+        )
+        fields = {
+            "TradeName": name,
+            "DomesticConsigneeEname": other_name,
+            "TradeCoScc": domestic.business_number if usable else "",
+            "TradeCode": domestic.customs_number if self._own else "",
+            f"{direction.overseas}Ename": overseas.name,
+            f"{direction.overseas}Code": overseas.aeo_number and aeo_prefix + overseas.aeo_number,
+            f"{direction.overseas}Cname": overseas.other_name
+            if self._own or _CHINESE.search(overseas.other_name)
+            else "",
+            f"{direction.overseas}Addr": ", ".join(
+                filter(None, (address.street, address.city, address.region, address.postcode))
+            ),
+        }
+        for role, prefix in (("agent", "Agent"), ("owner", "Owner")):
+            if self._own and (party := declaration.other_parties.get(role)):
+                fields[f"{prefix}Name"] = party.name
+                fields[f"{prefix}Code"] = party.customs_number
+                fields[f"{prefix}CodeScc"] = party.business_number
+        return fields
+
+    def _charges(self) -> _Fields:
+        fields: _Fields = {}
+        for name, prefix in form.CHARGES.items():
+            charge: model.Charge | None = getattr(self._declaration.valuation, name)
+            if charge is None:
+                continue
+            forms = {form.TOTAL: charge.amount, form.PERCENT: charge.percent, form.PER_TONNE: charge.per_unit}
+            mark, figure = next(((mark, each) for mark, each in forms.items() if each is not None), ("", None))
+            currency = self._tables.get("cn-currencies").to_national(charge.currency)
+            if mark == form.PERCENT or (currency and (mark == form.TOTAL or charge.unit == "TNE")):
+                fields |= {f"{prefix}Mark": mark, f"{prefix}Rate": _number(figure), f"{prefix}Curr": currency}
+            else:
+                stated = f"{_number(figure)} {charge.currency}" + (f" per {charge.unit}" if charge.unit else "")
+                self._hints[f"{prefix}Rate"] = f"{name.replace('_', ' ')}: the form cannot express {stated}"
+        return fields
+
+    # The items.
+
+    def _item(self, item: model.Item, position: int) -> _Fields:
+        direction, path = self._direction, f"DecLists/DecList[{position}]"
+        code = item.tariff_codes.get(CHINA, "")
+        fields = {
+            "GNo": str(position),
+            "CodeTS": code,
+            "CiqCode": item.tariff_extensions.get(CHINA, ""),
+            "GName": item.description,
+            "GModel": item.specification,
+            direction.origin: self._code(direction.origin, "cn-countries", item.origin),
+            direction.final_destination: self._code(
+                direction.final_destination, "cn-countries", self._declaration.destination_country
+            ),
+            "MnufctrRegNo": item.producer.registration,
+            "MnufctrRegName": item.producer.name,
+        }
+        quantities = self._quantities(item)
+        for kind, quantity in quantities.items():
+            amount_name, unit_name = form.QUANTITIES[kind]
+            fields[amount_name] = _number(quantity.amount)
+            fields[unit_name] = self._code(unit_name, "cn-units", quantity.unit, 3)
+        fields |= self._prices(item, quantities.get("commercial"))
+        if item.dangerous is not None:
+            groups = {group: code for code, group in form.PACKING_GROUPS.items()}
+            fields |= {"Uncode": item.dangerous.un_number, "DangPackType": groups.get(item.dangerous.packing_group, "")}
+        if not code and item.hs6:
+            self._hints["CodeTS"] = f"it begins with {item.hs6}"
+        elif 0 < len(code) < 10:
+            self._missing.append(MissingField(f"{path}/CodeTS", "the remaining digits of China's ten-digit code"))
+        if item.net_mass_kg is not None:
+            self._hints["FirstQty"] = f"the net mass is {plain(item.net_mass_kg)} kg"
+        if not self._own and item.description and not _CHINESE.search(item.description):
+            self._missing.append(MissingField(f"{path}/GName", "the name in Chinese, in place of the exporter's text"))
+        fields = _merged(fields, _restored(item.national_fields, form.ITEM))
+        self._list_missing(path, _REQUIRED_IN_ITEM | {direction.origin: "the country of origin"}, fields)
+        return fields
+
+    def _quantities(self, item: model.Item) -> dict[str, model.Quantity]:
+        """Return the quantities to write, by kind. Another country's tariff unit can only be the unit of sale."""
+        units = self._tables.get("cn-units")
+        usable = [each for each in item.quantities if units.to_national(each.unit)]
+        for each in item.quantities:
+            if each not in usable:
+                self._note(f"the unit {each.unit} has no code in the table cn-units: such quantities are left out")
+        if self._own:
+            return {each.kind or "commercial": each for each in reversed(usable)}
+        if item.net_mass_kg is not None:
+            usable.append(model.Quantity(item.net_mass_kg, "KGM", "statutory"))
+        if not usable:
+            return {}
+        chosen = min(usable, key=lambda each: each.kind not in ("commercial", ""))
+        if chosen.kind not in ("commercial", ""):
+            self._note("GQty is a quantity that the other country's tariff asks for: check it against the invoice")
+        return {"commercial": chosen}
+
+    def _prices(self, item: model.Item, sold: model.Quantity | None) -> _Fields:
+        value = item.value or (self._declaration.value if len(self._declaration.items) == 1 else None)
+        price = item.valuation.unit_price
+        standard = value.currency if value else price.currency if price else ""
+        currency = self._tables.get("cn-currencies").to_national(standard)
+        if not currency:
+            if value:
+                stated = f"{plain(value.amount)} {standard}"
+                self._hints["DeclTotal"] = f"it is {stated}, and {standard} has no code in the table cn-currencies"
+            return {}
+        fields = {"TradeCurr": currency, "DeclTotal": _number(value.amount if value else None)}
+        if price and price.currency == standard and (self._own or (sold and price.unit == sold.unit)):
+            fields["DeclPrice"] = _number(price.per_unit)
+        return fields
+
+    # Documents and containers.
+
+    def _place_document(self, document: model.Document) -> None:
+        """Decide where the form lists a document. Another country's licences and codes mean nothing in China."""
+        code = document.national_code if self._own else ""
+        head_element = _HEAD_DOCUMENTS.get(document.kind, "")
+        if self._own and document.kind == form.LICENCE_KIND:
+            head_element = "LicenseNo"
+        if self._own and not code and document.kind == model.CERTIFICATE_OF_ORIGIN:
+            self._link_origin(document)
+            return
+        if not code and self._importing:
+            kind = _CERTIFICATE_KINDS.get(document.certificate, document.kind)
+            code = self._tables.get("cn-documents").to_national(kind) if kind in _CERTIFICATE_KINDS.values() else ""
+        if head_element and head_element not in self._head_documents:
+            self._head_documents[head_element] = document.number
+        elif len(code) == 1 or (code and self._own and not document.items):
+            self._licences.append({"DocuCode": code, "CertCode": document.number})
+        elif code:
+            for position, item in self._covered(document):
+                kept = _restored(item.national_fields, form.LIMIT, "DecGoodsLimit", document.number)
+                limit = {"GoodsNo": str(position), "LicTypeCode": code, "LicenceNo": document.number}
+                self._limits.setdefault(position, []).append(limit | kept)
+        else:
+            name = document.kind or document.name or f"document {document.national_code}"
+            self._note(f"{name} {document.number} has no element in the form: upload its file to the single window")
+
+    def _covered(self, document: model.Document) -> list[tuple[int, model.Item]]:
+        items = self._declaration.items
+        positions = document.items or range(1, len(items) + 1)
+        return [(position, items[position - 1]) for position in positions if position <= len(items)]
+
+    def _link_origin(self, document: model.Document) -> None:
+        holders = [(str(position), item.national_fields) for position, item in self._covered(document)]
+        for position, national in holders if document.items else [("", self._declaration.national_fields)]:
+            kept = _restored(national, form.ORIGIN_LINK, "EcoRelation", document.number)
+            self._origin_links.append({"EcoCertNo": document.number, "DecGNo": position} | kept)
+
+    def _containers(self) -> list[_Fields]:
+        declaration = self._declaration
+        loads: dict[str, list[str]] = {number: [] for number in declaration.containers}
+        for position, item in enumerate(declaration.items, 1):
+            for number in item.containers:
+                loads.setdefault(number, []).append(str(position))
+        rows = []
+        required = {"ContainerMd": "the container's size and type", "GoodsNo": "the numbers of the items in it"}
+        for count, (number, positions) in enumerate(loads.items(), 1):
+            kept = _restored(declaration.national_fields, form.CONTAINER, "Container", number)
+            rows.append({"ContainerId": number, "GoodsNo": ",".join(positions)} | kept)
+            self._list_missing(f"DecContainers/Container[{count}]", required, rows[-1])
+        return rows

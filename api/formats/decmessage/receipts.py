@@ -1,0 +1,140 @@
+"""Reads the receipts of China's single window: `DecImportResponse` and `DEC_RESULT`.
+
+The first says whether a file was taken. It never decides anything: its code 0 may mean only that a draft was saved.
+The second reports a step of the procedure, which the table `cn-receipts` maps to one of `ACTIONS`.
+
+Only `ENTRY_ID` is the customs number. `SeqNo` and `CUS_CIQ_NO` also have 18 characters, but are the single window's own
+reference. Receipts are not signed, so whoever records one vouches for it.
+"""
+
+from __future__ import annotations
+
+import datetime
+import re
+from dataclasses import dataclass
+
+from comity.api.formats import xml
+from comity.api.formats.codes import CodeTables
+from comity.api.formats.decmessage._reader import only_message
+from comity.api.formats.errors import FormatError
+from comity.api.formats.interface import InputFile
+from comity.api.formats.report import Report
+from comity.api.formats.xml import Element
+from comity.contracts.identify import as_written
+from comity.contracts.kernel.identifiers import IdentifierError, parse_cn_number
+
+ACTIONS = ("none", "failure", "declare", "control", "release_on_guarantee", "release", "clear", "cancel")
+MAX_RECEIPT_BYTES = 1024 * 1024
+_TITLE = "receipt of China's single window"
+_TABLE = "cn-receipts"
+_RESPONSE, _RESULT = "DecImportResponse", "DEC_RESULT"
+_MAX_CODE_CHARS = 16
+_BEIJING = datetime.timezone(datetime.timedelta(hours=8))
+_TIME = re.compile(
+    r"(20\d\d)[-/]?(\d\d?)[-/]?(\d\d?)[T ]?(\d\d?):?(\d\d):?(\d\d)(?:\.\d{1,9}|\d{3})?(Z|[+-]\d\d:?\d\d)?", re.ASCII
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Receipt:
+    """One receipt. `action` is one of `ACTIONS`, or empty if the table lacks the code."""
+
+    code: str
+    action: str
+    meaning: str
+    message: str = ""  # the receipt's own text
+    number: str = ""  # the customs number, once there is one
+    time_ms: int = 0
+    references: frozenset[str] = frozenset()  # of the sender and of the single window
+
+    @property
+    def is_about_export(self) -> bool:
+        return bool(self.number) and not parse_cn_number(self.number).is_import
+
+    @property
+    def decides(self) -> bool:
+        """Whether it reports a step of an import procedure."""
+        return self.action not in ("", "none", "failure") and not self.is_about_export
+
+
+def is_receipt(file: InputFile) -> bool:
+    """Whether a file is a receipt, bare or in a wrapper."""
+    return file.has_element(_RESULT) or file.has_element(_RESPONSE)
+
+
+def read_receipts(file: InputFile, tables: CodeTables) -> list[Receipt]:
+    """Return the receipts in a file: usually one. Raise FormatError if one is incomplete or malformed."""
+    report = Report()
+    try:
+        if len(file.data) > MAX_RECEIPT_BYTES:
+            raise FormatError("too_large", f"expected at most {MAX_RECEIPT_BYTES} bytes, got {len(file.data)}")
+        found = [
+            _result(element, tables) if element.name == _RESULT else _response(element)
+            for element in xml.parse(file.data, report).walk()
+            if element.name in (_RESULT, _RESPONSE)
+        ]
+        for problem in report.problems:
+            raise FormatError("malformed", problem.message, where=problem.path)
+        if not found:
+            raise FormatError("unknown_format", f"expected {_RESULT} or {_RESPONSE}, got neither")
+    except FormatError as error:
+        error.found = error.found or _TITLE
+        raise
+    return found
+
+
+def message_references(file: InputFile) -> frozenset[str]:
+    """Return the references by which receipts name a `DecMessage` before it has a customs number."""
+    message = only_message(xml.parse(file.data, Report()))
+    return _references(message, "DecHead/SeqNo", "DecSign/ClientSeqNo")
+
+
+def _references(parent: Element, *paths: str) -> frozenset[str]:
+    return frozenset(filter(None, (parent.find(path).text for path in paths)))
+
+
+def _code(element: Element) -> str:
+    if not 0 < len(element.text) <= _MAX_CODE_CHARS:
+        raise FormatError("malformed", f"expected a code, got {element.text[:40] or 'nothing'}", where=element.path)
+    return element.text
+
+
+def _response(root: Element) -> Receipt:
+    code = _code(root.find("ResponseCode"))
+    action, meaning = ("none", "taken by the single window") if code == "0" else ("failure", "the file was not taken")
+    references = _references(root, "ClientSeqNo", "SeqNo")
+    return Receipt(code, action, meaning, root.find("ErrorMessage").text, references=references)
+
+
+def _result(root: Element, tables: CodeTables) -> Receipt:
+    code, table = _code(root.find("CHANNEL")), tables.get(_TABLE)
+    action = table.to_standard(code)
+    if action and action not in ACTIONS:
+        message = f"expected one of {', '.join(ACTIONS)} for the code {code}, got {action!r:.40}"
+        raise FormatError("bad_table", message, found=f"code table {_TABLE}")
+    entry = root.find("ENTRY_ID")
+    try:
+        number = as_written(parse_cn_number, entry.text) if entry.text else ""
+    except IdentifierError as error:
+        if action not in ("none", "failure"):
+            raise FormatError("malformed", str(error), where=entry.path) from error
+        number = ""  # before customs has entered a declaration, some systems put their own reference here
+    if not number and action not in ("", "none", "failure"):
+        raise FormatError("malformed", f"expected the customs number with code {code}, got nothing", where=entry.path)
+    meaning = table.names.get(code) or action.replace("_", " ")
+    time_ms = _time_ms(root.find("NOTICE_DATE"))
+    return Receipt(code, action, meaning, root.find("NOTE").text, number, time_ms, _references(root, "CUS_CIQ_NO"))
+
+
+def _time_ms(element: Element) -> int:
+    """Return the time of a receipt, to the second. Without a zone it is Beijing time, in Xinjiang too."""
+    found = _TIME.fullmatch(element.text)
+    try:
+        if found is None:
+            raise ValueError(element.text)
+        year, month, day, hour, minute, second = map(int, found.groups()[:6])
+        zone = datetime.datetime.strptime(found[7], "%z").tzinfo if found[7] else _BEIJING
+        return int(datetime.datetime(year, month, day, hour, minute, second, tzinfo=zone).timestamp()) * 1000
+    except ValueError as error:
+        message = f"expected a time such as 2026-11-03T09:15:00, got {element.text[:40] or 'nothing'}"
+        raise FormatError("malformed", message, where=element.path) from error

@@ -1,0 +1,9 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- Model-written example. -->
+<DEC_RESULT>
+  <CUS_CIQ_NO>I20260000000000017</CUS_CIQ_NO>
+  <ENTRY_ID></ENTRY_ID>
+  <NOTICE_DATE>2026-11-03T10:02:11</NOTICE_DATE>
+  <CHANNEL>7</CHANNEL>
+  <NOTE>申报成功</NOTE>
+</DEC_RESULT>

@@ -1,0 +1,38 @@
+"""Model-written Chinese declarations and receipts, and third parties' samples where the shared data is present."""
+
+import os
+from pathlib import Path
+
+import pytest
+
+from comity.api.formats import registry
+from comity.api.formats.interface import InputFile, ReadOptions
+from comity.api.formats.report import Report
+
+ROOT = Path(__file__).parents[4]
+EXAMPLES = ROOT / "docs/examples"
+SHARED = Path(os.environ.get("COMITY_SHARED_DATA", ROOT / "../shared/data")) / "national"
+needs_shared = pytest.mark.skipif(not SHARED.is_dir(), reason="third parties' samples are not here")
+NUMBER = "940520261000000017"
+
+
+def example(name, *changes):
+    """An example file with pieces of its text replaced, each at its first place."""
+    text = (EXAMPLES / name).read_text(encoding="utf-8")
+    for old, new in changes:
+        if old not in text:
+            raise ValueError(f"not in {name}: {old}")
+        text = text.replace(old, new, 1)
+    return text.encode()
+
+
+def read(data, options=None):
+    report = Report()
+    return registry.read(InputFile(data), options or ReadOptions(), report)[1], report
+
+
+def receipt(code, time="10:00:00", number=NUMBER, reference="I20260000000000017"):
+    return (
+        f"<DEC_RESULT><CUS_CIQ_NO>{reference}</CUS_CIQ_NO><ENTRY_ID>{number}</ENTRY_ID>"
+        f"<NOTICE_DATE>2026-11-03T{time}</NOTICE_DATE><CHANNEL>{code}</CHANNEL><NOTE>备注</NOTE></DEC_RESULT>"
+    ).encode()
