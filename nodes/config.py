@@ -329,6 +329,18 @@ def _further(table: _Table) -> FurtherEntry:
     return FurtherEntry(policy, **interval)
 
 
+def _code_tables(table: _Table) -> Path:
+    from comity.api.formats.codes import CodeTables
+    from comity.api.formats.errors import FormatError
+
+    folder = table.file("code_tables")
+    try:
+        CodeTables(folder).check()
+    except FormatError as error:
+        raise table.fault("code_tables", str(error)) from error
+    return folder
+
+
 def _tracing(table: _Table) -> TracingTarget:
     if not tracing_is_installed():
         raise table.fault("endpoint", "traces need OpenTelemetry: install comity[tracing]")
@@ -499,6 +511,7 @@ def load_gateway_config(path: str | Path) -> GatewayConfig:
         limits=limits,
         **attachments,
         reference=reference,
+        code_tables=_code_tables(table) if "code_tables" in table else None,
         policy=table.file("policy") if "policy" in table else None,
         unbound_tokens=table.truth("unbound_tokens") if "unbound_tokens" in table else True,
         console=table.truth("console") if "console" in table else True,

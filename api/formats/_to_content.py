@@ -15,6 +15,7 @@ from comity.api.formats.registry import document_table
 from comity.api.formats.report import Fate, Report, Value, parent_field
 from comity.api.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity.contracts.declaration.quantities import DECIMALS
+from comity.contracts.declaration.v3.content_rules import consistency_fault, mass_fault
 from comity.contracts.declaration.v3.payloads import CONTENT_3, DOCUMENT_3, GOODS_ITEM_3, MAX_DOCUMENTS
 from comity.contracts.identify import as_written
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container
@@ -146,7 +147,7 @@ class ContentBuilder:
         try:
             schema.check(path, value)
         except PayloadError as error:
-            self._problem(self._model_name(error.path), str(error).removeprefix(f"{error.path}: "))
+            self._problem(self.model_name(error.path), str(error).removeprefix(f"{error.path}: "))
 
     def _check_consistency(self, content: Payload) -> None:
         goods = content["goods"]
@@ -154,13 +155,12 @@ class ContentBuilder:
         if net_g > content["gross_mass_g"]:
             net, gross = (plain(Decimal(grams).scaleb(-GRAM_DIGITS)) for grams in (net_g, content["gross_mass_g"]))
             self._problem("gross_mass_kg", f"expected at least the net mass, {net} kg, got {gross} kg")
-        for index, item in enumerate(goods):
-            for code in item.get("tariff_codes", ()):
-                if code["code"][:6] != item["hs"][:6]:
-                    message = f"expected a code that begins with {item['hs'][:6]}, got {code['code']}"
-                    self._problem(f"items[{index}].tariff_codes.{code['country']}", message)
+        elif fault := mass_fault(content) or consistency_fault(content):
+            path, _, message = fault[1].removeprefix("content.").partition(": ")
+            self._problem(self.model_name(path), message)
 
-    def _model_name(self, path: str) -> str:
+    def model_name(self, path: str) -> str:
+        """Return the model's name for a field of the content: `items[0].net_mass_kg` for `goods[0].mass_g`."""
         known = path
         while known and known not in self._model_names:
             known = parent_field(known)

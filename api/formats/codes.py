@@ -75,6 +75,8 @@ class CodeTables:
 
     def check(self) -> None:
         """Load every table of the operator's folder. Raise FormatError if one is wrong or replaces nothing."""
+        if self._folder is not None and not self._folder.is_dir():
+            raise FormatError("bad_table", f"expected a folder of code tables, got {self._folder}")
         known = built_in_tables()
         for path in sorted(self._folder.glob("*.csv")) if self._folder is not None else ():
             if path.stem not in known:

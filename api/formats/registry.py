@@ -12,10 +12,11 @@ from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import MAX_FILE_BYTES, Format, InputFile, ReadOptions
 from comity.api.formats.model import Declaration
 from comity.api.formats.report import Report
-from comity.api.formats.xml import looks_like_xml, parse
+from comity.api.formats.xml import looks_like_xml
+from comity.api.wco.reading import XmlRefused, read_document
 
 # Files that people bring by mistake: the name of an outer element, or the first bytes; then what it is, and advice.
-_ATTACH = "attach it to a declaration with --document"
+_ATTACH = "attach it to a declaration with --attach"
 _UNSUPPORTED_XML = {
     "TransitDeclaration": ("EAEU transit declaration R.048", "import the goods declaration R.055 instead"),
     "ESADout_CU": ("Russian declaration ESADout_CU", "save the declaration as R.055"),
@@ -51,6 +52,11 @@ def document_table(country: str, tables: CodeTables) -> CodeTable | None:
     return tables.get(names[0]) if names else None
 
 
+def is_wco(file: InputFile) -> bool:
+    """Whether a file is WCO XML, which `api.wco` reads."""
+    return any(namespace.startswith("urn:wco:datamodel:") for namespace, _ in file.xml_outline[:1])
+
+
 def detect(file: InputFile) -> Format:
     """Return the format of a file, or raise a FormatError that says what the file is instead."""
     _check_size(file)
@@ -63,10 +69,15 @@ def detect(file: InputFile) -> Format:
     if known:
         found, advice = known[0]
         raise FormatError("unsupported_format", f"cannot be imported: {advice} ({expected})", found=found)
+    if file.xml_outline:
+        namespace, name = file.xml_outline[0]
+        found = f"XML with the root {name:.60}" + (f" in {namespace:.120}" if namespace else "")
+        raise FormatError("unknown_format", expected, found="WCO XML" if is_wco(file) else found)
     if looks_like_xml(file.data):
-        root = parse(file.data, Report())
-        namespace = f" in {root.namespace:.120}" if root.namespace else ""
-        raise FormatError("unknown_format", expected, found=f"XML with the root {root.name}{namespace}")
+        try:
+            read_document(file.data)  # only to learn what is wrong, which this reader can tell without lxml
+        except XmlRefused as error:
+            raise FormatError(error.code, str(error), found="XML") from error
     raise FormatError("unknown_format", expected, found="unknown format")
 
 

@@ -191,6 +191,16 @@ class Report:
             if value.fate is Fate.MAPPED and value.to in fields:
                 value.derive(value.to, why)
 
+    def absorb(self, other: Report, prefix: str) -> None:
+        """Take over the report of a second file, whose paths get this prefix."""
+        for value in other.values:
+            value.report, value.path = self, prefix + value.path
+        self.values += other.values
+        for problem in other.problems:
+            self.problem(problem.message, problem.field, prefix + problem.path, problem.line)
+        self._warnings |= other._warnings
+        self._notes |= other._notes
+
     def counts(self) -> dict[str, int]:
         counted = Counter(value.fate for value in self.values)
         return {fate.value: counted[fate] for fate in Fate}

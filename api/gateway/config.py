@@ -133,3 +133,5 @@ class GatewayConfig:
     # The authority's envelope keys, present and earlier ones. With any, the gateway opens sealed fields and documents.
     envelope_keys: tuple[EnvelopePrivateKey, ...] = field(default=(), repr=False)
     copying: CopySettings | None = None
+    # A folder of code tables that replace the built-in ones of national formats.
+    code_tables: Path | None = None

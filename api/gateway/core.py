@@ -18,6 +18,7 @@ from hashlib import sha256
 from nacl.secret import SecretBox
 
 from comity.api.attachments.kinds import ENVELOPE, GOODS, references_of
+from comity.api.formats.codes import CodeTables
 from comity.api.gateway.access import REMEMBERED_S, Access, Principal
 from comity.api.gateway.asking import Asking
 from comity.api.gateway.attended import Attended
@@ -114,6 +115,7 @@ class Gateway:
         self.erasing = Erasing(self)
         self.holding = Holding(self)
         self.opener = Opener(self)
+        self.code_tables = CodeTables(config.code_tables)
         self.refusals = Refusals(self)
         # Read at the start, as TLS reads them.
         self.endings = _own_endings(config)

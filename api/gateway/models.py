@@ -224,7 +224,9 @@ class ImportedElement(Model):
     path: str
     line: int
     value: str
-    fate: Literal["field", "subject", "commercial", "check", "escort", "nowhere", "fault"]
+    fate: Literal[
+        "field", "subject", "commercial", "check", "escort", "nowhere", "fault", "mapped", "derived", "not carried"
+    ]
     to: str | None = None
     why: str | None = None
 
@@ -250,6 +252,27 @@ class ImportReport(Model):
     notes: list[str]
     fates: dict[str, int] = Field(description="How many elements and attributes have each fate.")
     elements: list[ImportedElement]
+    format: str = Field("wco", description="The format that was detected.")
+    warnings: list[str] = Field([], description="Show these first: for example, a certificate that was dropped.")
+
+
+class MissingElement(Model):
+    """An element of the national format that the importer must still supply."""
+
+    element: str
+    what: str
+
+
+class NationalDraft(Model):
+    """A national declaration to complete, made from the present version of a declaration."""
+
+    subject: str
+    version: int
+    format: str
+    media_type: str
+    draft: str = Field(description="The file, to be saved in UTF-8.")
+    missing: list[MissingElement]
+    notes: list[str] = Field(description="Fields that stayed sealed, values left out, and conversions to check.")
 
 
 class MovementPage(Model):

@@ -6,6 +6,7 @@ chosen.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Mapping
 from typing import Any
 
@@ -26,6 +27,14 @@ HS_DIGITS = 6
 # With the subdivisions that the countries of the corridor and their neighbours have: a digit more or less is an error.
 TARIFF_DIGITS = (HS_DIGITS, 8, 10, 13)
 
+_COUNTRY = re.compile("[A-Z]{2}")
+# By the codes of UN/EDIFACT 1001, with and without the category that some services put before them.
+_CERTIFICATES = {
+    f"{category}{code}": certificate
+    for code, certificate in (("851", "phytosanitary"), ("852", "health"), ("853", "veterinary"), ("861", "origin"))
+    for category in ("", "N")
+}
+
 Payload = dict[str, Any]
 
 
@@ -41,7 +50,11 @@ def identified(leaves: Leaves, element: Element | None, text: str, parse: Callab
 class ContentReader:
     """Reads the content of one declaration; what it finds wrong goes to the leaves."""
 
-    def __init__(self, leaves: Leaves, root: Element, declaration: Element, files: Mapping[str, bytes]) -> None:
+    def __init__(
+        self, leaves: Leaves, root: Element, declaration: Element, files: Mapping[str, bytes], contract_version: int = 2
+    ) -> None:
+        self._version_3 = contract_version >= 3
+        self._tariff_country = ""
         self._leaves = leaves
         self._root = root
         self._declaration = declaration
@@ -51,6 +64,7 @@ class ContentReader:
         self.used_files: set[str] = set()
         self.escort: dict[str, Any] = {}
         self.notes: list[str] = []
+        self.warnings: dict[str, None] = {}
 
     def content(self) -> Payload:
         declaration, leaves = self._declaration, self._leaves
@@ -69,6 +83,11 @@ class ContentReader:
             "consignor": self._party("consignor", places.CONSIGNOR),
             "consignee": self._party("consignee", places.CONSIGNEE),
             "origin": self._origin(),
+        }
+        # The tariff is that of the country whose customs the document is for.
+        responsible = leaves.value(leaves.one(self._root, "ResponsibleCountryCode"))
+        self._tariff_country = responsible if _COUNTRY.fullmatch(responsible) else content["origin"]
+        content |= {
             "destination": self._destination(),
             "gross_mass_g": self._gross_mass_g(items),
             "goods": self._goods(items),
@@ -195,8 +214,11 @@ class ContentReader:
             net_g = self._mass_g(net, f"{to}.mass_g")
             if net_g is None and (net is None or not net.text.strip()):
                 leaves.fault(item, f"{to}.mass_g", "expected a net mass, got none")
+            code = self._tariff_code(item, commodity, to)
+            national = len(code) > HS_DIGITS
             one: Payload = {
-                "hs": self._hs(item, commodity, to),
+                "hs": code if len(code) == 10 else code[:HS_DIGITS],
+                "tariff_codes": [{"country": self._tariff_country, "code": code}] if national else None,
                 "description": description,
                 "mass_g": net_g,
                 "packages": self._packages(item, to),
@@ -227,8 +249,8 @@ class ContentReader:
             numbers += [number] if number else []
         return {"un": numbers[0]} if numbers else None
 
-    def _hs(self, item: Element, commodity: Element | None, to: str) -> str:
-        """The first six digits of the tariff code. A national addition of another type is passed over."""
+    def _tariff_code(self, item: Element, commodity: Element | None, to: str) -> str:
+        """Return the longest tariff code of an item. A national addition of another type is passed over."""
         leaves, codes = self._leaves, []
         for classification in [] if commodity is None else commodity.named("Classification"):
             type_code, identifier = (
@@ -246,17 +268,21 @@ class ContentReader:
         if not codes:
             leaves.fault(item, f"{to}.hs", "expected one tariff code, got none")
             return ""
-        shared = [self._shared_digits(code, f"{to}.hs") for code in codes]
+        shared = [self._kept_digits(code, f"{to}.hs") for code in codes]
         if not all(shared):
             return ""
         for code, digits in zip(codes, shared, strict=True):
-            if digits != shared[0]:
+            if digits[:HS_DIGITS] != shared[0][:HS_DIGITS]:
                 leaves.fault(code, f"{to}.hs", f"expected one tariff code, got {shared[0]} and {digits}")
                 return ""
-        return identified(leaves, codes[0], shared[0], parse_hs, f"{to}.hs")
+        longest = max(shared, key=len)
+        for code, digits in zip(codes, shared, strict=True):
+            if not longest.startswith(digits):
+                leaves.pass_over(code, f"an item has one national tariff code, here {longest}")
+        return longest if identified(leaves, codes[0], longest[:HS_DIGITS], parse_hs, f"{to}.hs") else ""
 
-    def _shared_digits(self, element: Element, to: str) -> str:
-        """What all countries share of a tariff code; empty, and a problem, if it is none."""
+    def _kept_digits(self, element: Element, to: str) -> str:
+        """Return the digits of a tariff code that the contract has room for; empty, and a problem, if it is none."""
         leaf = self._leaves.leaf(element)
         if leaf is None:
             return ""
@@ -265,6 +291,8 @@ class ContentReader:
         except NotUnderstood as error:
             self._leaves.fault(element, to, error.message)
             return ""
+        if self._version_3 and self._tariff_country:
+            return digits
         if len(digits) > HS_DIGITS:
             leaf.why = f"the first {HS_DIGITS} digits; {digits[HS_DIGITS:]} is a national subdivision"
         return digits[:HS_DIGITS]
@@ -321,7 +349,7 @@ class ContentReader:
         return number
 
     def _documents(self) -> list[Payload]:
-        """A document is kept with the hash of its file, so only where the file is given; each once.
+        """Return each document once. Before version 3, a document needs the hash of its file, or it is dropped.
 
         A file is given by the document's number, or by kind and number, as N380/1: two kinds may have the same numbers.
         """
@@ -334,15 +362,20 @@ class ContentReader:
             number = "" if identifier is None else identifier.text.strip()
             name = f"{''.join(part.text.strip() for part in parts if part is not None)}/{number}"
             file = next((each for each in (name, number) if each in self._files), None)
-            if file is None:
+            if file is None and not (self._version_3 and number):
                 for element in (identifier, *parts):
                     leaves.pass_over(element, "a document is kept with the hash of its file, and no file was given")
+                self._warn_of_dropped(name.strip("/"), number)
                 continue
             to = f"content.documents[{len(documents)}]"
             kind = "".join(leaves.take(part, Fate.COMMERCIAL, f"{to}.kind") for part in parts)
             leaves.take(identifier, Fate.COMMERCIAL, f"{to}.number")
-            found = {"kind": kind or "document", "number": number, "sha256": self._files[file]}
-            if documents.setdefault((kind, number, self._files[file]), found) is found:
+            sha256 = b"" if file is None else self._files[file]
+            found: Payload = {"kind": kind or "document", "number": number}
+            found |= {"sha256": sha256} if sha256 else {}
+            if self._version_3 and kind in _CERTIFICATES:
+                found["certificate"] = _CERTIFICATES[kind]
+            if documents.setdefault((kind, number, sha256), found) is found and file is not None:
                 of_file.setdefault(file, []).append(name)
         for file, names in of_file.items():
             if len(names) > 1:
@@ -352,6 +385,14 @@ class ContentReader:
                 leaves.fault(None, "content.documents", what)
         self.used_files = set(of_file)
         return list(documents.values())
+
+    def _warn_of_dropped(self, name: str, number: str) -> None:
+        if not name:
+            return
+        certificate = _CERTIFICATES.get(name.partition("/")[0])
+        what = f"{certificate} certificate {name:.80}" if certificate else f"{name:.80}"
+        why = f"no file was given; add --document {number:.64}=FILE" if number else "it has no number"
+        self.warnings[f"document dropped: {what}: {why}"] = None
 
     # What is compared, and what is handed over.
 

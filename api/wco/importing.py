@@ -23,6 +23,7 @@ from comity.api.wco.reading import DECLARATION_NAMESPACE, METADATA_NAMESPACE, El
 from comity.contracts.declaration.goods_list import fold_if_large
 from comity.contracts.declaration.payloads_2 import GOODS_ITEM_2
 from comity.contracts.declaration.private_fields import every_private_field, private_fields_refusal
+from comity.contracts.declaration.v3.payloads import GOODS_ITEM_3
 from comity.contracts.kernel.identifiers import parse_ucr
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.payloads import SCHEMAS, validate_size
@@ -41,6 +42,7 @@ INVALIDATE = "declaration.request_invalidation"
 _KIND_OF_FUNCTION = {"9": LODGE, "4": AMEND, "5": AMEND}
 _KIND_OF_REQUEST = {"INV": INVALIDATE, "COR": AMEND}
 REQUEST_FUNCTION = "13"
+DEFAULT_CONTRACT_VERSION = 2
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,6 +62,8 @@ class Given:
     fields: Mapping[str, Any] = field(default_factory=dict)
     documents: Mapping[str, bytes] = field(default_factory=dict)
     with_others: bool = False
+    # Of the contract `declaration`. From 3 on, every digit of a tariff code is kept, and documents without a file.
+    contract_version: int = DEFAULT_CONTRACT_VERSION
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,6 +84,8 @@ class Imported:
     fits: bool = True
     # Those of the given files that it declares.
     used_files: frozenset[str] = frozenset()
+    # What the user must see first, although the document can be signed.
+    warnings: tuple[str, ...] = ()
 
     @property
     def ready(self) -> bool:
@@ -88,9 +94,10 @@ class Imported:
     def as_dict(self) -> dict[str, Any]:
         return {
             "ready": self.ready,
+            "warnings": list(self.warnings),
             "kind": self.kind,
             "subject": self.subject or None,
-            "payload": _plain(self.payload),
+            "payload": as_json(self.payload),
             "commercial": list(self.commercial),
             "escort": dict(self.escort),
             "problems": [problem.as_dict() for problem in self.problems],
@@ -100,14 +107,14 @@ class Imported:
         }
 
 
-def _plain(value: Any) -> Any:
+def as_json(value: Any) -> Any:
     """As JSON has it, bytes as `comity sign` reads them."""
     if isinstance(value, bytes):
         return {"hex": value.hex()}
     if isinstance(value, dict):
-        return {name: _plain(member) for name, member in value.items()}
+        return {name: as_json(member) for name, member in value.items()}
     if isinstance(value, list | tuple):
-        return [_plain(member) for member in value]
+        return [as_json(member) for member in value]
     return value
 
 
@@ -138,6 +145,7 @@ class _Import:
         self._declaration = declaration
         self._given = given
         self._notes: list[str] = []
+        self._warnings: list[str] = []
         self._number = ""
         self._used_files: frozenset[str] = frozenset()
         self._leaves = Leaves(root)
@@ -152,10 +160,13 @@ class _Import:
         if kind == LODGE:
             payload.update(self._sides())
         if kind in (LODGE, AMEND):
-            reader = ContentReader(leaves, self._root, self._declaration, self._given.documents)
+            reader = ContentReader(
+                leaves, self._root, self._declaration, self._given.documents, self._given.contract_version
+            )
             payload["content"] = reader.content()
             escort = reader.escort
             self._notes += reader.notes
+            self._warnings += reader.warnings
             self._used_files = frozenset(reader.used_files)
             if not self._given.with_others:
                 for problem in undeclared(self._given.documents, self._used_files):
@@ -183,6 +194,7 @@ class _Import:
             tuple(self._notes),
             fits,
             self._used_files,
+            tuple(self._warnings),
         )
 
     def _check_whole(self) -> None:
@@ -327,7 +339,7 @@ class _Import:
     def _lay_over(self, payload: Payload) -> None:
         fields: list[str] = []
         try:
-            _lay(payload, self._given.fields, "", fields)
+            lay_over(payload, self._given.fields, "", fields)
         except LookupError as error:
             self._leaves.fault(None, "", str(error.args[0]))
         self._leaves.given_instead(fields)
@@ -338,9 +350,10 @@ class _Import:
         content = payload.get("content")
         if not isinstance(content, dict) or not isinstance(content.get("goods"), list):
             return payload
+        item_schema = GOODS_ITEM_3 if self._given.contract_version >= 3 else GOODS_ITEM_2
         try:
             for position, item in enumerate(content["goods"]):
-                GOODS_ITEM_2.check(f"content.goods[{position}]", item)
+                item_schema.check(f"content.goods[{position}]", item)
             # Whoever signs makes the list, with a salt of his own: none of it is in the report.
             folded, goods = fold_if_large(subject or "?", content, bytes)
         except PayloadError as error:
@@ -371,7 +384,7 @@ class _Import:
             refusal = private_fields_refusal(content)
             if refusal is not None:
                 self._blame("content", refusal.fact)
-            net_g = sum(each["mass_g"] for each in content["goods"])
+            net_g = sum(each.get("mass_g", 0) for each in content["goods"])
             if net_g > content["gross_mass_g"]:
                 message = f"expected at least the goods' net mass, {net_g} g, got {content['gross_mass_g']} g"
                 self._blame("content.gross_mass_g", message)
@@ -405,18 +418,18 @@ class _Import:
         self._leaves.problems.append(Problem(message, field_name, leaf.path, leaf.line))
 
 
-def _lay(under: Any, over: Mapping[str, Any], path: str, fields: list[str]) -> None:
+def lay_over(under: Any, over: Mapping[str, Any], path: str, fields: list[str]) -> None:
     """Lay what is given over what is there, noting which fields; LookupError for an item that is not there."""
     for name, value in over.items():
         if isinstance(under, list):
             position = int(name) - 1 if name.isascii() and name.isdigit() and len(name) <= 4 else -1
             if not 0 <= position < len(under) or not isinstance(value, dict):
                 raise LookupError(f"given for {path}[{name}]: expected members of an item from 1 to {len(under)}")
-            _lay(under[position], value, f"{path}[{position}]", fields)
+            lay_over(under[position], value, f"{path}[{position}]", fields)
             continue
         inner = f"{path}.{name}" if path else name
         if isinstance(value, dict) and isinstance(under.get(name), dict | list):
-            _lay(under[name], value, inner, fields)
+            lay_over(under[name], value, inner, fields)
         else:
             under[name] = value
             fields.append(inner)

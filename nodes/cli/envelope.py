@@ -201,7 +201,7 @@ def envelope_seal(
     content: Any = payload.get("content")
     if not isinstance(content, dict):
         stop(f"{payload_path}: expected a payload with a map `content`", EXIT_MISUSE)
-    keys = _keys_to_seal_to(gateway, policy_path, participant_id, key, named_keys)
+    keys = keys_to_seal_to(gateway, policy_path, participant_id, key, named_keys)
     try:
         parse_ucr(subject)
         check_whole(content)  # nobody sees what is sealed before an authority opens it
@@ -240,7 +240,7 @@ def envelope_seal(
             click.echo(f"{len(sealed.goods.items)} goods items stand in {list_path}; send it before the statement, too")
 
 
-def _keys_to_seal_to(
+def keys_to_seal_to(
     gateway: str | None,
     policy_path: Path | None,
     participant_id: str | None,

@@ -1,21 +1,25 @@
-"""The command `comity export`: fetches an archive from a gateway, or writes an EPCIS or WCO document from an archive.
+"""The command `comity export`: fetches an archive, or writes a national draft, an EPCIS or a WCO document.
 
 Does not: check the signatures and the execution of statements. `comity audit` does.
 """
 
 from __future__ import annotations
 
+import datetime
 import json
+from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity.api.formats.registry import formats
 from comity.contracts.kernel.identifiers import parse_mrn, parse_ucr
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.places import KeyPlace
 from comity.ledger.whole_files import PRIVATE_FILE_MODE
-from comity.nodes.cli.keys import write_new
+from comity.nodes.cli._code_tables import code_tables, tables_option
+from comity.nodes.cli.keys import read_pem, write_new
 from comity.nodes.cli.offline import genesis_option, led_on, progress_bar, read_policy, typed
 from comity.nodes.cli.participant import checkpoint_for, gateway_option, open_client, signer_options, stop
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
@@ -24,30 +28,60 @@ if TYPE_CHECKING:
     from comity.api.history import History
 
 _path = click.Path(path_type=Path, dir_okay=False)
+_DRAFT_FORMATS = [name for name, each in formats().items() if each.write is not None]
+
+
+@dataclass(frozen=True, slots=True)
+class _DraftOptions:
+    """The options that only national drafts take."""
+
+    version: str
+    envelope_keys: tuple[Path, ...]
+    attachments: tuple[Path, ...]
+    tables_path: Path | None
 
 
 @click.command()
-@click.argument("directory", type=click.Path(path_type=Path, file_okay=False))
+@click.argument("directory", required=False, type=click.Path(path_type=Path, file_okay=False))
 @gateway_option(required=False)
-@click.option("--policy", "policy_path", required=True, type=_path, help="Policy file: the keys that you trust.")
+@click.option(
+    "--policy", "policy_path", type=_path, help="Policy file: the keys that you trust. Required with DIRECTORY."
+)
 @click.option(
     "--format",
     "document_format",
-    type=click.Choice(["archive", "epcis", "wco"]),
+    type=click.Choice(["archive", "epcis", "wco", *_DRAFT_FORMATS]),
     default="archive",
     show_default=True,
-    help="archive: fetch everything to DIRECTORY. epcis, wco: read the archive in DIRECTORY, offline.",
+    help="archive: fetch everything to DIRECTORY. epcis, wco: read the archive in DIRECTORY, offline. "
+    "Any other: a national draft, from --gateway or from the archive in DIRECTORY.",
 )
 @click.option("--movement", "mrn", metavar="MRN", help="epcis: the movement.")
-@click.option("--declaration", "ucr", metavar="UCR", help="wco: write the notifications about this declaration.")
-@click.option("--out", type=_path, help="epcis, wco: file to write the document to; printed if not given.")
+@click.option("--declaration", "ucr", metavar="UCR", help="wco and drafts: the declaration.")
+@click.option("--out", type=_path, help="File to write the document or draft to; printed if not given.")
+@click.option("--format-version", "version", default="", metavar="VERSION", help="eaeu-r055: 1.2.0 (default) or 1.0.0.")
+@click.option(
+    "--envelope-key",
+    "envelope_keys",
+    multiple=True,
+    type=_path,
+    help="Drafts: an authority's private envelope key, to open sealed fields here. Without it, the gateway is asked.",
+)
+@click.option(
+    "--attachment",
+    "attachments",
+    multiple=True,
+    type=_path,
+    help="Drafts from an archive: the declaration's envelope or goods list. Repeat for each.",
+)
+@tables_option
 @genesis_option
 @signer_options
-@click.option("--json", "as_json", is_flag=True, help="archive: print what was exported as JSON.")
+@click.option("--json", "as_json", is_flag=True, help="archive and drafts: print the result as JSON.")
 def export(
-    directory: Path,
+    directory: Path | None,
     gateway: str | None,
-    policy_path: Path,
+    policy_path: Path | None,
     document_format: str,
     mrn: str | None,
     ucr: str | None,
@@ -56,8 +90,12 @@ def export(
     participant_id: str | None,
     key: KeyPlace | None,
     as_json: bool,
+    **draft_values: Any,
 ) -> None:
-    """Export the ledger from a gateway to the archive DIRECTORY, or write a document about one subject of an archive.
+    """Export the ledger from a gateway to the archive DIRECTORY, or write a document about one subject.
+
+    A national draft is a country's declaration, filled from the ledger. The command lists the fields that the importer
+    must still supply, and never invents a value. Sealed fields that cannot be opened are among them.
 
     An archive has tiles, entries, checkpoint and policy. Only authorities and auditors may read it: say who you are
     with --as and --key. Run the command again to fetch what is new. It checks that the checkpoint is final under the
@@ -68,6 +106,17 @@ def export(
     everybody who has the archive gets the same bytes. The command checks that the entries belong to the checkpoint, and
     that it is final under the policy.
     """
+    draft = _DraftOptions(**draft_values)
+    if document_format in _DRAFT_FORMATS:
+        if ucr is None or mrn is not None:
+            stop(f"--format {document_format} goes with --declaration", EXIT_MISUSE)
+        source = _Source(directory, gateway, policy_path, participant_id, key)
+        _export_draft(document_format, _subject(None, ucr), source, draft, out, as_json)
+        return
+    if any(draft_values.values()):
+        stop("--format-version, --envelope-key, --attachment and --tables go with a national format", EXIT_MISUSE)
+    if directory is None or policy_path is None:
+        stop(f"--format {document_format} needs DIRECTORY and --policy", EXIT_MISUSE)
     policy = read_policy(policy_path)
     if document_format != "archive":
         if gateway is not None or participant_id is not None or key is not None or as_json:
@@ -84,6 +133,44 @@ def export(
     if participant_id is None:
         stop("only authorities and auditors may read all entries: say who you are with --as and --key", EXIT_MISUSE)
     _export_archive(directory, gateway, policy, genesis_path, participant_id, key, as_json)
+
+
+@dataclass(frozen=True, slots=True)
+class _Source:
+    """Where a draft's declaration is read from: an archive or a gateway."""
+
+    directory: Path | None
+    gateway: str | None
+    policy_path: Path | None
+    participant_id: str | None
+    key: KeyPlace | None
+
+
+def _export_draft(name: str, ucr: str, source: _Source, draft: _DraftOptions, out: Path | None, as_json: bool) -> None:
+    from comity.api.attachments.envelope import EnvelopePrivateKey
+    from comity.api.formats.errors import FormatError
+    from comity.api.formats.exporting import check_choice
+    from comity.api.formats.interface import WriteOptions
+    from comity.nodes.cli._export_draft import content_from_archive, content_from_gateway, write_draft
+
+    try:
+        check_choice(name, draft.version)
+    except FormatError as error:
+        stop(f"--format-version: {error}", EXIT_MISUSE)
+    options = WriteOptions(code_tables(draft.tables_path), draft.version, datetime.datetime.now(datetime.UTC))
+    keys = [read_pem(path, EnvelopePrivateKey.from_pem) for path in draft.envelope_keys]
+    policy = None if source.policy_path is None else read_policy(source.policy_path)
+    try:
+        if source.gateway and source.participant_id and source.directory is None and not draft.attachments:
+            with open_client(source.gateway, source.participant_id, source.key) as client:
+                content = content_from_gateway(client, ucr, keys, policy)
+        elif source.directory is not None and policy is not None and source.gateway is None:
+            content = content_from_archive(_history(source.directory, policy, ucr), ucr, keys, draft.attachments)
+        else:
+            stop("give either --gateway, --as and --key, or DIRECTORY, --policy and any --attachment", EXIT_MISUSE)
+    except LedgerError as error:
+        stop(f"{ucr}: {error}", EXIT_DOES_NOT_HOLD)
+    write_draft(name, ucr, content, options, out, as_json)
 
 
 def _export_archive(

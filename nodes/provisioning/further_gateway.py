@@ -96,6 +96,9 @@ def _chosen(like: GatewayConfig, directory: Path) -> tuple[dict[str, dict[str, A
             named["hs"] = copied[like.reference.hs]
         chosen["reference"] = named
         tables = {directory / place: _table(path) for path, place in copied.items()}
+    if like.code_tables is not None:
+        chosen[""]["code_tables"] = "codes"
+        tables |= {directory / "codes" / path.name: _table(path) for path in sorted(like.code_tables.glob("*.csv"))}
     return chosen, tables
 
 

@@ -1,4 +1,4 @@
-"""The field's formats over HTTP: EPCIS and WCO documents out, declarations in WCO XML in; and all goods items.
+"""Formats over HTTP: national drafts, EPCIS and WCO documents out; declarations and goods lists in; all goods items.
 
 Promises: an EPCIS or WCO document is made from final entries only.
 
@@ -8,19 +8,26 @@ Does not: sign, send or keep an imported declaration. The caller gets a payload 
 from __future__ import annotations
 
 import asyncio
+import datetime
 from collections.abc import Sequence
 from contextlib import suppress
+from dataclasses import replace
 from typing import Annotated, Any
 
 from fastapi import APIRouter, Query, Request
 from fastapi.responses import Response
 
 from comity.api.epcis import document as epcis
+from comity.api.formats import exporting
+from comity.api.formats.errors import FormatError
+from comity.api.formats.importing import ImportOptions, ImportResult, import_file
+from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions, WriteOptions
 from comity.api.gateway.access import Principal
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.examples import EXAMPLE_UCR
 from comity.api.gateway.feed import FeedPage
-from comity.api.gateway.models import GoodsItems, ImportReport
+from comity.api.gateway.files import opening
+from comity.api.gateway.models import GoodsItems, ImportReport, NationalDraft
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -35,21 +42,26 @@ from comity.api.gateway.routes.subjects import MrnInPath, UcrInPath, check_sees_
 from comity.api.history import MAX_HISTORY_ENTRIES, Authority, History, Recorded
 from comity.api.problems import Problem
 from comity.api.wco import notifications as wco
-from comity.api.wco.importing import Given, Imported, import_declaration
-from comity.api.wco.reading import MAX_DOCUMENT_BYTES, XmlRefused
+from comity.contracts import governed
 from comity.contracts.catalogue import read_record
 from comity.contracts.declaration.goods_list import parse_goods_list
 from comity.contracts.declaration.record import Declaration, declaration_key, number_key
 from comity.contracts.declaration.views import declaration_view
+from comity.ledger.by_hand.text import NotUnderstood
+from comity.ledger.by_hand.toml_text import TomlText
 from comity.ledger.cbor import decode
 
 # A declaration of 999 items has tens of thousands of elements; parsing holds a core for as long as it takes.
-IMPORT_MAX_BYTES = MAX_DOCUMENT_BYTES
+IMPORT_MAX_BYTES = MAX_FILE_BYTES
 FIRST_HEARD_S = 1.0
 EPCIS = epcis.MEDIA_TYPE
 JSON_LD = "application/ld+json"
 JSON = "application/json"
 XML = wco.MEDIA_TYPE
+_CSV = "text/csv"
+_XLSX = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
+# Browsers on Windows label CSV files as application/vnd.ms-excel.
+_IMPORT_MEDIA_TYPES = (XML, "text/xml", _CSV, _XLSX, "application/vnd.ms-excel", "application/octet-stream")
 
 router = APIRouter(tags=["formats"])
 
@@ -80,6 +92,15 @@ EXAMPLE_REPORT: dict[str, Any] = {
     "elements": [
         {"path": "/MetaData/Declaration/FunctionCode", "line": 3, "value": "9", "fate": "check", "to": "lodges"}
     ],
+}
+_EXAMPLE_DRAFT = {
+    "subject": EXAMPLE_UCR,
+    "version": 1,
+    "format": "eaeu-r055",
+    "media_type": XML,
+    "draft": "<gd:GoodsDeclaration>…</gd:GoodsDeclaration>",
+    "missing": [{"element": "CustomsProcedureCode", "what": "the customs procedure"}],
+    "notes": ["descriptions and names are not translated"],
 }
 _EPCIS_SHOWN = {"schema": {"type": "object", "additionalProperties": True}, "example": _EXAMPLE_EVENTS}
 _XML_SHOWN = {"schema": {"type": "string"}, "example": _EXAMPLE_XML}
@@ -248,21 +269,61 @@ async def get_goods_items(
     return json_response({"subject": ucr, "version": record.version, "items": items}, 200, NO_STORE)
 
 
+@router.get(
+    "/v1/declarations/{ucr:path}/draft",
+    operation_id="getNationalDraft",
+    summary="A country's draft declaration, filled from the ledger, and what the importer must still supply",
+    description=(
+        "For those who may see the declaration. No value is invented. If this gateway has its authority's envelope "
+        "key, it opens sealed fields for its own officers and for the declarant, and logs that. For other callers they "
+        "are among the missing fields, and a note says so."
+    ),
+    response_model=NationalDraft,
+    responses={
+        200: example(_EXAMPLE_DRAFT),
+        **problems("bad_request", "bad_identifier", *AUTHENTICATION, *opening.PROBLEMS),
+    },
+)
+async def get_national_draft(
+    ucr: UcrInPath,
+    gateway: GatewayDep,
+    caller: CallerDep,
+    name: Annotated[str, Query(alias="format", max_length=40, description=f"{' or '.join(exporting.format_names())}.")],
+    version: Annotated[str, Query(max_length=16, description="Of the format; the newest if left out.")] = "",
+) -> Response:
+    await check_sees_declaration(gateway, caller, ucr)
+    options = WriteOptions(gateway.code_tables, version, datetime.datetime.now(datetime.UTC))
+    try:
+        exporting.check_choice(name, version)
+        opened = await gateway.opener.declaration(caller, ucr, purpose="export", required=False)
+        async with gateway.documents:
+            draft = await asyncio.to_thread(exporting.export_draft, name, ucr, opened.content, options)
+    except FormatError as error:
+        raise Problem("bad_request", str(error)) from error
+    head = {"subject": ucr, "version": opened.record.version, "format": name}
+    return json_response(head | draft.as_dict(), 200, NO_STORE)
+
+
 @router.post(
     "/v1/import",
     operation_id="importDeclaration",
-    summary="Turn a declaration in WCO Data Model XML into a payload that you can sign",
+    summary="Turn a national declaration, WCO XML or a goods list into a payload that you can sign",
     description=(
-        "The gateway signs nothing, sends nothing, and does not keep the document. The report says what "
-        "became of every element. A document is `ready` if the contract accepts its payload. If it names a "
-        "national number, it is about the declaration with that number, if you may see it."
+        "The format is detected from the content. The gateway signs nothing, sends nothing, and does not keep the "
+        "file. The report says what became of every value. A file is `ready` if the contract accepts its payload. The "
+        "payload is open: seal the fields in `commercial` before you sign it. If a file has a national number, it is "
+        "about the declaration with that number, if you may see it."
     ),
     response_model=ImportReport,
     openapi_extra={
         "requestBody": {
             "required": True,
-            "description": "WCO Data Model 3.6 XML, DEC-DMS:2.",
-            "content": {XML: {"schema": {"type": "string"}, "example": "<md:MetaData>…</md:MetaData>"}},
+            "description": "EAEU R.055, China's DecMessage, WCO Data Model 3.6 XML, or a goods list.",
+            "content": {
+                XML: {"schema": {"type": "string"}, "example": "<md:MetaData>…</md:MetaData>"},
+                _CSV: {"schema": {"type": "string"}, "example": "HS code,Description\n100199,wheat\n"},
+                _XLSX: {"schema": {"type": "string", "format": "binary"}},
+            },
         }
     },
     responses={
@@ -287,30 +348,61 @@ async def post_import(
     home: Annotated[str, Query(max_length=64, description="Authority that receives it.", examples=["kz-kgd"])] = "",
     partner: Annotated[str, Query(max_length=64, description="Authority asked to recognise it.")] = "",
     carrier: Annotated[str, Query(max_length=64, description="Participant id of the carrier.")] = "",
-    ucr: Annotated[str, Query(max_length=35, description="UCR to use, if the document has none or a wrong one.")] = "",
+    ucr: Annotated[str, Query(max_length=35, description="UCR to use in place of the file's or the derived one.")] = "",
+    overrides: Annotated[
+        list[str] | None,
+        Query(alias="set", max_length=100, description="`FIELD=VALUE` that the file lacks, as in `comity import`."),
+    ] = None,
+    sheet: Annotated[str, Query(max_length=64, description="Of a workbook, the sheet to read.")] = "",
+    mapping: Annotated[str, Query(max_length=4096, description="Of a spreadsheet, a column mapping in TOML.")] = "",
 ) -> Response:
     media_type = request.headers.get("content-type", "").partition(";")[0].strip().lower()
-    if media_type not in (XML, "text/xml"):
-        raise Problem("unsupported_media_type", f"expected {XML}, got {media_type[:80]!r}")
+    if media_type not in _IMPORT_MEDIA_TYPES:
+        raise Problem("unsupported_media_type", f"expected {', '.join(_IMPORT_MEDIA_TYPES)}, got {media_type[:80]!r}")
+    try:
+        read = ReadOptions(gateway.code_tables, TomlText(mapping).values, sheet)
+    except NotUnderstood as error:
+        raise Problem("bad_request", f"mapping: {error}") from error
+    if not all("=" in each for each in overrides or ()):
+        raise Problem("bad_request", "set: expected FIELD=VALUE")
     # Parsing takes a core, which statements need: nobody sends more than a few at a time.
     with gateway.attaching.uploading(caller):
         raw = await body_within(request, IMPORT_MAX_BYTES)
         if not raw:
             raise Problem("empty_body")
-        imported = await _import(gateway, raw, Given(home, partner, carrier, ucr))
-        if imported.number and not imported.subject and not ucr:
-            found = await _ucr_of_number(gateway, caller, imported.number)
-            if found:
-                imported = await _import(gateway, raw, Given(home, partner, carrier, found))
-    return json_response(imported.as_dict(), 200, NO_STORE)
+        status = gateway.pool.best_status()
+        options = ImportOptions(
+            home=home,
+            partner=partner,
+            carrier=carrier,
+            ucr=ucr,
+            overrides=dict(each.split("=", 1) for each in overrides or ()),
+            read=read,
+            authorities={each.name: each.country for each in (status.authorities if status is not None else ())},
+            contract_version=await _contract_version(gateway),
+        )
+        result = await _import(gateway, raw, options)
+        if result.number and not ucr and (not result.subject or result.earlier_subjects):
+            found = await _ucr_of_number(gateway, caller, result.number)
+            if found and found != result.subject:
+                result = await _import(gateway, raw, replace(options, ucr=found))
+        report = await asyncio.to_thread(result.as_dict)
+    return json_response(report, 200, NO_STORE)
 
 
-async def _import(gateway: Gateway, raw: bytes, given: Given) -> Imported:
+async def _contract_version(gateway: Gateway) -> int | None:
+    contracts = governed.contracts_view(await gateway.pool.records(governed.contract_keys()))
+    return next((each["version"] for each in contracts if each["name"] == "declaration"), None)
+
+
+async def _import(gateway: Gateway, raw: bytes, options: ImportOptions) -> ImportResult:
     try:
         async with gateway.documents:
-            return await asyncio.to_thread(import_declaration, raw, given)
-    except XmlRefused as error:
-        raise Problem("bad_document", f"{error.code}: {error}") from error
+            return await asyncio.to_thread(import_file, InputFile(raw), options)
+    except FormatError as error:
+        raise Problem(
+            "bad_request" if error.code == "bad_option" else "bad_document", f"{error.code}: {error}"
+        ) from error
 
 
 async def _ucr_of_number(gateway: Gateway, caller: Principal, number: str) -> str:

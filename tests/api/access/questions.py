@@ -161,6 +161,7 @@ def _of_attachments(story: s.Story[Any]) -> Iterator[Question]:
     yield Question(f"/v1/attachments?about={s.UCR}")
     yield Question(f"/v1/declarations/{s.UCR}/documents", sided=True)
     yield Question(f"/v1/declarations/{s.UCR}/content", sided=True)
+    yield Question(f"/v1/declarations/{s.UCR}/draft?format=eaeu-r055", sided=True)
     yield Question("/v1/openings", sided=True)
     yield Question("/v1/erasures")
     yield Question("/v1/holds")

@@ -1,0 +1,63 @@
+"""Writes a country's draft declaration from the content that is on the ledger."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from typing import Any
+
+from comity.api.formats import registry
+from comity.api.formats.content import from_content
+from comity.api.formats.errors import FormatError
+from comity.api.formats.interface import Draft, WriteOptions
+from comity.api.formats.model import Declaration
+from comity.api.history import History
+
+
+def format_names() -> list[str]:
+    """Return the names of the formats that can be written."""
+    return list(_writers())
+
+
+def _writers() -> dict[str, Callable[[Declaration, WriteOptions], Draft]]:
+    return {name: each.write for name, each in registry.formats().items() if each.write is not None}
+
+
+def check_choice(name: str, version: str = "") -> None:
+    """Raise FormatError unless this format can be written in this version."""
+    if name not in format_names():
+        raise FormatError("bad_option", f"expected one of the formats {', '.join(format_names())}, got {name!r:.40}")
+    found = registry.formats()[name]
+    if version and version not in found.versions:
+        expected = f"version {' or '.join(found.versions)}" if found.versions else "no version"
+        raise FormatError("bad_option", f"expected {expected}, got {version!r:.40}", found=found.title)
+
+
+def export_draft(name: str, ucr: str, content: Mapping[str, Any], options: WriteOptions) -> Draft:
+    """Write a draft from a content whose goods items are in place. Values that are still sealed count as missing."""
+    check_choice(name, options.version)
+    draft = _writers()[name](from_content(ucr, content, options.tables), options)
+    # `goods/7/value` and `goods/8/value` are one kind of field.
+    sealed = dict.fromkeys(
+        " ".join(part for part in each["name"].split("/") if not part.isdigit())
+        for each in content.get("commitments", ())
+    )
+    if not sealed:
+        return draft
+    note = f"these fields are sealed and were not opened, so the draft lacks them: {', '.join(sealed)}"
+    return replace(draft, notes=(note, *draft.notes))
+
+
+def present_content(history: History) -> Mapping[str, Any] | None:
+    """Return the content of a declaration's present version, as it was signed; None if it was never lodged."""
+    present: Any = None
+    requested: Any = None
+    for entry in history.entries:
+        kind, payload = entry.statement.kind, entry.statement.payload
+        if kind == "declaration.request_amendment":
+            requested = payload["content"]
+        elif kind == "declaration.accept_amendment":
+            present = requested
+        elif kind.startswith("declaration.") and "content" in payload:
+            present = payload["content"]
+    return None if present is None else dict(present)

@@ -1,0 +1,284 @@
+"""Imports a file in any supported format: returns a payload to sign, and a report of every value.
+
+A result is `ready` if the contract accepts its payload. The payload is still open: `lodging.seal` seals it.
+Nothing here signs, sends or keeps anything.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any, Protocol
+
+from comity.api.formats import registry
+from comity.api.formats._combining import combine
+from comity.api.formats._overrides import apply_overrides
+from comity.api.formats._to_content import ContentBuilder, filled
+from comity.api.formats.errors import FormatError
+from comity.api.formats.interface import InputFile, ReadOptions
+from comity.api.formats.model import Declaration
+from comity.api.formats.report import Report
+from comity.api.formats.ucr import derived_ucrs
+from comity.api.wco import importing as wco
+from comity.api.wco.reading import XmlRefused
+from comity.contracts.declaration.goods_list import check_whole, fold_if_large
+from comity.contracts.declaration.private_fields import default_sealed_fields
+from comity.contracts.identify import exactly
+from comity.contracts.kernel.identifiers import IdentifierError, parse_ucr
+from comity.contracts.kernel.schema import PayloadError
+from comity.contracts.payloads import validate_payload
+from comity.ledger.errors import LedgerError
+from comity.ledger.statement import is_participant_id
+
+WCO = "wco"
+# The first version of the contract `declaration` that can hold a national declaration.
+NATIONAL_CONTRACT_VERSION = 3
+
+
+class Entry(Protocol):
+    """A problem or a value of a report. WCO's importer and the national formats each have their own."""
+
+    def as_dict(self) -> dict[str, Any]: ...
+
+
+@dataclass(frozen=True, slots=True)
+class ImportOptions:
+    """What a file cannot say, and what the user gives in place of what it says."""
+
+    format: str = ""  # detected if empty
+    home: str = ""
+    partner: str = ""
+    carrier: str = ""
+    ucr: str = ""
+    overrides: Mapping[str, str] = field(default_factory=dict)  # by field of the model; not for WCO
+    fields: Mapping[str, Any] = field(default_factory=dict)  # laid over the payload, as `wco.importing.Given` says
+    documents: Mapping[str, bytes] = field(default_factory=dict)  # SHA-256 of files, by NUMBER or KIND/NUMBER
+    with_others: bool = False  # some of `documents` may belong to other files of the same run
+    goods: Sequence[InputFile] = ()  # goods lists that complete the file
+    amendment_reason: str = ""  # makes it a request for an amendment
+    read: ReadOptions = field(default_factory=ReadOptions)
+    # Of the network, if it is known: each authority's country, and the version of `declaration` in force.
+    authorities: Mapping[str, str] = field(default_factory=dict)
+    contract_version: int | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class ImportResult:
+    format: str
+    kind: str
+    subject: str
+    payload: dict[str, Any]
+    sealed_by_default: tuple[str, ...]
+    warnings: tuple[str, ...]
+    problems: tuple[Entry, ...]
+    notes: tuple[str, ...]
+    counts: Mapping[str, int]
+    values: Sequence[Entry]
+    number: str = ""  # the customs number that the file has
+    earlier_subjects: tuple[str, ...] = ()  # under which an earlier file of this declaration would have been lodged
+    used_documents: frozenset[str] = frozenset()
+    escort: Mapping[str, Any] = field(default_factory=dict)
+    fits: bool = True  # false if the only problem is its size, which sealing may solve
+
+    @property
+    def ready(self) -> bool:
+        return not self.problems
+
+    def as_dict(self) -> dict[str, Any]:
+        return {
+            "ready": self.ready,
+            "format": self.format,
+            "warnings": list(self.warnings),
+            "kind": self.kind,
+            "subject": self.subject or None,
+            "payload": wco.as_json(self.payload),
+            "commercial": list(self.sealed_by_default),
+            "escort": dict(self.escort),
+            "problems": [problem.as_dict() for problem in self.problems],
+            "notes": list(self.notes),
+            "fates": dict(self.counts),
+            "elements": [value.as_dict() for value in self.values],
+        }
+
+
+def format_names() -> list[str]:
+    return [WCO, *registry.formats()]
+
+
+def import_file(file: InputFile, options: ImportOptions) -> ImportResult:
+    """Import one file. Raises FormatError if it cannot be read; anything else that is wrong is among the problems."""
+    if options.format == WCO or (not options.format and registry.is_wco(file)):
+        return _import_wco(file, options)
+    report = Report()
+    found, declaration = registry.read(file, options.read, report, options.format)
+    for goods in options.goods:
+        _add_goods(declaration, report, goods, options.read)
+    apply_overrides(declaration, options.overrides, report)
+    used = _add_document_hashes(declaration, options, report)
+    subject, *earlier = _subjects(declaration, options, report)
+    builder = ContentBuilder(report, options.read.tables)
+    date = declaration.date and declaration.date.isoformat()
+    content = builder.build(declaration) | {"original": filled(format=found.name, number=declaration.number, date=date)}
+    kind = wco.AMEND if options.amendment_reason else wco.LODGE
+    payload: dict[str, Any] = (
+        {"reason": options.amendment_reason} if kind == wco.AMEND else _sides(declaration, options)
+    )
+    payload["content"] = content
+    _lay_over(payload, options.fields, builder, report)
+    builder.check(content)
+    if kind == wco.LODGE:
+        _check_sides(payload, report)
+    _check_contract(kind, subject, payload, options.contract_version, report)
+    return ImportResult(
+        format=found.name,
+        kind=kind,
+        subject=subject,
+        payload=payload,
+        sealed_by_default=() if report.problems else tuple(default_sealed_fields(content)),
+        warnings=tuple(report.warnings),
+        problems=tuple(report.problems),
+        notes=tuple(report.notes),
+        counts=report.counts(),
+        values=report.values,
+        number=declaration.number,
+        earlier_subjects=tuple(earlier),
+        used_documents=used,
+    )
+
+
+def _import_wco(file: InputFile, options: ImportOptions) -> ImportResult:
+    if options.overrides or options.goods or options.amendment_reason:
+        message = "takes no overrides, goods lists or amendment reason: use --fields, and the file's FunctionCode"
+        raise FormatError("bad_option", message, found="WCO XML")
+    given = wco.Given(
+        options.home,
+        options.partner,
+        options.carrier,
+        options.ucr,
+        options.fields,
+        options.documents,
+        options.with_others,
+        # Without knowing the network, make a payload that every version accepts.
+        options.contract_version or wco.DEFAULT_CONTRACT_VERSION,
+    )
+    try:
+        imported = wco.import_declaration(file.data, given)
+    except XmlRefused as error:
+        raise FormatError(error.code, str(error)) from error
+    return ImportResult(
+        format=WCO,
+        kind=imported.kind,
+        subject=imported.subject,
+        payload=imported.payload,
+        sealed_by_default=imported.commercial,
+        warnings=imported.warnings,
+        problems=imported.problems,
+        notes=imported.notes,
+        counts=imported.counts,
+        values=imported.leaves,
+        number=imported.number,
+        used_documents=imported.used_files,
+        escort=imported.escort,
+        fits=imported.fits,
+    )
+
+
+def _add_goods(declaration: Declaration, report: Report, file: InputFile, options: ReadOptions) -> None:
+    name, list_report = file.name or "the goods list", Report()
+    try:
+        found, listed = registry.read(file, options, list_report)
+        if not found.goods_only:
+            raise FormatError("unsupported_format", "expected a goods list, invoice or packing list", found=found.title)
+    except FormatError as error:
+        error.found = f"{name}: {error.found}".removesuffix(": ")
+        raise
+    combine(declaration, report, listed, list_report, name)
+
+
+def _add_document_hashes(declaration: Declaration, options: ImportOptions, report: Report) -> frozenset[str]:
+    """Give each document the hash of its file, and return the names of the files that were used."""
+    used: dict[str, dict[str, None]] = {}
+    for document in declaration.documents:
+        names = [f"{kind}/{document.number}" for kind in (document.national_code, document.kind) if kind]
+        name = next((each for each in (*names, document.number) if each in options.documents), None)
+        if name is not None:
+            document.sha256 = options.documents[name]
+            used.setdefault(name, {})[names[0] if names else name] = None
+    for name, documents in used.items():
+        if len(documents) > 1:
+            report.problem(f"{name} is the number of {' and '.join(documents)}: use one of these names", "documents")
+    declared = ", ".join(dict.fromkeys(document.number for document in declaration.documents)) or "none"
+    for name in sorted(options.documents.keys() - used.keys()) if not options.with_others else ():
+        report.problem(f"a file is given for document {name}, but the declared ones are: {declared:.400}", "documents")
+    return frozenset(used)
+
+
+def _subjects(declaration: Declaration, options: ImportOptions, report: Report) -> tuple[str, ...]:
+    given = options.ucr or declaration.ucr
+    if not given:
+        if options.amendment_reason and not declaration.number:
+            report.problem("expected the UCR of the declaration to amend: the file has no customs number", "subject")
+        basis = "customs number" if declaration.number else "parties, transport, documents and goods"
+        report.note(f"the UCR is derived from the {basis}")
+        return derived_ucrs(declaration)
+    try:
+        return (exactly(parse_ucr, given),)
+    except IdentifierError as error:
+        report.problem(str(error), "subject")
+        return ("",)
+
+
+def _sides(declaration: Declaration, options: ImportOptions) -> dict[str, Any]:
+    """Return the authorities and the carrier. On a known network, the declaring country tells which side is home."""
+    country = declaration.country or declaration.dispatch_country
+    homes = [name for name, each in options.authorities.items() if each == country]
+    home = options.home or (homes[0] if len(homes) == 1 else "")
+    others = [name for name in options.authorities if name != home]
+    partner = options.partner or (others[0] if home and len(others) == 1 else "")
+    return filled(home=home, partner=partner, carrier=options.carrier)
+
+
+def _lay_over(payload: dict[str, Any], fields: Mapping[str, Any], builder: ContentBuilder, report: Report) -> None:
+    names: list[str] = []
+    if not isinstance(fields.get("content", {}), dict):
+        raise FormatError("bad_option", "expected a map", where="--fields: content")
+    try:
+        wco.lay_over(payload, fields, "", names)
+    except LookupError as error:
+        report.problem(str(error.args[0]))
+    for name in names:
+        report.note(f"{name}: given with the import")
+    replaced = [builder.model_name(name.removeprefix("content.")) for name in names]
+    report.discard(replaced, "replaced by a value that was given with the import")
+
+
+def _check_sides(payload: Mapping[str, Any], report: Report) -> None:
+    for side in ("home", "partner"):
+        name = payload.get(side, "")
+        if not isinstance(name, str) or "/" in name or not is_participant_id(name):
+            report.problem(f"expected the name of an authority, such as kz-kgd, got {name or 'none'!s:.80}", side)
+    if "home" in payload and payload["home"] == payload.get("partner"):
+        report.problem(f"expected another authority than home, got {payload['home']} twice", "partner")
+
+
+def _check_contract(kind: str, subject: str, payload: dict[str, Any], version: int | None, report: Report) -> None:
+    if version is not None and version < NATIONAL_CONTRACT_VERSION:
+        report.problem(
+            f"this network runs version {version} of the contract `declaration`, and national declarations need "
+            f"version {NATIONAL_CONTRACT_VERSION}. Both authorities must approve the upgrade (docs/governance.md); "
+            "until then, import WCO XML"
+        )
+    if report.problems:
+        return
+    try:
+        check_whole(payload["content"])
+        # Whoever signs makes the goods list, with a secret salt.
+        folded, goods = fold_if_large(subject, payload["content"], bytes)
+        validate_payload(kind, payload | {"content": folded})
+    except PayloadError as error:
+        report.problem(str(error).removeprefix(f"{error.path}: "), error.path)
+    except LedgerError as error:
+        report.problem(f"{error.args[0]}; split the goods into several declarations", "items")
+    else:
+        if goods is not None:
+            report.note(f"the {len(goods.items)} items do not fit a statement, and travel beside it in a goods list")

@@ -1,0 +1,42 @@
+"""Fetches the present content of a declaration from a gateway, for the commands that import and export."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import TYPE_CHECKING, Any
+
+from comity.contracts.declaration.goods_list import LISTED, unfold
+from comity.ledger.errors import Untrue
+from comity.ledger.statement import Statement, parse_statement
+
+if TYPE_CHECKING:
+    from comity.api.client.http import Client
+
+# Returns the attachment that has this SHA-256.
+Fetch = Callable[[bytes], bytes]
+
+
+def content_statement(client: Client, ucr: str, record: Mapping[str, Any]) -> Statement:
+    """Return the statement that has the record's present content."""
+    statement_id = record.get("content_statement")
+    if not statement_id and record["version"] > 1:
+        # Before version 3, a record does not name the statement. The listing of its sealed files does.
+        statement_id = next((file["statement"] for file in client.documents(ucr) if file["current"]), None)
+        statement_id = statement_id or client.open_content(ucr)["statement"]
+    statement = parse_statement(client.statement(statement_id or record["lodged_statement"]).raw)
+    if statement.sub != ucr or not isinstance(statement.payload.get("content"), dict):
+        raise Untrue("content_refused", f"expected a statement with a content of {ucr}, got {statement.kind}")
+    return statement
+
+
+def gateway_fetch(client: Client, statement: Statement) -> Fetch:
+    return lambda sha256: client.attachment(sha256.hex(), statement_id=statement.id_hex)
+
+
+def goods_list_of(content: Mapping[str, Any], fetch: Fetch) -> bytes | None:
+    return fetch(content[LISTED]["sha256"]) if LISTED in content else None
+
+
+def with_items(ucr: str, content: Any, fetch: Fetch) -> dict[str, Any]:
+    """Return a signed content with its goods items in place. Sealed fields stay sealed."""
+    return unfold(ucr, content, goods_list_of(content, fetch))

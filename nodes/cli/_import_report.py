@@ -1,0 +1,56 @@
+"""Prints the report of `comity import` for people."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+import click
+
+_MAX_SHOWN_PROBLEMS = 20
+_OPTION_OF_FIELD = {"home": "--home", "partner": "--partner"}
+
+
+def show(report: dict[str, Any], full: bool) -> None:
+    for line in _lines(report, full):
+        # A file's text must not move the cursor or forge a line of the report.
+        click.echo("".join(char if char.isprintable() else repr(char)[1:-1] for char in line))
+
+
+def _lines(report: dict[str, Any], full: bool) -> Iterator[str]:
+    if "refused" in report:
+        yield f"{report['file']}: REFUSED: {report['message']}"
+        return
+    about = f" about {report['subject']}" if report["subject"] else ""
+    state = "ready" if report["ready"] else "NOT READY"
+    yield f"{report['file']}: {state}: {report['kind'] or 'unknown kind'}{about} ({report['format']})"
+    yield from (f"  WARNING: {warning}" for warning in report["warnings"])
+    problems = report["problems"] if full else report["problems"][:_MAX_SHOWN_PROBLEMS]
+    yield from (_problem(problem, report["format"]) for problem in problems)
+    if len(problems) < len(report["problems"]):
+        yield f"  and {len(report['problems']) - len(problems)} more problems: --report shows all"
+    yield from (f"  note: {note}" for note in report["notes"])
+    counts = ", ".join(f"{count} {fate}" for fate, count in report["fates"].items() if count)
+    yield f"  {sum(report['fates'].values())} values: {counts}"
+    for element in report["elements"] if full else ():
+        what = " ".join(filter(None, (element["fate"], element.get("to", ""))))
+        why = f" ({element['why']})" if element.get("why") else ""
+        yield f"  {element['line']:>5} {element['path']} = {element['value']!r}: {what}{why}"
+    if report.get("sealed") or report.get("attached"):
+        yield f"  sealed: {len(report['sealed'])} fields; attached: {', '.join(report['attached']) or 'no file'}"
+    if "statement" in report:
+        detail = f": {report['problem']}: {report['detail']}" if "problem" in report else ""
+        yield f"  signed {report['statement']}, {report.get('state', 'not sent')}{detail}"
+    elif "detail" in report:
+        yield f"  {report['detail']}"
+
+
+def _problem(problem: dict[str, Any], document_format: str) -> str:
+    line = f", line {problem['line']}" if problem["line"] else ""
+    where = f"{problem['path']}{line}: " if problem["path"] else ""
+    field, advice = problem["field"], ""
+    if field in _OPTION_OF_FIELD:
+        advice = f"; give {_OPTION_OF_FIELD[field]}"
+    elif document_format != "wco" and not where and field != "items" and ", got none" in problem["message"]:
+        advice = f"; give --set '{field}=...'"
+    return f"  problem: {where}{f'{field}: ' if field else ''}{problem['message']}{advice}"
