@@ -27,6 +27,7 @@ from comity.api.gateway.counts import Counts
 from comity.api.gateway.expiry import Ending, file_endings
 from comity.api.gateway.feed import EntryFeed
 from comity.api.gateway.files.attaching import Attaching
+from comity.api.gateway.files.copying import Copier
 from comity.api.gateway.files.erasing import Erasing
 from comity.api.gateway.files.holding import Holding
 from comity.api.gateway.files.notices import Notices
@@ -122,6 +123,7 @@ class Gateway:
         self.metrics = GatewayMetrics(
             pool, self.attaching.kept, self.endings, lambda: self.access.unbound_taken, self.erasing.open_requests
         )
+        self.copier = None if folder is None or config.copying is None else Copier(self, config.copying, folder)
         self.listing = Listing(config.reference, self._is_on_log, self.metrics.registry)
         self.documents = asyncio.Semaphore(DOCUMENTS_AT_ONCE)
         self.heartbeat_s = HEARTBEAT_S
@@ -387,5 +389,7 @@ class Gateway:
         self.erasing.close()
         self.holding.close()
         self.opener.close()
+        if self.copier is not None:
+            self.copier.close()
         self.notices.close()
         self.attaching.close()

@@ -123,6 +123,8 @@ async def serve_gateway(
             asyncio.create_task(keep_running(partial(_sweep_attachments, gateway), "attachments")),
             asyncio.create_task(keep_running(partial(_sweep_notices, gateway), "notices")),
         ]
+        if gateway.copier is not None:
+            sweeping.append(asyncio.create_task(keep_running(gateway.copier.run, "copying")))
         rereading = asyncio.create_task(keep_running(gateway.listing.keep_fresh, "reference"))
         log.info("gateway_listening", gateway=config.name, **listening._asdict())
         if on_listening is not None:
@@ -141,6 +143,7 @@ async def serve_gateway(
         end_waits = loop.call_later(GRACE_S / 2, pool.end_waits)
         await asyncio.gather(grpc_server.stop(GRACE_S), *serving)
         end_waits.cancel()
+        await asyncio.wait(sweeping)  # the copier closes its connections
     finally:
         for number in signals:
             loop.remove_signal_handler(number)

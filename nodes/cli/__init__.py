@@ -35,6 +35,7 @@ _COMMANDS: Final[dict[str, tuple[str, str, str]]] = {
     "demo": ("comity.nodes.cli.demo", "demo", "Run a whole corridor once: two authorities, trucks, a proof."),
     "disclosure": ("comity.nodes.cli.envelope", "disclosure", "Show single private fields to somebody else."),
     "dwell": ("comity.nodes.cli.dwell", "dwell_command", "Show how long border crossings took, from an archive."),
+    "document": ("comity.nodes.cli.documents", "document", "Attach, list and download sealed documents."),
     "enrol": ("comity.nodes.cli.participant", "enrol", "Enrol a participant's key on the ledger."),
     "envelope": ("comity.nodes.cli.envelope", "envelope", "Seal private fields to both authorities, and open them."),
     "erase": ("comity.nodes.cli.erasing", "erase", "Delete the files that gateways keep about a subject."),

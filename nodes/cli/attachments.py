@@ -32,7 +32,7 @@ _NEEDED_OF_A_FIX = {"at_ms", "latitude_udeg", "longitude_udeg"}
 
 @click.group()
 def attachment() -> None:
-    """Upload, fetch and copy files that statements name by hash: telemetry, envelopes and goods lists."""
+    """Upload, fetch and copy files that statements name by hash: telemetry, envelopes, goods lists, documents."""
 
 
 def _signer_needed(participant_id: str | None) -> None:
@@ -43,7 +43,10 @@ def _signer_needed(participant_id: str | None) -> None:
 @attachment.command("put")
 @click.argument("file", type=FILE)
 @click.option(
-    "--kind", type=click.Choice(["telemetry", "envelope", "goods"]), required=True, help="What kind of file it is."
+    "--kind",
+    type=click.Choice(["telemetry", "envelope", "goods", "document"]),
+    required=True,
+    help="What kind of file it is. A document must be sealed already: `comity document attach` does all steps.",
 )
 @gateway_option()
 @signer_options
@@ -61,7 +64,7 @@ def attachment_put(
     from comity.api.attachments.kinds import KINDS
 
     _signer_needed(participant_id)
-    data = read_small_file(file)
+    data = read_small_file(file, KINDS[kind].max_bytes)
     try:
         KINDS[kind].check(data)
     except LedgerError as error:
@@ -111,6 +114,25 @@ def attachment_delete(sha256: str, gateway: str, participant_id: str | None, key
     click.echo(f"deleted: {digits}")
 
 
+@attachment.command("copy-from")
+@click.argument("sources", nargs=-1, required=True, metavar="AUTHORITY=URL...")
+@click.option("--config", required=True, type=FILE, help="The gateway.toml of your own gateway.")
+def attachment_copy_from(sources: tuple[str, ...], config: Path) -> None:
+    """Set up your gateway to copy attachments by itself from other gateways, such as cn-gacc=https://gateway.example.
+
+    This makes a key for the gateway and adds `[attachments.copy]` to its configuration. Restart the gateway; it then
+    asks your registrar to enrol the key. The key can only read.
+    """
+    from comity.nodes.config import ConfigError
+    from comity.nodes.provisioning.document_exchange import enable_copying, parse_sources
+
+    try:
+        advice = enable_copying(config, parse_sources(sources))
+    except ConfigError as error:
+        stop(str(error), EXIT_MISUSE)
+    click.echo(f"{config}: written; restart the gateway\n{advice}")
+
+
 @attachment.command("mirror")
 @click.option("--from", "source_url", required=True, metavar="URL", help="The other authority's gateway.")
 @click.option("--to", "destination_url", required=True, metavar="URL", help="Your own gateway.")
@@ -131,10 +153,11 @@ def attachment_mirror(
 ) -> None:
     """Copy the files that final statements name from one gateway to another, as a customs participant.
 
-    So each authority has the files of the other's declarants, devices and officers, photos too. Run it again: it
-    continues where it stopped, and asks again for files that were missing. With --follow it also waits for a gateway,
-    or the token with your key, that cannot be reached. Exit status: 0 everything is copied, except photos that nobody
-    left at the gateway, 1 something is missing or was refused, or your gateway is full, 3 a gateway cannot be reached.
+    This is for a single run, such as after a restore: a gateway copies by itself (`comity attachment copy-from`). Use a
+    participant whose only role is customs.system, which cannot delete. Run it again: it continues where it stopped,
+    and asks again for files that were missing. With --follow it also waits for a gateway, or the token with your key,
+    that cannot be reached. Exit status: 0 everything is copied, except photos that nobody left at the gateway,
+    1 something is missing or was refused, or your gateway is full, 3 a gateway cannot be reached.
     """
     from comity.api.client import http
     from comity.api.client.mirroring import mirror

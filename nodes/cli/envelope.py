@@ -31,14 +31,16 @@ from comity.nodes.cli.participant import (
 )
 from comity.nodes.cli.payload_files import payload_of_file
 from comity.nodes.commands import command
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:
     from comity.api.attachments.envelope import EnvelopePrivateKey
+    from comity.api.client.http import Client
     from comity.contracts.declaration.commitments import Opening
 
 FILE = click.Path(path_type=Path, dir_okay=False)
 EVERY_FIELD = "all"
+_OPEN_HERE = "Open on this machine with this private envelope key, not at the gateway; repeat for earlier keys."
 
 
 @click.group()
@@ -234,7 +236,8 @@ def envelope_seal(
     if as_json:
         click.echo(json.dumps(shown, indent=2))
     else:
-        click.echo(f"{', '.join(shown['fields'])}: sealed to {', '.join(sorted(keys))}")
+        hidden = ", ".join(shown["fields"]) if len(sealed.openings) <= 20 else f"{len(sealed.openings)} fields"
+        click.echo(f"{hidden}: sealed to {', '.join(sorted(keys))}")
         click.echo(f"envelope {shown['envelope_sha256']}; send it before the statement, and keep {openings_path}")
         if sealed.goods is not None:
             click.echo(f"{len(sealed.goods.items)} goods items stand in {list_path}; send it before the statement, too")
@@ -314,6 +317,54 @@ def envelope_open(
         return
     click.echo(f"{statement.kind} about {statement.sub}: every commitment opens")
     _print_fields(openings)
+
+
+@envelope.command("show")
+@click.argument("ucr")
+@gateway_option()
+@signer_options
+@click.option("--envelope-key", "key_paths", multiple=True, type=FILE, help=_OPEN_HERE)
+def envelope_show(
+    ucr: str, gateway: str, participant_id: str | None, key: KeyPlace | None, key_paths: tuple[Path, ...]
+) -> None:
+    """Print the present content of a declaration as JSON, with all goods items and its sealed fields opened.
+
+    The gateway opens them for its own officers and for the declarant, and logs that. Exit status: 0 printed, 1 refused
+    or it does not open, 3 the envelope has not been copied to this gateway yet.
+    """
+    from comity.api.client.errors import NotCopied
+
+    keys = [_private_key(path) for path in key_paths]
+    with open_client(gateway, participant_id, key) as client:
+        try:
+            shown = _opened_here(client, ucr, keys) if keys else client.open_content(ucr)
+        except NotCopied as error:
+            stop(f"{error}; ask again later", EXIT_UNAVAILABLE)
+        except LedgerError as error:
+            stop(str(error), EXIT_DOES_NOT_HOLD)
+    click.echo(json.dumps(shown, indent=2, ensure_ascii=False))
+
+
+def _opened_here(client: Client, ucr: str, keys: list[EnvelopePrivateKey]) -> dict[str, Any]:
+    """Follow a record to its content's statement, goods list and envelope, and open that with `keys`."""
+    from comity.api.attachments.envelope import find_box, open_envelope, parse_envelope
+    from comity.api.attachments.sealing import unseal_content
+
+    record = client.declaration(ucr)["record"]
+    files = {each["kind"]: each for each in client.documents(ucr) if each["kind"] != "document"}
+    named_in = next((each["statement"] for each in files.values()), None)
+    if named_in is None:
+        return client.open_content(ucr)  # nothing is sealed, so the gateway needs no key
+    data = {kind: client.attachment(each["sha256"], statement_id=named_in) for kind, each in files.items()}
+    openings: tuple[Opening, ...] = ()
+    if "envelope" in data:
+        closed = parse_envelope(data["envelope"])
+        if closed.subject != ucr:
+            raise Untrue("envelope_of_another", f"expected one about {ucr}, got {closed.subject!r}")
+        openings = open_envelope(closed, find_box(closed.boxes, keys)[1])
+    signed: Any = parse_statement(client.statement(named_in).raw).payload.get("content")
+    content = unseal_content(ucr, signed, openings, data.get("goods"))
+    return {"subject": ucr, "version": record["version"], "statement": named_in, "content": json_view(content)}
 
 
 def _content_that_refers_to(statement: Statement, data: bytes) -> dict[str, Any]:

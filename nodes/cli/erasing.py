@@ -1,6 +1,6 @@
 """The command `comity erase`: deletes the files that a gateway keeps about a declaration, a movement or a participant.
 
-These files are envelopes, goods lists, telemetry batches and photos. The gateway keeps a signed record of the deletion.
+These files are envelopes, goods lists, documents, telemetry and photos. The gateway keeps a signed record of it.
 
 Does not: delete anything from the ledger; the command says what remains there. It does not delete the other authority's
 copies either: a signed request asks that authority to do so.
@@ -70,7 +70,7 @@ def erase(
     """Delete the files that a gateway keeps about SUBJECT: a UCR, an MRN or a participant id.
 
     Only an officer or registrar of the gateway's authority may do this. The command finds envelopes of all
-    versions, goods lists, telemetry and photos, also those that no statement names and those that were damaged. It
+    versions, goods lists, documents, telemetry and photos, also those that no statement names or that are damaged. It
     shows them, deletes them for ever, and says what remains. For a participant, it finds the files that it
     uploaded, and those about the declarations that it lodged and the movements that it drove. The gateway keeps a
     record of the deletion, signed with your key.

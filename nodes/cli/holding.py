@@ -49,7 +49,7 @@ def hold(
     """Keep the files that a gateway has about SUBJECT: a UCR, an MRN or a participant id.
 
     Only an officer or registrar of the gateway's authority may do this. While the hold is in force, the gateway deletes
-    no envelope, goods list, telemetry or photo about SUBJECT by its age, and refuses to erase them. This also holds for
+    no envelope, document, telemetry or other file about SUBJECT by its age, and refuses to erase them. Likewise for
     files that come later. A hold on a participant covers the files that it uploaded, and those about the declarations
     that it lodged and the movements that it drove. What was deleted before does not come back.
 

@@ -88,6 +88,11 @@ def network() -> None:
 @click.option("--listen-host", help="Address at which the nodes listen, if it is not --host.")
 @click.option("--base-port", type=click.IntRange(1024, 65000), help="First port; free ports if not given.")
 @click.option("--witness", metavar="PARTY", help="A neutral party with one validator, which votes and cosigns nothing.")
+@click.option(
+    "--documents",
+    is_flag=True,
+    help="Let the gateways copy each other's attachments, and give each its authority's envelope key.",
+)
 @_MAJORITY
 @_PARAMETER
 @_CONTRACT
@@ -106,6 +111,7 @@ def network_init(
     parameters: tuple[str, ...],
     contracts: tuple[str, ...],
     as_json: bool,
+    documents: bool = False,
 ) -> None:
     """Make keys, certificates, genesis, policies and configuration in DIRECTORY.
 
@@ -131,6 +137,7 @@ def network_init(
             majority=majority,
             contracts=contracts_of(contracts),
             parameters=_parameters(parameters),
+            documents=documents,
         )
     except ConfigError as error:
         _misuse(str(error))
@@ -161,16 +168,25 @@ def _made(made: Network) -> dict[str, Any]:
 
 
 def _show_made(made: Network) -> None:
+    from comity.nodes.provisioning.document_exchange import COPIER_KEY, enrolment_advice
+
     click.echo(f"{made.origin}: {len(made.validators)} validators, {len(made.gateways)} gateways in {made.directory}")
     for validator_node in made.validators:
         click.echo(f"  {command('validator', 'run', '--config', validator_node.config)}")
     for gateway_node in made.gateways:
         run = command("gateway", "run", "--config", gateway_node.config)
         click.echo(f"  {run}    # http://{gateway_node.http_address}")
-    click.echo(
-        "declarants can hide private fields when each authority has published an envelope key: comity "
-        "envelope new-key FILE, then comity envelope publish-key"
-    )
+    for gateway_node in made.gateways:
+        if gateway_node.config.with_name(COPIER_KEY).exists():
+            click.echo(enrolment_advice(gateway_node.config, gateway_node.authority, gateway_node.name))
+    prepared = [each.key("envelope") for each in made.authorities if each.key("envelope").exists()]
+    for path in prepared:
+        click.echo(f"its registrar publishes the envelope key: comity envelope publish-key --public-key {path}.pub")
+    if not prepared:
+        click.echo(
+            "declarants can hide private fields when each authority has published an envelope key: comity "
+            "envelope new-key FILE, then comity envelope publish-key"
+        )
 
 
 def _pairs(texts: tuple[str, ...], option: str) -> dict[str, str]:
@@ -313,8 +329,16 @@ def network_terms(
     metavar="DIGITS",
     help="The digits that the other side reads to you; with three authorities, repeat for each.",
 )
+@click.option(
+    "--copy-from",
+    multiple=True,
+    metavar="AUTHORITY=URL",
+    help="A gateway of the other side, from which yours copy documents and other attachments; repeat for each.",
+)
 @click.option("--json", "as_json", is_flag=True, help="Print as JSON.")
-def network_agree(directory: Path, files: tuple[Path, ...], heard: tuple[str, ...], as_json: bool) -> None:
+def network_agree(
+    directory: Path, files: tuple[Path, ...], heard: tuple[str, ...], as_json: bool, copy_from: tuple[str, ...] = ()
+) -> None:
     """Show what the network will be. Make it when both sides have compared their digits.
 
     DIRECTORY is the one that `network part` made here; FILES are the terms and the other side's part, in any order. Do
@@ -325,15 +349,17 @@ def network_agree(directory: Path, files: tuple[Path, ...], heard: tuple[str, ..
     """
     from comity.ledger.errors import Malformed, Untrue
     from comity.nodes.config import ConfigError
+    from comity.nodes.provisioning.document_exchange import parse_sources
     from comity.nodes.provisioning.founding import Ceremony
 
     made = None
     try:
+        sources = parse_sources(copy_from)
         ceremony = Ceremony.load(directory)
         terms, parts = _exchanged(files)
         agreement = ceremony.agreement(terms, parts, time.time_ns() // 1_000_000)
         if heard:
-            made = ceremony.conclude(agreement, heard)
+            made = ceremony.conclude(agreement, heard, sources)
     except (ConfigError, Malformed) as error:
         _misuse(str(error))
     except Untrue as error:
@@ -350,7 +376,7 @@ def network_agree(directory: Path, files: tuple[Path, ...], heard: tuple[str, ..
         _show_made(made)
     else:
         _show_agreement(agreement, own)
-        repeated = command("network", "agree", directory, *files)
+        repeated = command("network", "agree", directory, *files, *(f"--copy-from={each}" for each in copy_from))
         click.echo(f"\nread to the other side:  {agreement.codes[own]}")
         click.echo(f"and with what they read to you:\n  {repeated} --fingerprint DIGITS")
 

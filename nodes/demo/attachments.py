@@ -1,15 +1,18 @@
 """Stores the tracks of trucks as batches at a gateway, copies them to the other side, and compares them with the log.
 
 A truck signs its whole track with one statement, by hash; the bytes are kept beside the ledger. Each authority keeps
-its own copy, as a real operator does: `comity attachment mirror`.
+its own copy, which its gateway fetches by itself.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
-from typing import Any
+import time
+from collections.abc import Awaitable, Callable, Iterator
+from functools import partial
+from typing import Any, TypeVar
 
+from comity.api.client.errors import NotCopied
 from comity.contracts.telemetry import check_batch
 from comity.nodes.demo.context import Run
 from comity.nodes.demo.delivery import Delivery
@@ -18,6 +21,10 @@ from comity.nodes.demo.running import RunningNetwork
 from comity.nodes.demo.stage import Stage
 from comity.nodes.demo.steps import require
 from comity.nodes.provisioning.rehearsal_network import Network
+
+COPY_TIMEOUT_S = 60.0
+COPY_POLL_S = 0.2
+T = TypeVar("T")
 
 
 def batches(run: Run, stage: Stage) -> Iterator[tuple[str, Delivery]]:
@@ -28,24 +35,28 @@ def batches(run: Run, stage: Stage) -> Iterator[tuple[str, Delivery]]:
                 yield story.subject, delivery
 
 
+async def when_copied(fetch: Callable[[], Awaitable[T]]) -> T:
+    """Repeat a request until the gateway has copied the file that it needs."""
+    deadline_s = time.monotonic() + COPY_TIMEOUT_S
+    while True:
+        try:
+            return await fetch()
+        except NotCopied as error:
+            require(time.monotonic() < deadline_s, f"not copied within {COPY_TIMEOUT_S:.0f} s: {error}")
+        await asyncio.sleep(COPY_POLL_S)
+
+
 async def mirror_and_check(run: Run, network: Network, running: RunningNetwork, stage: Stage) -> None:
     """Each authority copies what was left at the other's gateway; then both have every batch, byte for byte."""
     with run.steps.step("telemetry", "Tracks signed by hash are copied by each authority, and checked") as step:
         found = list(batches(run, stage))
-        for home in network.authorities:
-            other = run.scenario.partner(home.name).name
-            ended = await asyncio.to_thread(
-                run_comity, "attachment", "mirror", "--from", running.url(other), "--to", running.url(home.name),
-                "--as", f"{home.name}/officer", "--key", str(home.key("officer")), "--json",
-            )  # fmt: skip
-            # What the other side has not copied yet is there after its own round.
-            require(ended.status in (0, 1), f"comity attachment mirror ended with {ended.status}: {ended.said()}")
         run.places.telemetry.mkdir()
         fixes = 0
         for mrn, delivery in found:
             signed: Any = delivery.statement.payload["batch"]
+            named_in = delivery.statement.id_hex
             for authority, reader in running.readers.items():
-                raw = await reader.attachment(signed["sha256"].hex())
+                raw = await when_copied(partial(reader.attachment, signed["sha256"].hex(), statement_id=named_in))
                 summary = check_batch(raw, signed)
                 require(bool(summary.fixes), f"{authority}: an empty batch of {mrn}")
             fixes += summary.fixes

@@ -56,7 +56,7 @@ async def run_online(run: Run) -> Network:
         try:
             async with bridged_fleet(run, running) as fleet, _devices(run, running, fleet.trucks) as stage:
                 await _enrol(run, network, running, stage)
-                private = await publish_envelope_keys(run, stage)
+                private = await publish_envelope_keys(run, stage, network)
                 await conceal_declarations(run, running, stage)
                 await import_declaration(run, running)
                 await _declare(run, running, stage)
@@ -85,6 +85,7 @@ def _make_network(run: Run) -> Network:
             authorities=[(authority.name, authority.country) for authority in run.scenario.authorities],
             parameters=run.scenario.parameters,
             contracts=contracts_of(run.scenario.contracts),
+            documents=True,
         )
         run.places.policies.mkdir()
         for authority in network.authorities:

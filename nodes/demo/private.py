@@ -24,6 +24,7 @@ from comity.nodes.demo.running import RunningNetwork
 from comity.nodes.demo.stage import Stage
 from comity.nodes.demo.steps import counted, require
 from comity.nodes.demo.story import Step, Story
+from comity.nodes.provisioning.rehearsal_network import Network, document_statements
 
 PRIVATE_FIELDS: Final = ("consignee", "consignor")
 LODGE: Final = "declaration.lodge"
@@ -42,18 +43,25 @@ class PrivateFields:
         return self.directory / f"{authority}.envelope-key"
 
 
-async def publish_envelope_keys(run: Run, stage: Stage) -> PrivateFields:
-    """Each authority makes a key for envelopes, and its registrar publishes it."""
+async def publish_envelope_keys(run: Run, stage: Stage, network: Network | None = None) -> PrivateFields:
+    """Each registrar publishes its authority's envelope key. With `network`, that is the key which its gateways have,
+    and the registrar also enrols their copiers.
+    """
     with run.steps.step("envelope_keys", "Each authority publishes the key that envelopes are sealed to") as step:
         made = PrivateFields(run.places.work)
+        given = {each.name: each.key("envelope") for each in network.authorities} if network else {}
+        statements = [each for each in document_statements(network) if each[1] == "registry.enrol"] if network else []
         for authority in run.scenario.authorities:
-            key = made.keys[authority.name] = EnvelopePrivateKey.generate()
+            path = given.get(authority.name)
+            key = EnvelopePrivateKey.from_pem(path.read_bytes()) if path else EnvelopePrivateKey.generate()
+            made.keys[authority.name] = key
             made.key_file(authority.name).write_bytes(key.to_pem())
             payload: dict[str, Value] = {"authority": authority.name, "key": key.public}
-            registrar = stage.device(authority.registrar)
-            delivery = registrar.sign("registry.publish_envelope_key", authority.registrar, payload)
-            await registrar.until_final(delivery)
-        step.detail = f"{counted(len(made.keys), 'key')}, private parts with their authorities"
+            statements.append((authority.name, "registry.publish_envelope_key", authority.registrar, payload))
+        for name, kind, subject, members in statements:
+            registrar = stage.device(run.scenario.authority(name).registrar)
+            await registrar.until_final(registrar.sign(kind, subject, members))
+        step.detail = f"{counted(len(made.keys), 'key')}, private parts with their authorities and gateways"
     return made
 
 

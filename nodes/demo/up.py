@@ -37,7 +37,7 @@ from comity.nodes.demo.stage import COSE_ALGORITHMS
 from comity.nodes.demo.steps import CheckFailed
 from comity.nodes.demo.traffic import Counts, Pace, Traffic
 from comity.nodes.provisioning.node_folders import write_new
-from comity.nodes.provisioning.rehearsal_network import Network, init_network, load_network
+from comity.nodes.provisioning.rehearsal_network import Network, document_statements, init_network, load_network
 
 ENROL_EVERY_S: Final = 0.3
 VISITOR_KEY_MS: Final = 7 * 86_400_000
@@ -103,6 +103,7 @@ async def demonstration(
         ledger = genesis_sha256_of(network.genesis.read_bytes())
         traffic = Traffic(scenario, keys, clients, pace, changed, genesis_sha256=ledger)
         await _enrol(scenario, keys, traffic)
+        await _start_documents(network, traffic)
         if bridged:
             from comity.nodes.demo.bridged import bridge
 
@@ -112,11 +113,13 @@ async def demonstration(
             traffic.speaking = ending.enter_context(
                 bridge(root / "bridge", trucks, gateway=url, authority=home, log=network.origin)
             ).trucks
+        # A folder that an earlier release has kept has gateways that do not copy by themselves.
+        copying = any(document_statements(network))
         helpers = [
             asyncio.create_task(_enrol_visitors(running.url(name), network.origin, name, keys, traffic))
             for name in clients
         ]
-        helpers += [asyncio.create_task(copy_from(other, own)) for other, own in copies]
+        helpers += [asyncio.create_task(copy_from(other, own)) for other, own in copies if not copying]
         try:
             yield Demonstration(scenario, running, keys, clients, traffic)
         finally:
@@ -177,6 +180,7 @@ def _network(root: Path, scenario: Scenario) -> Network:
         origin=scenario.origin,
         authorities=[(each.name, each.country) for each in scenario.authorities],
         parameters=scenario.parameters,
+        documents=True,
     )
 
 
@@ -212,6 +216,16 @@ async def _enrol(scenario: Scenario, keys: dict[str, PrivateKey], traffic: Traff
 
     registrars = {authority.registrar for authority in scenario.authorities}
     await asyncio.gather(*(one(each) for each in scenario.participants.values() if each.id not in registrars))
+
+
+async def _start_documents(network: Network, traffic: Traffic) -> None:
+    """Publish the envelope keys and enrol the gateways' copiers, unless an earlier run has done so."""
+    for authority, kind, subject, payload in document_statements(network):
+        try:
+            await traffic.say(f"{authority}/registrar", authority, kind, subject, payload)
+        except RejectedStatement as error:
+            if error.outcome not in ("participant_already_enrolled", "envelope_key_already_published"):
+                raise
 
 
 async def _enrol_visitors(url: str, origin: str, authority: str, keys: dict[str, PrivateKey], traffic: Traffic) -> None:

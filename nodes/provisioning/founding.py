@@ -16,7 +16,7 @@ names no origin.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -24,6 +24,7 @@ from comity.ledger.errors import LedgerError, Untrue
 from comity.ledger.keys.places import private_key
 from comity.ledger.tlog.membership import Member, Role
 from comity.nodes.config import Address, ConfigError
+from comity.nodes.provisioning.document_exchange import copier_id, with_copying
 from comity.nodes.provisioning.founding_documents import Agreement, Part, Terms, parse_part, sign_part
 from comity.nodes.provisioning.further_gateway import check_host
 from comity.nodes.provisioning.new_validator import EVERYWHERE
@@ -175,10 +176,13 @@ class Ceremony:
             )
         return Agreement.of(terms, [self.part, *parts])
 
-    def conclude(self, agreement: Agreement, heard: Sequence[str]) -> Network:
+    def conclude(
+        self, agreement: Agreement, heard: Sequence[str], copy_from: Sequence[Mapping[str, str]] = ()
+    ) -> Network:
         """Write what the nodes need, if `heard` is what the other side reads out.
 
-        Raises Untrue, Malformed or ConfigError, and then has written nothing.
+        `copy_from`: the gateways from which this authority's gateways copy attachments. Raises Untrue, Malformed
+        or ConfigError, and then has written nothing.
         """
         agreement.check_heard(self.part.name, heard)
         if self.network.genesis.exists():
@@ -193,6 +197,11 @@ class Ceremony:
         peers = [Peer(each.name, part.name, each.address) for part in agreement.parts for each in part.validators]
         network = replace(self.network, origin=agreement.terms.origin)
         files = setting_files(network, agreement.genesis, parties, peers, majority=agreement.terms.majority)
+        for source in copy_from:
+            if source["authority"] not in (part.name for part in agreement.parts):
+                raise ConfigError(f"--copy-from: {source['authority']} is not an authority of this network")
+        for gateway in network.gateways if copy_from else ():
+            files = with_copying(files, gateway.config, copier_id(gateway.authority, gateway.name), copy_from)
         # Last of all: where it is, nothing is missing.
         files[network.genesis] = files.pop(network.genesis)
         left = [str(path) for path in files if path.exists()]

@@ -15,6 +15,7 @@ from typing import Any
 
 from comity.api.gateway.config import AttachmentLimits, GatewayConfig, RequestLimits
 from comity.nodes.config import Address, ConfigError
+from comity.nodes.provisioning.document_exchange import copier_id, with_copying, with_envelope_keys
 from comity.nodes.provisioning.node_folders import Files, gateway_keys, gateway_settings, write_files
 from comity.nodes.provisioning.rehearsal_network import check_node_name
 from comity.nodes.transport import certificates
@@ -52,7 +53,7 @@ def make_gateway(
     if certificates.certificate_sha256(ca.certificate_pem) not in certificates.certificates_by_sha256(believed):
         raise ConfigError(f"{ca_directory}: is not the CA of {like.authority} that {like.name} believes")
     chosen, tables = _chosen(like, directory)
-    write_files(
+    files = (
         gateway_keys(directory, name, ca, http.host)
         | tables
         | gateway_settings(
@@ -65,10 +66,26 @@ def make_gateway(
             validators=[(each.name, Address(each.host, each.port)) for each in like.validators],
             policy=policy,
             chosen=chosen,
-        ),
-        durable=True,
+        )
     )
-    return directory / "gateway.toml"
+    config = directory / "gateway.toml"
+    write_files(_with_documents_like(like, files, config, name), durable=True)
+    return config
+
+
+def _with_documents_like(like: GatewayConfig, files: Files, config: Path, name: str) -> Files:
+    """Give the new gateway the other one's envelope keys and sources, and a copier key of its own."""
+    if like.envelope_keys:
+        files = with_envelope_keys(files, config, like.envelope_keys)
+    if like.copying is None:
+        return files
+    sources = []
+    for number, source in enumerate(like.copying.sources, 1):
+        sources.append({"authority": source.authority, "url": source.url})
+        if source.ca_certificate is not None:
+            place = sources[-1]["ca_certificate"] = f"source-{number}-ca.pem"
+            files = files | {config.with_name(place): _table(source.ca_certificate)}
+    return with_copying(files, config, copier_id(like.authority, name), sources, like.copying.rate_bytes_per_s)
 
 
 def _chosen(like: GatewayConfig, directory: Path) -> tuple[dict[str, dict[str, Any]], Files]:

@@ -12,7 +12,7 @@ Layout. A node needs only its own folder to run:
     validators/<name>/                     validator.toml, genesis.cbor, network.policy, certificate.pem,
                                            certificate.key, cosigner.key, log.key, ca/<authority>.pem, data/
     gateways/<name>/                       gateway.toml, network.policy, certificate.pem, certificate.key, ca.pem,
-                                           attachments/
+                                           attachments/; with `documents` also copier.key and envelope.key
 """
 
 from __future__ import annotations
@@ -28,6 +28,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.contracts.catalogue import CONTRACTS, newest_versions, usual_versions
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.by_hand.toml_text import TomlText
@@ -37,6 +38,7 @@ from comity.ledger.tlog.membership import Register, Role
 from comity.ledger.tlog.note import NoteSigner
 from comity.nodes.config import Address, ConfigError, parse_address
 from comity.nodes.membership.member_policy import policy_of_members
+from comity.nodes.provisioning.document_exchange import COPIER_KEY, copier_id, with_copying, with_envelope_keys
 from comity.nodes.provisioning.node_folders import (
     Files,
     Listen,
@@ -172,13 +174,15 @@ def init_network(
     time_ms: int | None = None,
     witness: str | None = None,
     majority: bool = False,
+    documents: bool = False,
 ) -> Network:
     """Make a network in an empty or absent directory. Raises ConfigError, and then has written nothing.
 
     `host` is what nodes call each other by; it may hold `{name}`, as for containers that are named after their node,
     and then they listen on `listen_host` (everywhere if not given). Ports go up from `base_port`, or are free ones.
     `witness`: a neutral party that gets one validator, which votes and cosigns nothing. `majority`: policies in which
-    more than half of each authority's validators have to cosign.
+    more than half of each authority's validators have to cosign. `documents`: the gateways copy each other's
+    attachments, and have their authority's envelope key; the registrars then send `document_statements`.
     """
     root = Path(directory).resolve()
     _check(root, origin, authorities, validators_per_authority, gateways_per_authority)
@@ -233,8 +237,40 @@ def init_network(
     parties = [Party(each.name, each.country, each.ca.certificate_pem) for each in made]
     peers = [Peer(each.name, each.authority, str(each.peer_address)) for each in validators]
     files |= setting_files(network, genesis, parties, peers, majority=majority)
+    if documents:
+        files = _with_documents(files, network)
     write_files(files | {root / "network.toml": network_toml(network)})
     return network
+
+
+def _with_documents(files: Files, network: Network) -> Files:
+    keys = {each.name: EnvelopePrivateKey.generate() for each in network.authorities}
+    for authority in network.authorities:
+        key, path = keys[authority.name], authority.key("envelope")
+        files = files | {path: key.to_pem(), path.with_name(f"{path.name}.pub"): key.public_pem()}
+    for gateway in network.gateways:
+        others = [each for each in network.gateways if each is not gateway]
+        sources = [{"authority": each.authority, "url": f"http://{each.http_address}"} for each in others]
+        files = with_envelope_keys(files, gateway.config, [keys[gateway.authority]])
+        files = with_copying(files, gateway.config, copier_id(gateway.authority, gateway.name), sources)
+    return files
+
+
+def document_statements(network: Network) -> Iterator[tuple[str, str, str, dict[str, Any]]]:
+    """Yield what the registrars must sign before documents travel: the authority, the kind, the subject, the payload.
+
+    Each publishes its envelope key and enrols its gateways' copiers. A network made without `documents` yields nothing.
+    """
+    for authority in network.authorities:
+        if authority.key("envelope").exists():
+            public = EnvelopePrivateKey.from_pem(authority.key("envelope").read_bytes()).public
+            payload = {"authority": authority.name, "key": public}
+            yield authority.name, "registry.publish_envelope_key", f"{authority.name}/registrar", payload
+    for gateway in network.gateways:
+        path = gateway.config.with_name(f"{COPIER_KEY}.pub")
+        if path.exists():
+            enrolment = {"key": path.read_bytes(), "roles": ["auditor"]}
+            yield gateway.authority, "registry.enrol", copier_id(gateway.authority, gateway.name), enrolment
 
 
 def network_authority(root: Path, name: str, country: str) -> NetworkAuthority:

@@ -214,21 +214,23 @@ class Attaching:
         if entry is not None and await self._may_read(principal, entry, statement_id):
             return entry
         if entry is None and statement_id is not None:
-            kind = await self._awaited(principal, sha256, statement_id)
+            statement = parse_statement((await self._gateway.visible_statement(principal, statement_id)).statement)
+            kind = await self._awaited(principal, sha256, statement)
             if kind is not None:
-                raise self.not_copied(sha256, kind)
+                raise await self.not_copied(sha256, kind, statement.sub)
         raise Problem("not_found")
 
-    def not_copied(self, sha256: bytes, kind: Kind) -> Problem:
-        """Return the answer for a reader who is entitled to a file that has not arrived."""
+    async def not_copied(self, sha256: bytes, kind: Kind, subject: str) -> Problem:
+        """Return the answer for a reader who is entitled to a file that has not arrived, and fetch that file next."""
         detail = f"{kind.name} {sha256.hex()} has not been copied to this gateway yet"
-        if self._gateway.config.copying is None:
+        if self._gateway.copier is None:
             detail += "; it copies nothing by itself (`[attachments.copy]` in gateway.toml)"
+        else:
+            await self._gateway.copier.request(sha256, kind, subject)
         return Problem("attachment_not_copied", detail, retry_after_ms=_NOT_COPIED_RETRY_MS)
 
-    async def _awaited(self, principal: Principal, sha256: bytes, statement_id: bytes) -> Kind | None:
+    async def _awaited(self, principal: Principal, sha256: bytes, statement: Statement) -> Kind | None:
         """Return the kind of an absent file if the caller could read it once it is here, and it may still come."""
-        statement = parse_statement((await self._gateway.visible_statement(principal, statement_id)).statement)
         kind = references_of(statement.kind, statement.payload).get(sha256)
         if kind is None or await asyncio.to_thread(self.store.is_deleted, sha256):
             return None
@@ -375,6 +377,8 @@ class Attaching:
             await holding.check_free(sha256)
             try:
                 was_here = await asyncio.to_thread(store.delete, sha256, absent=absent)
+                if self._gateway.copier is not None and (was_here or absent):
+                    await asyncio.to_thread(self._gateway.copier.forget, sha256)
             except OSError as error:  # that it was deleted has to be on the disk first
                 raise of_disk(error) from error
             if not was_here and not absent:

@@ -119,7 +119,7 @@ class Opener:
         record = await self._visible_record(caller, ucr)
         statement = await self._content_statement(record)
         signed: Any = statement.payload["content"]
-        goods_list = await self._read(signed[LISTED]["sha256"], GOODS) if LISTED in signed else None
+        goods_list = await self._read(signed[LISTED]["sha256"], GOODS, ucr) if LISTED in signed else None
         try:
             if ENVELOPE_HASH in signed:
                 openings = await self._open_envelope(caller, record, signed[ENVELOPE_HASH], purpose)
@@ -153,7 +153,7 @@ class Opener:
         await self._check_may_open(caller, record)
         if not any(each.sha256 == sha256 and each.kind is DOCUMENT for each in await self._files(record)):
             raise Problem("not_found", f"{ucr} has no such document")
-        document = await self._run(open_document, await self._read(sha256, DOCUMENT), self._keys, ucr)
+        document = await self._run(open_document, await self._read(sha256, DOCUMENT, ucr), self._keys, ucr)
         await self._record(caller, ucr, DOCUMENT.name, sha256, purpose)
         return document
 
@@ -220,7 +220,9 @@ class Opener:
 
     async def _statements(self, record: Declaration) -> AsyncIterator[Statement]:
         """Yield the statements that the record points to, which may not be final yet, and then all final ones."""
-        for statement_id in dict.fromkeys((record.lodged_statement, record.since_statement)):
+        # A record that only earlier versions of the contract have written does not name its content's statement.
+        known = record.content_statement
+        for statement_id in (known,) if known else dict.fromkeys((record.lodged_statement, record.since_statement)):
             info = await self._gateway.pool.statement(statement_id)
             statement = parse_statement(info.statement) if info.found else None
             if statement is not None and statement.sub == record.ucr and statement.kind.startswith("declaration."):
@@ -261,20 +263,20 @@ class Opener:
 
     # ---- opening
 
-    async def _read(self, sha256: bytes, kind: Kind) -> bytes:
+    async def _read(self, sha256: bytes, kind: Kind, ucr: str) -> bytes:
         store = self._gateway.attaching.store
         data = await asyncio.to_thread(store.get, sha256)
         if data is not None:
             return data
         if await asyncio.to_thread(store.is_deleted, sha256):
             raise Problem("attachment_deleted", f"{kind.name} {sha256.hex()} was erased, or has expired")
-        raise self._gateway.attaching.not_copied(sha256, kind)
+        raise await self._gateway.attaching.not_copied(sha256, kind, ucr)
 
     async def _open_envelope(
         self, caller: Principal, record: Declaration, sha256: bytes, purpose: str
     ) -> tuple[Opening, ...]:
         await self._check_may_open(caller, record)
-        envelope = await self._run(parse_envelope, await self._read(sha256, ENVELOPE))
+        envelope = await self._run(parse_envelope, await self._read(sha256, ENVELOPE, record.ucr))
         if envelope.subject != record.ucr:
             raise Problem("attachment_does_not_open", f"the envelope is not about {record.ucr}")
         _, key = await self._run(find_box, envelope.boxes, self._keys)

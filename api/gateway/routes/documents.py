@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+from contextlib import ExitStack
 from typing import Annotated, Any
 
 from fastapi import APIRouter, Query
 from fastapi.responses import Response
 
+from comity.api.attachments.documents import UNKNOWN_MEDIA_TYPE
 from comity.api.gateway.examples import EXAMPLE_ID, EXAMPLE_UCR
 from comity.api.gateway.files.models import DeclarationFiles, OpenedContent, OpeningPage
 from comity.api.gateway.files.opening import PROBLEMS, ListedFile
+from comity.api.gateway.routes._downloads import Download, download_headers
+from comity.api.gateway.routes.attachments import Sha256, attachment_hash
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
@@ -94,6 +98,32 @@ async def list_documents(ucr: UcrInPath, gateway: GatewayDep, caller: CallerDep)
     record, files = await gateway.opener.files(caller, identified(parse_ucr, ucr))
     listing = {"subject": record.ucr, "version": record.version, "files": [_file_view(each) for each in files]}
     return json_response(listing, 200, NO_STORE)
+
+
+@router.get(
+    "/v1/declarations/{ucr:path}/documents/{sha256}",
+    operation_id="openDocument",
+    summary="A document of a declaration, opened",
+    description=(
+        "For the officers and the customs system of this gateway's authority, and for the declarant, if the authority "
+        "has given the gateway its envelope key. Each opening is logged first. The answer is always a download."
+    ),
+    response_class=Response,
+    responses={
+        200: {
+            "description": "OK",
+            "content": {UNKNOWN_MEDIA_TYPE: {"schema": {"type": "string", "format": "binary"}, "example": "%PDF-1.7…"}},
+        },
+        **_OPENING_PROBLEMS,
+    },
+)
+async def open_document(ucr: UcrInPath, sha256: Sha256, gateway: GatewayDep, caller: CallerDep) -> Response:
+    subject, digest = identified(parse_ucr, ucr), attachment_hash(sha256)
+    with ExitStack() as slot:
+        slot.enter_context(gateway.attaching.downloading(caller))
+        document = await gateway.opener.document(caller, subject, digest, purpose="download")
+        media_type = document.media_type if document.media_type in _SERVED_TYPES else UNKNOWN_MEDIA_TYPE
+        return Download(document.data, media_type, download_headers(document.name), slot.pop_all().close)
 
 
 @router.get(

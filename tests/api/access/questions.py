@@ -14,7 +14,7 @@ from typing import Any
 from fastapi import FastAPI
 from starlette.routing import Match, Route
 
-from comity.api.attachments.kinds import ENVELOPE, GOODS, PHOTO, TELEMETRY
+from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, PHOTO, TELEMETRY
 from comity.api.gateway.http import ALL_ROUTES
 from comity.api.proto import gateway_pb2 as wire
 from comity.contracts.documents.certificate import parse_certificate
@@ -152,6 +152,7 @@ def _of_attachments(story: s.Story[Any]) -> Iterator[Question]:
     for what, data, statement in (
         ("of an envelope", story.envelope, lodged),
         ("of a goods list", story.goods, lodged),
+        ("of a sealed document", story.document, story.last("declaration.attach", s.UCR).id_hex),
         ("of telemetry", s.TRACK, track),
     ):
         path = f"/v1/attachments/{sha256(data).hexdigest()}"
@@ -160,6 +161,7 @@ def _of_attachments(story: s.Story[Any]) -> Iterator[Question]:
     yield Question(f"{path}?statement={statement}", what, "HEAD")
     yield Question(f"/v1/attachments?about={s.UCR}")
     yield Question(f"/v1/declarations/{s.UCR}/documents", sided=True)
+    yield Question(f"/v1/declarations/{s.UCR}/documents/{sha256(story.document).hexdigest()}", sided=True)
     yield Question(f"/v1/declarations/{s.UCR}/content", sided=True)
     yield Question(f"/v1/declarations/{s.UCR}/draft?format=eaeu-r055", sided=True)
     yield Question("/v1/openings", sided=True)
@@ -180,7 +182,8 @@ def _of_writers(story: s.Story[Any]) -> Iterator[Question]:
     yield Question("/v1/gates/2", "", "DELETE", sided=True)
     yield Question("/v1/gates", sided=True)
     yield Question("/v1/import", "", "POST", b"<a/>", "application/xml")
-    for kind, data in ((ENVELOPE, story.envelope), (GOODS, story.goods), (TELEMETRY, s.TRACK), (PHOTO, s.PICTURE)):
+    files = ((ENVELOPE, story.envelope), (GOODS, story.goods), (DOCUMENT, story.document))
+    for kind, data in (*files, (TELEMETRY, s.TRACK), (PHOTO, s.PICTURE)):
         path = f"/v1/attachments/{sha256(data).hexdigest()}"
         yield Question(path, f"of kind `{kind.name}`", "PUT", data, kind.media_type)
     yield Question(f"/v1/attachments/{NOTHING}?absent=true", "", "DELETE", sided=True)

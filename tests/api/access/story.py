@@ -129,6 +129,7 @@ class Story(Generic[B]):
                 ("declaration.recognise", "cn-gacc/officer", ucr, c.decision(number=c.make_cn_number(number))),
             )
         self.say(
+            ("declaration.attach", DECLARANT, UCR, {"attachments": [sha256(self.document).digest()]}),
             ("declaration.name_carrier", DECLARANT, UCR, {"carrier": CARRIER, **BECAUSE}),
             ("registry.succeed", "kz-kgd/registrar", DECLARANT, {"successor": SUCCESSOR, **BECAUSE}),
         )

@@ -15,7 +15,7 @@ from typing import Any
 
 import grpc
 
-from comity.api.attachments.kinds import ENVELOPE, GOODS, TELEMETRY
+from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, TELEMETRY
 from comity.ledger.algorithms import PrivateKey
 from tests.api import tales
 from tests.api.access import story as s
@@ -186,6 +186,7 @@ async def leave(gateways: Mapping[str, Asked], story: s.Story[Any]) -> None:
     for kind, data, who, statement in (
         (ENVELOPE, story.envelope, s.DECLARANT, story.last("declaration.lodge", s.UCR)),
         (GOODS, story.goods, s.DECLARANT, story.last("declaration.lodge", s.UCR)),
+        (DOCUMENT, story.document, s.DECLARANT, story.last("declaration.attach", s.UCR)),
         (TELEMETRY, s.TRACK, s.TRUCK_BEFORE, story.last("escort.position", s.MRN)),
     ):
         path = f"/v1/attachments/{sha256(data).hexdigest()}"

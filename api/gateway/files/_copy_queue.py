@@ -1,0 +1,147 @@
+"""The copier's durable state: how far it has read the log, which files it still wants, and their partial downloads.
+
+Losing any of it loses no file: the copier reads the log again, and verifies every download.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Collection, Iterable
+from pathlib import Path
+from typing import NamedTuple
+
+from comity.api.gateway.files._database import Database
+
+_SCHEMA = """
+CREATE TABLE IF NOT EXISTS position (id INTEGER PRIMARY KEY CHECK (id = 1), next_entry INTEGER NOT NULL);
+CREATE TABLE IF NOT EXISTS wanted (
+    sha256 BLOB PRIMARY KEY, kind TEXT NOT NULL, subject TEXT NOT NULL, issuer TEXT NOT NULL, since_ms INTEGER NOT NULL,
+    priority INTEGER NOT NULL, due_ms INTEGER NOT NULL, tried_ms INTEGER NOT NULL DEFAULT 0,
+    interrupted INTEGER NOT NULL DEFAULT 0
+) WITHOUT ROWID;
+CREATE INDEX IF NOT EXISTS wanted_due ON wanted (priority, due_ms);
+"""
+# An officer needs the declaration before the truck's track. A file that a reader is waiting for comes before all.
+_REQUESTED = 0
+_PRIORITIES = {"envelope": 1, "goods": 1, "document": 2, "photo": 3, "telemetry": 4}
+# Readers who keep asking cause at most one attempt in this time.
+_MIN_INTERVAL_MS = 2_000
+_MAX_PARTIAL_FILES = 64
+_FILE_MODE = 0o600
+_DIRECTORY_MODE = 0o700
+
+
+class WantedFile(NamedTuple):
+    """A file that `issuer` named in a statement about `subject`, queued at `since_ms`."""
+
+    sha256: bytes
+    kind: str
+    subject: str
+    issuer: str
+    since_ms: int
+
+
+class CopyQueue:
+    """Calls block on the disk and raise OSError."""
+
+    def __init__(self, path: Path) -> None:
+        self._database = Database(path, _SCHEMA)
+
+    def close(self) -> None:
+        self._database.close()
+
+    def position(self) -> int:
+        """Return the first entry of the log that has not been read."""
+        with self._database.transaction() as db:
+            row = db.execute("SELECT next_entry FROM position").fetchone()
+        return 0 if row is None else int(row[0])
+
+    def advance(self, position: int, files: Iterable[WantedFile]) -> None:
+        """Queue the files of the entries before `position`, and store that position, atomically."""
+        rows = [(*each, _PRIORITIES[each.kind], each.since_ms) for each in files]
+        with self._database.transaction() as db:
+            db.executemany("INSERT OR IGNORE INTO wanted VALUES (?, ?, ?, ?, ?, ?, ?, 0, 0)", rows)
+            db.execute("INSERT OR REPLACE INTO position VALUES (1, ?)", (position,))
+
+    def request(self, file: WantedFile) -> None:
+        """Move a file to the front, adding it if it is not queued."""
+        with self._database.transaction() as db:
+            db.execute(
+                "INSERT INTO wanted VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?5, 0, 0) ON CONFLICT (sha256) DO UPDATE "
+                "SET priority = ?6, due_ms = min(due_ms, tried_ms + ?7) WHERE priority != ?6",
+                (*file, _REQUESTED, _MIN_INTERVAL_MS),
+            )
+
+    def next_due(self, now_ms: int, excluded: Collection[bytes]) -> WantedFile | None:
+        """Return the most urgent file whose time has come."""
+        sql = "SELECT sha256, kind, subject, issuer, since_ms FROM wanted WHERE priority = ? AND due_ms <= ?"
+        with self._database.transaction() as db:
+            for priority in range(_REQUESTED, max(_PRIORITIES.values()) + 1):
+                rows = db.execute(f"{sql} ORDER BY due_ms LIMIT ?", (priority, now_ms, len(excluded) + 1)).fetchall()
+                for row in rows:
+                    if row[0] not in excluded:
+                        return WantedFile(*row)
+        return None
+
+    def postpone(self, file: WantedFile, now_ms: int, delay_ms: int, *, interrupted: bool) -> None:
+        """Schedule another attempt. `interrupted`: some source could not be asked."""
+        with self._database.transaction() as db:
+            db.execute(
+                "UPDATE wanted SET priority = ?, tried_ms = ?, due_ms = ?, interrupted = ? WHERE sha256 = ?",
+                (_PRIORITIES[file.kind], now_ms, now_ms + delay_ms, interrupted, file.sha256),
+            )
+
+    def resume_interrupted(self, now_ms: int) -> None:
+        """Make the files due again for which a source could not be asked."""
+        with self._database.transaction() as db:
+            db.execute("UPDATE wanted SET due_ms = min(due_ms, ?), interrupted = 0 WHERE interrupted", (now_ms,))
+
+    def remove(self, sha256: bytes) -> None:
+        with self._database.transaction() as db:
+            db.execute("DELETE FROM wanted WHERE sha256 = ?", (sha256,))
+
+    def counts(self) -> dict[str, int]:
+        """Return the number of queued files of each kind."""
+        with self._database.transaction() as db:
+            return dict.fromkeys(_PRIORITIES, 0) | dict(db.execute("SELECT kind, count(*) FROM wanted GROUP BY kind"))
+
+
+class PartialFiles:
+    """Unfinished downloads, apart for each source, so that one source's wrong bytes never spoil another's."""
+
+    def __init__(self, directory: Path) -> None:
+        self._directory = directory
+        directory.mkdir(exist_ok=True, mode=_DIRECTORY_MODE)
+
+    def _path(self, sha256: bytes, source: str) -> Path:
+        return self._directory / f"{sha256.hex()}.{source}"
+
+    def read(self, sha256: bytes, source: str) -> bytes:
+        try:
+            return self._path(sha256, source).read_bytes()
+        except FileNotFoundError:
+            return b""
+
+    def append(self, sha256: bytes, source: str, part: bytes) -> None:
+        """Add a part. It is not synced: after a crash, the hash of the whole file finds a torn one."""
+        path = self._path(sha256, source)
+        if not path.exists():
+            self._evict_oldest()
+        with os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND, _FILE_MODE), "ab") as file:
+            file.write(part)
+
+    def _evict_oldest(self) -> None:
+        paths = sorted(self._directory.iterdir(), key=_modified_s, reverse=True)
+        for path in paths[_MAX_PARTIAL_FILES - 1 :]:
+            path.unlink(missing_ok=True)
+
+    def discard(self, sha256: bytes, source: str = "*") -> None:
+        for path in self._directory.glob(f"{sha256.hex()}.{source}"):
+            path.unlink(missing_ok=True)
+
+
+def _modified_s(path: Path) -> float:
+    try:
+        return path.stat().st_mtime
+    except FileNotFoundError:  # another download has just finished
+        return 0.0

@@ -1,0 +1,415 @@
+"""Copies the attachments that final statements name from other gateways, in the background.
+
+The copier reads the log at its own validators, queues each file that the gateway lacks, and fetches it in parts.
+
+Promises: a file is stored only if it has the hash in the statement. After a restart or a lost connection, copying
+resumes where it stopped, also within a file. A file that was erased or has expired here is never copied back. The
+copier only reads: it sends its token only while its participant has no role but `auditor`, and the token is valid only
+at the gateways of the source's authority.
+
+Does not: trust a source, or copy files that no final statement names. It stops asking for a file that no source has had
+for `_GIVE_UP_MS`, until a reader asks for it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import hashlib
+import ssl
+import time
+from collections.abc import Awaitable, Callable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from enum import Enum, auto
+from functools import partial
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import structlog
+from prometheus_client import CollectorRegistry, Counter, Gauge
+
+from comity.api.attachments.kinds import KINDS, Kind, references_of
+from comity.api.client.async_http import AsyncClient
+from comity.api.client.driving import TokenSigner
+from comity.api.client.errors import ClientError, NotFound, ProblemError, UnexpectedAnswer
+from comity.api.client.exchange import Retry
+from comity.api.gateway.config import CopySettings, CopySource
+from comity.api.gateway.feed import PAGE_MAX_ENTRIES
+from comity.api.gateway.files._copy_queue import CopyQueue, PartialFiles, WantedFile
+from comity.api.gateway.files.attachments import Deleted, QuotaExceeded
+from comity.api.gateway.parts import keep_running
+from comity.api.problems import Problem
+from comity.api.proto import validator_pb2 as wire
+from comity.ledger.errors import Malformed
+from comity.ledger.statement import parse_statement
+
+if TYPE_CHECKING:
+    from comity.api.gateway.core import Gateway
+
+COPIER_ROLE = "auditor"
+_WORKERS = 4
+_PART_BYTES = 256 * 1024
+_PART_TIMEOUT_S = 120.0
+# What each request is charged against the rate limit, beside the bytes of its answer.
+_REQUEST_BYTES = 1024
+_SCAN_PAUSE_S = 0.25
+_SAVE_EVERY_ENTRIES = 10_000
+_IDLE_S = 1.0
+_PROBE_UP_S = 30.0
+_PROBE_DOWN_S = (0.25, 10.0)  # the first and the longest pause
+_RETRY_MS = (1_000, 86_400_000)  # the shortest and the longest delay
+_GIVE_UP_MS = 30 * 86_400_000
+_NO_ROOM_PAUSE_S = 60.0
+_ENROLMENT_REQUEST_S = 600.0
+# Statuses that concern one file. Any other failure concerns the whole source.
+_FILE_STATUSES = (416, 500)
+
+log = structlog.get_logger("comity.api.gateway.files.copying")
+
+
+class RateLimiter:
+    """Spaces out transfers so that, together, they average at most `bytes_per_s`. Idle time earns no credit."""
+
+    def __init__(
+        self,
+        bytes_per_s: int,
+        clock: Callable[[], float] = time.monotonic,
+        sleep: Callable[[float], Awaitable[None]] = asyncio.sleep,
+    ) -> None:
+        self._bytes_per_s = bytes_per_s
+        self._clock = clock
+        self._sleep = sleep
+        self._free_at_s = clock()
+        self._turn = asyncio.Lock()
+
+    async def acquire(self, size_bytes: int) -> None:
+        """Wait until earlier transfers are paid for, and reserve `size_bytes`."""
+        async with self._turn:
+            while (wait_s := self._free_at_s - self._clock()) > 0:
+                await self._sleep(wait_s)
+            self._free_at_s = max(self._free_at_s, self._clock()) + size_bytes / self._bytes_per_s
+
+    def charge(self, size_bytes: int) -> None:
+        """Account for bytes whose number was not known beforehand. The next transfers wait for them."""
+        self._free_at_s += size_bytes / self._bytes_per_s
+
+
+class _Outcome(Enum):
+    DONE = auto()  # stored, or no longer wanted
+    MISSING = auto()  # the sources answered, and have no good copy
+    INTERRUPTED = auto()  # some source could not be asked
+
+
+@dataclass(slots=True)
+class _Source:
+    url: str
+    client: AsyncClient
+    failed: asyncio.Event
+    is_up: bool = False
+    last_error: str = ""
+
+    @property
+    def tag(self) -> str:
+        """A short name for the source's partial files."""
+        return hashlib.sha256(self.url.encode()).hexdigest()[:12]
+
+
+class _CopyMetrics:
+    def __init__(self, registry: CollectorRegistry) -> None:
+        name = "comity_gateway_copy"
+        self.files = Counter(f"{name}_files", "Attachments copied from other gateways", ["kind"], registry=registry)
+        self.bytes = Counter(f"{name}_bytes", "Bytes fetched from other gateways", registry=registry)
+        self.failures = Counter(f"{name}_failures", "Failed attempts to copy", ["reason"], registry=registry)
+        self.queued = Gauge(f"{name}_queued", "Attachments that are still to be copied", ["kind"], registry=registry)
+        self.position = Gauge(f"{name}_position", "Entries of the log that the copier has read", registry=registry)
+        self.source_up = Gauge(f"{name}_source_up", "Whether a source can be read", ["url"], registry=registry)
+
+
+class Copier:
+    """See the module. `run` does the work until it is cancelled."""
+
+    def __init__(self, gateway: Gateway, settings: CopySettings, directory: Path) -> None:
+        self._gateway = gateway
+        self._settings = settings
+        self._store = gateway.attaching.store
+        self._tls = [_tls_context(each) for each in settings.sources]  # an unreadable CA file stops the start
+        self._queue = CopyQueue(directory / "copying.sqlite")
+        self._partial = PartialFiles(directory / "copying")
+        self._limiter = RateLimiter(settings.rate_bytes_per_s)
+        self._part_bytes = min(_PART_BYTES, settings.rate_bytes_per_s)
+        self._metrics = _CopyMetrics(gateway.metrics.registry)
+        self._sources: list[_Source] = []
+        self._active: set[bytes] = set()
+        self._choosing = asyncio.Lock()
+        self._wake = asyncio.Event()
+        self._enrolment_requested_s: float | None = None
+
+    def close(self) -> None:
+        self._queue.close()
+
+    async def run(self) -> None:
+        await self._gateway.pool.finality.beyond(0)
+        while self._gateway.pool.best_status() is None:  # noqa: ASYNC110 - the status says which ledger this is
+            await asyncio.sleep(_SCAN_PAUSE_S)
+        self._sources = [self._connect(*each) for each in zip(self._settings.sources, self._tls, strict=True)]
+        parts: list[Callable[[], Awaitable[None]]] = [self._scan, self._count, *[self._work] * _WORKERS]
+        parts += [partial(self._watch, each) for each in self._sources]
+        try:
+            async with asyncio.TaskGroup() as tasks:
+                for part in parts:
+                    tasks.create_task(keep_running(part, "copying"))
+        finally:
+            for source in self._sources:
+                await source.client.close()
+
+    async def request(self, sha256: bytes, kind: Kind, subject: str) -> None:
+        """Fetch a file next, because a reader is waiting for it. A final statement about `subject` names it."""
+        with suppress(OSError):  # the reader is told to ask again anyway
+            await asyncio.to_thread(self._queue.request, WantedFile(sha256, kind.name, subject, "", _now_ms()))
+        self._wake.set()
+
+    def forget(self, sha256: bytes) -> None:
+        """Remove a file from the queue, with whatever was fetched of it. Blocks on the disk."""
+        self._partial.discard(sha256)
+        self._queue.remove(sha256)
+
+    # ---- reading the log
+
+    async def _scan(self) -> None:
+        pool = self._gateway.pool
+        position = saved = await asyncio.to_thread(self._queue.position)
+        while True:
+            self._metrics.position.set(position)
+            try:
+                reply = await pool.entries(position, PAGE_MAX_ENTRIES, may_lag=True) if self._lags(position) else None
+            except Problem:  # the pool has logged which validator is away
+                reply = None
+            if reply is not None and reply.entries:
+                files = await asyncio.to_thread(self._missing_in, reply.entries)
+                position = reply.entries[-1].index + 1
+                if files or position - saved >= _SAVE_EVERY_ENTRIES:
+                    await asyncio.to_thread(self._queue.advance, position, files)
+                    saved = position
+                    self._wake.set()
+                if self._lags(position + PAGE_MAX_ENTRIES):
+                    continue
+            await asyncio.sleep(_SCAN_PAUSE_S)
+
+    def _lags(self, position: int) -> bool:
+        return position < self._gateway.pool.finality.size
+
+    def _missing_in(self, entries: Sequence[wire.Entry]) -> list[WantedFile]:
+        files = []
+        for entry in entries:
+            # Most entries name no file, and searching is much cheaper than parsing.
+            if b"sha256" not in entry.raw and b"attachments" not in entry.raw:
+                continue
+            with suppress(Malformed):  # the genesis record or a block record
+                statement = parse_statement(entry.raw)
+                for sha256, kind in references_of(statement.kind, statement.payload).items():
+                    if self._is_wanted(sha256):
+                        files.append(WantedFile(sha256, kind.name, statement.sub, statement.iss, _now_ms()))
+        return files
+
+    def _is_wanted(self, sha256: bytes) -> bool:
+        return self._store.entry(sha256) is None and not self._store.is_deleted(sha256)
+
+    async def _count(self) -> None:
+        while True:
+            counts = await asyncio.to_thread(self._queue.counts)
+            for kind, count in counts.items():
+                self._metrics.queued.labels(kind).set(count)
+            # Counting a long queue takes longer, so it is done less often.
+            await asyncio.sleep(_IDLE_S * (1 + sum(counts.values()) // 10_000))
+
+    # ---- the sources
+
+    def _connect(self, source: CopySource, tls: ssl.SSLContext | bool) -> _Source:
+        signer = TokenSigner(
+            self._settings.key,
+            participant=self._settings.participant,
+            origin=self._gateway.config.origin,
+            authority=source.authority,
+            genesis_sha256=self._gateway.genesis_sha256(),
+        )
+        client = AsyncClient(source.url, signer=signer, retry=Retry(attempts=1), verify=tls)
+        self._metrics.source_up.labels(source.url).set(0)
+        return _Source(source.url, client, asyncio.Event())
+
+    async def _watch(self, source: _Source) -> None:
+        """Keep `source.is_up` true while the source answers and accepts the copier's token."""
+        pause_s = _PROBE_DOWN_S[0]
+        while True:
+            try:
+                await self._check_identity()
+                async with asyncio.timeout(_PART_TIMEOUT_S):
+                    await source.client.participant(self._settings.participant)
+            except (ClientError, Problem, TimeoutError) as error:
+                self._mark_down(source, error)
+            else:
+                if await self._serve(source):
+                    pause_s = _PROBE_DOWN_S[0]
+                    continue
+            await asyncio.sleep(pause_s)
+            pause_s = min(2 * pause_s, _PROBE_DOWN_S[1])
+
+    async def _serve(self, source: _Source) -> bool:
+        """Let the workers use a source until the next probe is due. Return False if it failed before that."""
+        source.failed.clear()
+        if not source.is_up:
+            source.is_up, source.last_error = True, ""
+            log.info("copy_source_up", url=source.url)
+            self._metrics.source_up.labels(source.url).set(1)
+        await asyncio.to_thread(self._queue.resume_interrupted, _now_ms())
+        self._wake.set()
+        with suppress(TimeoutError):
+            async with asyncio.timeout(_PROBE_UP_S):
+                await source.failed.wait()
+        return source.is_up
+
+    def _mark_down(self, source: _Source, error: Exception) -> None:
+        reason = str(error) or type(error).__name__
+        if reason != source.last_error:
+            log.warning("copy_source_down", url=source.url, error=reason[:300])
+        source.is_up, source.last_error = False, reason
+        source.failed.set()
+        self._metrics.source_up.labels(source.url).set(0)
+
+    async def _check_identity(self) -> None:
+        """Raise a Problem unless the copier's key is enrolled, and can do nothing but read."""
+        name, key, access = self._settings.participant, self._settings.key.public, self._gateway.access
+        if await access.key_of(name, key.kid) is None:
+            now_s = time.monotonic()
+            if self._enrolment_requested_s is None or now_s - self._enrolment_requested_s > _ENROLMENT_REQUEST_S:
+                purpose = f"{self._gateway.config.name}, to copy attachments"
+                await asyncio.to_thread(self._gateway.asking.ask, name, key, (COPIER_ROLE,), purpose, "gateway")
+                self._enrolment_requested_s = now_s
+            raise Problem("key_unknown", f"the registrar has yet to enrol {name} with key {key.kid.hex()}")
+        roles = await access.roles_of(name)
+        if roles != {COPIER_ROLE}:
+            got = ", ".join(sorted(roles))
+            raise Problem("role_not_allowed", f"{name}: expected the role {COPIER_ROLE} alone, got {got}")
+
+    # ---- copying
+
+    async def _work(self) -> None:
+        while True:
+            file = await self._take()
+            try:
+                await self._finish(file, await self._copy(file))
+            except (QuotaExceeded, OSError) as error:
+                self._metrics.failures.labels("no_room").inc()
+                log.error("copy_has_no_room", error=str(error))
+                await asyncio.sleep(_NO_ROOM_PAUSE_S)
+            finally:
+                self._active.discard(file.sha256)
+
+    async def _take(self) -> WantedFile:
+        """Wait for a file that is due, and that no other worker has."""
+        async with self._choosing:
+            while True:
+                self._wake.clear()
+                if any(source.is_up for source in self._sources):
+                    file = await asyncio.to_thread(self._queue.next_due, _now_ms(), set(self._active))
+                    if file is not None:
+                        self._active.add(file.sha256)
+                        return file
+                with suppress(TimeoutError):
+                    async with asyncio.timeout(_IDLE_S):
+                        await self._wake.wait()
+
+    async def _finish(self, file: WantedFile, outcome: _Outcome) -> None:
+        now_ms = _now_ms()
+        age_ms = now_ms - file.since_ms
+        is_abandoned = outcome is _Outcome.MISSING and age_ms > _GIVE_UP_MS
+        if is_abandoned:
+            self._metrics.failures.labels("abandoned").inc()
+        # Checked again: it may have been erased while a part was on its way.
+        if is_abandoned or not await asyncio.to_thread(self._is_wanted, file.sha256):
+            await asyncio.to_thread(self.forget, file.sha256)
+            return
+        delay_ms = min(max(_RETRY_MS[0], age_ms // 2), _RETRY_MS[1])
+        interrupted = outcome is _Outcome.INTERRUPTED
+        await asyncio.to_thread(self._queue.postpone, file, now_ms, delay_ms, interrupted=interrupted)
+
+    async def _copy(self, file: WantedFile) -> _Outcome:
+        outcome = _Outcome.MISSING
+        for source in self._sources:
+            tried = await self._copy_from(source, file) if source.is_up else _Outcome.INTERRUPTED
+            if tried is _Outcome.DONE:
+                return tried
+            if tried is _Outcome.INTERRUPTED:
+                outcome = tried
+        return outcome
+
+    async def _copy_from(self, source: _Source, file: WantedFile) -> _Outcome:
+        try:
+            data = await self._fetch(source, file)
+            if data is not None:
+                await self._keep(file, data)
+        except NotFound:
+            return _Outcome.MISSING
+        except (ClientError, TimeoutError, Malformed) as error:
+            of_file = isinstance(error, ProblemError) and error.status in _FILE_STATUSES
+            if of_file or isinstance(error, UnexpectedAnswer | Malformed):
+                self._metrics.failures.labels("bad_copy").inc()
+                log.warning("copy_refused", url=source.url, attachment=file.sha256.hex(), error=str(error)[:300])
+                await asyncio.to_thread(self._partial.discard, file.sha256, source.tag)
+                return _Outcome.MISSING
+            self._metrics.failures.labels("source").inc()
+            self._mark_down(source, error)
+            return _Outcome.INTERRUPTED
+        except Problem:  # the validators cannot say yet whose file it is
+            return _Outcome.INTERRUPTED
+        return _Outcome.DONE
+
+    async def _fetch(self, source: _Source, file: WantedFile) -> bytes | None:
+        """Download and verify a file, resuming from its partial download. Return None if it is no longer wanted."""
+        data = bytearray(await asyncio.to_thread(self._partial.read, file.sha256, source.tag))
+        while await asyncio.to_thread(self._is_wanted, file.sha256):
+            part, size_bytes = await self._fetch_part(source, file, len(data))
+            if not part or not len(data) + len(part) <= size_bytes <= KINDS[file.kind].max_bytes:
+                raise UnexpectedAnswer(f"{len(part)} bytes at {len(data)} do not fit a {file.kind} of {size_bytes}")
+            data += part
+            if len(data) == size_bytes:
+                if (await asyncio.to_thread(hashlib.sha256, data)).digest() != file.sha256:
+                    raise UnexpectedAnswer("the bytes do not have the hash in the statement")
+                return bytes(data)
+            await asyncio.to_thread(self._partial.append, file.sha256, source.tag, part)
+        return None
+
+    async def _fetch_part(self, source: _Source, file: WantedFile, offset: int) -> tuple[bytes, int]:
+        await self._limiter.acquire(_REQUEST_BYTES)
+        async with asyncio.timeout(_PART_TIMEOUT_S):
+            part, size_bytes = await source.client.attachment_part(file.sha256.hex(), offset, self._part_bytes)
+        self._limiter.charge(len(part))
+        self._metrics.bytes.inc(len(part))
+        return part, size_bytes
+
+    async def _keep(self, file: WantedFile, data: bytes) -> None:
+        owner = await self._gateway.attaching.owner(file.sha256)
+        # A copy is its first signer's, as the original is: to read, and to have erased.
+        sender = file.issuer if file.issuer and owner == file.subject else await self._first_signer(file.sha256, owner)
+        put = partial(self._store.put, file.sha256, KINDS[file.kind], sender, data, owner, is_copy=True)
+        with suppress(Deleted):
+            if await asyncio.to_thread(put):
+                self._metrics.files.labels(file.kind).inc()
+
+    async def _first_signer(self, sha256: bytes, subject: str) -> str:
+        async for _, statement in self._gateway.attaching.statements_about(subject):
+            if sha256 in references_of(statement.kind, statement.payload):
+                return statement.iss
+        raise Problem("not_final")
+
+
+def _tls_context(source: CopySource) -> ssl.SSLContext | bool:
+    if source.ca_certificate is None:
+        return True
+    try:
+        return ssl.create_default_context(cafile=source.ca_certificate)
+    except OSError as error:
+        raise OSError(f"{source.ca_certificate}: cannot be read as a CA certificate: {error}") from error
+
+
+def _now_ms() -> int:
+    return time.time_ns() // 1_000_000
