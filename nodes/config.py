@@ -8,6 +8,7 @@ Does not: open a connection, or read the keys and certificates that the file nam
 
 from __future__ import annotations
 
+import ipaddress
 import os
 import re
 from collections.abc import Callable, Mapping
@@ -102,6 +103,13 @@ class Tuning:
     # Entries of the order after which an observer that was let in, and was never heard of, holds nothing back any more.
     unheard_observer_entries: int = 10_000
     switch_interval_us: int = 5000
+    # What one participant may put on the ledger in a day, by its roles (`nodes.intake.budgets`).
+    budget_statements: int = 10_000
+    budget_bytes: int = 24 * 1024**2
+    device_budget_statements: int = 200_000
+    device_budget_bytes: int = 128 * 1024**2
+    customs_budget_statements: int = 2_000_000
+    customs_budget_bytes: int = 2 * 1024**3
 
 
 @dataclass(frozen=True, slots=True)
@@ -308,6 +316,8 @@ _TUNING_LIMITS = {
     "unheard_observer_entries": (1, 1_000_000_000),
     "order_tail_bytes": (64 * 1024, 1024 * 1024 * 1024 * 1024),
     "switch_interval_us": (50, 100_000),
+    **{f"{role}budget_statements": (1, 10**12) for role in ("", "device_", "customs_")},
+    **{f"{role}budget_bytes": (64 * 1024, 10**15) for role in ("", "device_", "customs_")},
 }
 
 
@@ -458,6 +468,28 @@ def _key_in(table: _Table, setting: str, path: Path, parse: Callable[[bytes], _K
         raise table.fault(setting, f"{path}: {error.args[0]}") from error
 
 
+def _networks(table: _Table, key: str) -> tuple[str, ...]:
+    networks = table.texts(key)
+    for each in networks:
+        try:
+            ipaddress.ip_network(each)
+        except ValueError as error:
+            raise table.fault(key, f"expected addresses or networks such as 10.0.0.0/24, got {each!r}") from error
+    return networks
+
+
+def _origins(table: _Table, key: str) -> tuple[str, ...]:
+    """Web origins as browsers send them: in lower case, without a path or the scheme's default port."""
+    origins = []
+    for each in table.texts(key):
+        found = re.fullmatch(r"(https?://(?:[a-z0-9.-]+|\[[0-9a-f:]+\]))(:[0-9]{1,5})?/?", each.lower())
+        if found is None:
+            raise table.fault(key, f"expected origins such as https://portal.example, got {each!r}")
+        default_port = ":443" if found[1].startswith("https") else ":80"
+        origins.append(found[1] + ("" if found[2] in (None, default_port) else found[2]))
+    return tuple(origins)
+
+
 def load_gateway_config(path: str | Path) -> GatewayConfig:
     """Read `gateway.toml` into the gateway's own configuration type. Raises ConfigError."""
     from comity.api.gateway import config as gateway
@@ -515,6 +547,8 @@ def load_gateway_config(path: str | Path) -> GatewayConfig:
         policy=table.file("policy") if "policy" in table else None,
         unbound_tokens=table.truth("unbound_tokens") if "unbound_tokens" in table else True,
         console=table.truth("console") if "console" in table else True,
+        trusted_proxies=_networks(table, "trusted_proxies") if "trusted_proxies" in table else gateway.LOOPBACK,
+        cors_origins=_origins(table, "cors_origins") if "cors_origins" in table else (),
         tracing=_tracing(table.table("tracing")) if "tracing" in table else None,
         log_level=table.choice("log_level", LOG_LEVELS) if "log_level" in table else "info",
     )

@@ -114,6 +114,9 @@ class Metrics:
         self.refused = Counter(
             "comity_statements_refused", "Statements that were not ordered", ["reason"], registry=registry
         )
+        self.budget_refusals = Counter(
+            "comity_budget_refusals", "Statements refused because their signer had spent its budget", registry=registry
+        )
         self.signature_checks = Counter(
             "comity_signature_checks", "Signatures of statements checked", ["when"], registry=registry
         )

@@ -42,6 +42,7 @@ from comity.nodes.finality.extra_cosignature_exchange import further_exchange
 from comity.nodes.finality.final_state import FinalState
 from comity.nodes.finality.finaliser import Concluding
 from comity.nodes.finality.proof_service import Proving
+from comity.nodes.intake.budgets import Budgets
 from comity.nodes.intake.pending import Proposals
 from comity.nodes.intake.rejection_limits import RejectionLimits
 from comity.nodes.intake.service import Following, ValidatorService
@@ -146,6 +147,7 @@ class Validator:
         self.peer_clocks = PeerClocks(self.clock)
         self.clock_doubt = Doubt(self.clock, lambda: self.ordering.objection_to(self.clock.now_ms()))
         self.rejections = RejectionLimits(self.clock)
+        self.budgets = Budgets(tuning, self.clock, lambda key: self.chain.state.get(key))
         self.transport = environment.transport(
             config,
             identity.network,
@@ -365,6 +367,7 @@ class Validator:
             self.report.readiness,
             self.traces,
             self.reads.confirm,
+            self.budgets,
         )
         self.service = ValidatorService(
             self.chain,
@@ -567,8 +570,10 @@ class Validator:
             for raw, result in each.results:
                 self.proposals.executed(raw, result, None if isinstance(result, Accepted) else each.index)
                 if isinstance(result, Rejected):
-                    self.rejections.rejected(self.checks.statement(raw).iss, each.time_ms)
+                    self.rejections.charge(self.checks.statement(raw), each.time_ms)
                     self.metrics.rejected.labels(result.outcome.fact).inc()
+                elif isinstance(result, Accepted) and not result.duplicate:
+                    self.budgets.charge(self.checks.statement(raw).iss, len(raw), each.time_ms)
             self.checks.forget(each.block.statements)
             self.proposals.block_executed(each.block.proposer, each.time_ms)
         if grown:

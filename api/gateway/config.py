@@ -13,6 +13,8 @@ from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.tracing import TracingTarget
 from comity.ledger.algorithms import PrivateKey
 
+LOOPBACK = ("127.0.0.1", "::1")
+
 
 class ValidatorEndpoint(NamedTuple):
     """One validator of the gateway's own authority; its certificate must carry `name`."""
@@ -54,6 +56,8 @@ class RequestLimits:
     submit_timeout_ms: int = 10_000
     final_timeout_ms: int = 30_000
     request_timeout_ms: int = 5_000
+    address_share_percent: int = 25
+    connections_max: int = 4_096
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,3 +139,7 @@ class GatewayConfig:
     copying: CopySettings | None = None
     # A folder of code tables that replace the built-in ones of national formats.
     code_tables: Path | None = None
+    # Addresses or networks whose `X-Forwarded-For` is believed.
+    trusted_proxies: tuple[str, ...] = LOOPBACK
+    # Web origins whose pages may call the gateway from a browser.
+    cors_origins: tuple[str, ...] = ()

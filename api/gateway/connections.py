@@ -5,7 +5,8 @@ within `HEAD_TIMEOUT_S`, or says it in more than `HEAD_MAX_BYTES`, is ended, and
 is written to it for `STALLED_TIMEOUT_S`: it would hold the place of a request, or of an event stream, for ever.
 
 Promises: whoever reads or sends, however slowly, is not cut off by this; bodies have limits of their own
-(`api.gateway.routes.common`). Does not: limit how many connections there are; the system does.
+(`api.gateway.routes.common`). When the connections reach their limit, the address that has most of them loses one on
+which no admitted request is running. So a flood of connections displaces only itself.
 """
 
 from __future__ import annotations
@@ -14,14 +15,51 @@ import asyncio
 
 from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 
+from comity.api.gateway._admission import ADMITTED
+from comity.api.gateway.capacity import address_group
+
 HEAD_MAX_BYTES = 64 * 1024
 HEAD_TIMEOUT_S = 30.0
 STALLED_TIMEOUT_S = 60.0
 
 
-class BoundedConnection(HttpToolsProtocol):
-    """See the module."""
+class ConnectionTable:
+    """The open connections of one server by address, the least recently used first."""
 
+    def __init__(self, limit: int) -> None:
+        self._limit = limit
+        self._count = 0
+        self._by_address: dict[str, dict[BoundedConnection, None]] = {}
+
+    def protocol(self) -> type[BoundedConnection]:
+        """Return a protocol class for uvicorn whose connections are counted here."""
+        return type("CountedConnection", (BoundedConnection,), {"_table": self})
+
+    def touch(self, connection: BoundedConnection) -> None:
+        """Add a connection, or mark it as just used. Close another one if there are too many."""
+        self.remove(connection)
+        self._by_address.setdefault(connection.address, {})[connection] = None
+        self._count += 1
+        if self._count > self._limit:
+            largest_first = sorted(self._by_address.values(), key=len, reverse=True)
+            victim = next((each for held in largest_first for each in held if not each.is_admitted), connection)
+            self.remove(victim)
+            victim.transport.abort()
+
+    def remove(self, connection: BoundedConnection) -> None:
+        held = self._by_address.get(connection.address, {})
+        if connection in held:
+            del held[connection]
+            self._count -= 1
+            if not held:
+                del self._by_address[connection.address]
+
+
+class BoundedConnection(HttpToolsProtocol):
+    """An HTTP connection with limits on its head, its idle time and its unread output."""
+
+    _table: ConnectionTable | None = None
+    address = ""
     _in_head = True
     _head_bytes = 0
     _head_timer: asyncio.TimerHandle | None = None
@@ -30,8 +68,18 @@ class BoundedConnection(HttpToolsProtocol):
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
         super().connection_made(transport)
         self._head_timer = self.loop.call_later(HEAD_TIMEOUT_S, transport.close)
+        self.address = address_group(self.client[0]) if self.client else ""
+        if self._table is not None:
+            self._table.touch(self)
+
+    @property
+    def is_admitted(self) -> bool:
+        """Whether a request that holds one of the gateway's places is running."""
+        return self._answers() and ADMITTED in self.cycle.scope.get("state", ())
 
     def connection_lost(self, exc: Exception | None) -> None:
+        if self._table is not None:
+            self._table.remove(self)
         self._stop_head_timer()
         self.resume_writing()
         super().connection_lost(exc)
@@ -59,6 +107,8 @@ class BoundedConnection(HttpToolsProtocol):
         self._in_head = False
         self._stop_head_timer()
         super().on_headers_complete()
+        if self._table is not None and not self.transport.is_closing():
+            self._table.touch(self)
 
     def on_message_complete(self) -> None:
         super().on_message_complete()

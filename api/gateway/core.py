@@ -22,6 +22,7 @@ from comity.api.formats.codes import CodeTables
 from comity.api.gateway.access import REMEMBERED_S, Access, Principal
 from comity.api.gateway.asking import Asking
 from comity.api.gateway.attended import Attended
+from comity.api.gateway.capacity import RESERVE_DIVISOR, CustomsCheck, Places, is_customs
 from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.counts import Counts
 from comity.api.gateway.expiry import Ending, file_endings
@@ -131,6 +132,8 @@ class Gateway:
         self.shown_recheck_s = REMEMBERED_S
         self.event_streams = 0
         self._streams_of: Counter[str] = Counter()
+        self._stream_places = Places()
+        self.customs = CustomsCheck(self.access)
         self.stopping = asyncio.Event()
 
     def genesis_sha256(self) -> bytes | None:
@@ -177,6 +180,17 @@ class Gateway:
             raise self.other_ledger_problem(signed.id)
         await self.attaching.require(signed)
         await self.listing.require(signed)
+        if self._only_reserve_in_flight() and await self.customs.signer(signed.raw) is None:
+            raise Problem("overloaded", "too many statements are waiting for their answer", retry_after_ms=1_000)
+
+    def _only_reserve_in_flight(self) -> bool:
+        """Whether the room that is left for unanswered statements is reserved for customs."""
+        limits, streams = self.config.limits, self.pool.streams
+        used = (
+            (streams.in_flight, limits.in_flight_max_statements),
+            (streams.in_flight_bytes, limits.in_flight_max_bytes),
+        )
+        return any(taken >= limit - limit // RESERVE_DIVISOR for taken, limit in used)
 
     async def _is_on_log(self, statement_id: bytes) -> bool:
         return (await self.pool.statement(statement_id)).found
@@ -353,25 +367,39 @@ class Gateway:
                 said_s = clock_s()
                 yield Event(position - 1)
 
-    def admit_stream(self, principal: Principal) -> None:
-        """Raises if as many listen as may, in all or as this participant: nobody takes the places of all others."""
-        limit = self.config.limits.event_streams_max
+    def admit_stream(self, principal: Principal, address: str = "") -> None:
+        """Raise unless there is a place for another event stream of this participant from this address."""
+        self._stream_holder(principal, address)
+
+    def _stream_holder(self, principal: Principal, address: str) -> tuple[str, str]:
+        limits = self.config.limits
+        limit = limits.event_streams_max
         own_limit = max(1, limit // STREAMS_SHARE)
         if self.event_streams >= limit:
             raise Problem("too_many_streams", f"{limit} event streams are open", retry_after_ms=5_000)
         if self._streams_of[principal.id] >= own_limit:
             detail = f"{own_limit} event streams of {principal.id} are open: close those that are not read"
             raise Problem("too_many_streams", detail, retry_after_ms=5_000)
+        ordinary, reserved = ("address", address or principal.id), ("customs", principal.id)
+        if self._stream_places.has_room(ordinary, limit, limits.address_share_percent):
+            return ordinary
+        if is_customs(principal) and self._stream_places.has_reserve(reserved, limit):
+            return reserved
+        detail = "too many event streams are open, in all or from your address"
+        raise Problem("too_many_streams", detail, retry_after_ms=5_000)
 
     @contextmanager
-    def listening(self, principal: Principal) -> Iterator[None]:
-        """Counts one who listens."""
+    def listening(self, principal: Principal, address: str = "") -> Iterator[None]:
+        """Hold a place for an event stream. Raises if the last one was taken since `admit_stream`."""
+        holder = self._stream_holder(principal, address)
+        self._stream_places.take(holder)
         self.event_streams += 1
         self._streams_of[principal.id] += 1
         try:
             with self.metrics.stream("events"):
                 yield
         finally:
+            self._stream_places.release(holder)
             self.event_streams -= 1
             self._streams_of[principal.id] -= 1
             if not self._streams_of[principal.id]:

@@ -10,16 +10,19 @@ Submitting needs no token, since a statement carries its own signature; status a
 from __future__ import annotations
 
 import asyncio
+import ipaddress
 from collections import deque
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Sequence
 from functools import partial
 from typing import Any
+from urllib.parse import unquote
 
 import grpc
 import grpc.aio
 import structlog
 
 from comity.api.gateway.answers import Accepted, Answer, Refused, Rejected, Unavailable, problem_of
+from comity.api.gateway.capacity import address_group
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.finality import Waiting
 from comity.api.problems import Problem
@@ -234,8 +237,7 @@ class DeviceService(service.GatewayServicer):
         """Final statements that the caller may see, from an index on, for as long as the caller listens."""
         try:
             principal = await self._gateway.access.authenticate(_authorization(context))
-            self._gateway.admit_stream(principal)
-            with self._gateway.listening(principal):
+            with self._gateway.listening(principal, _address(context, self._gateway.config.trusted_proxies)):
                 async for event in self._gateway.events(principal, request.first, request.subject):
                     if event.statement is None:
                         continue
@@ -265,6 +267,20 @@ async def _written(context: Any, message: wire.SubmitReply | wire.Event) -> bool
         context.set_details("nobody fetched the answers")
         return False
     return True
+
+
+def _address(context: Any, trusted_proxies: Sequence[str]) -> str:
+    """Return the caller's address group. A trusted proxy names the caller in `x-forwarded-for`, or it stays unknown."""
+    # gRPC writes "ipv4:192.0.2.1:5000" and "ipv6:%5B2001:db8::1%5D:5000".
+    host = unquote(context.peer()).partition(":")[2].rpartition(":")[0].strip("[]")
+    try:
+        peer = ipaddress.ip_address(host)
+    except ValueError:
+        return ""
+    if any(peer in ipaddress.ip_network(each) for each in trusted_proxies):
+        forwarded = [value for key, value in context.invocation_metadata() or () if key == "x-forwarded-for"]
+        host = forwarded[-1].rpartition(",")[2].strip() if forwarded else ""
+    return address_group(host)
 
 
 def _authorization(context: Any) -> str | None:

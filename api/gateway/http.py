@@ -18,9 +18,11 @@ from fastapi.responses import Response
 from prometheus_client import CONTENT_TYPE_LATEST
 from starlette.applications import Starlette
 from starlette.exceptions import HTTPException
+from starlette.middleware.cors import CORSMiddleware
 from starlette.requests import ClientDisconnect
 from starlette.routing import Match, Route
 
+from comity.api.gateway._admission import RequestAdmission, needs_place
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.frequent import App, Frequent, Message, Receive, Scope, Send
 from comity.api.gateway.models import ProblemDocument
@@ -107,13 +109,13 @@ Every `GET` also works as `HEAD`. `OPTIONS` lists the methods of an address.
 class Measured:
     """Times requests up to the start of their answer, by operation: never by path, which callers choose.
 
-    Takes no more than `REQUESTS_MAX` at a time: the next one is told to come again, at little cost.
+    Takes no more than `REQUESTS_MAX` at a time, divided as `api.gateway.capacity` says. The others get 429.
     """
 
     def __init__(self, app: App, gateway: Gateway) -> None:
         self._app = app
         self._gateway = gateway
-        self._open = 0
+        self._admission = RequestAdmission(gateway)
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         if scope["type"] != "http":
@@ -134,12 +136,14 @@ class Measured:
                 observe(message["status"])
             await send(message)
 
-        # Who watches over the gateway is answered whatever it is busy with.
-        if self._open >= REQUESTS_MAX and scope["path"] not in ("/healthz", "/readyz"):
-            problem = Problem("overloaded", f"{REQUESTS_MAX} requests are open", retry_after_ms=1_000)
-            await problem_response(problem, instance_of(scope))(scope, receive, measured_send)
-            return
-        self._open += 1
+        holder = None
+        if needs_place(scope):
+            holder, receive = await self._admission.admit(scope, receive, REQUESTS_MAX)
+            if holder is None:
+                detail = "too many requests are open, in all or from your address"
+                problem = Problem("overloaded", detail, retry_after_ms=1_000)
+                await problem_response(problem, instance_of(scope))(scope, receive, measured_send)
+                return
         try:
             await self._app(scope, receive, measured_send)
         except ClientDisconnect:
@@ -149,7 +153,8 @@ class Measured:
             observe(500)
             raise
         finally:
-            self._open -= 1
+            if holder is not None:
+                self._admission.places.release(holder)
 
 
 def _without_body(scope: Scope, receive: Receive, send: Send) -> tuple[Scope, Receive, Send]:
@@ -192,6 +197,15 @@ def create_app(gateway: Gateway) -> FastAPI:
     app.state.gateway = gateway
     app.add_middleware(Frequent, gateway=gateway)
     app.add_middleware(Measured, gateway=gateway)  # the last is the outermost
+    if gateway.config.cors_origins:
+        # Without credentials: callers prove themselves by tokens and signatures, never by cookies.
+        app.add_middleware(
+            CORSMiddleware,
+            allow_origins=gateway.config.cors_origins,
+            allow_methods=["*"],
+            allow_headers=["*"],
+            expose_headers=["Content-Disposition", "ETag", "Link", "Location", "Retry-After", "WWW-Authenticate"],
+        )
     for module in ROUTES:
         app.include_router(module.router)
 

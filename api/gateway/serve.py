@@ -8,6 +8,7 @@ again.
 from __future__ import annotations
 
 import asyncio
+import resource
 import socket
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
@@ -22,7 +23,7 @@ import uvloop
 
 from comity.api.collection import leave_out_what_is_loaded
 from comity.api.gateway.config import GatewayConfig, PublicTlsPaths, RequestLimits, TlsPaths, ValidatorEndpoint
-from comity.api.gateway.connections import BoundedConnection
+from comity.api.gateway.connections import ConnectionTable
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.device import MESSAGE_MAX_BYTES, DeviceService
 from comity.api.gateway.frequent import App
@@ -179,6 +180,9 @@ async def _sweep_notices(gateway: Gateway) -> None:
 
 def run_gateway(config: GatewayConfig) -> None:
     """Runs one gateway in this process, on uvloop, until a signal ends it."""
+    # The usual soft limit of 1,024 open files is less than the gateway's own limits allow.
+    with suppress(ValueError, OSError):
+        resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     uvloop.run(serve_gateway(config, on_listening=lambda _: leave_out_what_is_loaded()))
 
 
@@ -205,7 +209,9 @@ class _Front(NamedTuple):
 
 def _http_fronts(config: GatewayConfig, gateway: Gateway) -> list[_Front]:
     """The public one, then the one for metrics if there is to be one. Raises OSError and leaves nothing bound."""
-    public = _Front(_http_server(create_app(gateway), config.public_tls), _bind(config.http_host, config.http_port))
+    public = _Front(
+        _http_server(create_app(gateway), config.public_tls, config), _bind(config.http_host, config.http_port)
+    )
     if config.metrics_port is None:
         return [public]
     try:
@@ -213,7 +219,7 @@ def _http_fronts(config: GatewayConfig, gateway: Gateway) -> list[_Front]:
     except OSError:
         public.sock.close()
         raise
-    return [public, _Front(_http_server(create_metrics_app(gateway), None), sock)]
+    return [public, _Front(_http_server(create_metrics_app(gateway), None, config), sock)]
 
 
 def _listening(config: GatewayConfig, fronts: list[_Front], grpc_port: int) -> Listening:
@@ -222,20 +228,27 @@ def _listening(config: GatewayConfig, fronts: list[_Front], grpc_port: int) -> L
     return listening._replace(metrics_host=config.metrics_host, metrics_port=metrics[0]) if metrics else listening
 
 
-def _http_server(app: App, public: PublicTlsPaths | None) -> _HttpServer:
+def _connections_limit(config: GatewayConfig) -> int:
+    """The configured limit, but no more than half of the files that the process may open."""
+    files = resource.getrlimit(resource.RLIMIT_NOFILE)[0]
+    wanted = config.limits.connections_max
+    return wanted if files == resource.RLIM_INFINITY else min(wanted, files // 2)
+
+
+def _http_server(app: App, public: PublicTlsPaths | None, config: GatewayConfig) -> _HttpServer:
     return _HttpServer(
         uvicorn.Config(
             app,
             loop="none",
-            http=BoundedConnection,
+            http=ConnectionTable(_connections_limit(config)).protocol(),
             ws="none",
             lifespan="off",
             log_config=None,
             access_log=False,
             server_header=False,
-            # A proxy on this machine says whose request it hands on; nobody else is believed.
+            # A trusted proxy says whose request it hands on; nobody else is believed.
             proxy_headers=True,
-            forwarded_allow_ips=["127.0.0.1", "::1"],
+            forwarded_allow_ips=list(config.trusted_proxies),
             backlog=BACKLOG,
             timeout_keep_alive=KEEP_ALIVE_S,
             timeout_graceful_shutdown=int(GRACE_S),

@@ -205,6 +205,8 @@ tests:
         values: 0+5x180
       - series: 'comity_rate_limited_participants{job="comity-validator", instance="v"}'
         values: 1+0x180
+      - series: 'comity_budget_refusals_total{job="comity-validator", instance="v"}'
+        values: 0+1x180
       - series: 'comity_statements_late_total{job="comity-validator", instance="v"}'
         values: 0+10x180
       - series: 'comity_statements_accepted_total{job="comity-validator", instance="v"}'
@@ -317,6 +319,8 @@ tests:
             value: 1
           - labels: '{alertname="ComityParticipantLimited"}'
             value: 1
+          - labels: '{alertname="ComityBudgetExceeded"}'
+            value: 1
           - labels: '{alertname="ComityClocksWrong"}'
             value: 1
           - labels: '{alertname="ComityPeerOffences"}'
@@ -329,6 +333,24 @@ tests:
             value: 1
           - labels: '{alertname="ComityBorderSlow"}'
             value: 1
+
+  - name: the first refusal for a spent budget rings, also if it came before the first scrape
+    interval: 1m
+    input_series:
+      - series: 'comity_budget_refusals_total{instance="v"}'
+        values: 0x20 1x40
+      - series: 'comity_budget_refusals_total{instance="w"}'
+        values: _x21 1x40
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing", alertname="ComityBudgetExceeded"})
+        eval_time: 20m
+        exp_samples: []
+      - expr: count(ALERTS{alertstate="firing", alertname="ComityBudgetExceeded"})
+        eval_time: 21m
+        exp_samples: [{labels: '{}', value: 2}]
+      - expr: count(ALERTS{alertstate="firing", alertname="ComityBudgetExceeded"})
+        eval_time: 45m
+        exp_samples: []
 
   - name: a restart of a minute wakes nobody
     interval: 1m

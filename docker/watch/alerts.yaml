@@ -307,6 +307,19 @@ groups:
           description: >-
             One of them has a fault, or its key is in the wrong hands: the log names it.
           runbook: docs/outcomes.md#outcomes
+      - alert: ComityBudgetExceeded
+        # The second half catches a refusal that came before the first scrape.
+        expr: |
+          increase(comity_budget_refusals_total[15m]) > 0
+          or (comity_budget_refusals_total > 0 unless comity_budget_refusals_total offset 15m)
+        labels: {severity: ticket}
+        annotations:
+          summary: >-
+            A participant has spent its daily budget at {{ $labels.instance }}
+          description: >-
+            The log names it under budget_exceeded. If its program loops or its key is stolen, suspend it. If the
+            traffic is real, raise the budget.
+          runbook: docs/configuration.md#budgets
       - alert: ComityClocksWrong
         expr: increase(comity_statements_late_total[1h]) > 0.2 * increase(comity_statements_accepted_total[1h])
         for: 30m

@@ -6,7 +6,8 @@ available again. After that, the validator refuses further statements before the
 wait.
 
 Promises: a participant without a recent rejection is never limited. Every validator counts all rejections that it
-executes, so another gateway does not help.
+executes, so another gateway does not help. Anybody who has a rejected statement can send it again, so repetitions have
+an allowance of their own, and never delay the participant's new statements.
 
 Does not: affect execution. The count is in memory, may differ between validators, and is gone after a restart.
 """
@@ -14,8 +15,9 @@ Does not: affect execution. The count is in memory, may differ between validator
 from __future__ import annotations
 
 import collections
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
+from comity.ledger.statement import Statement
 from comity.nodes.clock import Clock
 
 # Enough for one bad batch of a terminal that was out of reach for a day.
@@ -24,12 +26,15 @@ REJECTIONS_PER_S = 4.0
 # However much was under way when the bucket ran out, its participant waits no longer than this for the next try.
 WAIT_MAX_S = 60.0
 PARTICIPANTS_MAX = 10_000
+_IDS_KEPT = 4 * REJECTIONS_MAX
+_REPEATS = " (repeats)"
 
 
 @dataclass(slots=True)
 class _Bucket:
     tokens: float
     at_ms: int
+    ids: dict[bytes, None] = field(default_factory=dict)  # of the latest rejected statements, oldest first
 
 
 class RejectionLimits:
@@ -40,6 +45,21 @@ class RejectionLimits:
         self._buckets: collections.OrderedDict[str, _Bucket] = collections.OrderedDict()
         self._under_way: collections.Counter[str] = collections.Counter()
         self.refused = 0
+
+    def account_of(self, statement: Statement) -> str:
+        """Return the name under which a statement is limited: its signer's, or another one if it is a repetition."""
+        bucket = self._buckets.get(statement.iss)
+        return statement.iss + _REPEATS if bucket is not None and statement.id in bucket.ids else statement.iss
+
+    def charge(self, statement: Statement, at_ms: int | None = None) -> None:
+        """Count a statement that was rejected in a block of this time, or now, before it was ordered."""
+        account = self.account_of(statement)
+        self.rejected(account, self._clock.now_ms() if at_ms is None else at_ms)
+        if account == statement.iss:
+            ids = self._buckets[account].ids
+            ids[statement.id] = None
+            if len(ids) > _IDS_KEPT:
+                del ids[next(iter(ids))]
 
     def rejected(self, participant: str, at_ms: int) -> None:
         """A statement of theirs was executed in a block of this time, and rejected."""
@@ -86,7 +106,7 @@ class RejectionLimits:
         now_ms = self._clock.now_ms()
         for bucket in self._buckets.values():
             self._fill(bucket, now_ms)
-        return sorted(name for name, bucket in self._buckets.items() if bucket.tokens < 1)
+        return sorted({name.removesuffix(_REPEATS) for name, bucket in self._buckets.items() if bucket.tokens < 1})
 
     def _fill(self, bucket: _Bucket, now_ms: int) -> None:
         gone_ms = now_ms - bucket.at_ms

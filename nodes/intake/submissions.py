@@ -27,6 +27,7 @@ from comity.ledger.statement import MAX_STATEMENT_BYTES, Statement
 from comity.nodes.execution.executor import Accepted, Rejected
 from comity.nodes.execution.signature_checks import Checked, SignatureChecks
 from comity.nodes.intake._binding import BindingCheck
+from comity.nodes.intake.budgets import Budgets
 from comity.nodes.intake.confirmed import Confirming
 from comity.nodes.intake.pending import Proposals, Unordered
 from comity.nodes.intake.rejection_limits import RejectionLimits
@@ -87,7 +88,9 @@ class Submissions:
         readiness: Callable[[], tuple[bool, str]],
         traces: StatementTraces | None = None,
         confirm: Callable[[], Awaitable[object]] = _as_it_is,
+        budgets: Budgets | None = None,
     ) -> None:
+        self._budgets = budgets
         self._chain = chain
         self._checks = checks
         self._proposals = proposals
@@ -223,16 +226,17 @@ class Submissions:
     def _order(
         self, tag: int, raw: bytes, statement: Statement, replies: Replies, looked: int, *, is_new: bool
     ) -> None:
-        """Hand in a statement whose signature holds, unless too much of its issuer's was rejected lately."""
-        issuer = statement.iss
+        """Hand in a statement whose signature holds, unless its issuer has reached a limit."""
         if is_new and self._binding.is_missing(statement):
             self._refuse_unbound(tag, statement, replies, looked)
             return
-        wait_ms = self._rejections.wait_ms(issuer)
-        if wait_ms:
-            self._metrics.refused.labels("too_many_rejections").inc()
-            detail = f"too many statements of {issuer} were rejected: send it again later"
-            replies.put(to_result(tag, Unordered(True, detail, wait_ms)))
+        issuer = self._rejections.account_of(statement)
+        # A repetition may come from anybody, and must not even reserve a part of the signer's budget.
+        budgets = self._budgets if is_new and issuer == statement.iss else None
+        limited = self._limited(statement, issuer, is_new)
+        if limited is not None:
+            self._checks.forget([raw])
+            replies.put(to_result(tag, limited))
             return
         wrong = wrong_in_itself(self._chain, statement) if is_new else None
         if wrong is not None:
@@ -240,16 +244,20 @@ class Submissions:
             again = partial(self._order, tag, raw, statement, replies, CONFIRMED, is_new=True)
             if self._may_refuse(tag, replies, looked, again, issuer):
                 # As if it had been ordered.
-                self._rejections.rejected_here(issuer)
+                self._rejections.charge(statement)
                 self._metrics.refused.labels(wrong.outcome.fact).inc()
                 replies.put(to_result(tag, wrong))
             return
 
         def answered(result: object) -> None:
             self._rejections.ended(issuer)
+            if budgets is not None:
+                budgets.release(issuer, len(raw))
             replies.put(to_result(tag, result))
 
         self._rejections.begun(issuer)
+        if budgets is not None:
+            budgets.reserve(issuer, len(raw))
         if self._traces is not None:
             self._traces.taken(raw)
         self._proposals.submit(raw, answered)
@@ -265,6 +273,17 @@ class Submissions:
         if self._may_refuse(tag, replies, looked, again):
             self._metrics.refused.labels(Outcome.LEDGER_BINDING_REQUIRED.fact).inc()
             replies.put(to_result(tag, Rejected(Outcome.LEDGER_BINDING_REQUIRED, None)))
+
+    def _limited(self, statement: Statement, account: str, is_new: bool) -> Unordered | None:
+        """Return the refusal if too many of the issuer's statements were rejected, or its budget is spent."""
+        if wait_ms := self._rejections.wait_ms(account):
+            self._metrics.refused.labels("too_many_rejections").inc()
+            detail = f"too many statements of {statement.iss} were rejected: send it again later"
+            return Unordered(True, detail, wait_ms)
+        if is_new and self._budgets is not None and (wait_ms := self._budgets.wait_ms(statement.iss)):
+            self._metrics.budget_refusals.inc()
+            return Unordered(True, self._budgets.describe(statement.iss), wait_ms)
+        return None
 
     def _may_refuse(
         self, tag: int, replies: Replies, looked: int, again: Callable[[], None], issuer: str | None = None

@@ -90,7 +90,12 @@ def _with_documents_like(like: GatewayConfig, files: Files, config: Path, name: 
 
 def _chosen(like: GatewayConfig, directory: Path) -> tuple[dict[str, dict[str, Any]], Files]:
     """The settings of the other one that are not about its place, and its reference tables for the new folder."""
-    given = {"unbound_tokens": like.unbound_tokens, "console": like.console, "log_level": like.log_level}
+    given: dict[str, Any] = {
+        "unbound_tokens": like.unbound_tokens,
+        "console": like.console,
+        "log_level": like.log_level,
+    }
+    given |= {"trusted_proxies": like.trusted_proxies, "cors_origins": like.cors_origins}
     usual = {each.name: each.default for each in fields(GatewayConfig)}
     chosen: dict[str, dict[str, Any]] = {
         "": {name: value for name, value in given.items() if value != usual[name]},

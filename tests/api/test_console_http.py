@@ -56,6 +56,8 @@ async def test_who_opens_the_plain_address_gets_to_the_console(running: Running)
     described = await running.http.get("/docs")
     assert described.headers["content-type"].startswith("text/html")
     assert "GET /v1/work" in described.text
+    assert "<strong>Send.</strong>" in described.text
+    assert not re.search(r"`|\*\*", described.text)
     assert not re.search(r'(?:src|href)="?https?://', described.text)
 
 

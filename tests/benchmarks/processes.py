@@ -22,6 +22,7 @@ import psutil
 from comity.nodes.provisioning.rehearsal_network import Network, init_network
 from tests.benchmarks.machine import REPOSITORY
 from tests.benchmarks.raw_http import HttpConnection
+from tests.benchmarks.unlimited import lift_limits
 
 ORIGIN = "comity.example/benchmark"
 AUTHORITIES = (("kz-kgd", "KZ"), ("cn-gacc", "CN"))
@@ -63,6 +64,7 @@ class RunningNetwork:
             validators_per_authority=validators,
             majority=majority,
         )
+        lift_limits(self.network)
         self._processes: dict[str, subprocess.Popen[bytes]] = {}
         self._logs: dict[str, IO[bytes]] = {}
 

@@ -29,6 +29,7 @@ import httpx
 from comity.nodes.demo.processes import NodeProcess, comity_command
 from comity.nodes.provisioning.new_validator import Newcomer
 from comity.nodes.provisioning.rehearsal_network import Network, NetworkGateway, NetworkValidator, load_network
+from tests.benchmarks.unlimited import UNLIMITED_BUDGETS
 from tests.chaos.disks import Disk
 from tests.chaos.link import Link
 from tests.chaos.machine import CLOCK, DISKS, SWITCH, Ability
@@ -56,7 +57,9 @@ NEUTRAL: Final = "arbiter"
 ORDER_TAIL_ENTRIES: Final = 150
 # Everything stored is read again so often, for damage that comes while a validator runs.
 SCRUB_INTERVAL_S: Final = 10
-TUNING: Final = f"\n[tuning]\norder_tail_entries = {ORDER_TAIL_ENTRIES}\nscrub_interval_s = {SCRUB_INTERVAL_S}\n"
+TUNING: Final = (
+    f"\n[tuning]\n{UNLIMITED_BUDGETS}order_tail_entries = {ORDER_TAIL_ENTRIES}\nscrub_interval_s = {SCRUB_INTERVAL_S}\n"
+)
 SOURCE: Final = Path(__file__).parent
 # In gateway.toml: whom it asks.
 LISTED_VALIDATORS: Final = re.compile(r"\n\[\[validators\]\]\n.*", re.DOTALL)

@@ -11,6 +11,7 @@ from typing import Annotated, Any
 
 from fastapi import APIRouter, Path, Request
 from fastapi.responses import HTMLResponse, RedirectResponse, Response
+from markdown_it import MarkdownIt
 
 from comity.api.gateway.routes.common import GatewayDep, problems
 from comity.api.gateway.routes.pages import FILE_OF_PAGE, page_response, pages_of
@@ -28,6 +29,8 @@ HEADERS = {
     "Cache-Control": "no-cache",
 }
 _DOCS_POLICY = "default-src 'none'; style-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+# OpenAPI descriptions are CommonMark. HTML in them stays text.
+_MARKDOWN = MarkdownIt("commonmark", {"html": False}).enable("table")
 
 router = APIRouter(tags=["console"])
 
@@ -76,15 +79,16 @@ def described(document: dict[str, Any]) -> str:
     for path, operations in document["paths"].items():
         for method, operation in operations.items():
             parameters = "".join(
-                f"<dt><code>{escape(each['name'])}</code></dt><dd>{escape(each.get('description', ''))}</dd>"
+                f"<dt><code>{escape(each['name'])}</code></dt><dd>{_MARKDOWN.render(each.get('description', ''))}</dd>"
                 for each in operation.get("parameters", ())
             )
             sections.append(
-                f"<h2>{method.upper()} {escape(path)}</h2><p>{escape(operation.get('summary', ''))}.</p>"
-                f"<p>{escape(operation.get('description', ''))}</p><dl class=facts>{parameters}</dl>"
+                f"<h2>{method.upper()} {escape(path)}</h2>"
+                f"<p>{_MARKDOWN.renderInline(operation.get('summary', ''))}.</p>"
+                f"{_MARKDOWN.render(operation.get('description', ''))}<dl class=facts>{parameters}</dl>"
             )
     title = escape(document["info"]["title"])
-    about = "".join(f"<p>{escape(part)}</p>" for part in document["info"]["description"].split("\n\n"))
+    about = _MARKDOWN.render(document["info"]["description"])
     return (
         f'<!doctype html><html lang=en><meta charset=utf-8><meta name=viewport content="width=device-width">'
         f"<title>{title}</title><link rel=stylesheet href=console/style.css><main><h1>{title}</h1>{about}"

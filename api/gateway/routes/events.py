@@ -7,10 +7,11 @@ import json
 from collections.abc import AsyncIterator
 from typing import Annotated
 
-from fastapi import APIRouter, Header, Query
+from fastapi import APIRouter, Depends, Header, Query, Request
 from fastapi.responses import StreamingResponse
 
 from comity.api.gateway.access import Principal
+from comity.api.gateway.capacity import client_of
 from comity.api.gateway.core import Event, Gateway
 from comity.api.gateway.examples import EXAMPLE_EVENT, EXAMPLE_UCR
 from comity.api.gateway.routes.common import AUTHENTICATION, CallerDep, GatewayDep, problems
@@ -52,15 +53,19 @@ def first_of(from_index: int | None, last_event_id: str | None) -> int:
     return from_index if from_index is not None else 0
 
 
-async def _stream(gateway: Gateway, caller: Principal, first: int, subject: str) -> AsyncIterator[bytes]:
-    with gateway.listening(caller):
-        try:
+async def _address(request: Request) -> str:
+    return client_of(request.scope)
+
+
+async def _stream(gateway: Gateway, caller: Principal, first: int, subject: str, address: str) -> AsyncIterator[bytes]:
+    try:
+        with gateway.listening(caller, address):
             yield f"retry: {RECONNECT_MS}\n: from {first}\n\n".encode()
             async for event in gateway.events(caller, first, subject):
                 yield encode_event(event)
-        except Problem as problem:
-            # The answer has begun: say it in the stream and end it; the listener resumes from its last event.
-            yield f"event: problem\ndata: {json.dumps(problem.document())}\n\n".encode()
+    except Problem as problem:
+        # The answer has begun: say it in the stream and end it; the listener resumes from its last event.
+        yield f"event: problem\ndata: {json.dumps(problem.document())}\n\n".encode()
 
 
 @router.get(
@@ -92,8 +97,11 @@ async def get_events(
         str, Query(max_length=128, description="Only statements about this.", examples=[EXAMPLE_UCR])
     ] = "",
     last_event_id: Annotated[str | None, Header(description="The id of the last event that you have received.")] = None,
+    address: Annotated[str, Depends(_address)] = "",
 ) -> StreamingResponse:
     first = first_of(from_index, last_event_id)
-    gateway.admit_stream(caller)
+    gateway.admit_stream(caller, address)
     headers = {"Cache-Control": "no-store", "X-Accel-Buffering": "no"}
-    return StreamingResponse(_stream(gateway, caller, first, subject), media_type="text/event-stream", headers=headers)
+    return StreamingResponse(
+        _stream(gateway, caller, first, subject, address), media_type="text/event-stream", headers=headers
+    )

@@ -59,7 +59,7 @@ def test_it_refuses_and_keeps_what_the_other_one_does(border: Path) -> None:
     (border / "hs.csv").write_text("code")
     begin, rest = like.read_text().split("[attachments]\n")
     like.write_text(
-        f"console = false\n{begin}"
+        f'console = false\ncors_origins = ["https://a.example"]\n{begin}'
         "[limits]\nin_flight_max_statements = 100\npage_items = 50\n"
         f'[reference]\nunlocode = ["{border}/old/KZ.csv", "../../new/KZ.csv"]\nhs = "../../hs.csv"\n'
         'unlisted = "report"\n'
@@ -69,7 +69,7 @@ def test_it_refuses_and_keeps_what_the_other_one_does(border: Path) -> None:
     made = run("gateway", "init", border / "elsewhere/g2", *options)
     assert made.exit_code == EXIT_HOLDS, made.output
     first, second = (load_gateway_config(each) for each in (like, border / "elsewhere/g2/gateway.toml"))
-    assert (second.console, second.limits) == (False, first.limits)
+    assert (second.console, second.cors_origins, second.limits) == (False, ("https://a.example",), first.limits)
     assert (second.limits.in_flight_max_statements, second.limits.page_items) == (100, 50)
     assert second.attachments is not None
     assert (second.attachments.telemetry_days, second.attachments.directory.parent.name) == (30, "g2")

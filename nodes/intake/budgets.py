@@ -1,0 +1,123 @@
+"""Gives each participant a budget of accepted statements and bytes, so that one looping program cannot fill the ledger.
+
+A budget may be spent all at once, and refills evenly within a day. Its size depends on the participant's roles
+(`Tuning`). Once it is spent, the validator refuses the participant's statements before they are ordered.
+
+Promises: only statements that the ledger accepted are charged, each once, so nobody can spend another's budget with
+forged or replayed statements. Every validator charges all that it executes, so another gateway does not help.
+
+Does not: affect execution. Budgets are kept in memory and start full after a restart.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+import structlog
+
+from comity.contracts.kernel.machine import ESEAL, OFFICER, REGISTRAR, SYSTEM, TERMINAL, TRUCK
+from comity.contracts.registry.contract import decode_participant, participant_key
+from comity.nodes.clock import Clock
+from comity.nodes.config import Tuning
+
+REFILL_MS = 86_400_000
+_ROLES_CACHED_MS = 60_000
+_LOG_INTERVAL_MS = 60_000
+_MIN_WAIT_MS = 1_000
+_CUSTOMS = frozenset({OFFICER, REGISTRAR, SYSTEM})
+_DEVICES = frozenset({ESEAL, TERMINAL, TRUCK})
+
+
+@dataclass(slots=True)
+class _Account:
+    at_ms: int
+    statements_limit: int = 1
+    bytes_limit: int = 1
+    limits_expire_ms: int = -1
+    statements: float = 0.0
+    size_bytes: float = 0.0
+    pending_statements: int = 0
+    pending_bytes: int = 0
+    next_log_ms: int = 0
+
+
+class Budgets:
+    """The budgets of all participants. Belongs to the event loop. `get` reads the ledger's state."""
+
+    def __init__(self, tuning: Tuning, clock: Clock, get: Callable[[str], bytes | None]) -> None:
+        self._tuning = tuning
+        self._clock = clock
+        self._get = get
+        # Only enrolled participants get here, so the registry bounds this.
+        self._accounts: dict[str, _Account] = {}
+        self._log = structlog.get_logger().bind(part="service")
+
+    def charge(self, participant: str, size_bytes: int, at_ms: int) -> None:
+        """Charge a statement that was accepted in a block of this time."""
+        account = self._account(participant, at_ms)
+        # A debt, run up through validators with larger budgets, is limited to a hundredth of a day.
+        account.statements = min(account.statements + 1, 1.01 * account.statements_limit)
+        account.size_bytes = min(account.size_bytes + size_bytes, 1.01 * account.bytes_limit)
+
+    def wait_ms(self, participant: str) -> int:
+        """Return how long the participant must wait before its next statement; 0 if it may send now.
+
+        The size of that statement does not matter, so a small one never overtakes a large one.
+        """
+        now_ms = self._clock.now_ms()
+        account = self._account(participant, now_ms)
+        statements = account.statements + account.pending_statements + 1
+        size_bytes = account.size_bytes + account.pending_bytes + 1
+        excess = max(statements / account.statements_limit, size_bytes / account.bytes_limit) - 1
+        if excess <= 0:
+            return 0
+        if now_ms >= account.next_log_ms:
+            account.next_log_ms = now_ms + _LOG_INTERVAL_MS
+            self._log.warning(
+                "budget_exceeded", participant=participant, statements=int(statements), bytes=int(size_bytes)
+            )
+        return max(_MIN_WAIT_MS, int(excess * REFILL_MS) + 1)
+
+    def describe(self, participant: str) -> str:
+        """Return the reason of a refusal, for the participant."""
+        statements, size_bytes = self._limits(participant)
+        return (
+            f"{participant} has spent its budget of {statements} statements or {size_bytes} bytes a day: send it "
+            "again later, or ask the authority for a larger budget"
+        )
+
+    def reserve(self, participant: str, size_bytes: int) -> None:
+        """Count a statement on its way to the Raft log, so that a burst cannot overdraw the budget."""
+        account = self._account(participant, self._clock.now_ms())
+        account.pending_statements += 1
+        account.pending_bytes += size_bytes
+
+    def release(self, participant: str, size_bytes: int) -> None:
+        """End a reservation. If the statement was accepted, `charge` counts it."""
+        account = self._accounts[participant]
+        account.pending_statements -= 1
+        account.pending_bytes -= size_bytes
+
+    def _account(self, participant: str, now_ms: int) -> _Account:
+        account = self._accounts.get(participant)
+        if account is None:
+            account = self._accounts[participant] = _Account(now_ms)
+        if now_ms > account.limits_expire_ms:
+            account.statements_limit, account.bytes_limit = self._limits(participant)
+            account.limits_expire_ms = now_ms + _ROLES_CACHED_MS
+        if now_ms > account.at_ms:
+            refilled = (now_ms - account.at_ms) / REFILL_MS
+            account.statements = max(0.0, account.statements - refilled * account.statements_limit)
+            account.size_bytes = max(0.0, account.size_bytes - refilled * account.bytes_limit)
+            account.at_ms = now_ms
+        return account
+
+    def _limits(self, participant: str) -> tuple[int, int]:
+        record, tuning = self._get(participant_key(participant)), self._tuning
+        roles = () if record is None else decode_participant(record).roles
+        if not _CUSTOMS.isdisjoint(roles):
+            return tuning.customs_budget_statements, tuning.customs_budget_bytes
+        if not _DEVICES.isdisjoint(roles):
+            return tuning.device_budget_statements, tuning.device_budget_bytes
+        return tuning.budget_statements, tuning.budget_bytes
