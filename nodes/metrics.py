@@ -73,6 +73,12 @@ class Metrics:
         self._endings = EndingGauges("comity", registry)
         self._read_endings: Callable[[], tuple[Iterable[Ending], int]] = lambda: ((), 0)
         self._further = _FurtherGauges(registry)
+        self.without_ledger = Counter(
+            "comity_statements_without_ledger",
+            "Statements taken from a gateway that are bound to no ledger, for each role of their issuer",
+            ["role"],
+            registry=registry,
+        )
         self._read_further: Callable[[], Health | None] = lambda: None
         self.sync_s = Histogram(
             "comity_raft_sync_seconds", "Synced write of the Raft log", buckets=_SYNC_BUCKETS_S, registry=registry

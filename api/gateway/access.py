@@ -148,10 +148,12 @@ class Access:
         unbound_tokens: bool = True,
         final_size: Callable[[], int] = lambda: 0,
         genesis_sha256: Callable[[], bytes | None] | None = None,
+        count_without_ledger: Callable[[str], None] = lambda _role: None,
     ) -> None:
         """`authority`: whose gateway this is; tokens for the other's are refused. `unbound_tokens`: whether those that
         name the log alone are taken. `final_size`: of the log; what `records` answers is no older.
         `genesis_sha256`: returns the ledger's identity once it is known; without it, no token's ledger is checked.
+        `count_without_ledger`: called with each role of a caller whose token is bound to no ledger.
         """
         if authority is None and not unbound_tokens:
             raise Misuse("expected the authority to which tokens are bound")
@@ -161,6 +163,7 @@ class Access:
         self.unbound_taken = 0
         self._records = records
         self._genesis_sha256 = genesis_sha256
+        self._count_without_ledger = count_without_ledger
         self._clock = wall_clock
         self._principals: ShortMemory[Principal] = ShortMemory(REMEMBERED_S, REMEMBERED_MAX, wall_clock)
         self._final_size = final_size
@@ -196,17 +199,19 @@ class Access:
         refusal = key_refusal(key, int(now_s * 1000))
         if refusal is not None:
             raise Problem("token_untrusted", refusal.fact.replace("_", " "))
-        self._check_ledger(token, must_bind(required_roles(records.get), participant.roles))
+        self._check_ledger(token, participant.roles, required_roles(records.get))
         principal = principal_of(participant, token.kid)
         self.unbound_taken += audience != self._audiences[0]
         self._principals.put(text, principal, until=float(ends_s))
         return principal
 
-    def _check_ledger(self, token: UnverifiedToken, is_required: bool) -> None:
+    def _check_ledger(self, token: UnverifiedToken, roles: Sequence[str], bound_roles: str) -> None:
         """Raise if a verified token is bound to another ledger, or is unbound although it must be bound."""
         if token.genesis_sha256 is None:
-            if is_required:
+            if must_bind(bound_roles, roles):
                 raise Problem("token_binding_required", f"tokens of {token.issuer} need the claim genesis_sha256")
+            for role in roles:
+                self._count_without_ledger(role)
         elif self._genesis_sha256 is not None:
             own = self._genesis_sha256()
             if own is None:

@@ -99,6 +99,7 @@ class Gateway:
             unbound_tokens=config.unbound_tokens,
             final_size=lambda: pool.finality.size,
             genesis_sha256=self.genesis_sha256,
+            count_without_ledger=lambda role: self.metrics.tokens_without_ledger.labels(role).inc(),
         )
         self.feed = EntryFeed(pool)
         self.given_proofs: GivenProofs[wire.ProofReply] = GivenProofs()

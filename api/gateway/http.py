@@ -99,7 +99,8 @@ of both authorities, and *final* when validators of both have executed and cosig
 **Read.** Most reads need a token: `Authorization: Bearer` with a JWT that the participant signs with its enrolled key.
 Its header has `alg` (`EdDSA` or `Ed25519` for an Ed25519 key, `ES256` for a P-256 key) and `kid` (the thumbprint, hex).
 Its claims are `iss` (participant id), `aud` (`token_audience` of `GET /v1/status`; valid only for the gateways of this
-authority), `iat`, and `exp` (at most five minutes later). Without a token the answer is 401. If you may not see
+authority), `genesis_sha256` (as in `GET /v1/status`; binds it to this ledger), `iat`, and `exp` (at most five minutes
+later). `comity token` prints one. Without a token the answer is 401. If you may not see
 something, the answer is 404, as if it did not exist.
 
 Every `GET` also works as `HEAD`. `OPTIONS` lists the methods of an address.

@@ -80,6 +80,12 @@ class GatewayMetrics:
             "Tokens accepted since the start that name only the log, not this authority: from old clients",
             registry=self.registry,
         )
+        self.tokens_without_ledger = Counter(
+            "comity_gateway_tokens_without_ledger",
+            "Tokens accepted that are bound to no ledger, for each role of their issuer",
+            ["role"],
+            registry=self.registry,
+        )
         self._log_lines_dropped = Gauge(
             "comity_gateway_log_lines_dropped",
             "Lines of the log that nobody took: its disk is full, or its reader hangs",

@@ -37,7 +37,7 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.CTI_REUSED: Advice(
         "The issuer has used this `cti` for another statement, which is on the ledger.",
-        "Give each statement 16 new random bytes as its `cti`. Check whether two devices share one key.",
+        "Give each statement a new random `cti`. Check whether two devices share one key.",
     ),
     O.KIND_UNKNOWN: Advice(
         "No contract of this network has this kind of statement.",

@@ -8,19 +8,20 @@ from __future__ import annotations
 
 from comity.contracts.governance.v4.binding import must_bind, other_ledger_detail, required_roles
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.parameters import NO_ROLES
 from comity.contracts.kernel.working import Working
 from comity.contracts.registry.contract import load_participant
 from comity.ledger.binding import genesis_sha256_of, is_bound, is_bound_elsewhere
 from comity.ledger.chain.chain import Chain
 from comity.ledger.statement import Statement
 from comity.nodes.execution.executor import Rejected
+from comity.nodes.metrics import Metrics
 
 
 class BindingCheck:
     """Checks the binding of statements that are not on the log."""
 
-    def __init__(self, chain: Chain) -> None:
+    def __init__(self, chain: Chain, metrics: Metrics) -> None:
+        self._metrics = metrics
         self._chain = chain
         self._genesis_sha256 = b""
 
@@ -34,10 +35,18 @@ class BindingCheck:
         return None
 
     def is_missing(self, statement: Statement) -> bool:
-        """Return whether the statement is unbound although its issuer must bind, in the present state."""
+        """Return whether the statement is unbound although its issuer must bind, in the present state.
+
+        Counts the unbound ones that are still allowed, so that operators see when a role can be required to bind.
+        """
         if is_bound(statement.cti):
             return False
         state = self._chain.state
-        roles = required_roles(state.get)
-        issuer = None if roles == NO_ROLES else load_participant(Working(state), statement.iss)
-        return issuer is not None and must_bind(roles, issuer.roles)
+        issuer = load_participant(Working(state), statement.iss)
+        if issuer is None:
+            return False
+        if must_bind(required_roles(state.get), issuer.roles):
+            return True
+        for role in issuer.roles:
+            self._metrics.without_ledger.labels(role).inc()
+        return False

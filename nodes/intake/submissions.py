@@ -98,7 +98,7 @@ class Submissions:
         self._metrics = metrics
         self._readiness = readiness
         self._traces = traces
-        self._binding = BindingCheck(chain)
+        self._binding = BindingCheck(chain, metrics)
         self._confirming = Confirming(confirm)
         self._log = structlog.get_logger().bind(part="service")
         # Of statements whose key nobody knows, when each is looked at again.

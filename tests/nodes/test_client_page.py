@@ -45,6 +45,11 @@ def blocks(text: str = "") -> list[tuple[str, str]]:
 
 
 def run_commands(text: str, url: str, directory: Path, programs: Path) -> None:
+    if "curl " in text:  # needs a shell for its variable
+        if shutil.which("curl"):
+            script = f'PATH={shlex.quote(str(programs))}:"$PATH"\n{text.replace(DOCUMENTED_GATEWAY, url)}'
+            run(["sh", "-ec", script], directory)
+        return
     for line in text.splitlines():
         program, *arguments = shlex.split(line.replace(DOCUMENTED_GATEWAY, url))
         if program == "pip":

@@ -13,10 +13,13 @@ import pytest
 
 from comity.contracts.catalogue import contract_of
 from comity.contracts.escort.record import load_movement
+from comity.contracts.execute import BlockExecution
 from comity.contracts.kernel.deadlines import next_deadline_ms
+from comity.contracts.kernel.parameters import encode_parameter, parameter_key
 from comity.contracts.kernel.working import Working
 from comity.contracts.telemetry import Fix, batch_payload, encode_telemetry
 from comity.ledger.algorithms import PrivateKey
+from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.statement import Statement, sign_statement
 from comity.ledger.tlog.entry import BlockRecord
 from comity.nodes.demo.processes import comity_command
@@ -245,3 +248,42 @@ def test_what_is_wrong_with_a_told_story_is_said_with_its_place(
 ) -> None:
     faults = list(_faults(tmp_path, old, new))
     assert any(field in fault and message in fault for fault in faults), faults
+
+
+class Replaying(Playing):
+    """Before each step that is accepted, tries it on the same state with binding required, signed for three ledgers."""
+
+    def __init__(self, scenario: Scenario) -> None:
+        self.outcomes: dict[str, set[tuple[str, ...]]] = {}
+        super().__init__(scenario)
+
+    def say(self, kind: str, iss: str, sub: str, payload: Mapping[str, Any], clock_s: int = 0) -> str:
+        state = {**self.rows.state, parameter_key("bound_roles"): encode_parameter("all")}
+        now_ms, tried = self.now_ms + STEP_MS, []
+        for genesis in (self.genesis, replace(self.genesis, time_ms=self.genesis.time_ms - 1), None):
+            statement = sign_statement(
+                self.keys[iss],
+                kind=kind,
+                iss=iss,
+                sub=sub,
+                iat_s=now_ms // 1000 + clock_s,
+                cti=bytes(16),
+                payload=dict(payload),
+                genesis_sha256=genesis and genesis_sha256_of(genesis.encode()),
+            )
+            tried.append(BlockExecution(state, now_ms, self.height + 1).execute(statement, lambda *_: None).fact)
+        outcome = super().say(kind, iss, sub, payload, clock_s)
+        if outcome == ACCEPTED:
+            self.outcomes.setdefault(kind, set()).add(tuple(tried))
+        return outcome
+
+
+def test_of_a_valid_statement_only_the_copy_for_this_ledger_is_accepted() -> None:
+    scenario = load_scenario(shipped_scenario("everything"))
+    replaying = Replaying(scenario)
+    for story in write_script(scenario).stories():
+        replaying.play(story)
+    versions = replaying.genesis.contracts
+    kinds = {f"{name}.{event}" for name in COUNTED for event in contract_of(name, versions[name]).schemas}
+    assert kinds <= set(replaying.outcomes)
+    assert set().union(*replaying.outcomes.values()) == {(ACCEPTED, "bound_to_other_ledger", "ledger_binding_required")}

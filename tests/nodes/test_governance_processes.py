@@ -95,7 +95,19 @@ def _version_2_is_what_decides(directory: Path, url: str) -> None:
     new = json.loads(comity(["keys", "new", "next.key", "--json"]).stdout)
     (directory / "rotate.json").write_text(json.dumps({"key": {"hex": new["cose_key"]}}))
     sign = ["sign", "--key", str(key), "--as", "kz-kgd/registrar", "--kind", "registry.rotate"]
-    signed = comity([*sign, "--about", "kz-kgd/registrar", "--payload", "rotate.json", "--out", "r.cose"])
+    signed = comity(
+        [
+            *sign,
+            "--about",
+            "kz-kgd/registrar",
+            "--payload",
+            "rotate.json",
+            "--ledger",
+            str(network.genesis),
+            "--out",
+            "r.cose",
+        ]
+    )
     assert signed.exit_code == 0, signed.output
     refused = comity(["submit", "r.cose", "--gateway", url])
     assert refused.exit_code == 1

@@ -1,0 +1,66 @@
+"""`--ledger` names the ledger that a command signs for."""
+
+import pytest
+
+from comity.ledger.binding import genesis_sha256_of, is_bound, is_bound_elsewhere
+from comity.ledger.statement import parse_statement
+from comity.nodes.cli._require_binding import extended_roles
+from comity.nodes.provisioning.rehearsal_network import policy_text
+from tests.nodes.test_cli import run
+from tests.nodes.world import World
+
+GENESIS = World().genesis
+LEDGER = genesis_sha256_of(GENESIS.encode())
+
+
+@pytest.fixture
+def sign(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    run("keys", "new", "own.key")
+    (tmp_path / "genesis.cbor").write_bytes(GENESIS.encode())
+    (tmp_path / "cut.cbor").write_bytes(GENESIS.encode()[:-9])
+    (tmp_path / "plain.policy").write_text(policy_text(GENESIS, "kz-kgd"))
+    (tmp_path / "empty").touch()
+    (tmp_path / "p.json").write_text('{"proposal": {"hex": "%s"}}' % ("00" * 32))
+    words = ("--key", "own.key", "--as", "kz-kgd/registrar", "--kind", "governance.approve", "--about", "kz-kgd/1")
+    return lambda *more: run("sign", *words, "--payload", "p.json", "--out", "out.cose", *more)
+
+
+@pytest.mark.parametrize("value", ["genesis.cbor", LEDGER.hex(), LEDGER.hex().upper()])
+@pytest.mark.parametrize("by_variable", [False, True])
+def test_signing_offline_binds_to_the_named_ledger(sign, tmp_path, monkeypatch, value, by_variable):
+    if by_variable:
+        monkeypatch.setenv("COMITY_LEDGER", value)
+    result = sign() if by_variable else sign("--ledger", value)
+    statement = parse_statement((tmp_path / "out.cose").read_bytes())
+    assert (result.exit_code, result.stderr) == (0, "")
+    assert is_bound(statement.cti)
+    assert not is_bound_elsewhere(statement.cti, statement.sub, LEDGER)
+
+
+def test_without_a_ledger_it_signs_as_before_and_warns(sign, tmp_path):
+    result = sign()
+    statement = parse_statement((tmp_path / "out.cose").read_bytes())
+    assert (result.exit_code, result.stdout, is_bound(statement.cti)) == (0, f"{statement.id_hex}\n", False)
+    assert "--ledger" in result.stderr
+
+
+@pytest.mark.parametrize("value", ["cut.cbor", "plain.policy", "empty", "own.key", "missing", ".", LEDGER.hex()[:-1]])
+def test_what_names_no_ledger_is_refused_and_nothing_is_signed(sign, tmp_path, value):
+    result = sign("--ledger", value)
+    assert (result.exit_code, f"--ledger {value}: " in result.stderr) == (2, True)
+    assert not (tmp_path / "out.cose").exists()
+
+
+@pytest.mark.parametrize(
+    ("present", "added", "expected"),
+    [
+        ("none", ("customs",), "customs.registrar customs.officer customs.system"),
+        ("none", ("truck", "truck"), "customs.registrar truck"),
+        ("truck customs.registrar", ("declarant",), "customs.registrar declarant truck"),
+        ("truck", ("all",), "all"),
+        ("all", ("truck",), "all"),
+    ],
+)
+def test_require_binding_only_adds_roles(present, added, expected):
+    assert extended_roles(present, added) == expected
