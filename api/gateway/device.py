@@ -326,9 +326,12 @@ def _status(statement_id: bytes, answer: Rejected | Refused | Unavailable) -> wi
 
 
 def _refusal(statement_id: bytes, problem: Problem) -> wire.StatementStatus:
+    state = wire.STATE_REFUSED if problem.outcome_code is None else wire.STATE_REJECTED
     return wire.StatementStatus(
         id=statement_id,
-        state=wire.STATE_UNAVAILABLE if problem.is_for_later else wire.STATE_REFUSED,
+        state=wire.STATE_UNAVAILABLE if problem.is_for_later else state,
+        outcome_code=problem.outcome_code,
+        outcome=problem.outcome,
         problem=problem.code,
         detail=problem.detail,
         retry_after_ms=problem.retry_after_ms,

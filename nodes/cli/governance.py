@@ -16,10 +16,11 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from comity.ledger.binding import is_bound_elsewhere
 from comity.ledger.calendar import SHORT, time_text
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.places import KeyPlace
-from comity.nodes.cli._ledger import ledger_option
+from comity.nodes.cli._ledger import held_ledger, ledger_option
 from comity.nodes.cli._require_binding import require_binding
 from comity.nodes.cli.keys import KEY, private_key, read_public_key, write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
@@ -248,6 +249,9 @@ def approve_ahead(proposed: Path, key_path: KeyPlace, registrar: str, signed_by:
         statement, changes = read_proposed(read_small_file(proposed), read_public_key(signed_by))
     except NotWhatWasProposed as error:
         stop(f"{proposed}: {error}", EXIT_DOES_NOT_HOLD)
+    ledger = held_ledger()
+    if ledger is not None and is_bound_elsewhere(statement.cti, statement.sub, ledger):
+        stop(f"{proposed}: was signed for another ledger than --ledger names", EXIT_DOES_NOT_HOLD)
     payload: dict[str | int, Any] = {"proposal": statement.id}
     payload |= membership_signature(key, changes)
     made = signed_statement(key, "governance.approve", registrar, statement.sub, payload)

@@ -92,7 +92,7 @@ async def test_requests_beside_the_ledger_are_bound_too(running, path):
     require(running, "all")
     token = running.token(OFFICER, genesis_sha256=LIVE.hex())
     headers = {"authorization": f"Bearer {token}", "content-type": "application/cose"}
-    said = {"iss": OFFICER, "subject": MRN, "authority": "kz-kgd", "now_s": int(time.time())}
+    said = {"iss": OFFICER, "subject": TRUCK, "authority": "kz-kgd", "now_s": int(time.time())}
     sign, more = (sign_hold, {"reason": "order 12"}) if path == "/v1/holds" else (sign_request, {})
     for ledger, expected in ((REHEARSAL, "bound_to_other_ledger"), (None, "ledger_binding_required"), (LIVE, "ok")):
         raw = sign(running.people[OFFICER], genesis_sha256=ledger, **said, **more).raw

@@ -1,4 +1,4 @@
-"""What the check of a statement's binding costs, as a ratio to its signature check: `python -m tests.benchmarks.binding`."""
+"""The cost of a statement's binding check, as a ratio to its signature check: `python -m tests.benchmarks.binding`."""
 
 import json
 import secrets

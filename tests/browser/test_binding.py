@@ -7,7 +7,8 @@ from tests.browser.corridor import come_in
 
 # Through the page's own modules, which have the key and the ledger that the page uses.
 _SIGN = """(async () => {
-  const [signing, gateway, outbox] = await Promise.all(['signing', 'gateway', 'outbox'].map((name) => import(`./${name}.js`)));
+  const names = ['signing', 'gateway', 'outbox'];
+  const [signing, gateway, outbox] = await Promise.all(names.map((name) => import(`./${name}.js`)));
   const key = await signing.ownKey();
   const entry = await outbox.submit(key, 'escort.incident', '%s', { code: 'accident' });
   return [Array.from(entry.raw), await signing.bearer(key, gateway.knownAudience())];

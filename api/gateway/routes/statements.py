@@ -228,7 +228,8 @@ async def _submit_sequence(gateway: Gateway, data: bytes, until_final: bool, dea
             good.append(signed_one)
             results.append(None)
         except Problem as problem:
-            results.append(_failed(gateway.id_of(raw), "unavailable" if problem.is_for_later else "refused", problem))
+            state = "refused" if problem.outcome_code is None else "rejected"
+            results.append(_failed(gateway.id_of(raw), "unavailable" if problem.is_for_later else state, problem))
             if problem.is_for_later:
                 retry_after_ms = max(retry_after_ms, problem.retry_after_ms, 1)
     submitted = iter(

@@ -2,11 +2,14 @@
 
 import pytest
 
+from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import genesis_sha256_of, is_bound, is_bound_elsewhere
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli._require_binding import extended_roles
 from comity.nodes.provisioning.rehearsal_network import policy_text
+from tests.contracts.governing import parameter
 from tests.nodes.test_cli import run
+from tests.nodes.two_ledgers import signed
 from tests.nodes.world import World
 
 GENESIS = World().genesis
@@ -50,6 +53,16 @@ def test_what_names_no_ledger_is_refused_and_nothing_is_signed(sign, tmp_path, v
     result = sign("--ledger", value)
     assert (result.exit_code, f"--ledger {value}: " in result.stderr) == (2, True)
     assert not (tmp_path / "out.cose").exists()
+
+
+@pytest.mark.parametrize(("ledger", "status"), [(LEDGER, 0), (bytes(32), 1)])
+def test_a_proposal_for_another_ledger_is_not_approved_ahead(sign, tmp_path, ledger, status):
+    key = PrivateKey.from_pem((tmp_path / "own.key").read_bytes())
+    payload = {"title": "t", "changes": [parameter("corridor_m", 3000)]}
+    (tmp_path / "proposal.cose").write_bytes(signed(key, ledger, "governance.propose", "kz-kgd/1", payload).raw)
+    who = ("--key", "own.key", "--as", "cn-gacc/registrar", "--signed-by", "own.key.pub")
+    result = run("governance", "approve-ahead", "proposal.cose", *who, "--ledger", "genesis.cbor", "--out", "out.cose")
+    assert (result.exit_code, (tmp_path / "out.cose").exists()) == (status, not status), result.output
 
 
 @pytest.mark.parametrize(
