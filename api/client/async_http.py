@@ -257,6 +257,10 @@ class AsyncClient:
         """Have the gateway open a document, which it logs. Raises NotCopied while the file is on its way."""
         return await self._run(self._driver.open_document(ucr, sha256))
 
+    async def comparison(self, ucr: str) -> dict[str, Any]:
+        """Compare an export with its import declarations. The gateway opens sealed values for its own customs."""
+        return await self._run(self._driver.comparison(ucr))
+
     async def open_content(self, ucr: str) -> dict[str, Any]:
         """Have the gateway open the sealed fields of a declaration's present content, which it logs."""
         return await self._run(self._driver.open_content(ucr))

@@ -220,6 +220,9 @@ class Driver:
     def open_document(self, ucr: str, sha256: str) -> Conversation[Document]:
         return _documents.open_document(ucr, sha256, self.retry, self._rng)
 
+    def comparison(self, ucr: str) -> Conversation[dict[str, Any]]:
+        return self.document(f"/v1/declarations/{exchange.segment(ucr)}/comparison", authenticated=True)
+
     def open_content(self, ucr: str) -> Conversation[dict[str, Any]]:
         return self.document(f"/v1/declarations/{exchange.segment(ucr)}/content", authenticated=True)
 

@@ -328,6 +328,10 @@ class Client:
         """Have the gateway open a document, which it logs. Raises NotCopied while the file is on its way."""
         return self._run(self._driver.open_document(ucr, sha256))
 
+    def comparison(self, ucr: str) -> dict[str, Any]:
+        """Compare an export with its import declarations. The gateway opens sealed values for its own customs."""
+        return self._run(self._driver.comparison(ucr))
+
     def open_content(self, ucr: str) -> dict[str, Any]:
         """Have the gateway open the sealed fields of a declaration's present content, which it logs."""
         return self._run(self._driver.open_content(ucr))

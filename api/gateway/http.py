@@ -40,6 +40,7 @@ from comity.api.gateway.routes import (
     gates,
     governance,
     holds,
+    inbound,
     log,
     lookup,
     membership,
@@ -65,6 +66,7 @@ ROUTES = (
     certificates,
     proofs,
     formats,  # before the records: a UCR may have slashes, and then anything follows it
+    inbound,
     work,
     records,
     lookup,

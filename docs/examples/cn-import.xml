@@ -4,18 +4,18 @@
   <DecHead>
     <IEFlag>I</IEFlag>
     <CustomMaster>9405</CustomMaster>
-    <GrossWet>24480</GrossWet>
+    <GrossWet>33066</GrossWet>
     <IEPort>9405</IEPort>
-    <NetWt>24380</NetWt>
-    <PackNo>490</PackNo>
+    <NetWt>33000</NetWt>
+    <PackNo>660</PackNo>
     <TradeCountry>KAZ</TradeCountry>
     <TradeMode>0110</TradeMode>
-    <TradeName>塔城示范面粉有限公司</TradeName>
+    <TradeName>塔城样例面粉有限公司</TradeName>
     <TrafMode>4</TrafMode>
-    <TransMode>1</TransMode>
+    <TransMode>2</TransMode>
     <WrapType>06</WrapType>
-    <TradeCoScc>91654201MA0000017X</TradeCoScc>
-    <OverseasConsignorEname>SAMPLE GRAIN LLP</OverseasConsignorEname>
+    <TradeCoScc>91654201MA00000017</TradeCoScc>
+    <OverseasConsignorEname>ULGI ASTYK LLP</OverseasConsignorEname>
   </DecHead>
   <DecLists>
     <DecList>
@@ -24,9 +24,9 @@
       <GNo>1</GNo>
       <OriginCountry>KAZ</OriginCountry>
       <TradeCurr>USD</TradeCurr>
-      <DeclTotal>7165.23</DeclTotal>
-      <GQty>24.38</GQty>
-      <FirstQty>24380</FirstQty>
+      <DeclTotal>8745</DeclTotal>
+      <GQty>33</GQty>
+      <FirstQty>33000</FirstQty>
       <GUnit>070</GUnit>
       <FirstUnit>035</FirstUnit>
       <DestinationCountry>CHN</DestinationCountry>
@@ -34,6 +34,6 @@
     </DecList>
   </DecLists>
   <DecSign>
-    <ClientSeqNo>202611030000000017</ClientSeqNo>
+    <ClientSeqNo>202611170000000017</ClientSeqNo>
   </DecSign>
 </DecMessage>

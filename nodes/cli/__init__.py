@@ -51,6 +51,7 @@ _COMMANDS: Final[dict[str, tuple[str, str, str]]] = {
     "hold": ("comity.nodes.cli.holding", "hold", "Keep the files about a subject, for a court, until it is lifted."),
     "identify": ("comity.nodes.cli.identify", "identify_command", "Say what kind of identifier a text is."),
     "import": ("comity.nodes.cli.imports", "import_", "Import declarations: R.055, DecMessage, WCO, Excel."),
+    "inbound": ("comity.nodes.cli.inbound", "inbound", "Record and compare the importing side's declarations."),
     "governance": ("comity.nodes.cli.governance", "governance", "Propose and approve what both authorities decide."),
     "keys": ("comity.nodes.cli.keys", "keys", "Make, show and check keys."),
     "membership": ("comity.nodes.cli.membership", "membership", "Add, replace or remove validators."),

@@ -1,6 +1,6 @@
 """China's single-window customs declaration, `DecMessage`, and the receipts that answer it.
 
-No official schema is public. The mapping rests on third parties' samples; docs/china.md lists what to confirm.
+No official schema is public. The mapping rests on third parties' samples; docs/decmessage.md lists what to confirm.
 """
 
 from comity.api.formats.decmessage._form import CHINA, ROOT

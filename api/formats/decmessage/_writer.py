@@ -229,7 +229,7 @@ class _Writer:
         """Return the figure of the whole, else the sum over the items if every item has one."""
         figures = list(parts)
         if whole is None and figures and None not in figures:
-            whole = sum(filter(None, figures))
+            whole = sum(Decimal(each or 0) for each in figures)
         return _number(whole)
 
     def _trade_country(self) -> str:

@@ -103,7 +103,7 @@ def _of_everybody() -> Iterator[Question]:
 
 
 def _of_records() -> Iterator[Question]:
-    for path in ("", "/status-proof", "/notifications", "/goods"):
+    for path in ("", "/status-proof", "/notifications", "/goods", "/comparison"):
         yield Question(f"/v1/declarations/{s.UCR}{path}")
     for path in ("", "/status-proof", "/events", "/pass"):
         yield Question(f"/v1/movements/{s.MRN}{path}")

@@ -36,7 +36,7 @@ def test_an_export_is_read_and_can_be_lodged():
 
 def test_on_an_import_the_parties_and_the_item_countries_change_sides():
     declaration, _ = read(example("cn-import.xml"))
-    assert (declaration.consignor.name, declaration.consignee.name) == ("SAMPLE GRAIN LLP", "塔城示范面粉有限公司")
+    assert (declaration.consignor.name, declaration.consignee.name) == ("ULGI ASTYK LLP", "塔城样例面粉有限公司")
     assert (declaration.dispatch_country, declaration.destination_country) == ("KZ", "CN")
     assert (declaration.items[0].origin, declaration.items[0].tariff_extensions) == ("KZ", {"CN": "101"})
 
@@ -78,7 +78,7 @@ def test_the_only_item_has_the_net_mass_of_the_whole():
     declaration, report = read(
         example("cn-import.xml", ("<GUnit>070", "<GUnit>007"), ("<FirstUnit>035", "<FirstUnit>007"))
     )
-    assert declaration.items[0].net_mass_kg == 24380
+    assert declaration.items[0].net_mass_kg == 33000
     assert "the only item has the net mass of the whole (NetWt)" in report.notes
 
 
