@@ -33,6 +33,8 @@ from comity.nodes.environment import Environment
 from comity.nodes.execution.apply_loop import Applying
 from comity.nodes.execution.executor import Accepted, Executed, Execution, Rejected
 from comity.nodes.execution.signature_checks import KnownKeys, SignatureChecks
+from comity.nodes.finality._history_draft import HistoryDrafter
+from comity.nodes.finality._history_keeper import HistoryKeeper, HistoryPeers
 from comity.nodes.finality.attestations import Attesting, Surroundings
 from comity.nodes.finality.cosignature_broadcast import Publishing
 from comity.nodes.finality.cosigning import Cosigner, Finality
@@ -48,7 +50,7 @@ from comity.nodes.intake.rejection_limits import RejectionLimits
 from comity.nodes.intake.service import Following, ValidatorService
 from comity.nodes.intake.submissions import Submissions
 from comity.nodes.membership.changes import Changes
-from comity.nodes.membership.identity import Identity
+from comity.nodes.membership.identity import Identity, check_against_own_data
 from comity.nodes.membership.keys_in_force import read_keys_in_force
 from comity.nodes.membership.own_role import Participation
 from comity.nodes.metrics import Metrics
@@ -113,6 +115,7 @@ class Validator:
         self.promises = Promises(self.stores.order, self.chain, self.stores.intent)
         self.roster = self.stores.roster
         self.keys_in_force = read_keys_in_force(config, identity, self.chain, self.environment.files)
+        check_against_own_data(config, identity, self.roster, self.keys_in_force.keys)
         self.participation = Participation(config, identity, self.roster, self.keys_in_force)
         self.versions = Versions(
             config.name,
@@ -341,6 +344,18 @@ class Validator:
             self.participation.policy,
             self.offences.add,
         )
+        self.key_history = HistoryKeeper(
+            self.identity.genesis,
+            self.roster,
+            HistoryDrafter(self.chain, self.roster, lambda: self.execution.applied),
+            HistoryPeers(
+                config.name, self.attesting.sign_history, self.attesting.ask_history, self.transport.reachable
+            ),
+            self.clock,
+            environment.files,
+            config.data,
+        )
+        self.attesting.answer_history = self.key_history.answer
         self.expiry = Expiry(
             config,
             environment.files,
@@ -380,7 +395,12 @@ class Validator:
             self.changes,
             self.reads,
             Proving(
-                self.chain, self.final_state, self.attesting, None if self.further is None else self.further.further
+                self.chain,
+                self.final_state,
+                self.attesting,
+                None if self.further is None else self.further.further,
+                is_current=self.participation.is_current,
+                trust_file=lambda: self.key_history.trust_file(*self.participation.trust_terms()),
             ),
             self._reading,
             self.stores.state_lists,
@@ -485,6 +505,7 @@ class Validator:
         self.scrub.close()
         await self.snapshots.close()
         self.ordering.close()
+        self.key_history.close()
         self.attesting.close()
         self.final_state.close()
         self._store.close()
@@ -606,6 +627,7 @@ class Validator:
             self.handing_over.if_better()
             self.divergences.retry()
             self.bundles.improve()
+            self.key_history.tick()
             now_s = self.clock.monotonic_s()
             if self.halted is not None:
                 if not self._halted_for_good and self.divergences.may_go_on(self.reachable(), now_s):

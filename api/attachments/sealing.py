@@ -109,6 +109,9 @@ def envelope_key_of(policy: bytes, proof: bytes, statement: bytes) -> tuple[str,
     if not report.holds or report.statement is None:
         failed = next((f"{c.name}: {c.detail}" for c in report.checks if c.verdict.value != "holds"), "no statement")
         raise Untrue("envelope_key_not_proven", failed)
+    if report.pin is not None and (report.checkpoint is None or report.checkpoint.root != report.pin.root):
+        # Whoever has retired keys could prove a key of their own in an invented past.
+        raise Untrue("envelope_key_not_proven", f"the proof is of an earlier period: {report.pin.told}")
     if report.statement.kind != PUBLISHING_KIND:
         raise Untrue("envelope_key_not_proven", f"expected {PUBLISHING_KIND}, got {report.statement.kind}")
     payload = report.statement.payload

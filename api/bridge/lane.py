@@ -314,7 +314,7 @@ class Lane:
             return self._sign_next(passage, found, unsent)
         try:
             proof = await answered(self._link.status_proof("movements", found.mrn))
-            proven = check_status_proof(proof, Context(self._policy, self._clock_ms() // 1000))
+            proven = check_status_proof(proof, Context(self._policy, self._clock_ms() // 1000, present=True))
         except ClientError:
             return None  # it is not final yet, or nobody answers: asked again at once
         if not proven.holds or proven.facts["key"] != f"escort/{found.mrn}":

@@ -317,6 +317,10 @@ class AsyncClient:
         """The newest final checkpoint, a signed note; `further`: the newest that has further cosignatures too."""
         return await self._run(self._driver.octets(exchange.checkpoint_path(further=further), authenticated=False))
 
+    async def trust_file(self) -> bytes:
+        """The gateway's trust file, not verified: use it only through `TrustFile.updated`."""
+        return await self._run(self._driver.octets("/log/trust", authenticated=False))
+
     async def tile(self, path: str) -> bytes:
         """A tile by its tlog-tiles path, such as `tile/0/000.p/7`."""
         return await self._run(self._driver.tile(path))

@@ -376,6 +376,10 @@ class Client:
         """The newest final checkpoint, a signed note; `further`: the newest that has further cosignatures too."""
         return self._run(self._driver.octets(exchange.checkpoint_path(further=further), authenticated=False))
 
+    def trust_file(self) -> bytes:
+        """The gateway's trust file, not verified: give the client to `comity.ledger.archive.trust.update_trust`."""
+        return self._run(self._driver.octets("/log/trust", authenticated=False))
+
     def tile(self, path: str) -> bytes:
         """A tile by its tlog-tiles path, such as `tile/0/000.p/7`."""
         return self._run(self._driver.tile(path))

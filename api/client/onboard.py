@@ -154,7 +154,7 @@ class OnboardDevice:
         genesis_sha256: bytes | None = None,
     ) -> None:
         self.participant = participant
-        self._policy = None if policy is None else parse_policy(policy)
+        self._policy = None if policy is None else parse_policy(policy).present()
         self._ledger = LedgerPin(directory, genesis_sha256, policy)
         self._discovery = LedgerDiscovery()
         self._key = key

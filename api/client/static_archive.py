@@ -13,10 +13,11 @@ import urllib.error
 import urllib.request
 
 from comity.api.proxies import open_url
-from comity.ledger.archive.export import CHECKPOINT
-from comity.ledger.archive.proving import tile_file_limit
+from comity.ledger.archive.export import CHECKPOINT, TRUST
+from comity.ledger.archive.proving import NoTrustFile, tile_file_limit
 from comity.ledger.errors import Malformed
 from comity.ledger.tlog.note import MAX_NOTE_BYTES
+from comity.ledger.tlog.trust import MAX_TRUST_BYTES
 
 TIMEOUT_S = 30.0
 # The whole of one file: a server that sends a byte a second would otherwise be waited for for days.
@@ -26,6 +27,26 @@ _PIECE_BYTES = 64 * 1024
 
 class ArchiveUnreachable(Exception):
     """The server is not there, or has no such file; the text says which."""
+
+
+class _NotFound(ArchiveUnreachable):
+    """The server has no such file."""
+
+
+def log_at(url: str) -> ArchiveSite:
+    """Return the log at a URL: a gateway has it under /log, a web server with an archive at the URL itself."""
+    scheme, _, rest = url.partition("://")
+    url = f"{scheme.lower()}://{rest.rstrip('/')}"
+    site = ArchiveSite(f"{url}/log")
+    try:
+        site.checkpoint()
+    except _NotFound as error:
+        site = ArchiveSite(url)
+        try:
+            site.checkpoint()
+        except _NotFound:
+            raise ArchiveUnreachable(f"{url}: is no gateway or archive, or nothing is final there yet") from error
+    return site
 
 
 class ArchiveSite:
@@ -38,6 +59,13 @@ class ArchiveSite:
 
     def checkpoint(self) -> bytes:
         return self._get(CHECKPOINT, MAX_NOTE_BYTES)
+
+    def trust_file(self) -> bytes:
+        """Return the trust file, not verified. Raises NoTrustFile."""
+        try:
+            return self._get(TRUST, MAX_TRUST_BYTES)
+        except _NotFound as error:
+            raise NoTrustFile from error
 
     def tile(self, path: str) -> bytes:
         return self._get(path, tile_file_limit(path))
@@ -56,7 +84,9 @@ class ArchiveSite:
                         raise ArchiveUnreachable(f"{url}: not here after {MAX_FILE_S:.0f} s")
                 promised = answer.headers.get("Content-Length", "")
         except urllib.error.HTTPError as error:
-            raise ArchiveUnreachable(f"{url}: {error.code} {error.reason}") from error
+            # Object stores answer 403 for a file that is not there.
+            kind = _NotFound if error.code in (403, 404) else ArchiveUnreachable
+            raise kind(f"{url}: {error.code} {error.reason}") from error
         except (OSError, http.client.HTTPException) as error:
             reason = error.reason if isinstance(error, urllib.error.URLError) else error
             raise ArchiveUnreachable(f"{url}: {reason or type(error).__name__}") from error

@@ -41,7 +41,7 @@ class GivenProofs(Generic[Reply]):
 
     def keep(self, asked: bytes, reply: Reply) -> None:
         """Remember a reply that gives something: any other may be different the next time."""
-        if not _given(reply) or asked in self._replies:
+        if not _given(reply) or asked in self._replies or (isinstance(reply, wire.ProofReply) and reply.provisional):
             return
         self._replies[asked] = reply
         self.size_bytes += _size(reply)

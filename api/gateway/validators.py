@@ -434,6 +434,11 @@ class ValidatorPool:
         """Who belongs to the order."""
         return await self._ask("GetMembership", wire.MembershipQuery(), wire.Membership, _age_of_anything)
 
+    async def trust_file(self) -> bytes:
+        """The trust file of this authority; empty if the validator is of an earlier release."""
+        query = wire.MembershipQuery(with_trust_file=True)
+        return (await self._ask("GetMembership", query, wire.Membership, _age_of_anything)).trust_file
+
     async def change_membership(self, note: bytes) -> wire.MembershipReply:
         """Hands a signed change in, and waits for what becomes of it."""
         for lane in self._ranked():

@@ -154,16 +154,18 @@ class StatementInfo(_message.Message):
     def __init__(self, found: _Optional[bool] = ..., index: _Optional[int] = ..., height: _Optional[int] = ..., block_time_ms: _Optional[int] = ..., final: _Optional[bool] = ..., statement: _Optional[bytes] = ..., cosigned_at_s: _Optional[_Mapping[str, int]] = ...) -> None: ...
 
 class ProofReply(_message.Message):
-    __slots__ = ("found", "final", "proof", "statement")
+    __slots__ = ("found", "final", "proof", "statement", "provisional")
     FOUND_FIELD_NUMBER: _ClassVar[int]
     FINAL_FIELD_NUMBER: _ClassVar[int]
     PROOF_FIELD_NUMBER: _ClassVar[int]
     STATEMENT_FIELD_NUMBER: _ClassVar[int]
+    PROVISIONAL_FIELD_NUMBER: _ClassVar[int]
     found: bool
     final: bool
     proof: bytes
     statement: bytes
-    def __init__(self, found: _Optional[bool] = ..., final: _Optional[bool] = ..., proof: _Optional[bytes] = ..., statement: _Optional[bytes] = ...) -> None: ...
+    provisional: bool
+    def __init__(self, found: _Optional[bool] = ..., final: _Optional[bool] = ..., proof: _Optional[bytes] = ..., statement: _Optional[bytes] = ..., provisional: _Optional[bool] = ...) -> None: ...
 
 class ProofsQuery(_message.Message):
     __slots__ = ("ids",)
@@ -726,8 +728,10 @@ class Ending(_message.Message):
     def __init__(self, what: _Optional[str] = ..., ends_ms: _Optional[int] = ..., within_days: _Optional[int] = ...) -> None: ...
 
 class MembershipQuery(_message.Message):
-    __slots__ = ()
-    def __init__(self) -> None: ...
+    __slots__ = ("with_trust_file",)
+    WITH_TRUST_FILE_FIELD_NUMBER: _ClassVar[int]
+    with_trust_file: bool
+    def __init__(self, with_trust_file: _Optional[bool] = ...) -> None: ...
 
 class MemberStatus(_message.Message):
     __slots__ = ("name", "party", "role", "address", "reachable", "leader", "size", "behind")
@@ -750,7 +754,7 @@ class MemberStatus(_message.Message):
     def __init__(self, name: _Optional[str] = ..., party: _Optional[str] = ..., role: _Optional[str] = ..., address: _Optional[str] = ..., reachable: _Optional[bool] = ..., leader: _Optional[bool] = ..., size: _Optional[int] = ..., behind: _Optional[int] = ...) -> None: ...
 
 class Membership(_message.Message):
-    __slots__ = ("number", "digest", "text", "committed", "joint", "members", "changes", "own")
+    __slots__ = ("number", "digest", "text", "committed", "joint", "members", "changes", "own", "trust_file")
     NUMBER_FIELD_NUMBER: _ClassVar[int]
     DIGEST_FIELD_NUMBER: _ClassVar[int]
     TEXT_FIELD_NUMBER: _ClassVar[int]
@@ -759,6 +763,7 @@ class Membership(_message.Message):
     MEMBERS_FIELD_NUMBER: _ClassVar[int]
     CHANGES_FIELD_NUMBER: _ClassVar[int]
     OWN_FIELD_NUMBER: _ClassVar[int]
+    TRUST_FILE_FIELD_NUMBER: _ClassVar[int]
     number: int
     digest: bytes
     text: str
@@ -767,7 +772,8 @@ class Membership(_message.Message):
     members: _containers.RepeatedCompositeFieldContainer[MemberStatus]
     changes: _containers.RepeatedScalarFieldContainer[bytes]
     own: str
-    def __init__(self, number: _Optional[int] = ..., digest: _Optional[bytes] = ..., text: _Optional[str] = ..., committed: _Optional[bool] = ..., joint: _Optional[bool] = ..., members: _Optional[_Iterable[_Union[MemberStatus, _Mapping]]] = ..., changes: _Optional[_Iterable[bytes]] = ..., own: _Optional[str] = ...) -> None: ...
+    trust_file: bytes
+    def __init__(self, number: _Optional[int] = ..., digest: _Optional[bytes] = ..., text: _Optional[str] = ..., committed: _Optional[bool] = ..., joint: _Optional[bool] = ..., members: _Optional[_Iterable[_Union[MemberStatus, _Mapping]]] = ..., changes: _Optional[_Iterable[bytes]] = ..., own: _Optional[str] = ..., trust_file: _Optional[bytes] = ...) -> None: ...
 
 class MembershipSubmission(_message.Message):
     __slots__ = ("change",)

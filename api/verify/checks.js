@@ -5,10 +5,11 @@
 // each report says what no such file can tell. The same files hold here and there; tests hold the two against each other.
 
 import { concat, decode, equal, hex, Malformed, spellBytes, spellText } from "./cbor.js";
-import { checkUnaltered, decimal, fromBase64, kidOf, NoEd25519, parseCheckpoint, parseNote, parsePolicy, verifyEd25519, weigh, witnessed } from "./notes.js";
+import { checkUnaltered, decimal, fromBase64, kidOf, NoEd25519, parseCheckpoint, parseNote, verifyEd25519, witnessed } from "./notes.js";
 import { authorityOf, hasKey, isStatement, Order, parseBlock, parseGenesis, parseStatement, readRecord } from "./records.js";
 import { MAX_RECEIPT_BYTES, MAX_TRANSPARENT_BYTES, openHeaderOf, parseReceipt, receiptsIn, verifyReceipts, withoutOpenHeader } from "./receipts.js";
-import { leafHash, parseStateProof, Untrue, verifyInclusion, verifyMultiproof, verifyStateProof } from "./trees.js";
+import { inclusionRoot, leafHash, parseStateProof, Untrue, verifyInclusion, verifyMultiproof, verifyStateProof } from "./trees.js";
+import { checkTime, checkTree, CLOCK_TOLERANCE_S, parseAnyPolicy, periodOfSigners, STATEMENT_AHEAD_S, weighInPeriod } from "./trust.js";
 import { said, Said, term } from "./languages.js";
 import { EVENTS } from "./tables.js";
 
@@ -100,7 +101,7 @@ export function kindOf(data) {
   if (startsWith(data, Uint8Array.of(0xd8, 0x62, 0x84)) || scannedText(data) !== null) return "pass";
   if (startsWith(data, Uint8Array.of(0xd2, 0x84))) return { receipts: "transparent-statement", proof: "receipt" }[openHeaderOf(data)] ?? "statement";
   if (data[0] >= 0xa3 && data[0] <= 0xa5 && new TextDecoder("latin1").decode(data.subarray(0, 8192)).includes("dtypercomity.evidence.v1")) return "evidence";
-  if (/^(log|witness|quorum) /m.test(text)) return "policy";
+  if (/^(log|witness|quorum|comity trust) /m.test(text)) return "policy";
   return "unknown";
 }
 
@@ -122,15 +123,48 @@ export async function verify(data, context) {
 
 async function policyOf(checks, context) {
   return checks.make("policy", async () => {
-    const policy = await parsePolicy(context.policy);
+    const policy = await parseAnyPolicy(context.policy);
     return [policy, said("policy", { logs: policy.logs.length, witnesses: policy.witnesses.length, quorum: policy.quorum })];
   });
 }
 
 const signers = (times) => (times.size ? [...times].map(([name, at]) => (at ? said("signer", { name, time: time(at) }) : said("signer.undated", { name }))) : said("nobody"));
 
+// Weighs a checkpoint in its period. Retired keys cannot have signed what is dated after their end.
+async function weighDated(policy, note, report, dates) {
+  const weighed = await weighInPeriod(policy, note);
+  if (weighed.log && weighed.met) checkRetired(weighed.end, weighed.checkpoint, report, dates);
+  else adviseUpdate(policy, report);
+  return weighed;
+}
+
+function checkRetired(end, tree, report, dates) {
+  if (!end) return;
+  checkTree(end, tree);
+  for (const [seconds, tolerance] of dates) checkTime(end, seconds, tolerance);
+  if (!equal(tree.root, end.root)) report.notChecked = [...report.notChecked, said("not.backdated")];
+}
+
+function adviseUpdate(policy, report) {
+  if (policy.trust) report.notChecked = [...report.notChecked, said("not.updated")];
+}
+
+// The period of the validators that signed a receipt or a pass, by their COSE key ids.
+async function periodOfKids(policy, kids, report) {
+  const hasSigned = async ({ key }) => {
+    const own = await kidOf(key.publicKey);
+    return kids.some((kid) => equal(kid, own));
+  };
+  const period = await periodOfSigners(policy, hasSigned);
+  const names = [];
+  for (const witness of period.witnesses) if (await hasSigned(witness)) names.push(witness.name);
+  if (!witnessed(period, names).has(period.quorum)) adviseUpdate(policy, report);
+  return period;
+}
+
 // Checks `log` and `quorum` of a checkpoint. Returns the checkpoint; null where its signatures could not be weighed.
-async function logAndQuorum(checks, policy, note, report, needs) {
+// `dates`: pairs of a time in the file, in seconds, and how far it may be ahead of the ledger's.
+async function logAndQuorum(checks, policy, note, report, needs, dates = []) {
   if (policy === null || note === null) {
     checks.notReached("log", needs);
     checks.notReached("quorum", "a checkpoint whose signatures are good");
@@ -138,14 +172,14 @@ async function logAndQuorum(checks, policy, note, report, needs) {
   }
   let weighed = null;
   const checkpoint = await checks.make("log", async () => {
-    weighed = await weigh(policy, note);
+    weighed = await weighDated(policy, note, report, dates);
     const { checkpoint: found } = weighed;
     if (!weighed.log) throw new Untrue(`no log of the policy signed a checkpoint of ${found.origin}`);
     return [found, said("size", { origin: found.origin, size: found.size })];
   });
   if (weighed === null) checks.notReached("quorum", "a checkpoint whose signatures are good");
-  else if (weighed.met) checks.holds("quorum", said("cosigned", { quorum: policy.quorum, names: signers(weighed.times) }));
-  else checks.fails("quorum", said("cosigned.missing", { quorum: policy.quorum, names: signers(weighed.times), missing: weighed.missing }));
+  else if (weighed.met) checks.holds("quorum", said("cosigned", { quorum: weighed.quorum, names: signers(weighed.times) }));
+  else checks.fails("quorum", said("cosigned.missing", { quorum: weighed.quorum, names: signers(weighed.times), missing: weighed.missing }));
   if (weighed?.unchecked.length) report.notChecked.push(said("not.post_quantum", { names: weighed.unchecked }));
   return weighed === null ? checkpoint : weighed.checkpoint;
 }
@@ -190,7 +224,7 @@ async function tlogProof(checks, data, context, report) {
     const parsed = await parseStatement(withoutOpenHeader(context.statement));
     return [parsed, said("statement", { kind: kindSaid(parsed.kind), subject: parsed.subject, issuer: parsed.issuer, time: time(parsed.signedAt) })];
   });
-  const checkpoint = await logAndQuorum(checks, policy, proof?.note ?? null, report, "a policy and a proof");
+  const checkpoint = await logAndQuorum(checks, policy, proof?.note ?? null, report, "a policy and a proof", statement === null ? [] : [[statement.signedAt, STATEMENT_AHEAD_S]]);
   if (proof === null || checkpoint === null || context.statement === null) return checks.notReached("inclusion", "a proof and a statement");
   await checks.make("inclusion", async () => {
     const leaf = await leafHash(withoutOpenHeader(context.statement));
@@ -239,14 +273,20 @@ async function enoughReceipts(checks, statement, receipts, policy, report) {
     checks.notReached("quorum", "receipts");
     return;
   }
+  const period = await periodOfKids(policy, receipts.map(({ kid }) => kid), report);
   const names = await checks.make("receipts", async () => {
-    const signed = await verifyReceipts(receipts, statement.id, policy);
+    const signed = await verifyReceipts(receipts, statement.id, period);
+    const first = receipts.find((_, at) => signed[at] !== null);
+    if (first) {
+      const root = await inclusionRoot(first.index, first.size, statement.id, first.hashes);
+      checkRetired(period.end, { size: first.size, root }, report, [[statement.signedAt, STATEMENT_AHEAD_S]]);
+    }
     const known = signed.filter((name) => name !== null);
     const by = { names: known.length ? known : said("receipts.nobody"), origin: (receipts.find((_, at) => signed[at] !== null) ?? receipts[0]).origin };
     return [known, known.length < signed.length ? said("receipts.unknown", { ...by, count: signed.length - known.length }) : said("receipts", by)];
   });
   if (names === null) checks.notReached("quorum", "receipts that all hold");
-  else await checks.make("quorum", async () => [null, said("signed", { quorum: policy.quorum, names: enough(policy, names) })]);
+  else await checks.make("quorum", async () => [null, said("signed", { quorum: period.quorum, names: enough(period, names) })]);
   report.summary = said("says.event", { event: eventOf(statement.kind), subject: statement.subject });
 }
 
@@ -291,10 +331,10 @@ async function statusProof(checks, data, context, report) {
     return;
   }
   const weighed = await checks.make("checkpoint", async () => {
-    const found = await weigh(policy, proof.note);
+    const found = await weighDated(policy, proof.note, report, [[Number(proof.block.time_ms) / 1000, CLOCK_TOLERANCE_S]]);
     if (!found.log) throw new Untrue(`no listed log signed the checkpoint of ${found.checkpoint.origin}`);
     if (!found.met) throw new Untrue(`quorum ${policy.quorum} is not met: signed ${[...found.times.keys()].join(", ") || "none"}; missing ${found.missing.join(", ")}`);
-    return [found, said("checkpoint", { origin: found.checkpoint.origin, size: found.checkpoint.size, quorum: policy.quorum, names: signers(found.times) })];
+    return [found, said("checkpoint", { origin: found.checkpoint.origin, size: found.checkpoint.size, quorum: found.quorum, names: signers(found.times) })];
   });
   const checkpoint = weighed?.checkpoint ?? proof.stated;
   await checks.make("block", async () => {
@@ -365,7 +405,14 @@ async function pass(checks, data, context, report) {
     return [found, said("pass", { mrn: found.facts.mrn, vehicle: found.facts.vehicle, exit: found.facts.exit_post, entry: found.facts.entry_post })];
   });
   if (parsed === null || policy === null) checks.notReached("signatures", "a policy and a pass");
-  else await checks.make("signatures", () => passSignatures(parsed, policy));
+  else {
+    const period = await periodOfKids(policy, parsed.signatures.map(({ kid }) => kid), report);
+    await checks.make("signatures", async () => {
+      const found = await passSignatures(parsed, period);
+      checkRetired(period.end, parsed.facts, report, [[parsed.facts.as_of_s, CLOCK_TOLERANCE_S]]);
+      return found;
+    });
+  }
   if (parsed === null) {
     for (const name of ["time", "movement", "goods"]) checks.notReached(name, "a pass");
     return;
@@ -424,7 +471,8 @@ async function crossing(checks, data, context, report) {
     const found = await parseCrossing(data);
     return [found, said("certificate", { mrn: found.mrn, count: found.statements.length })];
   });
-  const checkpoint = await logAndQuorum(checks, policy, certificate?.note ?? null, report, "a policy and a certificate");
+  const dates = (certificate?.entries ?? []).filter(({ block }) => block).map(({ block }) => [Number(block.time_ms) / 1000, CLOCK_TOLERANCE_S]);
+  const checkpoint = await logAndQuorum(checks, policy, certificate?.note ?? null, report, "a policy and a certificate", dates);
   if (certificate === null || checkpoint === null) {
     for (const name of ["inclusion", "genesis", "blocks", "story"]) checks.notReached(name, "a certificate and a checkpoint");
     return;

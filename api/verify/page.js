@@ -2,7 +2,8 @@
 
 import { equal, hex } from "./cbor.js";
 import { isTypedInRussian, kindOf, verify } from "./checks.js";
-import { canVerify, fromBase64, parsePolicy, toBase64 } from "./notes.js";
+import { canVerify, fromBase64, toBase64 } from "./notes.js";
+import { continues, parseAnyPolicy } from "./trust.js";
 import { sha256 } from "./trees.js";
 import { known, LANGUAGES, Said, said, say, words } from "./languages.js";
 
@@ -68,9 +69,9 @@ function showPolicy() {
 }
 
 async function takePolicy(bytes, name) {
-  const parsed = await parsePolicy(bytes);
+  const parsed = await parseAnyPolicy(bytes);
   const [logs, witnesses] = [parsed.logs.map(({ key }) => key.name), parsed.witnesses.map(({ name: witness }) => witness)];
-  policy = { bytes, text: said("trust", { name, logs, witnesses, quorum: parsed.quorum }) };
+  policy = { bytes, parsed, text: said("trust", { name, logs, witnesses, quorum: parsed.quorum }) };
   if (localStorage.getItem(POLICY_KEY) !== null) keepPolicy();
   showPolicy();
 }
@@ -102,6 +103,8 @@ async function takeRead(read) {
       return;
     }
     if (policy !== null) {
+      // An update of the trust file in force proves itself, whoever brings it.
+      if (!equal(policy.bytes, bytes) && continues(policy.parsed, await parseAnyPolicy(bytes).catch(() => ({})))) await takePolicy(bytes, name);
       if (!equal(policy.bytes, bytes)) {
         trouble(`${name}: ${words(language).policyKept}`);
         return;

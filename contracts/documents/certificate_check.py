@@ -183,6 +183,9 @@ def _weigh(report: CertificateReport, policy: Policy | None, certificate: Certif
         return
     try:
         result = policy.check(parse_note(certificate.checkpoint_note))
+        if result.pin is not None:
+            for _, block in certificate.block_records:
+                result.pin.check_time(f"block {block.height}", block.time_ms // 1000)
     except (Malformed, Untrue) as error:
         report.add(3, "log", Verdict.FAILS, str(error))
         report.add(4, "quorum", Verdict.NOT_REACHED, "needs a checkpoint whose signatures are good")

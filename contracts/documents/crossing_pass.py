@@ -47,6 +47,7 @@ from comity.ledger.tlog.attestation import (
     check_log,
     kid_of,
     members,
+    period_of,
     witness_of,
 )
 from comity.ledger.tlog.note import NoteSigner, is_key_name
@@ -377,6 +378,7 @@ def _declaration(value: cbor.Value) -> PassedDeclaration:
 
 def verify_signatures(crossing: CrossingPass, policy: Policy) -> tuple[str, ...]:
     """Return the witnesses of a policy that signed; Untrue unless all of known keys hold and they are enough."""
+    policy, end = period_of(policy, [kid for kid, _ in crossing.signatures])
     check_log(policy, crossing.facts.origin)
     payload = crossing.facts.encode()
     names = []
@@ -386,6 +388,9 @@ def verify_signatures(crossing: CrossingPass, policy: Policy) -> tuple[str, ...]
             witness.key.verify(pass_message(payload, kid), signature)
             names.append(witness.name)
     check_enough(policy, names)
+    if end is not None:
+        end.check_tree("the pass", crossing.facts.size, crossing.facts.root)
+        end.check_time("the pass", crossing.facts.as_of_s)
     return tuple(names)
 
 

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
+from comity.ledger.tlog.checkpoint import Checkpoint
+from comity.ledger.tlog.policy import Pin
 from comity.ledger.tlog.proof_check import Check, Verdict
 
 
@@ -21,6 +24,10 @@ class Context:
     vehicle: str | None = None
     containers: tuple[str, ...] | None = None
     seals: tuple[str, ...] | None = None
+    # With a trust file. `present`: the file was fetched just now, so retired keys count only for their last checkpoint.
+    present: bool = False
+    # Whether a tree is a prefix of a pinned one, by the log's tiles; None where they are not at hand.
+    is_prefix: Callable[[Checkpoint, Pin], bool] | None = None
 
 
 @dataclass(slots=True)
@@ -33,6 +40,9 @@ class Verification:
     facts: dict[str, Any] = field(default_factory=dict)
     # In one sentence, for people; empty where the checks say it all.
     summary: str = ""
+    # The tree that its signers vouched for, and where their period ended if they are retired.
+    tree: Checkpoint | None = None
+    pin: Pin | None = None
 
     @property
     def holds(self) -> bool:

@@ -15,6 +15,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
+from comity.contracts.documents._retired_keys import check_against_pin
 from comity.contracts.documents.verification import Checks, Context, Verification
 
 __all__ = ["KINDS", "Checks", "Context", "Kind", "Verification", "all_not_checked", "kind_of", "verify_file"]
@@ -58,7 +59,7 @@ def verify_file(data: bytes, name: str, context: Context) -> Verification:
     if len(data) > kind.max_bytes:
         checks.fails("size", f"too large for {kind.what}: expected at most {kind.max_bytes} bytes, got {len(data)}")
         return Verification(kind.name, checks.made)
-    return kind.check(data, context)
+    return check_against_pin(kind.check(data, context), context)
 
 
 def all_not_checked(verifications: Sequence[Verification]) -> list[str]:
@@ -102,7 +103,7 @@ def _check_tlog_proof(data: bytes, context: Context) -> Verification:
         },
         "cosigned_at_s": report.cosigned_at_s,
     }
-    return Verification("tlog-proof", report.checks, NOT_CHECKED, facts)
+    return Verification("tlog-proof", report.checks, NOT_CHECKED, facts, tree=report.checkpoint, pin=report.pin)
 
 
 # --- formats of this project, or of others with a profile of this project's ------------------------------------------
@@ -183,7 +184,9 @@ def _check_crossing(data: bytes, context: Context) -> Verification:
     from comity.contracts.documents.certificate_facts import certificate_facts
 
     report = check_certificate(context.policy, data)
-    return Verification("crossing", report.checks, report.not_checked, certificate_facts(report), report.summary)
+    found = Verification("crossing", report.checks, report.not_checked, certificate_facts(report), report.summary)
+    found.tree, found.pin = report.checkpoint, None if report.quorum is None else report.quorum.pin
+    return found
 
 
 KINDS: tuple[Kind, ...] = (

@@ -31,12 +31,14 @@ from comity.contracts.documents.verification import Checks, Context, Verificatio
 from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn, parse_participant_id, parse_ucr
 from comity.ledger import calendar
 from comity.ledger.errors import Malformed, Untrue
-from comity.ledger.merkle import leaf_hash
+from comity.ledger.merkle import inclusion_root, leaf_hash
 from comity.ledger.state.stateproof import verify_state_proof
 from comity.ledger.state.status_proof import StatusProof, parse_status_proof, verify_block_record
 from comity.ledger.statement import Statement, parse_statement
+from comity.ledger.tlog.attestation import period_of
+from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.note import parse_note
-from comity.ledger.tlog.policy import Policy, QuorumResult, parse_policy
+from comity.ledger.tlog.policy import Pin, Policy, QuorumResult, parse_policy
 from comity.ledger.tlog.proof_check import NOT_CHECKED as OF_A_STATEMENT
 from comity.ledger.tlog.proof_check import Verdict
 from comity.ledger.tlog.receipt import (
@@ -73,14 +75,14 @@ def time_text(at_s: int) -> str:
     return calendar.time_text(at_s, _SECONDS)
 
 
-def _policy(checks: Checks, data: bytes) -> Policy | None:
+def _policy(checks: Checks, context: Context) -> Policy | None:
     try:
-        policy = parse_policy(data)
+        policy = parse_policy(context.policy)
     except Malformed as error:
         checks.fails("policy", error)
         return None
     checks.holds("policy", policy.told)
-    return policy
+    return policy.present() if context.present else policy
 
 
 # --- transparent statement -------------------------------------------------------------------------------------------
@@ -89,7 +91,7 @@ def _policy(checks: Checks, data: bytes) -> Policy | None:
 def check_transparent(data: bytes, context: Context) -> Verification:
     """Check a statement by its COSE receipts."""
     checks = Checks()
-    policy = _policy(checks, context.policy)
+    policy = _policy(checks, context)
     transparent = None
     try:
         transparent = parse_transparent(data)
@@ -97,14 +99,15 @@ def check_transparent(data: bytes, context: Context) -> Verification:
     except Malformed as error:
         without = " (a statement by itself proves nothing: fetch its receipts or its proof)" if _is_bare(data) else ""
         checks.fails("statement", f"{error}{without}")
-    _receipts(checks, transparent, policy)
-    return Verification("transparent-statement", checks.made, OF_RECEIPTS, _transparent_facts(transparent))
+    tree, pin = _receipts(checks, transparent, policy)
+    facts = _transparent_facts(transparent)
+    return Verification("transparent-statement", checks.made, OF_RECEIPTS, facts, tree=tree, pin=pin)
 
 
 def check_receipt(data: bytes, context: Context) -> Verification:
     """Check a receipt by itself, of a statement that is a file of its own. One is enough only if the policy says so."""
     checks = Checks()
-    policy = _policy(checks, context.policy)
+    policy = _policy(checks, context)
     receipt = statement = None
     try:
         receipt = parse_receipt(data)
@@ -120,8 +123,8 @@ def check_receipt(data: bytes, context: Context) -> Verification:
         except Malformed as error:
             checks.fails("statement", error)
     transparent = None if receipt is None or statement is None else Transparent(statement, (receipt,))
-    _receipts(checks, transparent, policy)
-    return Verification("receipt", checks.made, OF_RECEIPTS, _transparent_facts(transparent))
+    tree, pin = _receipts(checks, transparent, policy)
+    return Verification("receipt", checks.made, OF_RECEIPTS, _transparent_facts(transparent), tree=tree, pin=pin)
 
 
 def _told(statement: Statement) -> str:
@@ -135,18 +138,29 @@ def _is_bare(data: bytes) -> bool:
     return False
 
 
-def _receipts(checks: Checks, transparent: Transparent | None, policy: Policy | None) -> None:
+def _receipts(
+    checks: Checks, transparent: Transparent | None, policy: Policy | None
+) -> tuple[Checkpoint | None, Pin | None]:
+    """Check the receipts. If retired validators signed them, return their tree and the end of their period."""
     if transparent is None or policy is None:
         checks.not_reached("receipts", "a policy and a statement with its receipts")
         checks.not_reached("quorum", "receipts")
-        return
+        return None, None
+    policy, end = period_of(policy, [receipt.kid for receipt in transparent.receipts])
     leaf = leaf_hash(transparent.statement.raw)
+    tree = None
     try:
         names = verify_receipts(transparent.receipts, leaf, policy)
+        if end is not None and any(names):
+            # One tree in the ledger is enough: it contains the statement.
+            first = next(each for each, name in zip(transparent.receipts, names, strict=True) if name is not None)
+            tree = Checkpoint(first.origin, first.size, inclusion_root(first.index, first.size, leaf, first.hashes))
+            end.check_tree("the receipt", tree.size, tree.root)
+            end.check_statement(transparent.statement.iat_s)
     except BAD as error:
         checks.fails("receipts", error)
         checks.not_reached("quorum", "receipts that all hold")
-        return
+        return None, None
     signed = [name for name in names if name is not None]
     strangers = names.count(None)
     # A receipt of an unknown key may be of another log, if there are others.
@@ -156,6 +170,7 @@ def _receipts(checks: Checks, transparent: Transparent | None, policy: Policy | 
     unknown = f"; {strangers} of unknown keys" if strangers else ""
     checks.holds("receipts", f"by {by}: an entry of {origin}{unknown}")
     _enough(checks, policy, tuple(signed))
+    return tree, end
 
 
 def _enough(checks: Checks, policy: Policy, signed: tuple[str, ...]) -> None:
@@ -200,7 +215,7 @@ _NAMES: dict[str, Callable[[str], object]] = {
 def check_status_proof(data: bytes, context: Context) -> Verification:
     """Check what the state said of one record."""
     checks = Checks()
-    policy = _policy(checks, context.policy)
+    policy = _policy(checks, context)
     proof = None
     try:
         parsed = parse_status_proof(data)
@@ -225,6 +240,8 @@ def check_status_proof(data: bytes, context: Context) -> Verification:
             "record": _view(checks, proof),
         }
     found = Verification("status-proof", checks.made, OF_A_STATUS, facts)
+    if result is not None:
+        found.tree, found.pin = result.checkpoint, result.pin
     return _summed_up(found, _status_summary(proof, facts) if found.holds else "")
 
 
@@ -260,6 +277,8 @@ def _weighed(checks: Checks, policy: Policy | None, proof: StatusProof | None) -
     try:
         result = policy.check(parse_note(proof.checkpoint_note))
         result.check()
+        if result.pin is not None:
+            result.pin.check_time("its block", proof.block.time_ms // 1000)
     except BAD as error:
         checks.fails("checkpoint", error)
         return None
@@ -363,7 +382,7 @@ def _roles_told(value: bytes, time_ms: int) -> str:
 def check_pass(data: bytes, context: Context) -> Verification:
     """Check whether a pass lets a truck through, here and now."""
     checks = Checks()
-    policy = _policy(checks, context.policy)
+    policy = _policy(checks, context)
     crossing = None
     try:
         crossing = parse_pass(pass_of(data))
@@ -377,7 +396,11 @@ def check_pass(data: bytes, context: Context) -> Verification:
             checks.not_reached(name, "a pass")
         return Verification("pass", checks.made, OF_A_PASS)
     not_checked = _pass_says(checks, crossing, context)
-    return _summed_up(Verification("pass", checks.made, not_checked, pass_view(crossing)), _pass_summary(crossing))
+    found = Verification("pass", checks.made, not_checked, pass_view(crossing))
+    if policy is not None:
+        found.tree = Checkpoint(crossing.facts.origin, crossing.facts.size, crossing.facts.root)
+        found.pin = period_of(policy, [kid for kid, _ in crossing.signatures])[1]
+    return _summed_up(found, _pass_summary(crossing))
 
 
 def _pass_signatures(checks: Checks, crossing: CrossingPass | None, policy: Policy | None) -> None:

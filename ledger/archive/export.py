@@ -2,6 +2,7 @@
 
     checkpoint                       the final checkpoint, a signed note
     policy                           whom to believe about it, without addresses
+    trust                            the trust file (`ledger.tlog.trust`), if the source had one
     membership                       the signed changes of the membership since genesis, if there were any
     tile/<level>/<number>[.p/<width>]     hashes
     tile/entries/<number>[.p/<width>]     entries
@@ -28,13 +29,15 @@ from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.merkle import HASH_BYTES, TILE_HEIGHT, TILE_WIDTH, leaf_hash, perfect_root, root_from_tiles
 from comity.ledger.tlog.checkpoint import Checkpoint, parse_checkpoint
 from comity.ledger.tlog.note import MAX_NOTE_BYTES, parse_note
-from comity.ledger.tlog.policy import Policy, format_policy, parse_policy, verify_checkpoint
+from comity.ledger.tlog.policy import Policy, format_policy, is_trust_file, parse_policy, verify_checkpoint
 from comity.ledger.tlog.tiles import ENTRIES, MAX_ENTRY_BYTES, decode_entry_bundle, tile_path, tile_width
+from comity.ledger.tlog.trust import TrustFile, parse_trust_file
 from comity.ledger.whole_files import PRIVATE_FOLDER_MODE, PUBLIC_FILE_MODE, replace_file
 
 CHECKPOINT = "checkpoint"
 POLICY = "policy"
 MEMBERSHIP = "membership"
+TRUST = "trust"
 TILES = "tile"
 MAX_BUNDLE_BYTES = TILE_WIDTH * (2 + MAX_ENTRY_BYTES)
 
@@ -101,10 +104,12 @@ def export_archive(
     changes: bytes = b"",
     *,
     recheck: bool = True,
+    trust: bytes = b"",
 ) -> ExportReport:
     """Make ``directory`` the archive of ``checkpoint_note``, reading from ``source`` what is not there yet.
 
     ``changes``: the signed changes of the membership, one after the other; they name whoever joined after genesis.
+    ``trust``: the trust file to hand out with the archive, unless ``policy`` itself is one.
     ``recheck``: verify every file that an earlier export left, and fetch those again that are damaged. A
     mirror that has just done so need not do it again for each new block.
 
@@ -122,14 +127,33 @@ def export_archive(
     if present is not None:
         _check_history(root, present, checkpoint, export.root_at(present.size))
     export.take_old_hashes()
+    trust = policy if is_trust_file(policy) else trust
+    if trust:
+        trust = _checked_trust(root, parse_trust_file(trust), checkpoint.size, export.root_at)
     export.keep_edge()
     export.take_entries()
-    replace_file(root / POLICY, archive_policy(parsed), file_mode(root))
+    replace_file(root / POLICY, archive_policy(parsed.for_note(parse_note(checkpoint_note))), file_mode(root))
+    if trust:
+        replace_file(root / TRUST, trust, file_mode(root))
     if changes:
         replace_file(root / MEMBERSHIP, changes, file_mode(root))
     # Last, and so that a power cut leaves this one or the one before: the archive is as large as it says.
     replace_file(root / CHECKPOINT, checkpoint_note, file_mode(root))
     return ExportReport(checkpoint, export.written, export.kept, _remove_outgrown(root, checkpoint.size))
+
+
+def _checked_trust(root: Path, trust: TrustFile, size: int, root_at: Callable[[int], bytes]) -> bytes:
+    """Check a trust file against the tree. Return it, or nothing if the archive has a newer one already."""
+    if root_at(1) != leaf_hash(trust.genesis.encode()):
+        raise Untrue("other_network", "the log does not begin with the genesis record of the trust file")
+    for pin in trust.history.pins:
+        if pin.size <= size and root_at(pin.size) != pin.root:
+            raise Untrue("trust_fork", f"the log does not contain the checkpoint at which {pin.subject} ended")
+    with suppress(Malformed, Untrue):  # a missing or damaged one is replaced
+        present = parse_trust_file(_read_tile_file(root / TRUST))
+        if present.network == trust.network and present.history.version > trust.history.version:
+            return b""
+    return trust.encode()
 
 
 def _check_history(root: Path, present: Checkpoint, checkpoint: Checkpoint, had: bytes) -> None:

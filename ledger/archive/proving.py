@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from pathlib import Path
 
-from comity.ledger.archive.export import CHECKPOINT, TileSource
+from comity.ledger.archive.export import CHECKPOINT, TRUST, TileSource
 from comity.ledger.archive.files import read_file
 from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, inclusion_proof, leaf_hash, root_from_tiles
@@ -27,8 +27,16 @@ from comity.ledger.tlog.tiles import (
     tile_path,
     tile_width,
 )
+from comity.ledger.tlog.trust import MAX_TRUST_BYTES
 
 Progress = Callable[[int, int], None]
+
+
+class NoTrustFile(Exception):
+    """An archive or a gateway of an earlier release has no trust file."""
+
+    def __init__(self) -> None:
+        super().__init__("has no trust file: it is of an earlier release; use an upgraded gateway, or a newer export")
 
 
 class ArchiveFolder:
@@ -39,6 +47,11 @@ class ArchiveFolder:
 
     def checkpoint(self) -> bytes:
         return self._read(CHECKPOINT, MAX_NOTE_BYTES)
+
+    def trust_file(self) -> bytes:
+        if not Path(self._directory, TRUST).exists():
+            raise NoTrustFile
+        return self._read(TRUST, MAX_TRUST_BYTES)
 
     def tile(self, path: str) -> bytes:
         return self._read(path, tile_file_limit(path))

@@ -14,7 +14,6 @@ import os
 from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass, field, replace
-from hashlib import sha256
 from pathlib import Path
 from typing import Protocol, runtime_checkable
 
@@ -41,6 +40,7 @@ from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.entry import BlockRecord, Genesis
 from comity.ledger.tlog.note import MAX_NOTE_BYTES
+from comity.ledger.tlog.policy import policy_digest
 from comity.ledger.tlog.tiles import ENTRIES, tile_path, tile_width
 
 __all__ = [
@@ -395,7 +395,7 @@ class _Audit:
             return  # a log of nothing but its genesis: there is nothing to save
         header = Header(
             program=save.program,
-            policy_sha256=sha256(self.policy).digest(),
+            policy_sha256=policy_digest(self.policy),
             note=note,
             origin=report.origin or "",
             size=report.size,

@@ -12,7 +12,7 @@ import os
 import re
 from collections.abc import Iterator, Mapping
 
-from comity.ledger.archive.export import CHECKPOINT, MEMBERSHIP, POLICY, archive_levels
+from comity.ledger.archive.export import CHECKPOINT, MEMBERSHIP, POLICY, TRUST, archive_levels
 from comity.ledger.archive.files import read_file
 from comity.ledger.archive.proving import tile_file_limit
 from comity.ledger.audit.chunks import Task, read_first_entry
@@ -112,7 +112,7 @@ class FileCheck:
                 try:
                     level, index, width = parse_tile_path(path)
                 except (Malformed, UnicodeError):
-                    if path not in (CHECKPOINT, POLICY, MEMBERSHIP):
+                    if path not in (CHECKPOINT, POLICY, MEMBERSHIP, TRUST):
                         self._strangers.append(path)
                     continue
                 whole = os.path.join(parent, name)

@@ -26,7 +26,6 @@ import sys
 from array import array
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
-from hashlib import sha256
 from pathlib import Path
 from typing import Any
 
@@ -36,6 +35,7 @@ from comity.ledger.audit.archive_tree import ArchiveTree
 from comity.ledger.audit.hashed_file import HashedFile, new_file
 from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, Frontier, leaf_hash, verify_consistency, verify_inclusion
+from comity.ledger.tlog.policy import policy_digest
 
 MAGIC = b"comity audit state 1\n"
 MAX_SAVED_HEADER_BYTES = 64 * 1024 * 1024  # most of it the keys of participants
@@ -165,7 +165,7 @@ class SavedAudit:
             raise Misuse(
                 f"{self._path} was saved by {self.header.program}, this is {program}: audit from the beginning"
             )
-        if self.header.policy_sha256 != sha256(policy).digest():
+        if self.header.policy_sha256 != policy_digest(policy):
             raise Misuse(f"{self._path} was saved under another policy: audit from the beginning")
 
     def restore(

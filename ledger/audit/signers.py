@@ -16,6 +16,7 @@ from dataclasses import replace
 
 from comity.ledger.archive.export import CHECKPOINT, MEMBERSHIP, POLICY, archive_policy
 from comity.ledger.archive.files import read_file
+from comity.ledger.audit._trust import check_trust_files, policy_of_period
 from comity.ledger.audit.report import Check, FaultList
 from comity.ledger.calendar import time_text
 from comity.ledger.errors import Malformed, Untrue
@@ -52,7 +53,7 @@ class SignerCheck:
         """`genesis`: as it was peeked at, ahead of everything, for the keys that it names."""
         self._directory = directory
         self._faults = faults
-        self._policy = self._read_policy(policy)
+        self._policy = given = self._read_policy(policy)
         # Who joined after genesis, by changes that all authorities' registrars signed.
         self.joined: list[Member] = []
         # The steps of each change of the membership, as the registrars signed them.
@@ -72,9 +73,12 @@ class SignerCheck:
         self._read_membership(genesis)
         # The checkpoint as it was signed, or why it cannot be read: another may take its place during the audit.
         self.note = read_file(directory, CHECKPOINT, MAX_NOTE_BYTES)
+        if given is not None:
+            self._policy = policy_of_period(given, directory, self.note, faults)
         # The checkpoint, if it can be read, and whether its signatures are enough to go by its size.
         self.checkpoint, self.vouched = self._check_checkpoint(genesis)
         self._check_archive_policy()
+        self.remarks += check_trust_files(given, directory, genesis, self.checkpoint, faults)
 
     def undecided(self, decided: frozenset[str] | None) -> tuple[int, ...]:
         """The changes of the membership that the log did not decide, by number; none where nothing is known of it."""
@@ -174,7 +178,7 @@ class SignerCheck:
             self._faults.add(Check.ARCHIVE_POLICY, data, file=POLICY)
             return
         try:
-            found = parse_policy(data)
+            found = parse_policy(data).periods()[0]
         except Malformed as error:
             self._faults.add(Check.ARCHIVE_POLICY, str(error), file=POLICY)
             return
@@ -217,6 +221,8 @@ class SignerCheck:
             signed, missing = ", ".join(self.signed) or "none", ", ".join(self.missing) or "none"
             message = f"quorum {policy.quorum} is not met: signed {signed}; missing {missing}"
             self._faults.add(Check.QUORUM, message, file=CHECKPOINT)
+        if policy.advice and not (logged and met):
+            self.remarks.append(policy.advice)
         return checkpoint, logged and met
 
     def _check_lines(self, note: Note, checkpoint: Checkpoint, genesis: Genesis | None) -> dict[VerifierKey, int]:

@@ -27,7 +27,7 @@ from comity.ledger.evidence.bundle import CONFLICTS, Claim, Evidence, ShownEntry
 from comity.ledger.merkle import leaf_hash, verify_consistency, verify_inclusion
 from comity.ledger.statement import Statement, verify_statement
 from comity.ledger.tlog.entry import BlockRecord, Genesis, parse_entry
-from comity.ledger.tlog.note import VerifierKey, parse_note
+from comity.ledger.tlog.note import Note, VerifierKey, parse_note
 from comity.ledger.tlog.policy import Policy, parse_policy
 from comity.ledger.tlog.proof_check import Check, Verdict
 
@@ -100,8 +100,8 @@ def _check_policies(report: EvidenceReport, policies: Sequence[bytes]) -> list[P
     if not parsed:
         report.add(Verdict.FAILS, "no policy was given: without one nobody is known")
         return []
-    witnesses = {witness.key for policy in parsed for witness in policy.witnesses}
-    logs = {log.key for policy in parsed for log in policy.logs}
+    witnesses = {witness.key for policy in parsed for period in policy.periods() for witness in period.witnesses}
+    logs = {log.key for policy in parsed for period in policy.periods() for log in period.logs}
     report.add(Verdict.HOLDS, f"{len(parsed)} read: {len(logs)} log keys, {len(witnesses)} cosigners")
     return parsed
 
@@ -148,8 +148,7 @@ def _signers_of(head: SignedHead, policies: Sequence[Policy], claim: Claim) -> S
     """Raises Untrue for a bad signature of a key that some policy names: such a note has been tampered with."""
     note = parse_note(head.note)
     named: dict[VerifierKey, str] = {}
-    final = []
-    for policy in policies:
+    for policy in (period for each in policies for period in each.periods()):
         result = policy.check(note)
         for log in policy.logs:  # a note may carry lines of several logs of one name: both authorities'
             if replace(policy, logs=(log,)).check(note).log is not None:
@@ -160,9 +159,18 @@ def _signers_of(head: SignedHead, policies: Sequence[Policy], claim: Claim) -> S
             for each in policy.witnesses
             if each.name in result.timestamps and (claim in CONFLICTS or each.url is None)
         }
-        if any(log.key.name == head.checkpoint.origin for log in policy.logs):
-            final.append(result.satisfied)
+    of_log = (each for each in policies if any(log.key.name == head.checkpoint.origin for log in each.logs))
+    final = [_is_final(policy, note) for policy in of_log]
     return Signers(named, bool(final) and all(final))
+
+
+def _is_final(policy: Policy, note: Note) -> bool:
+    try:
+        return policy.check(note).satisfied
+    except Untrue as error:
+        if error.code != "key_retired":
+            raise
+        return False
 
 
 def _check_log(report: EvidenceReport) -> None:

@@ -13,9 +13,9 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from comity.ledger.errors import Malformed
+from comity.ledger.tlog._policy import NONE, Group, Policy, parse_plain_policy
 from comity.ledger.tlog.cosignature import SUBTREE_KEYS
 from comity.ledger.tlog.note import COSIGNATURE_V1
-from comity.ledger.tlog.policy import NONE, Group, Policy, parse_policy
 
 EVERYBODY = "everybody"
 DEMANDED = "further"
@@ -39,7 +39,7 @@ class Agreed:
 
 def parse_agreed(text: str) -> Policy:
     """The further cosigners of a text; Malformed unless they are all that it names, and it demands some of them."""
-    policy = parse_policy(text.encode())
+    policy = parse_plain_policy(text.encode())
     if policy.logs:
         raise _bad("expected no log line: each authority's policy has its own")
     if policy.quorum == NONE or not policy.witnesses:

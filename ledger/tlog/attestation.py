@@ -13,14 +13,14 @@ because here there is no signature of the log itself.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from functools import lru_cache
 
 from comity.ledger import cbor
 from comity.ledger.algorithms import EDDSA, KID_BYTES, PublicKey
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.tlog.note import COSIGNATURE_V1
-from comity.ledger.tlog.policy import Policy, Witness
+from comity.ledger.tlog.policy import Pin, Policy, Witness
 
 MAX_ATTESTERS = 16
 _MAX_KIDS = 1024
@@ -43,6 +43,11 @@ def witness_of(policy: Policy, kid: bytes) -> Witness | None:
     return None
 
 
+def period_of(policy: Policy, kids: Collection[bytes]) -> tuple[Policy, Pin | None]:
+    """Return the plain policy of the period to which these keys belong, and the end of that period if it has one."""
+    return policy.for_signers(lambda each: each.key.algorithm == COSIGNATURE_V1 and kid_of(each.key.public_key) in kids)
+
+
 def check_log(policy: Policy, origin: str) -> None:
     """Raise Untrue unless the policy believes the log of this origin."""
     if all(log.key.name != origin for log in policy.logs):
@@ -57,7 +62,8 @@ def check_enough(policy: Policy, signed: Iterable[str]) -> None:
         return
     missing = [witness.name for witness in policy.witnesses if witness.name not in names]
     got, lacking = ", ".join(names) or "none", ", ".join(missing) or "none"
-    raise Untrue("quorum_not_met", f"quorum {policy.quorum} is not met: signed {got}; missing {lacking}")
+    advice = f"; {policy.advice}" if policy.advice else ""
+    raise Untrue("quorum_not_met", f"quorum {policy.quorum} is not met: signed {got}; missing {lacking}{advice}")
 
 
 def check_kids(code: str, kids: list[bytes]) -> None:

@@ -25,7 +25,7 @@ from comity.ledger.merkle import leaf_hash, verify_inclusion
 from comity.ledger.statement import Statement, parse_statement
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.note import parse_note
-from comity.ledger.tlog.policy import Policy, QuorumResult, parse_policy
+from comity.ledger.tlog.policy import Pin, Policy, QuorumResult, parse_policy
 from comity.ledger.tlog.proof import Proof, parse_proof
 from comity.ledger.tlog.receipt import without_open_header
 
@@ -63,6 +63,8 @@ class ProofReport:
     checkpoint: Checkpoint | None = None
     statement: Statement | None = None
     cosigned_at_s: dict[str, int] = field(default_factory=dict)
+    # Where the period of the keys that signed has ended; None for keys in force, and under a plain policy.
+    pin: Pin | None = None
 
     @property
     def holds(self) -> bool:
@@ -145,6 +147,13 @@ def _quorum(report: ProofReport, result: QuorumResult | Untrue | Malformed | Non
         report._add(5, "quorum", Verdict.NOT_REACHED, "needs a checkpoint whose signatures are good")
         return
     report.cosigned_at_s = dict(result.timestamps)
+    report.pin = result.pin
+    if result.pin is not None and report.statement is not None:
+        try:
+            result.pin.check_statement(report.statement.iat_s)
+        except Untrue as error:
+            report._add(5, "quorum", Verdict.FAILS, str(error))
+            return
     report._add(5, "quorum", Verdict.HOLDS if result.quorum_met else Verdict.FAILS, result.told)
 
 

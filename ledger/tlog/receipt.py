@@ -27,7 +27,17 @@ from comity.ledger.algorithms import EDDSA, KID_BYTES
 from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.merkle import HASH_BYTES, MAX_TREE_SIZE, inclusion_root, leaf_hash
 from comity.ledger.statement import MAX_STATEMENT_BYTES, Statement, parse_statement
-from comity.ledger.tlog.attestation import ALG, KID, check_enough, check_kids, check_log, kid_of, members, witness_of
+from comity.ledger.tlog.attestation import (
+    ALG,
+    KID,
+    check_enough,
+    check_kids,
+    check_log,
+    kid_of,
+    members,
+    period_of,
+    witness_of,
+)
 from comity.ledger.tlog.note import NoteSigner, is_key_name
 from comity.ledger.tlog.policy import Policy
 
@@ -215,6 +225,7 @@ def verify_receipt(receipt: Receipt, leaf: bytes, policy: Policy) -> str | None:
 
     Untrue if the receipt is of a known key and does not hold.
     """
+    policy, _ = period_of(policy, [receipt.kid])
     witness = witness_of(policy, receipt.kid)
     if witness is None:
         return None
@@ -235,6 +246,7 @@ def verify_receipts(receipts: Sequence[Receipt], leaf: bytes, policy: Policy) ->
     """Return what `verify_receipt` does, for each. Untrue, too, if all are of unknown keys and one is of another log:
     then it is the policy that is of another one.
     """
+    policy, _ = period_of(policy, [receipt.kid for receipt in receipts])
     names = tuple(verify_receipt(receipt, leaf, policy) for receipt in receipts)
     if not any(names):
         for receipt in receipts:
@@ -244,7 +256,10 @@ def verify_receipts(receipts: Sequence[Receipt], leaf: bytes, policy: Policy) ->
 
 def verify_transparent(transparent: Transparent, policy: Policy) -> tuple[str, ...]:
     """Return the witnesses that vouch for the statement; Untrue unless they are as many as the policy demands."""
+    policy, end = period_of(policy, [receipt.kid for receipt in transparent.receipts])
     leaf = leaf_hash(transparent.statement.raw)
     names = tuple(name for name in verify_receipts(transparent.receipts, leaf, policy) if name is not None)
     check_enough(policy, names)
+    if end is not None:
+        end.check_statement(transparent.statement.iat_s)
     return names

@@ -11,7 +11,7 @@ authority's validators that must cosign never becomes smaller, unless an authori
 it is more than half of them. The log's keys and third parties' witnesses stay as they are. A policy that did not follow
 from the members is refused, because nobody can tell what its author wants of new members.
 
-Does not: follow log keys that were replaced. The log itself decides about them (`comity governance policy`).
+Does not: follow log keys that were replaced. The log itself decides about them (`ledger.tlog.trust`).
 """
 
 from __future__ import annotations
@@ -24,8 +24,10 @@ from comity.ledger.tlog.cosignature import cosigner_verifier
 from comity.ledger.tlog.entry import Genesis
 from comity.ledger.tlog.membership import Member, Register, Role
 from comity.ledger.tlog.note import COSIGNATURE_V1, parse_note
-from comity.ledger.tlog.policy import Group, Policy, Witness, format_policy, parse_policy
+from comity.ledger.tlog.policy import Group, Policy, Witness, format_policy, is_trust_file, parse_policy
 from comity.ledger.tlog.signed_changes import verify_chain
+from comity.ledger.tlog.trust import TrustFile, TrustPolicy
+from comity.ledger.tlog.trust.history import FURTHER_COSIGNERS
 
 
 def succeeding_policies(policy: bytes, genesis: Genesis, changes: Sequence[bytes]) -> list[bytes]:
@@ -34,6 +36,8 @@ def succeeding_policies(policy: bytes, genesis: Genesis, changes: Sequence[bytes
     `genesis`: as trusted as the policy. `changes`: the signed changes since then, from anybody. Raises Malformed;
     Untrue where the changes do not hold, or the policy is not that of any members (code `policy_of_its_own`).
     """
+    if is_trust_file(policy):
+        return [policy]  # it has its own chain of changes
     _, *later = policies_over(parse_policy(policy), verify_chain(genesis, changes))
     return [policy, *map(format_policy, later)]
 
@@ -79,6 +83,26 @@ def policy_that_takes(note: bytes, policy: bytes, genesis: Genesis, changes: Seq
     # As the present members have it: those of before are asked for nothing any more.
     parse_policy(policies[-1]).check(parsed).check()
     return policy
+
+
+def continuing(policy: bytes, offered: TrustFile) -> TrustFile:
+    """Return a trust file with the steps of `offered` that requires what a policy requires. Raises Malformed, Untrue.
+
+    A plain policy has no genesis record, so then `offered` must come from a trusted source, such as one's own
+    validator.
+    """
+    parsed = parse_policy(policy)
+    if isinstance(parsed, TrustPolicy):
+        return parsed.trust.updated(offered)
+    authority = offered.authority_of(log.key.public_key for log in parsed.logs)
+    if authority is None:
+        raise Untrue("other_network", "the policy names no log key that this network ever had")
+    validators = {each.name for each in parsed.witnesses if _is_validator(each)}
+    further = len(validators) < len(parsed.witnesses)
+    if further and not offered.history.about(FURTHER_COSIGNERS):
+        raise Untrue("policy_of_its_own", "the policy requires cosigners that the authorities have not agreed on")
+    majority = any(group.threshold > 1 and validators.issuperset(group.members) for group in parsed.groups)
+    return replace(offered, authority=authority, majority=majority, further=further)
 
 
 def _is_validator(witness: Witness) -> bool:

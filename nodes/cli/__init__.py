@@ -19,6 +19,7 @@ from typing import Any, Final, NoReturn
 
 import click
 
+from comity.nodes.cli._repeated_options import refuse_repeated_options
 from comity.nodes.exit_status import EXIT_UNAVAILABLE
 
 # name -> (module, attribute, short help). The short help stands here so that `comity --help` imports nothing.
@@ -68,6 +69,7 @@ _COMMANDS: Final[dict[str, tuple[str, str, str]]] = {
     "telemetry": ("comity.nodes.cli.attachments", "telemetry", "Make and verify telemetry batches."),
     "token": ("comity.nodes.cli._token", "token", "Print a read token, for curl."),
     "trade": ("comity.nodes.cli.trade", "trade_command", "Show what was declared and recognised, from an archive."),
+    "trust": ("comity.nodes.cli.trust", "trust", "Create, update and show the trust file for --policy."),
     "up": ("comity.nodes.cli.up", "up", "Run two authorities with live traffic, and a console for each."),
     "validator": ("comity.nodes.cli.operator", "validator", "Run a validator, or set up a new one."),
     "verify": ("comity.nodes.cli.verify", "verify", "Verify a proof, pass, certificate or evidence offline."),
@@ -144,6 +146,7 @@ class _LazyGroup(click.Group):
         command = getattr(importlib.import_module(module), attribute)
         if not isinstance(command, click.Command):
             raise TypeError(f"{module}.{attribute} is not a command")
+        refuse_repeated_options(command)
         return command
 
     def invoke(self, ctx: click.Context) -> Any:

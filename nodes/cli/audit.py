@@ -200,10 +200,11 @@ def _since(path: Path, program: str, policies: Sequence[bytes]) -> SavedAudit:
     """What an earlier audit left, under one of these policies."""
     from comity.ledger.audit.saved import SavedAudit
     from comity.ledger.errors import Malformed, Misuse
+    from comity.ledger.tlog.policy import policy_digest
 
     try:
         since = SavedAudit(path)
-        saved_under = (each for each in policies if sha256(each).digest() == since.header.policy_sha256)
+        saved_under = (each for each in policies if policy_digest(each) == since.header.policy_sha256)
         since.check_goes_with(program, next(saved_under, policies[0]))
     except (Malformed, Misuse) as error:
         stop(str(error), EXIT_MISUSE)

@@ -45,7 +45,7 @@ class _DraftOptions:
 @click.argument("directory", required=False, type=click.Path(path_type=Path, file_okay=False))
 @gateway_option(required=False)
 @click.option(
-    "--policy", "policy_path", type=_path, help="Policy file: the keys that you trust. Required with DIRECTORY."
+    "--policy", "policy_path", type=_path, help="Your trust file, or a plain policy. Required with DIRECTORY."
 )
 @click.option(
     "--format",
@@ -97,7 +97,7 @@ def export(
     A national draft is a country's declaration, filled from the ledger. The command lists the fields that the importer
     must still supply, and never invents a value. Sealed fields that cannot be opened are among them.
 
-    An archive has tiles, entries, checkpoint and policy. Only authorities and auditors may read it: say who you are
+    An archive has tiles, entries, checkpoint and trust file. Only authorities and auditors may read it: say who you are
     with --as and --key. Run the command again to fetch what is new. It checks that the checkpoint is final under the
     policy, that every hash and entry belongs to it, and that it continues the archive that was there. It does not check
     signatures and execution of the statements: `comity audit DIRECTORY --policy POLICY` does, offline.
@@ -183,13 +183,15 @@ def _export_archive(
     as_json: bool,
 ) -> None:
     from comity.ledger.archive.export import export_archive
+    from comity.nodes.cli._following import followed, offered_trust
 
     with open_client(gateway, participant_id, key) as client, progress_bar("files") as progress:
         try:
+            policy = followed(client, policy)
             note = checkpoint_for(client, policy)
             changes = "".join(client.membership()["changes"]).encode()
             policy = led_on(policy, note, genesis_path, changes)
-            done = export_archive(client, directory, policy, note, progress, changes)
+            done = export_archive(client, directory, policy, note, progress, changes, trust=offered_trust(client))
         except LedgerError as error:
             stop(str(error), EXIT_DOES_NOT_HOLD)
         except OSError as error:

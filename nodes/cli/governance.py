@@ -77,10 +77,30 @@ governance.add_command(require_binding)
     help="A contract and its new version; repeat for each.",
 )
 @click.option("--release", metavar="TEXT", help="The first release that can execute the contracts; with --contract.")
-@click.option("--registrar-key", metavar="AUTHORITY=FILE", help="An authority and its registrar's new .pub file.")
-@click.option("--replaces", metavar="HEX", help="Thumbprint of the registrar's old key; with --registrar-key.")
-@click.option("--log-key", metavar="AUTHORITY=FILE", help="An authority and the .pub file of its new log key.")
-@click.option("--ca", metavar="AUTHORITY=FILE", help="An authority and its new CA certificate, PEM.")
+@click.option(
+    "--registrar-key",
+    multiple=True,
+    metavar="AUTHORITY=FILE",
+    help="An authority and its registrar's new .pub file; repeat for each.",
+)
+@click.option(
+    "--replaces",
+    multiple=True,
+    metavar="HEX",
+    help="Thumbprint of the registrar's old key: one for each --registrar-key, in the same order.",
+)
+@click.option(
+    "--log-key",
+    multiple=True,
+    metavar="AUTHORITY=FILE",
+    help="An authority and the .pub file of its new log key; repeat for each.",
+)
+@click.option(
+    "--ca",
+    multiple=True,
+    metavar="AUTHORITY=FILE",
+    help="An authority and its new CA certificate, PEM; repeat for each.",
+)
 @click.option(
     "--overlap",
     default=0,
@@ -395,7 +415,7 @@ def authority_keys(gateway: str, as_json: bool) -> None:
     "--authority", required=True, metavar="NAME", help="Write the policy of this authority, with its log key."
 )
 @click.option(
-    "--policy", "known", required=True, type=_FILE, help="The old policy file. The command verifies everything with it."
+    "--policy", "known", required=True, type=_FILE, help="An earlier policy file of this network, of any period."
 )
 @_KEY
 @_AS
@@ -411,12 +431,10 @@ def policy(
     further: bool,
     out: Path,
 ) -> None:
-    """Write a new policy file after an authority has replaced its log key, or both have agreed on further cosigners.
+    """Write a plain policy file with the present validators, log key and, if asked, further cosigners.
 
-    You need not trust the gateway: the command fetches the statements with which every authority approved the key, and
-    verifies their proofs with the old policy file. Run it during the overlap, while checkpoints are signed with both
-    keys. Keep the old file for older proofs. The new file also has the present validators. Exit status: 0 written, 1
-    something does not hold.
+    You need not trust the gateway: every change is verified from the genesis record on. A plain policy covers one
+    period only; a trust file (comity trust) covers all. Exit status: 0 written, 1 something is invalid.
     """
     from comity.nodes.cli.log_key_policy import PolicyRefused, policy_of_decisions
 

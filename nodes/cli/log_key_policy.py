@@ -1,8 +1,8 @@
 """Makes the policy file that follows from a decision of both authorities: a new log key, or further cosigners.
 
-Promises: you need not trust the gateway. The statement that proposes the change, and one of every other authority that
-approves that very statement, are verified with the old policy file. A statement is on the ledger only if it was
-accepted, so these proofs prove the decision.
+Promises: you need not trust the gateway. The changes come from its trust file, verified from the genesis record on.
+Validators of an earlier release sign no key history. Then the statement that proposes a change, and one of every other
+authority that approves it, are verified with the old policy file.
 
 Does not: notice a newer decision that the gateway hides.
 """
@@ -23,6 +23,8 @@ from comity.ledger.tlog.membership import Role
 from comity.ledger.tlog.policy import format_policy, parse_policy
 from comity.ledger.tlog.proof_check import Verdict, check_proof
 from comity.ledger.tlog.signed_changes import verify_chain
+from comity.ledger.tlog.trust import TrustFile, TrustPolicy
+from comity.nodes.cli._following import authority_of, present_trust
 from comity.nodes.config import ConfigError
 from comity.nodes.membership.member_policy import further_witnesses, policy_of_members, wants_several
 
@@ -39,6 +41,9 @@ def policy_of_decisions(
     """The text of the policy file; `further`: with the further cosigners that are agreed on. Raises PolicyRefused."""
     try:
         genesis = Genesis.decode(genesis_raw)
+        text = _policy_of_history(client, genesis, known_policy, authority, further)
+        if text is not None:
+            return text
         notes = [note.encode() for note in client.membership()["changes"]]
         register = verify_chain(genesis, notes)[-1]
     except LedgerError as error:
@@ -68,18 +73,42 @@ def policy_of_decisions(
         raise PolicyRefused(str(error)) from error
 
 
+def _policy_of_history(client: Any, genesis: Genesis, known: bytes, authority: str, further: bool) -> str | None:
+    """Return the policy by the gateway's key history; None if it has none. Raises PolicyRefused, LedgerError."""
+    if all(each.name != authority for each in genesis.authorities):
+        raise PolicyRefused(f"{authority} is no authority of the genesis record")
+    found = present_trust(client, TrustFile(genesis, authority))
+    if found is None:
+        return None
+    if authority_of(found, known) is None:
+        raise PolicyRefused("the old policy names no log key that this network ever had")
+    log_key = TrustPolicy(found).logs[0].key.public_key
+    voters = found.registers[-1].of(Role.VOTER)
+    text = policy_of_members(genesis, authority, voters, log_key, majority=wants_several(parse_policy(known)))
+    if not further:
+        return text
+    agreed = found.history.about(TOPIC)
+    if not agreed or not agreed[-1].value:
+        raise _none_agreed(client.governance())
+    return format_policy(with_agreed(parse_policy(text.encode()), parse_agreed(agreed[-1].value.decode()))).decode()
+
+
+def _none_agreed(governed: dict[str, Any]) -> PolicyRefused:
+    for each in governed.get("approved", ()):
+        if TOPIC in each["topics"]:
+            return PolicyRefused(
+                f"{each['id']} is approved, and its further cosigners count from height {each['effect_height']} on:"
+                " repeat the command then"
+            )
+    return PolicyRefused("the authorities have agreed on no further cosigners: leave out --further")
+
+
 def _agreed(client: Any, genesis: Genesis, policy: bytes) -> str:
     """The further cosigners that both authorities have agreed on, proved."""
     governed = client.governance()
     shown = governed.get("further_cosigners")
     if shown is None:
-        for each in governed.get("approved", ()):
-            if TOPIC in each["topics"]:
-                raise PolicyRefused(
-                    f"{each['id']} is approved, and its further cosigners count from height {each['effect_height']} on:"
-                    " repeat the command then"
-                )
-        raise PolicyRefused("the authorities have agreed on no further cosigners: leave out --further")
+        raise _none_agreed(governed)
     text = _change(client, genesis, policy, shown["proposal"], TOPIC)["to"]
     if text != shown["text"]:
         raise PolicyRefused(f"{shown['proposal']}: proposes other further cosigners than the gateway shows")

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import json
 import time
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NoReturn
 
@@ -21,16 +22,17 @@ from comity.ledger.by_hand.text import NotUnderstood, text_of
 from comity.ledger.errors import LedgerError, Malformed, Untrue
 from comity.ledger.keys.places import KeyPlace
 from comity.ledger.tlog.membership import Change, Register, Role, Step, Verb, appointed, parse_step
-from comity.ledger.tlog.policy import parse_policy
+from comity.ledger.tlog.policy import format_policy, is_trust_file, parse_policy
 from comity.ledger.tlog.signed_changes import (
     check_signatures,
     sign_change,
     signer_key,
-    split_chain,
     split_change,
     verify_chain,
 )
+from comity.ledger.tlog.trust import TrustFile, TrustPolicy, parse_trust_file, signed_changes_of, trust_policy
 from comity.ledger.whole_files import replace_file, write_new_file
+from comity.nodes.cli._following import authority_of, present_trust
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import read_policy, read_small_file
 from comity.nodes.cli.participant import gateway_option, open_client
@@ -58,7 +60,8 @@ def _genesis(path: Path) -> Genesis:
     from comity.ledger.tlog.entry import Genesis
 
     try:
-        return Genesis.decode(read_small_file(path))
+        data = read_small_file(path)
+        return trust_policy(data).genesis if is_trust_file(data) else Genesis.decode(data)
     except LedgerError as error:
         _stop(f"{path}: is no genesis record: {error}", EXIT_MISUSE)
 
@@ -92,7 +95,7 @@ def _register(genesis: Genesis, gateway: str | None, changes: Path | None) -> tu
         if gateway is not None:
             notes = [note.encode() for note in _fetched(gateway)["changes"]]
         else:
-            notes = split_chain(read_small_file(changes)) if changes is not None else []
+            notes = signed_changes_of(read_small_file(changes)) if changes is not None else []
         return verify_chain(genesis, notes)[-1], notes
     except (Malformed, Untrue) as error:
         _stop(f"{gateway or changes}: changes of the membership do not hold: {error}", EXIT_DOES_NOT_HOLD)
@@ -110,10 +113,12 @@ def _write(path: Path, data: bytes, *, replace: bool = False) -> None:
 
 # An authority, the id of its registrar or deputy, and the .pub file of that one's key.
 _SIGNER = click.Tuple([str, str, _FILE])
-_GENESIS = click.option("--genesis", "genesis_path", required=True, type=_FILE, help="The network's genesis.cbor.")
+_GENESIS = click.option(
+    "--genesis", "genesis_path", required=True, type=_FILE, help="The network's genesis.cbor, or a trust file."
+)
 _GATEWAY = gateway_option(required=False)
 _CHANGES = click.option(
-    "--changes", type=_FILE, help="Instead of a gateway: the signed changes, as `show --save` writes them."
+    "--changes", type=_FILE, help="Instead of a gateway: a trust file, or what `show --save` writes."
 )
 _JSON = click.option("--json", "as_json", is_flag=True, help="Print as JSON.")
 
@@ -398,6 +403,29 @@ def _refuse_replaced_key(genesis: Genesis, gateway: str, authority: str) -> None
             )
 
 
+def _key_history(genesis: Genesis, gateway: str | None, changes: Path | None) -> TrustFile | None:
+    """Return the verified trust file of a gateway, or the one given as --changes; None if there is none."""
+    first = TrustFile(genesis, genesis.authorities[0].name)
+    try:
+        if gateway is not None:
+            with open_client(gateway) as client:
+                return present_trust(client, first)
+        data = b"" if changes is None else read_small_file(changes)
+        return first.updated(parse_trust_file(data)) if is_trust_file(data) else None
+    except (Malformed, Untrue) as error:
+        _stop(f"{gateway or changes}: {error}", EXIT_DOES_NOT_HOLD)
+
+
+def _with_log_key(text: str, history: TrustFile) -> str:
+    """Return a policy with the authority's log key in force in the place of its earlier ones."""
+    trusted, policy = TrustPolicy(history), parse_policy(text.encode())
+    if any(log.key == trusted.logs[0].key for log in policy.logs):
+        return text
+    earlier = {log.key for log in trusted.periods()[0].logs}
+    logs = (trusted.logs[0], *(log for log in policy.logs if log.key not in earlier))
+    return format_policy(replace(policy, logs=logs)).decode()
+
+
 def _authority_of(genesis: Genesis, policy: bytes) -> str | None:
     """Whose log key of the genesis record a policy names; None where it names a later one."""
     named = {log.key.public_key for log in parse_policy(policy).logs}
@@ -423,12 +451,11 @@ def policy(
 ) -> None:
     """Write the policy file that names the present voters of each authority.
 
-    Give it to those who verify, over a channel that they trust. They should keep the old file for older proofs. The new
-    file has the log key of the genesis record. If both authorities have replaced that key, use `comity governance
-    policy` instead; this command then refuses, if it can ask a gateway.
+    A plain policy covers one period only; a trust file (comity trust) covers all. With --gateway, or with a trust file
+    as --changes, the new file has the log key in force. Otherwise it keeps the old one.
 
     If you have an old policy file, bring it up to date with --policy. You can take the signed changes from any gateway
-    or archive. The new file keeps the log keys and outside witnesses of the old one, and requires as many validators of
+    or archive. The new file keeps the outside witnesses of the old one, and requires as many validators of
     each side. But get the genesis record from a source that you trust, as you got the policy.
 
     With --majority, an authority that lies cannot make two histories final. But if an authority has only two
@@ -448,19 +475,24 @@ def policy(
     genesis = _genesis(genesis_path)
     register, notes = _register(genesis, gateway, changes)
     before = None if known is None else read_policy(known)
+    if before is not None and is_trust_file(before):
+        before = trust_policy(before).plain()
+    history = _key_history(genesis, gateway, changes)
     if before is not None:
-        authority = _authority_of(genesis, before)
-    if gateway is None:
+        authority = _authority_of(genesis, before) if history is None else authority_of(history, before)
+    if history is None and gateway is None:
         click.echo(
             f"# this file keeps the old log key; if the authorities have replaced it, use: {_WITH_ITS_KEY}", err=True
         )
-    elif authority is not None:
+    elif history is None and gateway is not None and authority is not None:
         _refuse_replaced_key(genesis, gateway, authority)
     try:
         if before is not None:
             text = succeeding_policies(before, genesis, notes)[-1].decode()
         else:
             text = policy_of_members(genesis, authority or "", register.of(Role.VOTER), majority=majority)
+        if history is not None and authority is not None:
+            text = _with_log_key(text, replace(history, authority=authority))
     except ConfigError as error:
         _stop(str(error), EXIT_MISUSE)
     except LedgerError as error:

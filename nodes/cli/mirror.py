@@ -22,6 +22,7 @@ from comity.ledger.errors import LedgerError, Misuse, Untrue
 from comity.ledger.keys.places import KeyPlace
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.whole_files import replace_file
+from comity.nodes.cli._following import followed, offered_trust
 from comity.nodes.cli.no_answer import is_no_answer, whom_to_believe
 from comity.nodes.cli.offline import genesis_option, led_on, policy_option, progress_bar, read_policy, renewal
 from comity.nodes.cli.participant import (
@@ -76,10 +77,9 @@ def mirror(
     belongs to it. You can interrupt it at any time: the archive stays whole. `comity audit DIRECTORY` checks signatures
     and execution of the statements.
 
-    If an authority replaces its log key, put a new policy file (comity governance policy) in the place of the old one.
-    The mirror reads it when it needs it. If there is no new file then, it ends with exit status 1; start it again with
-    the new file, and it continues. The same is true if validators are replaced (comity membership policy); with
-    --genesis the mirror follows that without a new file.
+    With a trust file, the mirror follows changes of validators and keys by itself. With a plain policy file it ends
+    with exit status 1 at such a change, unless you have put a new file in its place; with --genesis it follows changes
+    of validators.
 
     If a gateway cannot be reached, the mirror asks again. If a gateway shows another history, the mirror ends with exit
     status 1. It keeps both checkpoints, and evidence that `comity verify` accepts, in DIRECTORY.contradiction. Show
@@ -180,6 +180,7 @@ class _Mirror:
 
         began_s = time.monotonic()
         try:
+            self._policy = followed(client, self._policy)
             note = self._final_note(client)
         except http.NotFound as error:  # of a new network nothing may be final yet
             raise http.Unavailable(error.code, error.document) from error
@@ -265,7 +266,10 @@ class _Mirror:
                 if progress is not None:
                     progress(done, total)
 
-            done = export_archive(client, self._directory, self._policy, note, step, changes, recheck=self._recheck)
+            trust = offered_trust(client)
+            done = export_archive(
+                client, self._directory, self._policy, note, step, changes, recheck=self._recheck, trust=trust
+            )
         self._recheck = False
         return done
 

@@ -158,7 +158,15 @@ def _made(made: Network) -> dict[str, Any]:
     return {
         "directory": str(made.directory),
         "origin": made.origin,
-        "authorities": [{"name": a.name, "country": a.country, "policy": str(a.policy)} for a in made.authorities],
+        "authorities": [
+            {
+                "name": a.name,
+                "country": a.country,
+                "policy": str(a.policy),
+                "trust": str(a.policy.with_suffix(".trust")),
+            }
+            for a in made.authorities
+        ],
         "validators": [{"name": v.name, "config": str(v.config)} for v in made.validators],
         "gateways": [
             {"name": g.name, "config": str(g.config), "http": str(g.http_address), "grpc": str(g.grpc_address)}

@@ -161,7 +161,7 @@ def policy_option(command: F) -> F:
         "policy_path",
         required=True,
         type=click.Path(path_type=Path, dir_okay=False),
-        help="Policy file: the keys that you trust.",
+        help="Your trust file (comity trust), or a plain policy file.",
     )(command)
 
 
@@ -193,8 +193,8 @@ def led_on(policy: bytes, note: bytes, genesis_path: Path | None, changes: bytes
 def renewal(policy: Path | str) -> str:
     """What to do where a policy file names validators that have been exchanged since."""
     return (
-        f"If validators were replaced after {policy} was written, make a new one: `comity membership policy "
-        "--policy` follows the changes that both authorities signed"
+        f"If validators were replaced, or a log key, {policy} may be of another time. Use a trust file, which "
+        "covers every period: `comity trust create` makes one, and `comity trust update` adds the changes since"
     )
 
 
@@ -262,7 +262,7 @@ def progress_count(what: str) -> Iterator[Callable[[int], None]]:
 
 def stop(message: str, status: int) -> NoReturn:
     """End the command with an error and an exit status. Where a policy file may be too old, that is said as well."""
-    if "quorum_not_met" in message and "validators were replaced" not in message:
+    if any(code in message for code in ("quorum_not_met", "log_signature_missing")) and "comity trust" not in message:
         message = f"{message}. {renewal('the policy file')}"
     click.echo(f"error: {message}", err=True)
     raise SystemExit(status)

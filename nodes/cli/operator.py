@@ -46,7 +46,7 @@ def validator() -> None:
 @click.option(
     "--changes",
     type=click.Path(path_type=Path, dir_okay=False),
-    help="File that `comity membership show --save` wrote.",
+    help="An updated trust file, or what `comity membership show --save` wrote.",
 )
 @click.option("--party", help="Make a neutral voter of this party. The party gets a new CA if --ca has none.")
 @click.option(
@@ -77,7 +77,7 @@ def validator_init(
     Give the file `member` in it to `comity membership propose --add`. You can start the validator before that change.
     """
     from comity.ledger.errors import LedgerError
-    from comity.ledger.tlog.signed_changes import split_chain
+    from comity.ledger.tlog.trust import signed_changes_of
     from comity.nodes.cli.offline import read_small_file
     from comity.nodes.config import ConfigError, load_validator_config, parse_address
     from comity.nodes.provisioning.new_validator import Addresses, known_notes, make_newcomer
@@ -93,7 +93,7 @@ def validator_init(
             like=other,
             authority_directory=ca_directory,
             addresses=Addresses(host, next(ports), next(ports), next(ports), listen),
-            notes=known_notes(other) if changes is None else split_chain(read_small_file(changes)),
+            notes=known_notes(other) if changes is None else signed_changes_of(read_small_file(changes)),
             party=party,
             observer=observer,
             like_address=parse_address(like_address, ConfigError) if like_address else None,

@@ -6,6 +6,7 @@ names another one.
 
 from __future__ import annotations
 
+from itertools import zip_longest
 from pathlib import Path
 from typing import Any
 
@@ -31,9 +32,11 @@ def proposed_changes(client: Any, asked: dict[str, Any]) -> list[dict[str, Any]]
     changes = _parameter_changes(client, asked["parameters"]) + _contract_changes(
         client, asked["contracts"], asked["release"]
     )
-    if asked["registrar_key"]:
-        changes.append(_registrar_change(asked["registrar_key"], asked["replaces"], asked["overlap"]))
-    changes += _authority_changes(client, asked["log_key"], asked["ca"], asked["overlap"])
+    registrars, replaced = _values(asked["registrar_key"]), _values(asked["replaces"])
+    if len(replaced) > len(registrars):
+        stop("--replaces: expected one for each --registrar-key", EXIT_MISUSE)
+    changes += (_registrar_change(text, old, asked["overlap"]) for text, old in zip_longest(registrars, replaced))
+    changes += _authority_changes(client, _values(asked["log_key"]), _values(asked["ca"]), asked["overlap"])
     changes += _legal_basis_changes(client, asked["bases"])
     if asked["further_cosigners"] is not None:
         changes.append({"further_cosigners": _further_change(client, asked["further_cosigners"])})
@@ -49,6 +52,11 @@ def proposed_changes(client: Any, asked: dict[str, Any]) -> list[dict[str, Any]]
     if asked["overlap"] and not any(asked[name] for name in ("registrar_key", "log_key", "ca")):
         stop("--overlap: expected --registrar-key, --log-key or --ca with it", EXIT_MISUSE)
     return changes
+
+
+def _values(given: str | tuple[str, ...] | None) -> tuple[str, ...]:
+    """Return the values of a repeatable option. A program may also pass one value, or None."""
+    return (given,) if isinstance(given, str) else given or ()
 
 
 def _pair(text: str, option: str) -> tuple[str, str]:
@@ -105,12 +113,12 @@ def _registrar_change(text: str, replaces: str | None, overlap_s: int) -> dict[s
     return {"registrar_key": {"authority": authority, "from": old, "key": key.cose_key, "overlap_s": overlap_s}}
 
 
-def _authority_changes(client: Any, log_key: str | None, ca: str | None, overlap_s: int) -> list[dict[str, Any]]:
+def _authority_changes(
+    client: Any, log_keys: tuple[str, ...], cas: tuple[str, ...], overlap_s: int
+) -> list[dict[str, Any]]:
     """What is replaced, is what the gateway says is in force: the ledger refuses what is not."""
     changes = []
-    for kind, text in (("log_key", log_key), ("ca", ca)):
-        if text is None:
-            continue
+    for kind, text in (*(("log_key", text) for text in log_keys), *(("ca", text) for text in cas)):
         authority, file = _pair(text, kind.replace("_", "-"))
         present = [
             each["value"]

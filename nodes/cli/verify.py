@@ -8,12 +8,14 @@ from __future__ import annotations
 import glob
 import json
 import time
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import click
 
 from comity.ledger.plain_text import plain
+from comity.ledger.tlog.policy import Pin, is_trust_file
 from comity.nodes.cli.offline import (
     STATEMENT_SUFFIX,
     policy_option,
@@ -23,10 +25,11 @@ from comity.nodes.cli.offline import (
     renewal,
     stop,
 )
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:
     from comity.contracts.documents.verifying import Kind, Verification
+    from comity.ledger.tlog.checkpoint import Checkpoint
     from comity.ledger.tlog.proof_check import Check
 
 
@@ -39,8 +42,15 @@ if TYPE_CHECKING:
     type=click.Path(path_type=Path, dir_okay=False),
     help="The statement of a tlog-proof or receipt. If not given: the file with the same name that ends in .cose.",
 )
+@click.option(
+    "--against",
+    metavar="URL|FOLDER",
+    help="A gateway or an archive. For a FILE that retired keys signed, check that it is of the real ledger.",
+)
 @click.option("--json", "as_json", is_flag=True, help="Print the checks as JSON.")
-def verify(files: tuple[Path, ...], policy_path: Path, statement_path: Path | None, as_json: bool) -> None:
+def verify(
+    files: tuple[Path, ...], policy_path: Path, statement_path: Path | None, as_json: bool, against: str | None = None
+) -> None:
     """Verify proofs, receipts, passes, crossing certificates and evidence offline.
 
     The command finds out what each FILE is. It says what it checked, whether it holds, and what such a file cannot
@@ -51,13 +61,32 @@ def verify(files: tuple[Path, ...], policy_path: Path, statement_path: Path | No
     if statement_path is not None and len(files) > 1:
         stop("--statement goes with one FILE", EXIT_MISUSE)
     policy = read_policy(policy_path)
+    if against is not None and not is_trust_file(policy):
+        stop("--against needs a trust file as --policy: a plain policy does not say where its keys ended", EXIT_MISUSE)
     at_s = int(time.time())
+    is_prefix = None if against is None else partial(_is_prefix, against)
     found: list[tuple[Path, Verification]] = []
     for file in files:
         data = read_scanned(file)
         statement = _statement(file, kind_of(data, file.name), statement_path)
-        found.append((file, verify_file(data, file.name, Context(policy, at_s, statement))))
+        found.append((file, verify_file(data, file.name, Context(policy, at_s, statement, is_prefix=is_prefix))))
     report(found, as_json)
+
+
+def _is_prefix(location: str, tree: Checkpoint, pin: Pin) -> bool:
+    """Compare a tree with a pinned one by the tiles of a source; end the command if the source lacks that tree."""
+    from comity.ledger.archive.proving import root_of_archive
+    from comity.ledger.archive.trust import is_prefix
+    from comity.ledger.tlog.checkpoint import parse_checkpoint
+    from comity.ledger.tlog.note import parse_note
+    from comity.nodes.cli.trust import open_source, reading
+
+    with reading(location):
+        source = open_source(location)
+        size = parse_checkpoint(parse_note(source.checkpoint()).text).size
+        if size < pin.size or root_of_archive(source, size, pin.size) != pin.root:
+            stop(f"{location}: does not have the first {pin.size} entries of this ledger", EXIT_UNAVAILABLE)
+        return is_prefix(source, size, tree, pin)
 
 
 def report(found: list[tuple[Path, Verification]], as_json: bool) -> None:
@@ -78,13 +107,17 @@ def report(found: list[tuple[Path, Verification]], as_json: bool) -> None:
         click.echo("not checked:" if not_checked else "not checked: the file could not be read as anything known")
         for line in not_checked:
             click.echo(f"  {plain(line)}")
-        if any(_lacks_signers(check) for _, each in found for check in each.checks):
+        failed = [check for _, each in found for check in each.checks if _lacks_signers(check)]
+        if failed and not any("comity trust update" in check.detail for check in failed):
             click.echo(renewal("the policy file"), err=True)
     raise SystemExit(EXIT_HOLDS if all(each.holds for _, each in found) else EXIT_DOES_NOT_HOLD)
 
 
 def _lacks_signers(check: Check) -> bool:
-    return check.verdict.value == "fails" and (check.name == "quorum" or "quorum_not_met" in check.detail)
+    if check.verdict.value != "fails" or "key_retired" in check.detail:
+        return False
+    unknown_keys = ("quorum_not_met", "log_signature_missing", "no log of the policy")
+    return check.name == "quorum" or any(text in check.detail for text in unknown_keys)
 
 
 def _statement(file: Path, kind: Kind | None, named: Path | None) -> bytes | None:

@@ -90,6 +90,7 @@ def _make_network(run: Run) -> Network:
         run.places.policies.mkdir()
         for authority in network.authorities:
             shutil.copy(authority.policy, run.places.policy(authority.name))
+            shutil.copy(authority.policy.with_suffix(".trust"), run.places.policies)
         for participant in run.scenario.participants.values():
             run.keys[participant.id] = PrivateKey.generate(COSE_ALGORITHMS[participant.algorithm])
         for authority in network.authorities:

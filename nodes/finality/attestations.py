@@ -120,6 +120,18 @@ class Attesting:
         self._signatures: collections.OrderedDict[tuple[str, bytes], bytes] = collections.OrderedDict()
         self._log = structlog.get_logger().bind(part="attesting")
         self.made = 0
+        # Answers a peer's question about the key history; set by whoever keeps that.
+        self.answer_history: Callable[[bytes], Awaitable[bytes]] | None = None
+
+    # --- key history -------------------------------------------------------------------------------------------------
+
+    async def sign_history(self, text: bytes) -> bytes:
+        """Sign the text of a key history that the caller has checked. Raises Refused, KeyUnavailable."""
+        return await self._made(partial(self._may_sign().sign, text))
+
+    async def ask_history(self, name: str, text: bytes) -> bytes:
+        """Ask a peer to sign a key history, or with no text for the one it has. Raises Refused, TimeoutError."""
+        return await self._ask(name, peer_pb2.AttestationQuery(key_history=text))
 
     # --- receipts ----------------------------------------------------------------------------------------------------
 
@@ -395,6 +407,8 @@ class Attesting:
                 signature = await self._sign_root(query.receipt.size, query.receipt.root)
             elif what == "pass_facts":
                 signature = await self._agree(query.pass_facts)
+            elif what == "key_history" and self.answer_history is not None:
+                signature = await self.answer_history(query.key_history)
             else:
                 raise Refused("unknown", "asked for what this release does not know")
             self._answer(peer, query.number, signature=signature)

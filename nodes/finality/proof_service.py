@@ -6,6 +6,7 @@ statement, because the gateway needs it to decide who may see the answer.
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Any
 
 import grpc
@@ -29,15 +30,29 @@ class Proving:
     """What is known here that can be proven. Belongs to the event loop."""
 
     def __init__(
-        self, chain: Chain, final_state: FinalState, attesting: Attesting, further: Further | None = None
+        self,
+        chain: Chain,
+        final_state: FinalState,
+        attesting: Attesting,
+        further: Further | None = None,
+        *,
+        is_current: Callable[[bytes], bool] = lambda _: True,
+        trust_file: Callable[[], bytes] = bytes,
     ) -> None:
+        """`is_current`: whether the keys in force signed a stored note."""
+        self._is_current = is_current
+        self.trust_file = trust_file
         self._chain = chain
         self._final_state = final_state
         self._attesting = attesting
         self._further = further
 
     def proof(self, index: int, *, further: bool = False) -> validator_pb2.ProofReply:
-        """The tlog-proof of the statement at an index; `further`: under a checkpoint with further cosignatures."""
+        """The tlog-proof of the statement at an index; `further`: under a checkpoint with further cosignatures.
+
+        It uses the first checkpoint with the statement, whose cosignatures date it best. If the keys of that
+        checkpoint have been replaced, it uses the newest, so that today's policy verifies the proof.
+        """
         raw = self._chain.entry(index)
         final = self._chain.cosigned_at_or_after(index + 1)
         if final is None:
@@ -46,9 +61,13 @@ class Proving:
             final = None if self._further is None else self._further.at_or_after(index + 1)
             if final is None:
                 return validator_pb2.ProofReply(found=True, final=True, statement=raw)
+        provisional = False
+        if not self._is_current(final[1]):
+            final = (self._further.newest if further and self._further else self._chain.latest_final) or final
+            provisional = not self._is_current(final[1])
         size, note = final
         proof = format_proof(Proof(index, tuple(self._chain.inclusion_proof(index, size)), note, None))
-        return validator_pb2.ProofReply(found=True, final=True, proof=proof, statement=raw)
+        return validator_pb2.ProofReply(found=True, final=True, proof=proof, statement=raw, provisional=provisional)
 
     def further_reply(self) -> validator_pb2.FurtherReply:
         """How the further cosigners are, and the newest checkpoint of theirs."""

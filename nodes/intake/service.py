@@ -543,7 +543,10 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
 
     async def GetMembership(self, request: validator_pb2.MembershipQuery, context: Any) -> validator_pb2.Membership:
         await self._admit(context)
-        return self._changes.report()
+        reply = self._changes.report()
+        if request.with_trust_file:
+            reply.trust_file = self._proving.trust_file()
+        return reply
 
     async def ChangeMembership(
         self, request: validator_pb2.MembershipSubmission, context: Any

@@ -3,19 +3,23 @@
 A validator that is in no membership yet is a newcomer. It follows the others, and takes part when a change has added
 it.
 
+The policy file and the log key may be newer than the folder. What the files cannot confirm is checked against the
+validator's own data (`check_against_own_data`), so that no file has to be copied by hand after a change.
+
 Promises: a validator does not sign for another one, trust a CA on which the authorities have not agreed, or join
-another network, because a file was mixed up. This is checked before a store is opened, and the `ConfigError` says which
-file to look at.
+another network, because a file was mixed up. This is checked before anything is signed, and the `ConfigError` says
+which file to look at.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from hashlib import sha256
 from pathlib import Path
 
 from comity.consensus import Membership
+from comity.contracts.governance.authority_keys import AuthorityKeys
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.places import KeyPlace, private_key
 from comity.ledger.keys.token import PinRefused, TokenSigner
@@ -25,12 +29,14 @@ from comity.ledger.tlog.membership import Member, Register, Role
 from comity.ledger.tlog.note import NoteSigner
 from comity.ledger.tlog.policy import Policy, parse_policy
 from comity.ledger.tlog.signed_changes import split_chain, verify_chain
+from comity.ledger.tlog.trust import TrustPolicy
 from comity.nodes.config import ConfigError, ValidatorConfig
 from comity.nodes.membership.member_policy import further_witnesses
-from comity.nodes.membership.roster import configuration_of
+from comity.nodes.membership.roster import Roster, configuration_of
 from comity.nodes.transport.certificates import certificates_by_sha256
 
 MAX_FILE_BYTES = 1024 * 1024
+_LEDGER_FOLDER = "ledger"  # `nodes.storage.open_stores.LEDGER`
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,15 +92,23 @@ def load_identity(config: ValidatorConfig) -> Identity:
         raise ConfigError(f"{config.genesis}: is no genesis record: {error}") from error
     if genesis.origin != config.origin:
         raise ConfigError(f"{config.path}: origin: the genesis record says {genesis.origin!r}, got {config.origin!r}")
+    policy, trusted_notes = _policy(config, genesis)
     notes, registers = _known_changes(config, genesis)
     members = {name: member for register in registers for name, member in register.members.items()}
     _check_members(config, genesis, members)
+    if len(trusted_notes) > len(notes):
+        notes, registers = trusted_notes, verify_chain(genesis, trusted_notes)
+        members |= {name: member for register in registers for name, member in register.members.items()}
     cas = _cas(config, genesis)
     cosigner_key = None if config.cosigner_key is None else _key(config.cosigner_key)
     log_key = None if config.log_key is None else _key(config.log_key)
     log_key_next = None if config.log_key_next is None else _key(config.log_key_next)
-    policy = _policy(config, genesis, members)
-    _check_keys(config, genesis, members.get(config.name), policy, cosigner_key, log_key)
+    has_data = (config.data / _LEDGER_FOLDER).exists()
+    if not has_data:
+        _check_policy(config, genesis, policy, members)
+    _check_keys(config, genesis, members.get(config.name), cosigner_key, log_key)
+    if not has_data:
+        _check_log_key(config, genesis, policy, log_key, None)
     _check_next(config, genesis, log_key, log_key_next)
     further_policy, further_keys = _further(config, genesis)
     return Identity(
@@ -113,6 +127,12 @@ def load_identity(config: ValidatorConfig) -> Identity:
     )
 
 
+def check_against_own_data(config: ValidatorConfig, identity: Identity, roster: Roster, keys: AuthorityKeys) -> None:
+    """Check the policy file and the log key against all changes that the validator knows. Raises ConfigError."""
+    _check_policy(config, identity.genesis, identity.policy, roster.former())
+    _check_log_key(config, identity.genesis, identity.policy, identity.log_key, keys)
+
+
 def _known_changes(config: ValidatorConfig, genesis: Genesis) -> tuple[tuple[bytes, ...], list[Register]]:
     if config.membership is None:
         return (), [Register.of_genesis(genesis)]
@@ -123,21 +143,32 @@ def _known_changes(config: ValidatorConfig, genesis: Genesis) -> tuple[tuple[byt
         raise ConfigError(f"{config.membership}: changes of the membership do not hold: {error}") from error
 
 
-def _policy(config: ValidatorConfig, genesis: Genesis, members: Mapping[str, Member]) -> Policy:
+def _policy(config: ValidatorConfig, genesis: Genesis) -> tuple[Policy, tuple[bytes, ...]]:
+    """Return the plain policy of the file and, if it is a trust file, its changes of the membership."""
     try:
         policy = parse_policy(_read(config.policy))
     except LedgerError as error:
         raise ConfigError(f"{config.policy}: is no policy: {error}") from error
+    if not isinstance(policy, TrustPolicy):
+        return policy, ()
+    if policy.genesis != genesis:
+        raise ConfigError(f"{config.policy}: is the trust file of another network than {config.genesis}")
+    return TrustPolicy(replace(policy.trust, further=False)).periods()[0], policy.trust.changes
+
+
+def _check_policy(config: ValidatorConfig, genesis: Genesis, policy: Policy, members: Mapping[str, Member]) -> None:
     known = {member.cosigner_key for member in members.values()}
     if not known.issuperset(witness.key.public_key for witness in policy.witnesses):
-        raise ConfigError(f"{config.policy}: names a witness that is no validator of this network")
+        raise ConfigError(
+            f"{config.policy}: names a witness that is no validator of this network, as far as this validator knows. "
+            "Put the earlier file back, or use an updated trust file (comity trust update)"
+        )
     if policy.quorum == "none":
         raise ConfigError(f"{config.policy}: quorum: expected both authorities, got none")
     for authority in genesis.authorities:
         others = [member.name for member in members.values() if member.party != authority.name]
         if policy.quorum_met_by(others):
             raise ConfigError(f"{config.policy}: quorum: is met without {authority.name}")
-    return policy
 
 
 def _further(config: ValidatorConfig, genesis: Genesis) -> tuple[Policy | None, tuple[SubtreeCosigner, ...]]:
@@ -176,6 +207,8 @@ def _further_policy(path: Path, genesis: Genesis) -> Policy:
         policy = parse_policy(_read(path))
     except LedgerError as error:
         raise ConfigError(f"{path}: is no policy: {error}") from error
+    if isinstance(policy, TrustPolicy):
+        raise ConfigError(f"{path}: is a trust file: leave further.policy out to use the agreed further cosigners")
     if not any(log.key.name == genesis.origin for log in policy.logs):
         raise ConfigError(f"{path}: expected a log line of {genesis.origin}")
     if not further_witnesses(policy):
@@ -236,7 +269,6 @@ def _check_keys(
     config: ValidatorConfig,
     genesis: Genesis,
     member: Member | None,
-    policy: Policy,
     cosigner_key: NoteSigner | None,
     log_key: NoteSigner | None,
 ) -> None:
@@ -253,12 +285,26 @@ def _check_keys(
         raise ConfigError(f"{config.path}: keys.log: is missing: only an observer may do without")
     if member is not None and member.cosigner_key != cosigner_key.public_key:
         raise ConfigError(f"{config.cosigner_key}: is not the key of {config.name} in the genesis record or its change")
-    named = {log.key.public_key for log in policy.logs if log.key.name == genesis.origin}
-    others = {each.log_key for each in genesis.authorities if each.name != config.authority}
-    if log_key is not None and log_key.public_key not in {authority.log_key, *(named - others)}:
+
+
+def _check_log_key(
+    config: ValidatorConfig, genesis: Genesis, policy: Policy, log_key: NoteSigner | None, keys: AuthorityKeys | None
+) -> None:
+    """Refuse a log key that is not this authority's. `keys`: those of the validator's ledger, once that is open."""
+    if log_key is None:
+        return
+    owners = {log.key.public_key: config.authority for log in policy.logs if log.key.name == genesis.origin}
+    owners |= {each.log_key: each.name for each in genesis.authorities}
+    if keys is not None:
+        owners |= {each.value: each.authority for tenures in keys.log_keys.values() for each in tenures}
+        owners |= {each.value: each.authority for each in keys.log_keys_waiting}
+    # A newcomer's key may be newer than the part of the ledger that it has. It signs with it only where that counts.
+    is_founder = config.name in Register.of_genesis(genesis).members
+    if owners.get(log_key.public_key, None if is_founder else config.authority) != config.authority:
         raise ConfigError(
             f"{config.log_key}: is not the log key of {config.authority} in the genesis record, nor one that "
-            f"{config.policy} names. If the log key was replaced, write a new policy file: comity governance policy"
+            f"{config.policy} or this validator's ledger names. If the key is newer than both, give it as "
+            "keys.log_next, or use an updated trust file as the policy (comity trust update)"
         )
 
 

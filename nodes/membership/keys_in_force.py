@@ -124,11 +124,6 @@ class KeysInForce:
                 "validator still signs with the old one, which is valid only during the overlap: set keys.log_next "
                 "to the new key and restart"
             )
-        elif present.from_height and all(log.key.public_key != present.value for log in identity.policy.logs):
-            found.append(
-                f"{self._config.policy} does not name the log key in force, {_short(present.value)}: write a new one"
-                " with comity governance policy"
-            )
         found += [
             f"from height {each.height} on the log key {_short(each.value)} is in force: set keys.log_next to it"
             for each in self.keys.log_keys_waiting

@@ -17,6 +17,7 @@ import contextlib
 from collections.abc import Iterable
 
 from comity.ledger.errors import LedgerError
+from comity.ledger.tlog.checkpoint import log_verifier
 from comity.ledger.tlog.membership import Member, Register, Role
 from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.policy import Policy, parse_policy
@@ -40,6 +41,7 @@ class Participation:
         self._configured = {peer.name: peer for peer in config.peers}
         # After how many changes that of further cosignatures was derived, and what came of it.
         self._further = 0, identity.further_policy
+        self._quorum: tuple[tuple[Member, ...], Policy] | None = None
 
     # --- ourselves ---------------------------------------------------------------------------------------------------
 
@@ -154,8 +156,37 @@ class Participation:
     def policy(self) -> Policy:
         """What makes a checkpoint final now: the file until something has changed, then what the members make it."""
         if not self._roster.committed.number:
-            return self._of_all_times(self._identity.policy)
+            return self._first_policy()
         return self._policy_of(self._roster.voters().values())
+
+    def _first_policy(self) -> Policy:
+        """Return the policy of the founding validators: the file, unless that was written for later ones."""
+        founders = self._roster.registers()[0].of(Role.VOTER)
+        keys = {member.cosigner_key for member in founders}
+        if keys.issuperset(witness.key.public_key for witness in self._identity.policy.witnesses):
+            return self._of_all_times(self._identity.policy)
+        return self._policy_of(founders)
+
+    def is_current(self, note: bytes) -> bool:
+        """Return whether the present voters and log keys signed a note from our own disk. Verifies no signature."""
+        log_keys = self._keys.keys.log_keys
+        if not self._roster.committed.number and all(len(each) == 1 for each in log_keys.values()):
+            return True
+        lines = {(line.name, line.key_id) for line in parse_note(note).signatures}
+        origin = self._identity.genesis.origin
+        if any((origin, log_verifier(origin, each[-1].value).key_id) not in lines for each in log_keys.values()):
+            return False
+        voters = tuple(self._roster.voters().values())
+        if self._quorum is None or self._quorum[0] != voters:
+            self._quorum = voters, self.policy()
+        return self._quorum[1].quorum_met_by(name for name, _ in lines)
+
+    def trust_terms(self) -> tuple[str, bool]:
+        """Return whose log key our verifiers want, and whether they want a majority of each side."""
+        names = [authority.name for authority in self._identity.genesis.authorities]
+        # A witness has no log key; any authority's will do.
+        authority = self._config.authority if self._config.authority in names else names[0]
+        return authority, wants_several(self._identity.policy)
 
     def policies_of_snapshots(self) -> list[Policy]:
         """By any one of which a snapshot may be final: that of now, then those that the changes made which are known.
@@ -175,7 +206,7 @@ class Participation:
         """
         for register in reversed(self._roster.registers()):
             voters = register.of(Role.VOTER)
-            present = self._policy_of(voters) if register.number else self._of_all_times(self._identity.policy)
+            present = self._policy_of(voters) if register.number else self._first_policy()
             # In earlier releases any one of a side was enough once the membership had changed. It still is until the
             # first policy file is replaced by one that wants more.
             for policy in (present, self._policy_of(voters, majority=False)):
@@ -201,10 +232,8 @@ class Participation:
 
     def _policy_of(self, voters: Iterable[Member], *, majority: bool | None = None) -> Policy:
         """Where the file of the beginning wants more than any one of a side, so do all that follow from the members."""
-        names = [authority.name for authority in self._identity.genesis.authorities]
-        # A witness has no log key; any authority's will do.
-        authority = self._config.authority if self._config.authority in names else names[0]
-        wanted = wants_several(self._identity.policy) if majority is None else majority
+        authority, several = self.trust_terms()
+        wanted = several if majority is None else majority
         text = policy_of_members(self._identity.genesis, authority, voters, majority=wanted)
         return self._of_all_times(parse_policy(text.encode()))
 

@@ -135,6 +135,8 @@ class Roster:
         # Registers that an append leads to while consensus decides whether to take it.
         self._offered: dict[bytes, Register] = {}
         self._joint = False
+        # The indexes of the configuration entries that this process has seen in the log, ascending.
+        self._configuration_indexes: list[int] = []
 
     def _read_records(self) -> Iterable[tuple[int, int, bytes]]:
         for expected, (key, value) in enumerate(self._store.iterate(_RECORD, _RECORD + b"\xff"), 1):
@@ -271,6 +273,21 @@ class Roster:
                 return placed.register
         return None
 
+    def is_settled(self, applied: int) -> bool:
+        """Return whether every change in the log is complete, and executed up to the Raft index `applied`."""
+        last = self._configuration_indexes[-1] if self._configuration_indexes else 0
+        return not self._joint and self._recorded == len(self._placed) - 1 and applied >= last
+
+    def completed_at(self, number: int) -> tuple[int | None, bool]:
+        """Return the Raft index at which a committed change was complete, and True.
+
+        If its entries are no longer in the log, return an upper bound (None: there is none) and False.
+        """
+        following = self._placed[number + 1].index if number + 1 < len(self._placed) else None
+        if self._placed[number].index not in self._configuration_indexes:
+            return following, False
+        return max(index for index in self._configuration_indexes if following is None or index < following), True
+
     # --- the log -----------------------------------------------------------------------------------------------------
 
     def anchor(self, index: int, number: int) -> None:
@@ -313,6 +330,7 @@ class Roster:
                 f"the records say {sorted(base.register.members)}"
             )
         for entry in entries:
+            self._configuration_indexes.append(entry.index)
             if entry.index > self._placed[-1].index:
                 self._append(entry, UnknownDurableState)
             elif not any(entry.index == placed.index for placed in self._placed) and decode_change(entry.data).steps:
@@ -389,9 +407,13 @@ class Roster:
         before = self._placed[-1]
         while self._placed[-1].index >= entries[0].index and len(self._placed) - 1 > self._recorded:
             self._placed.pop()
+        while self._configuration_indexes and self._configuration_indexes[-1] >= entries[0].index:
+            self._configuration_indexes.pop()
         for entry in entries:
-            if entry.type is EntryType.CONFIGURATION and entry.index > self._placed[-1].index:
-                self._append(entry, UnknownDurableState)
+            if entry.type is EntryType.CONFIGURATION:
+                self._configuration_indexes.append(entry.index)
+                if entry.index > self._placed[-1].index:
+                    self._append(entry, UnknownDurableState)
         return self._placed[-1] is not before
 
     def in_force(self, membership: Membership) -> None:

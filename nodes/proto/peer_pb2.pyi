@@ -164,14 +164,16 @@ class MembershipAnswer(_message.Message):
     def __init__(self, change: _Optional[bytes] = ..., refused: _Optional[str] = ..., detail: _Optional[str] = ...) -> None: ...
 
 class AttestationQuery(_message.Message):
-    __slots__ = ("number", "receipt", "pass_facts")
+    __slots__ = ("number", "receipt", "pass_facts", "key_history")
     NUMBER_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
     PASS_FACTS_FIELD_NUMBER: _ClassVar[int]
+    KEY_HISTORY_FIELD_NUMBER: _ClassVar[int]
     number: int
     receipt: ReceiptQuery
     pass_facts: bytes
-    def __init__(self, number: _Optional[int] = ..., receipt: _Optional[_Union[ReceiptQuery, _Mapping]] = ..., pass_facts: _Optional[bytes] = ...) -> None: ...
+    key_history: bytes
+    def __init__(self, number: _Optional[int] = ..., receipt: _Optional[_Union[ReceiptQuery, _Mapping]] = ..., pass_facts: _Optional[bytes] = ..., key_history: _Optional[bytes] = ...) -> None: ...
 
 class ReceiptQuery(_message.Message):
     __slots__ = ("size", "root")

@@ -7,7 +7,8 @@ Layout. A node needs only its own folder to run:
 
     network.toml                           what there is: names, addresses, where the files are
     genesis.cbor                           the same bytes for everybody
-    policy/<authority>.policy              what that authority's people verify with
+    policy/<authority>.trust               what that authority's people verify with
+    policy/<authority>.policy              the same as a plain C2SP policy, valid until keys change
     authorities/<authority>/               ca.pem, ca.key, log.key, registrar.key, officer.key, system.key
     validators/<name>/                     validator.toml, genesis.cbor, network.policy, certificate.pem,
                                            certificate.key, cosigner.key, log.key, ca/<authority>.pem, data/
@@ -36,6 +37,7 @@ from comity.ledger.errors import LedgerError
 from comity.ledger.tlog.entry import Genesis, GenesisAuthority, GenesisValidator, GenesisWitness
 from comity.ledger.tlog.membership import Register, Role
 from comity.ledger.tlog.note import NoteSigner
+from comity.ledger.tlog.trust import TrustFile
 from comity.nodes.config import Address, ConfigError, parse_address
 from comity.nodes.membership.member_policy import policy_of_members
 from comity.nodes.provisioning.document_exchange import COPIER_KEY, copier_id, with_copying, with_envelope_keys
@@ -308,6 +310,9 @@ def setting_files(
     policies = {each.name: policy_text(genesis, each.name, majority=majority) for each in genesis.authorities}
     files: Files = {network.genesis: raw}
     files |= {network.directory / "policy" / f"{name}.policy": text for name, text in policies.items()}
+    files |= {
+        network.directory / "policy" / f"{name}.trust": TrustFile(genesis, name, majority).encode() for name in policies
+    }
     neutral = {
         each.party: Party(each.party, NEUTRAL_COUNTRY, certificates.certificate_pem(each.ca_certificate))
         for each in genesis.witnesses

@@ -46,6 +46,7 @@ def check_signed_by_each(
 def check_counts(note: bytes, policy: Policy, keys: AuthorityKeys, height: int, time_ms: int) -> None:
     """Raise Untrue unless a log key that the policy names has signed the note, and counts there."""
     counting = keys.all_log_keys_at(height, time_ms)
+    policy = policy.for_note(parse_note(note))
     logs = tuple(log for log in policy.logs if log.key.public_key in counting)
     if replace(policy, logs=logs).check(parse_note(note)).log is None:
         raise Untrue(

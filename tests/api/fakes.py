@@ -427,7 +427,10 @@ class FakeValidator(service.ValidatorServicer):
 
     async def GetMembership(self, request: wire.MembershipQuery, context: Any) -> wire.Membership:
         member = wire.MemberStatus(name=self.name, party="kz-kgd", role="voter", reachable=True, leader=True, size=1)
-        return wire.Membership(number=0, digest=bytes(32), text="text", committed=True, members=[member])
+        trust = b"comity trust v1\n" if request.with_trust_file else b""
+        return wire.Membership(
+            number=0, digest=bytes(32), text="text", committed=True, members=[member], trust_file=trust
+        )
 
     async def ChangeMembership(self, request: wire.MembershipSubmission, context: Any) -> wire.MembershipReply:
         if request.change == b"good":

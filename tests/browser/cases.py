@@ -19,6 +19,7 @@ from comity.ledger.tlog.cosignature import cosign
 from comity.ledger.tlog.note import Note, NoteSigner, format_note, parse_note
 from comity.ledger.tlog.proof import format_proof
 from comity.ledger.tlog.receipt import format_transparent
+from comity.ledger.tlog.trust import TrustFile
 from tests.api.epcis.test_document import TALES, TALES_3
 from tests.contracts import corridor as c
 from tests.contracts.crossings import (
@@ -32,6 +33,7 @@ from tests.contracts.crossings import (
 )
 from tests.contracts.proving import SIGNERS, beside, signed, started
 from tests.ledger import corridor
+from tests.ledger.periods import Document
 from tests.ledger.test_formats_document import crossing as crossing_pass
 from tests.ledger.test_formats_document import status
 from tests.ledger.tlog.test_cosignature_national import NATIONAL
@@ -68,6 +70,10 @@ class Case:
 
 def _text(data: bytes) -> str:
     return base64.b64encode(data).decode()
+
+
+def under_trust(documents: list[Document], trust: TrustFile) -> list[Case]:
+    return [Case(each.name, each.file, each.statement, trust.encode(), each.at_s) for each in documents]
 
 
 def _with_petrol() -> CrossingPass:

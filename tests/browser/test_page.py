@@ -25,8 +25,9 @@ from comity.api.gateway.routes.verify import HEADERS, MEDIA_TYPES, pages
 from comity.contracts.documents.pass_code import code_of
 from comity.ledger.evidence.bundle import Claim
 from comity.ledger.tlog.proof_check import Verdict
-from tests.browser.cases import POLICY, Case, good, spoilt, tampered
+from tests.browser.cases import POLICY, Case, good, spoilt, tampered, under_trust
 from tests.ledger.evidence.bundles import BUNDLES
+from tests.ledger.periods import three_periods
 from tests.ledger.test_formats_document import crossing as crossing_pass
 
 HERE = Path(__file__).parent
@@ -36,7 +37,10 @@ PATIENCE_S = 120
 
 def chosen() -> tuple[Case, ...]:
     """Every good file, and of the tampered ones enough of each kind: `test_modules` has them all."""
-    return good() + tuple(case for number, case in enumerate(tampered()) if number % 9 == 0) + (spoilt(),)
+    ledger, periods = three_periods()
+    documents = [*periods[0].documents, *periods[2].documents, *ledger.documents(periods[0].keys)]
+    some = (case for number, case in enumerate(tampered()) if number % 9 == 0)
+    return (*good(), *some, *under_trust(documents, ledger.trust()), spoilt())
 
 
 # One side is enough for it, and a pass that one side alone has signed holds by it.

@@ -265,7 +265,7 @@ async def test_a_validator_that_was_away_for_the_whole_overlap_comes_back_by_a_s
         await all_final(network, away, [before.id, after.id])
         async with Client(network, away) as client:
             reply = await client.stub.GetProof(validator_pb2.StatementQuery(id=after.id), timeout=10)
-            assert "does not name the log key in force" in (await client.status()).state
+            assert "log key" not in (await client.status()).state
         proof = bytes(reply.proof)
         assert log_lines(proof, border.genesis.origin) == 2
         assert check_proof(border.new_policy, proof, after.raw).holds

@@ -22,7 +22,7 @@ from comity.api.gateway.routes.common import AUTHENTICATION, NO_STORE, CallerDep
 from comity.api.gateway.routes.formats import preferred
 from comity.api.gateway.routes.subjects import MrnInPath, check_sees_movement
 from comity.api.problems import Problem
-from comity.contracts.documents.certificate import MAX_CERTIFICATE_RECORD_BYTES, MEDIA_TYPE, SUFFIX
+from comity.contracts.documents.certificate import MAX_CERTIFICATE_RECORD_BYTES, MEDIA_TYPE, SUFFIX, parse_certificate
 from comity.contracts.documents.certificate_selection import StatementSelector
 from comity.contracts.escort.record import decode_movement, movement_key
 from comity.ledger.errors import Malformed, Misuse, Untrue
@@ -30,6 +30,9 @@ from comity.ledger.state.status_proof import StatusProof, parse_status_proof
 from comity.ledger.tlog.checkpoint import parse_checkpoint
 from comity.ledger.tlog.entry import MAX_BLOCK_STATEMENTS, Genesis
 from comity.ledger.tlog.note import parse_note
+from comity.ledger.tlog.policy import parse_policy
+from comity.ledger.tlog.succession import continuing
+from comity.ledger.tlog.trust import parse_trust_file
 
 _STATEMENT_START = b"\xd2"
 HEARD_S = 1.0
@@ -193,6 +196,17 @@ async def get_certificate(
     return Response(raw, 200, {**NO_STORE, "Content-Disposition": name}, media_type=media_type)
 
 
+async def _present_policy(gateway: Gateway, policy: bytes, certificate: bytes) -> bytes:
+    """Return the configured policy or, if keys have changed since it was written, a trust file that continues it."""
+    try:
+        if parse_policy(policy).check(parse_note(parse_certificate(certificate).checkpoint_note)).satisfied:
+            return policy
+        offered = await gateway.pool.trust_file()
+        return await asyncio.to_thread(lambda: continuing(policy, parse_trust_file(offered)).encode())
+    except (Malformed, Untrue):
+        return policy  # printing reports why it fails
+
+
 async def _printed(gateway: Gateway, raw: bytes, language: str, second: str | None) -> bytes:
     """The certificate as a PDF, if it holds by the policy file of this gateway. Raises Problem."""
     if gateway.config.policy is None:
@@ -203,10 +217,10 @@ async def _printed(gateway: Gateway, raw: bytes, language: str, second: str | No
         raise Problem("not_printed", f"{error.name} is not installed") from error
     try:
         policy = await asyncio.to_thread(gateway.config.policy.read_bytes)
+        policy = await _present_policy(gateway, policy, raw)
         async with _PRINTING:
             return await asyncio.to_thread(certificate_pdf, policy, raw, (), language, second or "")
     except OSError as error:
         raise Problem("not_printed", f"policy: {error.strerror or error}") from error
     except Untrue as error:
-        # The file is older than the members that cosign now: whoever keeps the gateway has to renew it.
         raise Problem("not_printed", f"the policy file of this gateway does not confirm it: {error}") from error

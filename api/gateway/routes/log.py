@@ -128,6 +128,28 @@ async def get_log_checkpoint(request: Request, gateway: GatewayDep) -> Response:
     return _note_response(request, _checkpoint(gateway))
 
 
+@router.head("/log/trust", include_in_schema=False)
+@router.get(
+    "/log/trust",
+    operation_id="getTrustFile",
+    summary="The trust file: the genesis record and the signed changes of validators and keys",
+    description=(
+        "For everybody. `comity trust update` takes the signed steps from it, and verifies each by the one before. "
+        "Do not use it as your first trust file: get that from your authority, over a channel that you trust."
+    ),
+    response_class=PlainTextResponse,
+    responses={
+        200: example("comity trust v1\nauthority kz-kgd\nquorum any\nfurther no\n…\n", media_type="text/plain"),
+        **problems("not_found", "validators_unreachable"),
+    },
+)
+async def get_trust_file(request: Request, gateway: GatewayDep) -> Response:
+    data = await gateway.pool.trust_file()
+    if not data:
+        raise Problem("not_found", "this gateway's validators are of a release without trust files")
+    return _note_response(request, data)
+
+
 @router.get(
     "/v1/further",
     operation_id="getFurther",

@@ -85,6 +85,7 @@ def _of_everybody() -> Iterator[Question]:
         f"/v1/governance/{s.PROPOSAL}",
         "/v1/checkpoint",
         "/log/checkpoint",
+        "/log/trust",
         "/v1/further",
         "/log/further/checkpoint",
         "/v1/membership",

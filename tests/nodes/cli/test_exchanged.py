@@ -70,7 +70,7 @@ def asking(border: Border, gateway: Gateway) -> Iterator[tuple[str | Path, ...]]
 def test_an_audit_with_the_policy_of_before_follows_the_exchange_by_the_genesis_record(border: Border) -> None:
     told = run("audit", border.after, *border.options, "--jobs", 1)
     assert told.exit_code == EXIT_DOES_NOT_HOLD
-    assert "comity membership policy --policy" in told.output
+    assert "comity trust update" in told.output
     followed = run("audit", border.after, *border.options, "--genesis", border.genesis, "--jobs", 1)
     assert followed.exit_code == EXIT_HOLDS, followed.output
     assert "cosigned by kz-kgd-3" in followed.output
@@ -106,7 +106,7 @@ def test_an_archive_is_kept_up_to_date_over_the_exchange(
     gateway.folder = border.after
     told = run(command, mine, *asking, *once)
     assert told.exit_code == EXIT_DOES_NOT_HOLD
-    assert "comity membership policy --policy" in told.output
+    assert "comity trust update" in told.output
     assert (mine / "checkpoint").read_bytes() == (border.before / "checkpoint").read_bytes()
     for _ in range(2):
         followed = run(command, mine, *asking, *once, "--genesis", border.genesis)
@@ -148,4 +148,4 @@ def test_an_old_policy_file_is_led_on_to_one_that_takes_what_newcomers_cosigned(
 def test_whoever_reads_an_archive_with_an_old_policy_file_is_told_how_it_is_led_on(border: Border) -> None:
     found = run("dwell", border.after, *border.options)
     assert found.exit_code == EXIT_DOES_NOT_HOLD
-    assert found.output.count("comity membership policy --policy") == 1
+    assert found.output.count("comity trust update") == 1

@@ -61,7 +61,7 @@ class Operators:
         """A change of the present membership, signed by these authorities, by default by all."""
         data = self.register.change(steps).text().encode()
         for name in names or self.registrars:
-            data = sign_change(data, self.registrars[name], self.genesis)
+            data = sign_change(data, self.registrars[name], self.register)
         return data
 
     async def submit(self, name: str, note: bytes) -> Any:

@@ -319,12 +319,11 @@ def test_an_operator_is_told_what_to_put_in_place_before_the_height_and_after_it
     assert "is refused by the others" in over[1]
 
 
-def test_an_operator_is_told_that_the_policy_file_is_that_of_before() -> None:
+def test_an_operator_need_not_replace_the_policy_file_after_a_new_log_key() -> None:
     new, _ = certificates.issue(SECOND, "kz-kgd-1", NOW)
     in_force = keys(*TENURES, log=LOG_TENURES)
     told = Site(certificate=new).at(in_force, HEIGHT, CHANGED_MS).to_do()
-    assert len(told) == 1
-    assert "network.policy does not name the log key in force" in told[0]
+    assert told == []
 
 
 def test_the_policy_for_our_own_disk_knows_every_log_key_that_our_authority_had() -> None:

@@ -233,7 +233,7 @@ def test_a_log_key_that_the_policy_file_names_is_taken_and_no_other(fresh: Netwo
     config = fresh.validators[0].config
     key = NoteSigner.generate()
     (config.parent / "log.key").write_bytes(key.to_pem())
-    with pytest.raises(ConfigError, match="write a new policy file"):
+    with pytest.raises(ConfigError, match="use an updated trust file"):
         load_identity(load_validator_config(config))
     genesis = Genesis.decode(fresh.genesis.read_bytes())
     voters = Register.of_genesis(genesis).of(Role.VOTER)

@@ -1,0 +1,166 @@
+"""Reads, writes and updates a trust file. Works on bytes: no file, network or clock.
+
+Promises: a `TrustFile` exists only if every step verifies by the step before it, from the genesis record on. `updated`
+returns a new value, so a failed update changes nothing. It takes only signed steps from the other file, never the
+genesis record or the verifier's own terms.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from dataclasses import dataclass, field, replace
+
+from comity.ledger.errors import Malformed, Untrue
+from comity.ledger.tlog._policy import TRUST_MAGIC
+from comity.ledger.tlog.entry import Genesis
+from comity.ledger.tlog.membership import Register
+from comity.ledger.tlog.note import check_unaltered, decode_base64, encode_base64
+from comity.ledger.tlog.signed_changes import split_chain, verify_chain
+from comity.ledger.tlog.trust.history import HEADER as HISTORY_HEADER
+from comity.ledger.tlog.trust.history import LOG_KEY, KeyHistory, verify_history
+
+MAX_TRUST_BYTES = 4 * 1024 * 1024
+HEADER = TRUST_MAGIC + b"v1"
+
+_match_head = re.compile(
+    re.escape(HEADER) + rb"\nauthority ([a-z0-9._-]{1,64})\nquorum (any|majority)\nfurther (yes|no)\n"
+    rb"genesis ([A-Za-z0-9+/=]+)\nsteps ([0-9]{1,9})\n"
+).match
+
+
+@dataclass(frozen=True)
+class TrustFile:
+    """A verified trust file. Constructing one raises Malformed or Untrue unless all its steps verify."""
+
+    genesis: Genesis
+    # The verifier's terms: whose log key must have signed, and how many cosignatures are required.
+    authority: str
+    majority: bool = False
+    further: bool = False
+    # The signed steps: membership changes, oldest first, and the key history. A first day's file has none.
+    changes: tuple[bytes, ...] = ()
+    history_note: bytes = b""
+    registers: tuple[Register, ...] = field(init=False, compare=False, repr=False)
+    history: KeyHistory = field(init=False, compare=False, repr=False)
+
+    def __post_init__(self) -> None:
+        names = [authority.name for authority in self.genesis.authorities]
+        if self.authority not in names:
+            raise _bad(f"authority: expected one of {', '.join(names)}, got {self.authority[:80]!r}")
+        registers = tuple(verify_chain(self.genesis, self.changes))
+        history = KeyHistory(0, registers[0].digest)
+        if self.history_note:
+            history = verify_history(self.history_note, self.genesis, registers, majority=self.majority)
+        # The registrars may have signed a change that never took effect. Only the validators' history says that it did.
+        if history.number != len(self.changes):
+            raise Untrue(
+                "steps_withheld",
+                f"the key history confirms {history.number} membership changes, the file has {len(self.changes)}",
+            )
+        object.__setattr__(self, "registers", registers)
+        object.__setattr__(self, "history", history)
+
+    @property
+    def network(self) -> bytes:
+        """The SHA-256 of the genesis record."""
+        return self.registers[0].network
+
+    def log_keys(self, authority: str) -> list[bytes]:
+        """Return all log keys that an authority has had, oldest first."""
+        first = (each.log_key for each in self.genesis.authorities if each.name == authority)
+        return [*first, *(each.value for each in self.history.about(f"{LOG_KEY}/{authority}"))]
+
+    def authority_of(self, log_keys: Iterable[bytes]) -> str | None:
+        """Return the authority that has or had one of these log keys."""
+        keys = set(log_keys)
+        return next((each.name for each in self.genesis.authorities if keys & set(self.log_keys(each.name))), None)
+
+    def encode(self) -> bytes:
+        """Return the file in its canonical form."""
+        steps = [*self.changes, self.history_note] if self.history_note else []
+        head = (
+            f"\nauthority {self.authority}\nquorum {'majority' if self.majority else 'any'}\n"
+            f"further {'yes' if self.further else 'no'}\ngenesis {encode_base64(self.genesis.encode())}\n"
+            f"steps {len(steps)}\n"
+        )
+        return HEADER + head.encode() + b"".join(steps)
+
+    def updated(self, offered: TrustFile) -> TrustFile:
+        """Return this file with the steps of another. Raises Untrue unless they continue the steps of this one."""
+        if offered.network != self.network:
+            raise Untrue(
+                "other_network",
+                f"expected the network {self.network.hex()} of {self.genesis.origin}, "
+                f"got {offered.network.hex()} of {offered.genesis.origin}",
+            )
+        for ours, theirs in zip(self.registers, offered.registers, strict=False):
+            if ours.digest != theirs.digest:
+                raise _fork(f"membership change {ours.number}")
+        if offered.history.version < self.history.version:
+            raise Untrue(
+                "trust_rollback",
+                f"the source is older than the trust file: expected at least {_counted(self.history)}, "
+                f"got {_counted(offered.history)}",
+            )
+        _check_continues(self.history, offered.history)
+        if offered.history.version == self.history.version:
+            return self
+        return replace(self, changes=offered.changes, history_note=offered.history_note)
+
+
+def _check_continues(old: KeyHistory, new: KeyHistory) -> None:
+    for decision in old.decisions:
+        known = old.about(decision.topic)
+        if new.about(decision.topic)[: len(known)] != known:
+            raise _fork(f"the decisions about {decision.topic}")
+    for pin in old.pins:
+        # Validators that pin one period at the same moment may choose slightly different ends; neither is a fork.
+        other = new.pin(pin.subject)
+        if other is None or (other.size == pin.size and other.root != pin.root):
+            raise _fork(f"the end of {pin.subject}")
+
+
+def _counted(history: KeyHistory) -> str:
+    return f"{history.version[0]} membership changes and {history.version[1]} lines of key history"
+
+
+def _fork(what: str) -> Untrue:
+    return Untrue(
+        "trust_fork",
+        f"the source contradicts the trust file on {what}, with valid signatures: keep both, and tell the authorities",
+    )
+
+
+def parse_trust_file(data: bytes) -> TrustFile:
+    """Return the trust file that the bytes are, with every step verified. Raises Malformed, Untrue."""
+    if len(data) > MAX_TRUST_BYTES:
+        raise Malformed("too_large", f"trust file is too large: expected at most {MAX_TRUST_BYTES} bytes")
+    check_unaltered("bad_trust_file", data)
+    first = data[:80].partition(b"\n")[0]
+    if first != HEADER:
+        advice = ": upgrade comity to read this version" if first.startswith(TRUST_MAGIC) else ""
+        raise _bad(f"expected the first line {HEADER.decode()!r}, got {first.decode(errors='replace')!r}{advice}")
+    head = _match_head(data)
+    if head is None:
+        raise _bad("expected the lines authority, quorum, further, genesis and steps: is the file cut short?")
+    authority, quorum, further, genesis, count = (each.decode() for each in head.groups())
+    start = f"{HISTORY_HEADER}\n".encode()
+    changes, found, history = data[head.end() :].partition(start)
+    notes = split_chain(changes)
+    if len(notes) + bool(found) != int(count):
+        raise _bad(f"expected {count} steps, got {len(notes) + bool(found)}: is the file cut short?")
+    record = Genesis.decode(decode_base64(genesis, "genesis record"))
+    trust = TrustFile(record, authority, quorum == "majority", further == "yes", tuple(notes), found + history)
+    if trust.encode() != data:
+        raise _bad("the trust file is not in its canonical form")
+    return trust
+
+
+def signed_changes_of(data: bytes) -> list[bytes]:
+    """Return the membership changes in a trust file, or in a file that has only them. Raises Malformed, Untrue."""
+    return list(parse_trust_file(data).changes) if data.startswith(TRUST_MAGIC) else split_chain(data)
+
+
+def _bad(message: str) -> Malformed:
+    return Malformed("bad_trust_file", message)

@@ -1,0 +1,238 @@
+"""The commands `comity trust`: create, update and show a trust file. The light install is enough."""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from comity.ledger.calendar import time_text
+from comity.ledger.errors import LedgerError, Malformed, Untrue
+from comity.ledger.whole_files import replace_file, write_new_file
+from comity.nodes.cli.offline import read_small_file, stop
+from comity.nodes.commands import command
+from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+
+if TYPE_CHECKING:
+    from comity.ledger.archive.trust import TrustSource, TrustUpdate
+    from comity.ledger.tlog.trust import TrustFile
+
+RETRY_PAUSE_S = 0.5
+_FILE = click.Path(path_type=Path, dir_okay=False)
+_JSON = click.option("--json", "as_json", is_flag=True, help="Print as JSON.")
+
+
+@click.group()
+def trust() -> None:
+    """Create, update and show a trust file. Give it as --policy: it verifies proofs of every period."""
+
+
+@trust.command("create")
+@click.option("--genesis", "genesis_path", required=True, type=_FILE, help="The network's genesis.cbor.")
+@click.option("--authority", required=True, metavar="NAME", help="Your authority: its log key must have signed.")
+@click.option("--majority", is_flag=True, help="Require more than half of each authority's validators, not only one.")
+@click.option("--further", is_flag=True, help="Also require the further cosigners that both authorities agree on.")
+@click.option("--out", required=True, type=_FILE, help="File to write, such as kz-kgd.trust.")
+@_JSON
+def create(genesis_path: Path, authority: str, majority: bool, further: bool, out: Path, as_json: bool) -> None:
+    """Write the first day's trust file from a genesis record.
+
+    Everything else follows from that record, so get it from your authority over a channel that you trust.
+    """
+    from comity.ledger.tlog.entry import Genesis
+    from comity.ledger.tlog.trust import TrustFile
+
+    try:
+        genesis = Genesis.decode(read_small_file(genesis_path))
+    except LedgerError as error:
+        stop(f"{genesis_path}: is no genesis record: {error}", EXIT_MISUSE)
+    try:
+        created = TrustFile(genesis, authority, majority, further)
+        write_new_file(out, created.encode())
+    except LedgerError as error:
+        stop(str(error), EXIT_MISUSE)
+    except FileExistsError:
+        stop(f"{out}: exists already; nothing is overwritten", EXIT_MISUSE)
+    except OSError as error:
+        stop(f"{out}: {error.strerror or error}", EXIT_UNAVAILABLE)
+    if as_json:
+        click.echo(json.dumps({"file": str(out), **_summary(created)}, indent=2))
+    else:
+        click.echo(f"{out}: network {created.network.hex()}")
+        click.echo(f"bring it up to date with: {command('trust', 'update', out, '--from', 'URL')}")
+
+
+@trust.command("update")
+@click.argument("file", type=_FILE)
+@click.option(
+    "--from",
+    "location",
+    required=True,
+    metavar="URL|FOLDER",
+    help="A gateway of either authority, or an archive (a folder, or a web server that serves one).",
+)
+@click.option("--out", type=_FILE, help="Write the result here, and leave FILE as it is.")
+@click.option(
+    "--wait",
+    "wait_s",
+    default=10,
+    show_default=True,
+    type=click.IntRange(0, 3600),
+    help="Seconds to wait for a gateway whose validators have not signed the latest change yet.",
+)
+@_JSON
+def update(file: Path, location: str, out: Path | None, wait_s: int, as_json: bool) -> None:
+    """Add the changes of validators and keys that FILE lacks. You need no key, and need not trust the source.
+
+    Each step is verified by the step before it. The source's newest checkpoint must be valid under the result. If
+    anything fails, FILE stays as it is. Exit status: 0 up to date; 1 the source is older than FILE, is of another
+    network, or shows a forged, forked or incomplete history; 2 misuse; 3 the source is not available.
+    """
+    before = read_trust_file(file)
+    with reading(location):
+        done = update_with_retries(before, open_source(location), wait_s if _is_url(location) else 0)
+    target, changed = out or file, done.trust != before
+    if changed or out is not None:
+        try:
+            # Another update may have finished meanwhile; writing an older result would roll it back.
+            if out is None and file.read_bytes() != before.encode():
+                stop(f"{file}: was changed during the update: run the command again", EXIT_UNAVAILABLE)
+            write_new_file(out, done.trust.encode()) if out is not None else replace_file(file, done.trust.encode())
+        except FileExistsError:
+            stop(f"{target}: exists already; nothing is overwritten", EXIT_MISUSE)
+        except OSError as error:
+            stop(f"{target}: {error.strerror or error}", EXIT_UNAVAILABLE)
+    not_checked = [f"the end of {pin.subject}: it is beyond the source's checkpoint" for pin in done.unchecked_pins]
+    if as_json:
+        result = {"file": str(target), "changed": changed, "tree_size": done.checkpoint.size}
+        click.echo(json.dumps({**result, **_summary(done.trust), "not_checked": not_checked}, indent=2))
+        return
+    known = set(_events(before))
+    for line in _events(done.trust):
+        if line not in known:
+            click.echo(f"  {line}")
+    state = "updated" if changed else "up to date"
+    click.echo(f"{target}: {state}; it verifies the source's checkpoint of {done.checkpoint.size} entries")
+    for line in not_checked:
+        click.echo(f"not checked: {line}")
+
+
+@trust.command("show")
+@click.argument("file", type=_FILE)
+@click.option("--plain", is_flag=True, help="Print the newest period as a C2SP policy file, for other tools.")
+@_JSON
+def show(file: Path, plain: bool, as_json: bool) -> None:
+    """Verify every step of FILE, and show its network and its changes."""
+    from comity.ledger.tlog.trust import TrustPolicy
+
+    if plain and as_json:
+        stop("expected at most one of --plain and --json", EXIT_MISUSE)
+    found = read_trust_file(file)
+    if plain:
+        click.echo(TrustPolicy(found).plain(), nl=False)
+    elif as_json:
+        click.echo(json.dumps(_summary(found), indent=2))
+    else:
+        click.echo(f"{found.genesis.origin}, network {found.network.hex()}")
+        quorum = "most validators" if found.majority else "one validator"
+        further = ", and the agreed further cosigners" if found.further else ""
+        click.echo(f"requires the log key of {found.authority}, {quorum} of each authority{further}")
+        for line in _events(found) or ["no changes since the genesis record"]:
+            click.echo(f"  {line}")
+
+
+def read_trust_file(path: Path) -> TrustFile:
+    """Return the verified trust file at a path, or end the command."""
+    from comity.ledger.tlog.trust import MAX_TRUST_BYTES, parse_trust_file
+
+    data = read_small_file(path, MAX_TRUST_BYTES)
+    try:
+        return parse_trust_file(data)
+    except LedgerError as error:
+        plain = data.startswith((b"log ", b"#")) and b"\nquorum " in data
+        advice = ". This is a plain policy file: make a trust file with comity trust create" if plain else ""
+        stop(f"{path}: {error}{advice}", EXIT_MISUSE)
+
+
+def _is_url(location: str) -> bool:
+    return location.lower().startswith(("http://", "https://"))
+
+
+def open_source(location: str) -> TrustSource:
+    """Return the log of a gateway or an archive. Use it inside `reading`."""
+    from comity.api.client.static_archive import log_at
+    from comity.ledger.archive.proving import ArchiveFolder
+
+    if _is_url(location):
+        return log_at(location)
+    if not Path(location).is_dir():
+        stop(f"{location}: expected an archive's folder, or a URL that begins with https://", EXIT_UNAVAILABLE)
+    return ArchiveFolder(location)
+
+
+@contextmanager
+def reading(location: str) -> Iterator[None]:
+    """End the command with the right exit status if a source is unavailable, or shows something invalid."""
+    from comity.api.client.static_archive import ArchiveUnreachable
+    from comity.ledger.archive.proving import NoTrustFile
+
+    try:
+        yield
+    except ArchiveUnreachable as error:
+        stop(str(error), EXIT_UNAVAILABLE)
+    except NoTrustFile as error:
+        stop(f"{location}: {error}", EXIT_UNAVAILABLE)
+    except (Malformed, Untrue) as error:
+        stop(f"{location}: {error}", EXIT_DOES_NOT_HOLD)
+
+
+def update_with_retries(before: TrustFile, source: TrustSource, wait_s: float) -> TrustUpdate:
+    """Update from a source, and wait for one whose checkpoint is ahead of its key history."""
+    from comity.ledger.archive.trust import update_trust
+
+    until_s = time.monotonic() + wait_s
+    while True:
+        try:
+            return update_trust(before, source)
+        except Untrue as error:
+            if error.code != "steps_withheld" or time.monotonic() >= until_s:
+                raise
+        time.sleep(RETRY_PAUSE_S)
+
+
+def _events(found: TrustFile) -> list[str]:
+    """Describe the steps: membership changes in order, then the key history by position in the log."""
+    from comity.ledger.tlog.signed_changes import split_change
+
+    lines = []
+    for note in found.changes:
+        change, _ = split_change(note)
+        steps = ", ".join(f"{step.verb.value} {step.name}" for step in change.steps)
+        lines.append(f"membership change {change.number}: {steps}")
+    history = [(each.size, f"new {each.topic}, by proposal {each.proposal}") for each in found.history.decisions]
+    history += [(each.size, f"end of {each.subject}, {time_text(each.time_s)}") for each in found.history.pins]
+    return lines + [f"at {size} entries: {text}" for size, text in sorted(history)]
+
+
+def _summary(found: TrustFile) -> dict[str, Any]:
+    return {
+        "origin": found.genesis.origin,
+        "network": found.network.hex(),
+        "authority": found.authority,
+        "majority": found.majority,
+        "further": found.further,
+        "membership": found.history.number,
+        "decisions": [
+            {"topic": each.topic, "tree_size": each.size, "proposal": each.proposal, "value": each.value.hex()}
+            for each in found.history.decisions
+        ],
+        "pins": [
+            {"subject": each.subject, "tree_size": each.size, "root": each.root.hex(), "at_s": each.time_s}
+            for each in found.history.pins
+        ],
+    }

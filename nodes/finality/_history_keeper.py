@@ -1,0 +1,203 @@
+"""Keeps the signed key history (`ledger.tlog.trust.history`) up to date, and makes the trust file from it.
+
+After a change, a validator first asks the voters for their histories and adopts the best valid one. That is how the
+pins of earlier periods outlive the validators that made them. If the history is still out of date, a voter drafts a new
+one and collects signatures. Later it collects those of voters that were away, for verifiers who want a majority.
+
+Promises: a validator signs only what its own ledger confirms, and keeps only what both authorities signed. The history
+is on disk before it is handed out. Nothing waits for it: the ledger continues without it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Iterable
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+import structlog
+
+from comity.contracts.kernel.working import UnreadableRecord
+from comity.ledger.errors import LedgerError, Untrue
+from comity.ledger.keys.token import KeyUnavailable
+from comity.ledger.tlog.entry import Genesis
+from comity.ledger.tlog.note import Note, NoteSignature, format_note, parse_note
+from comity.ledger.tlog.trust import TrustFile
+from comity.ledger.tlog.trust.history import KeyHistory, parse_history, signature_line, verify_history
+from comity.nodes.clock import Clock
+from comity.nodes.data_files import Files
+from comity.nodes.finality._history_draft import HistoryDrafter
+from comity.nodes.finality.attestations import Refused
+from comity.nodes.membership.roster import Roster
+
+FILE_NAME = "key-history"
+MAX_RETRY_S = 30.0
+_FAILURES = (LedgerError, UnreadableRecord, Refused, KeyUnavailable, OSError)
+
+
+@dataclass(frozen=True, slots=True)
+class HistoryPeers:
+    """How the keeper reaches its own key and the other voters."""
+
+    name: str
+    # Signs a text with the cosigner key. Raises Refused, KeyUnavailable.
+    sign: Callable[[bytes], Awaitable[bytes]]
+    # Asks a peer to sign a text, or with no text for its stored note. Raises Refused, TimeoutError.
+    ask: Callable[[str, bytes], Awaitable[bytes]]
+    reachable: Callable[[str], bool]
+
+
+class HistoryKeeper:
+    """Call `tick` about once a second. Belongs to the event loop."""
+
+    def __init__(
+        self,
+        genesis: Genesis,
+        roster: Roster,
+        drafter: HistoryDrafter,
+        peers: HistoryPeers,
+        clock: Clock,
+        files: Files,
+        data: Path,
+    ) -> None:
+        self._genesis = genesis
+        self._roster = roster
+        self._drafter = drafter
+        self._peers = peers
+        self._clock = clock
+        self._files = files
+        self._path = data / FILE_NAME
+        self._log = structlog.get_logger().bind(part="key_history")
+        self.history = KeyHistory(0, roster.registers()[0].digest)
+        self._note = b""
+        self._lines: tuple[NoteSignature, ...] = ()
+        self._trust_file: tuple[tuple[str, bool, bytes], bytes] | None = None
+        # The membership at which the peers were last asked for their histories.
+        self._fetched_at = -1
+        self._round: asyncio.Task[None] | None = None
+        self._goal: object = None
+        self._retry_s = self._not_before_s = 0.0
+        try:
+            if files.exists(self._path):
+                self._adopt(files.read(self._path), store=False)
+        except _FAILURES as error:
+            self._log.warning("key_history_unreadable", reason=str(error), remedy="none: it is fetched from the peers")
+
+    def trust_file(self, authority: str, majority: bool) -> bytes:
+        """Return the trust file with the stored history. It asks for a majority only if the history has one."""
+        key = (authority, majority, self._note)
+        if self._trust_file is None or self._trust_file[0] != key:
+            changes = tuple(self._roster.notes(0)[: self.history.number])
+            trust = TrustFile(self._genesis, authority, changes=changes, history_note=self._note)
+            with suppress(Untrue):
+                trust = replace(trust, majority=majority)
+            self._trust_file = key, trust.encode()
+        return self._trust_file[1]
+
+    def tick(self) -> None:
+        """Start a round in the background if the history is out of date, or lacks a signature that can be had."""
+        if self._round is not None and not self._round.done():
+            return
+        try:
+            draft = self._draft()
+        except _FAILURES:
+            return  # a block was being written; the next tick reads again
+        if draft is None:
+            return
+        unsigned = self._unsigned(draft)
+        if draft.version <= self.history.version and not unsigned:
+            return
+        now_s = self._clock.monotonic_s()
+        if self._goal != (draft.version, unsigned):
+            self._goal, self._retry_s, self._not_before_s = (draft.version, unsigned), 0.0, now_s
+        if now_s >= self._not_before_s:
+            self._not_before_s = now_s + self._retry_s
+            self._retry_s = min(MAX_RETRY_S, self._retry_s * 1.5 + 0.25)
+            self._round = asyncio.create_task(self.renew(), name="key history")
+
+    def close(self) -> None:
+        if self._round is not None:
+            self._round.cancel()
+
+    async def renew(self) -> None:
+        """Adopt the best history of the voters; then, as a voter, collect the signatures that are still needed."""
+        number = self._roster.committed.number
+        others = (name for name in self._roster.voters() if name != self._peers.name and self._peers.reachable(name))
+        notes = await self._answers(others, b"")
+        for note in notes.values():
+            with suppress(*_FAILURES):  # for instance, of a membership that we have not reached yet
+                self._adopt(note)
+        if notes:
+            self._fetched_at = number
+        try:
+            if self._peers.name in self._roster.voters():
+                await self._collect()
+        except _FAILURES as error:
+            self._log.info("key_history_not_signed_yet", reason=str(error))
+
+    async def answer(self, text: bytes) -> bytes:
+        """Answer a peer: our signature of a text, or the stored note if there is no text. Raises Refused, Malformed."""
+        if not text:
+            return self._note
+        proposed = parse_history(text.decode(errors="replace"))
+        if not self._note or proposed.text() != self.history.text():
+            # Until we have asked the peers, a pin that looks new to us may be an old one with another end.
+            if self._fetched_at != self._roster.committed.number:
+                raise Refused("not_ready", "this validator has not compared key histories with its peers yet")
+            try:
+                accepted = self._drafter.accepts(proposed, self.history, self._clock.now_ms() // 1000)
+            except (LedgerError, UnreadableRecord):
+                accepted = False
+            if not accepted:
+                raise Refused("other_history", "our ledger gives another key history")
+        return await self._peers.sign(text)
+
+    def _draft(self) -> KeyHistory | None:
+        return self._drafter.draft(self.history, self._clock.now_ms() // 1000)
+
+    def _unsigned(self, draft: KeyHistory) -> list[str]:
+        """Return the voters that can be asked and have not signed; nobody if there is nothing to sign."""
+        if draft.version == (0, 0):
+            return []
+        signed = {line.name for line in self._lines} if draft.version == self.history.version else set()
+        voters = (name for name in self._roster.voters() if name not in signed)
+        return [name for name in voters if name == self._peers.name or self._peers.reachable(name)]
+
+    async def _collect(self) -> None:
+        draft = self._draft()
+        if draft is None or draft.version < self.history.version:
+            return
+        voters, text = self._roster.voters(), draft.text()
+        lines = {line.name: line for line in self._lines} if text == self.history.text() else {}
+        for name, signature in (await self._answers(self._unsigned(draft), text.encode())).items():
+            with suppress(LedgerError):
+                lines[name] = signature_line(voters[name], text, signature)
+        if lines:
+            self._adopt(format_note(Note(text, tuple(lines[name] for name in sorted(lines)))))
+
+    async def _answers(self, names: Iterable[str], text: bytes) -> dict[str, bytes]:
+        """Ask these validators in parallel, and return the answers of those that gave one."""
+        found: dict[str, bytes] = {}
+
+        async def ask(name: str) -> None:
+            with suppress(Refused, KeyUnavailable, TimeoutError):
+                found[name] = await (self.answer(text) if name == self._peers.name else self._peers.ask(name, text))
+
+        await asyncio.gather(*map(ask, names))
+        return found
+
+    def _adopt(self, note: bytes, *, store: bool = True) -> None:
+        """Keep a signed history if it is better than ours. Raises Malformed, Untrue, OSError."""
+        if not note or note == self._note:
+            return
+        registers = self._roster.registers()[: self._roster.committed.number + 1]
+        history = verify_history(note, self._genesis, registers, majority=False)
+        lines = parse_note(note).signatures
+        # A total order, so that validators which signed different drafts at the same moment settle on one.
+        if (history.version, len(lines), note) <= (self.history.version, len(self._lines), self._note):
+            return
+        if store:
+            self._files.keep(self._path, note)
+            self._log.info("key_history", membership=history.number, lines=history.version[1], signatures=len(lines))
+        self.history, self._note, self._lines = history, note, lines

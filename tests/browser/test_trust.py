@@ -1,0 +1,86 @@
+"""The verify page's modules and `comity verify` agree on trust files. `test_page` opens some of these in a browser."""
+
+from __future__ import annotations
+
+import json
+import random
+import subprocess
+from dataclasses import replace
+from pathlib import Path
+
+from comity.ledger.algorithms import PrivateKey
+from comity.ledger.tlog.cosignature import MlDsaCosigner
+from comity.ledger.tlog.membership import Step, Verb, appointed, ca_credential, newcomer
+from comity.ledger.tlog.note import format_vkey
+from comity.ledger.tlog.signed_changes import signer_key
+from tests.browser.cases import Case, flipped, under_trust
+from tests.ledger.periods import CN, DAY_MS, KZ, Periods, invented, three_periods
+
+HERE = Path(__file__).parent
+
+
+def compared(node: str, folder: Path, cases: list[Case]) -> list[dict]:
+    (folder / "cases.json").write_text(json.dumps([case.as_json() for case in cases]))
+    command = [node, "--no-warnings", str(HERE / "run.mjs"), str(folder / "cases.json")]
+    reports = json.loads(subprocess.run(command, capture_output=True, text=True, timeout=120, check=True).stdout)
+    for case, report in zip(cases, reports, strict=True):
+        expected = case.expected()
+        assert report["holds"] == expected.holds, (case.name, report, expected.checks)
+        unchecked = [
+            any("retired keys" in line for line in each) for each in (report["notChecked"], expected.not_checked)
+        ]
+        assert not expected.holds or unchecked[0] == unchecked[1], case.name
+    return reports
+
+
+def test_files_of_every_period_are_valid(node, tmp_path):
+    ledger, periods = three_periods()
+    cases = [case for period in periods for case in under_trust(period.documents, ledger.trust())]
+    assert all(report["holds"] for report in compared(node, tmp_path, cases + under_trust(invented(), ledger.trust())))
+
+
+def test_retired_keys_vouch_for_nothing_later(node, tmp_path):
+    ledger, periods = three_periods()
+    same_size = Periods()
+    same_size.grow(name="kz/truck/invented")
+    late = [*ledger.documents(periods[0].keys), *invented(31 * DAY_MS), *same_size.documents()]
+    for report in compared(node, tmp_path, under_trust(late, ledger.trust())):
+        assert any("retired" in detail for _, verdict, detail in report["checks"] if verdict == "fails"), report
+
+
+def test_an_old_trust_file_says_to_update_it(node, tmp_path):
+    ledger, periods = three_periods()
+    for report in compared(node, tmp_path, under_trust(periods[2].documents, ledger.first_day)):
+        assert not report["holds"]
+        assert any("comity trust update" in line for line in report["notChecked"]), report
+
+
+def test_every_kind_of_step_and_all_terms_are_followed(node, tmp_path):
+    ledger = Periods()
+    deputy, old = PrivateKey.generate(), ledger.register.signers[KZ][0]
+    trusted = Step(Verb.TRUST, KZ, signer=signer_key("kz-kgd/deputy", deputy.public.cose_key))
+    ledger.change(
+        newcomer("wco-1", "wco", "host:99", ca_credential(b"der")), trusted, Step(Verb.DISTRUST, KZ, signer=old)
+    )
+    ledger.registrars[KZ] = deputy
+    ledger.change(Step(Verb.PROMOTE, "wco-1"), Step(Verb.DEMOTE, "cn-gacc-1"))
+    ledger.change(Step(Verb.LOST, "kz-kgd-1"), Step(Verb.LOST, "kz-kgd-2"), appointed(ledger.newcomer(KZ)))
+    ledger.decide(
+        "further_cosigners", f"witness pq {format_vkey(MlDsaCosigner.generate().verifier('pq'))}\nquorum pq\n".encode()
+    )
+    ledger.grow()
+    trust, first = ledger.trust(), Periods()
+    for terms, documents, holds in (
+        (replace(trust, authority=CN, majority=True), ledger.documents(), True),
+        (replace(trust, further=True), ledger.documents(), False),
+        (replace(first.first_day, majority=True), first.documents(), False),
+    ):
+        assert {report["holds"] for report in compared(node, tmp_path, under_trust(documents, terms))} == {holds}
+
+
+def test_no_changed_byte_and_no_cut_gives_a_valid_trust_file(node, tmp_path):
+    ledger, periods = three_periods()
+    case = under_trust(periods[0].documents, ledger.trust())[0]
+    places = random.Random(35).sample(range(13, len(case.policy)), 150)
+    cases = [replace(case, policy=data) for at in places for data in (flipped(case.policy, at), case.policy[:at])]
+    assert {tuple(report["checks"][0][:2]) for report in compared(node, tmp_path, cases)} == {("policy", "fails")}
