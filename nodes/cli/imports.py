@@ -26,6 +26,7 @@ from comity.ledger.statement import Statement
 from comity.ledger.whole_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
 from comity.nodes.cli import _import_run
 from comity.nodes.cli._code_tables import code_tables, tables_option
+from comity.nodes.cli._import_mapping import write_mapping
 from comity.nodes.cli._import_network import Gateway, Lodged, Network
 from comity.nodes.cli._import_report import show
 from comity.nodes.cli._import_run import ALREADY_LODGED, Job, Signing
@@ -67,6 +68,7 @@ class _Arguments:
     goods: tuple[Path, ...]
     mapping_path: Path | None
     sheet: str
+    mapping_out: Path | None
     documents: tuple[str, ...]
     attachments: tuple[Path, ...]
     amendment_reason: str
@@ -126,6 +128,12 @@ class _Arguments:
 @click.option("--mapping", "mapping_path", type=_path, help="Spreadsheets: a saved column mapping (TOML).")
 @click.option("--sheet", default="", metavar="NAME", help="Spreadsheets: the sheet to read.")
 @click.option(
+    "--write-mapping",
+    "mapping_out",
+    type=_path,
+    help="Spreadsheets: import nothing, and write a mapping to edit, with a line for each missing tariff code.",
+)
+@click.option(
     "--document",
     "documents",
     multiple=True,
@@ -176,6 +184,10 @@ def import_(**values: Any) -> None:
     """
     arguments = _Arguments(**values)
     _check_usage(arguments)
+    if arguments.mapping_out is not None:
+        read = ReadOptions(columns=_mapping(arguments.mapping_path), sheet=arguments.sheet)
+        write_mapping(arguments.goods or arguments.files, read, arguments.mapping_out)
+        return
     gateway = None if arguments.gateway is None else Gateway(arguments.gateway, arguments.iss, arguments.key)
     documents = {name: Path(path) for name, path in _pairs("--document", arguments.documents, str.rpartition).items()}
     options = _options(arguments, documents, gateway)
@@ -216,6 +228,8 @@ def _check_usage(arguments: _Arguments) -> None:
     for option, value in (("--ucr", arguments.ucr), ("--goods", arguments.goods), ("--attach", arguments.attachments)):
         if value and len(files) > 1:
             stop(f"{option} goes with one FILE", EXIT_MISUSE)
+    if arguments.mapping_out is not None and (signs or arguments.out is not None or arguments.as_json):
+        stop("--write-mapping imports nothing, so it does not go with --key, --out or --json", EXIT_MISUSE)
     if len({file.stem for file in files}) < len(files) and arguments.out is not None:
         stop("--out: two FILEs have the same name", EXIT_MISUSE)
 

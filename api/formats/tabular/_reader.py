@@ -25,6 +25,19 @@ _ZIP = b"PK\x03\x04"
 _OPEN_DOCUMENT = b"opendocument.spreadsheet"
 _WRITE_MAPPING = "`comity import --write-mapping` drafts one"
 _OUTSIDE = "outside the goods table"
+_DRAFT_START = """\
+# How to read this kind of spreadsheet. Edit it, then run: comity import FILE --mapping THIS_FILE
+# Remove the # of a line to use it. Units and currency apply only where the sheet names none."""
+_EXAMPLES = {
+    "currency": "USD",
+    "mass_unit": "kg",
+    "unit": "pcs",
+    "decimal": ",",
+    "encoding": "windows-1251",
+    "sheet": "Invoice",
+    "heading_row": 1,
+    "skip_rows": [],
+}
 
 
 def detect(file: InputFile) -> bool:
@@ -148,7 +161,8 @@ def _supply_codes(lines: list[Line], mapping: ColumnMapping, report: Report) -> 
     """Give items without a tariff code the one that the mapping has for their article or description."""
     advice = f"add it to the sheet, or to [codes] in a mapping ({_WRITE_MAPPING})"
     if not mapping.codes and not any("tariff_code" in line.values or "tariff_code" in line.row.cells for line in lines):
-        report.warn(f"no item has a tariff code: for each, {advice}")  # the check of required fields refuses the file
+        # Not a problem yet: a declaration that this list completes may have the codes.
+        report.note(f"the sheet has no tariff codes. For each item that needs one, {advice}")
         return
     for index, line in enumerate(lines):
         if "tariff_code" in line.values or "tariff_code" in line.row.cells:
@@ -181,33 +195,29 @@ def draft_mapping(file: InputFile, options: ReadOptions) -> str:
     mapping = parse_mapping(options.columns)
     sheets = _chosen(_sheets(file, mapping, Report()), options.sheet or mapping.sheet)
     tables = _tables(sheets, mapping)
-    lines = [_DRAFT_START.format(sheet=f"sheet = {_quoted(options.sheet)}\n" if options.sheet else "")]
+    settings = {**options.columns, **({"sheet": options.sheet} if options.sheet else {})}
+    lines = [_DRAFT_START]
+    for key, example in _EXAMPLES.items():
+        lines.append(f"{key} = {_quoted(settings[key])}" if key in settings else f"# {key} = {_quoted(example)}")
+    lines += ["", "# Each column by its heading or its letter. An empty text means: do not read it.", "[columns]"]
     for name in COLUMNS:
         table = next((each for each in tables if name in each.columns), None)
         # Several columns of descriptions, or of several sheets, are only combined while they are not named.
-        if table is not None and len(tables) == 1 and len(table.columns[name]) == 1:
+        if name in mapping.columns:
+            lines.append(f"{name} = {_quoted(mapping.columns[name])}")
+        elif table is not None and len(tables) == 1 and len(table.columns[name]) == 1:
             lines.append(f"{name} = {_quoted(_reference(table, table.columns[name][0]))}")
         else:
             choices = [each.label(at) for each in tables for at in (each.columns | each.ambiguous).get(name, ())]
             lines.append(f'# {name} = ""' + (f"  # found: {_quoted(', '.join(choices))}" if choices else ""))
     lines += ["", "# Tariff codes for items that have none in the sheet, by article or by description.", "[codes]"]
+    lines += [f"{_quoted(key)} = {_quoted(code)}" for key, code in settings.get("codes", {}).items() if code.strip()]
     if tables and "description" in tables[0].columns:
-        lines += _code_lines(tables[0], mapping)
+        lines += _missing_codes(tables[0], mapping)
+    for name in ("units", "countries"):
+        if entries := [f"{_quoted(key)} = {_quoted(text)}" for key, text in settings.get(name, {}).items()]:
+            lines += ["", f"[{name}]", *entries]
     return "\n".join(lines) + "\n"
-
-
-_DRAFT_START = """\
-# How to read this kind of spreadsheet. Edit it, then run: comity import FILE --mapping THIS_FILE
-# Remove the # of a line to use it. Units and currency apply only where the sheet names none.
-{sheet}# currency = "USD"
-# mass_unit = "kg"
-# unit = "pcs"
-# decimal = ","
-# heading_row = 1
-# skip_rows = []
-
-# Each column by its heading or its letter. An empty text means: do not read it.
-[columns]"""
 
 
 def _reference(table: Table, column: int) -> str:
@@ -224,17 +234,18 @@ def _reference(table: Table, column: int) -> str:
     return column_letters(column)
 
 
-def _code_lines(table: Table, mapping: ColumnMapping) -> Iterator[str]:
-    seen = set()
+def _missing_codes(table: Table, mapping: ColumnMapping) -> Iterator[str]:
+    seen = set(mapping.codes)
     for row in sort_rows(table, mapping):
         line = Line(row, table)
         key = line.text("article") or line.text("description")
-        if row.role is Role.ITEM and "tariff_code" not in row.cells and key and lookup_key(key) not in seen:
+        known = lookup_key(key) in seen or lookup_key(line.text("description")) in mapping.codes
+        if row.role is Role.ITEM and "tariff_code" not in row.cells and key and not known:
             seen.add(lookup_key(key))
             comment = f"  # {_quoted(line.text('description')[:60])}" if line.text("article") else ""
-            yield f"{_quoted(key)} = {_quoted(mapping.codes.get(lookup_key(key), ''))}{comment}"
+            yield f'{_quoted(key)} = ""{comment}'
 
 
-def _quoted(text: str) -> str:
-    """Write a TOML string. It is a JSON string, except that DEL must be escaped too."""
-    return re.sub("\x7f", r"\\u007f", json.dumps(text, ensure_ascii=False))
+def _quoted(value: object) -> str:
+    """Write a text, a number or a list in TOML. That is JSON, except that DEL must be escaped too."""
+    return re.sub("\x7f", r"\\u007f", json.dumps(value, ensure_ascii=False))

@@ -55,6 +55,14 @@ def test_a_drafted_mapping_still_fits_when_the_columns_move():
     assert read_cleanly(as_csv([row[::-1] for row in GOODS]), **mapping) == read_cleanly(as_xlsx(GOODS))
 
 
+def test_a_draft_keeps_the_given_mapping_and_adds_the_new_articles():
+    data = as_csv([["Article", "Goods", "Qty"], ["A-1", "Tea", 1], ["A-2", "Rice", 2], ["A-2", "Rice", 3]])
+    saved = {"unit": "bale", "skip_rows": [9], "codes": {"a-1": "090210", "Z": "100630"}, "units": {"bale": "XBL"}}
+    draft = tomllib.loads(draft_mapping(InputFile(data), ReadOptions(columns=saved)))
+    assert draft.pop("columns") == {"article": "Article", "description": "Goods", "quantity": "Qty"}
+    assert draft == saved | {"codes": saved["codes"] | {"A-2": ""}}
+
+
 def test_a_mapping_fills_only_the_codes_that_are_missing():
     name = 'Beef "A"\\\x7f\n[columns]'
     data = as_csv([HEADINGS, WHEAT, changed(changed(BEEF, "HS code", None), "Description", name)])

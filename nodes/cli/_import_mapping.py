@@ -1,0 +1,32 @@
+"""`comity import --write-mapping`: drafts the column mapping of a spreadsheet."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+
+import click
+
+from comity.api.formats import registry, tabular
+from comity.api.formats.errors import FormatError, MissingExtraError
+from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
+from comity.ledger.whole_files import PRIVATE_FILE_MODE
+from comity.nodes.cli.keys import write_together
+from comity.nodes.cli.offline import read_small_file
+from comity.nodes.cli.participant import stop
+from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+
+
+def write_mapping(paths: Sequence[Path], options: ReadOptions, out: Path) -> None:
+    if len(paths) != 1:
+        stop("--write-mapping goes with one spreadsheet", EXIT_MISUSE)
+    file = InputFile(read_small_file(paths[0], MAX_FILE_BYTES), paths[0].name)
+    try:
+        found = registry.detect(file)
+        if found is not tabular.FORMAT:
+            stop(f"{paths[0]}: --write-mapping: expected a spreadsheet, got {found.title}", EXIT_MISUSE)
+        text = tabular.draft_mapping(file, options)
+    except FormatError as error:
+        stop(f"{paths[0]}: {error}", EXIT_UNAVAILABLE if isinstance(error, MissingExtraError) else EXIT_DOES_NOT_HOLD)
+    write_together((out, text.encode(), PRIVATE_FILE_MODE))
+    click.echo(f"wrote {out}: edit it, then import {paths[0]} with --mapping {out}")
