@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import hashlib
-import json
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -20,6 +19,7 @@ from comity.api.wco.reading import XmlRefused
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.places import KeyPlace
 from comity.ledger.statement import Statement
+from comity.nodes.cli._import_json import json_bytes
 from comity.nodes.cli._import_network import Gateway, Lodged
 from comity.nodes.cli.keys import private_key
 from comity.nodes.cli.offline import STATEMENT_SUFFIX, read_small_file
@@ -192,14 +192,10 @@ def _unchanged(path: Path, sha256: bytes) -> Document:
 
 def output_files(job: Job) -> dict[str, bytes]:
     """Return what is written for a job, by the suffix of the file's name."""
-
-    def as_json(document: Any) -> bytes:
-        return (json.dumps(document, indent=2, ensure_ascii=False) + "\n").encode(errors="backslashreplace")
-
-    files = {REPORT_SUFFIX: as_json(job.report)}
+    files = {REPORT_SUFFIX: json_bytes(job.report)}
     # A payload that is only too large may fit once it is sealed.
     if job.result is not None and (job.result.ready or not job.result.fits):
-        files[PAYLOAD_SUFFIX] = as_json(job.report["payload"])
+        files[PAYLOAD_SUFFIX] = json_bytes(job.report["payload"])
     if job.statement is not None and job.lodgement is not None:
         files[STATEMENT_SUFFIX] = job.statement.raw
         if job.lodgement.openings:

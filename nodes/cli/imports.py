@@ -7,8 +7,8 @@ Only a payload that is ready is signed. Prices and personal details are never si
 
 from __future__ import annotations
 
+import gc
 import hashlib
-import json
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
@@ -26,6 +26,7 @@ from comity.ledger.statement import Statement
 from comity.ledger.whole_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
 from comity.nodes.cli import _import_run
 from comity.nodes.cli._code_tables import code_tables, tables_option
+from comity.nodes.cli._import_json import json_bytes
 from comity.nodes.cli._import_mapping import write_mapping
 from comity.nodes.cli._import_network import Gateway, Lodged, Network
 from comity.nodes.cli._import_report import show
@@ -43,6 +44,7 @@ PAYLOAD_SUFFIX = _import_run.PAYLOAD_SUFFIX
 REPORT_SUFFIX = _import_run.REPORT_SUFFIX
 GOODS_SUFFIX = _import_run.GOODS_SUFFIX
 _DETECT = "auto"
+_OBJECTS_BETWEEN_COLLECTIONS = 200_000
 
 _path = click.Path(path_type=Path, dir_okay=False)
 _folder = click.Path(path_type=Path, file_okay=False)
@@ -184,6 +186,7 @@ def import_(**values: Any) -> None:
     """
     arguments = _Arguments(**values)
     _check_usage(arguments)
+    _collect_garbage_rarely()
     if arguments.mapping_out is not None:
         read = ReadOptions(columns=_mapping(arguments.mapping_path), sheet=arguments.sheet)
         write_mapping(arguments.goods or arguments.files, read, arguments.mapping_out)
@@ -205,7 +208,7 @@ def import_(**values: Any) -> None:
     unanswered = gateway is not None and _submit(gateway, jobs, arguments.out)
     reports = [job.report for job in jobs]
     if arguments.as_json:
-        click.echo(json.dumps({"documents": reports}, indent=2, ensure_ascii=False))
+        click.echo(json_bytes({"documents": reports}).decode(), nl=False)
     else:
         for report in reports:
             show(report, arguments.full)
@@ -215,6 +218,13 @@ def import_(**values: Any) -> None:
         each["ready"] and each.get("state", "final") in ("committed", "final", ALREADY_LODGED) for each in reports
     )
     raise SystemExit(0 if good else EXIT_UNAVAILABLE if unanswered else EXIT_DOES_NOT_HOLD)
+
+
+def _collect_garbage_rarely() -> None:
+    """A large file makes many objects that all stay in use: searching them for garbage took an eighth of the time."""
+    usual = gc.get_threshold()
+    click.get_current_context().call_on_close(lambda: gc.set_threshold(*usual))
+    gc.set_threshold(_OBJECTS_BETWEEN_COLLECTIONS)
 
 
 def _check_usage(arguments: _Arguments) -> None:

@@ -79,6 +79,7 @@ class _TableReader:
         self._mark = mapping.decimal or decimal_mark(figures)
         self._sums = {name: ColumnSum(FIELDS[name]) for name in SUMMED}
         self._currencies: set[str] = set()
+        self._stated_units: dict[tuple[int, str, object], set[str]] = {}
         self._without_unit: set[str] = set()
         self._labelled_currency = self._find_currency_label()
         self._findings: dict[str, list[str]] = {}  # a warning, and the cells that it is about
@@ -213,8 +214,11 @@ class _TableReader:
 
     def _stated(self, cell: Cell, find: Callable[[str], set[str]]) -> set[str]:
         """Return the units or currencies that a cell's number format and its heading name."""
-        literals = " ".join("".join(found) for found in _FORMAT_LITERAL.findall(cell.number_format))
-        return (find(literals) if cell.kind is Kind.NUMBER else set()) | find(self._table.heading(cell.column))
+        key = (cell.column, cell.number_format if cell.kind is Kind.NUMBER else "", find)
+        if key not in self._stated_units:
+            literals = " ".join("".join(found) for found in _FORMAT_LITERAL.findall(key[1]))
+            self._stated_units[key] = find(literals) | find(self._table.heading(cell.column))
+        return self._stated_units[key]
 
     def _mass_unit(self, cell: Cell, written: str) -> str:
         if written and not words.as_mass_unit(written):
