@@ -362,7 +362,7 @@ def newest_contracts() -> dict[str, int]:
 
 def contracts_of(named: Sequence[str]) -> dict[str, int]:
     """The contracts of a new network, with `named` beside or instead: `phytosanitary:1`, or a name for its newest."""
-    contracts = newest_contracts()
+    contracts: dict[str, int] = {}
     for text in named:
         name, colon, version = text.partition(":")
         number = int(version) if version.isascii() and version.isdigit() else 0
@@ -370,8 +370,9 @@ def contracts_of(named: Sequence[str]) -> dict[str, int]:
         if key not in CONTRACTS:
             known = ", ".join(f"{other}:{number}" for other, number in CONTRACTS)
             raise ConfigError(f"contract: expected one of {known}, got {text}")
-        contracts[name] = key[1]
-    return contracts
+        if contracts.setdefault(name, key[1]) != key[1]:
+            raise ConfigError(f"contract: {name} is given twice: as version {contracts[name]} and {key[1]}")
+    return newest_contracts() | contracts
 
 
 def _check(root: Path, origin: str, authorities: Sequence[tuple[str, str]], validators: int, gateways: int) -> None:

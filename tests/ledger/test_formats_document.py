@@ -26,7 +26,7 @@ from comity.ledger.evidence.making import conflicting_heads
 from comity.ledger.state import stateproof, status_proof
 from comity.ledger.state.statemap import StateMap
 from comity.ledger.store.interface import MemoryStore
-from comity.ledger.tlog import attestation, entry, multiproof, note, policy, proof, receipt, tiles
+from comity.ledger.tlog import attestation, entry, multiproof, note, policy, proof, receipt, tiles, trust
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body
 from comity.ledger.tlog.cosignature import cosign, subtree_message
 from comity.ledger.tlog.entry import BlockRecord, Genesis, GenesisAuthority, GenesisValidator
@@ -231,6 +231,7 @@ def examples() -> dict[str, str]:
         ),
         "cosigned-ml-dsa": wrapped(subtree_message("kz-kgd-1", corridor.TIME_S, corridor.CHECKPOINT)),
         "policy": corridor.policy_text("kz").decode().rstrip("\n"),
+        "key-history": key_history(),
         "proof": proof.format_proof(corridor.PROOF).decode().rstrip("\n"),
         "tiles": "\n".join(
             [
@@ -248,6 +249,16 @@ def examples() -> dict[str, str]:
         "crossing-certificate": crossing_certificate(),
         "bundle": f'entries "a", "", "bc"\n{tiles.encode_entry_bundle([b"a", b"", b"bc"]).hex()}',
     }
+
+
+def key_history() -> str:
+    from tests.ledger.periods import Periods  # it builds on this module's genesis record
+
+    ledger = Periods()
+    ledger.replace_validators()
+    ledger.grow()
+    ledger.replace_log_keys()
+    return ledger.trust().history_note.decode().rstrip("\n")
 
 
 def test_the_statement_of_the_examples_is_one_that_the_contracts_take() -> None:
@@ -279,7 +290,7 @@ def test_every_limit_in_the_document_is_the_one_in_the_code() -> None:
             receipt,
             statement,
         ),
-        *(stateproof, status_proof, tiles),
+        *(stateproof, status_proof, tiles, trust),
     )
     listed = dict(_LIMIT.findall(DOCUMENT.read_text()))
     assert len(listed) > 25

@@ -157,7 +157,7 @@ def test_the_operators_pages_can_be_followed_command_by_command(
     assert done == [
         *("network", "status", "keys", "enrol", "sign", "submit", "proof", "verify", "identify", "storage"),
         *("evidence", "storage", "storage", "export", "audit", "mirror", "dwell"),
-        *("validator", "restore", *["membership"] * 14, "certificate"),
+        *("validator", "restore", *["membership"] * 11, "trust", "trust", "membership", "certificate"),
     ]
     # One was removed, as the page says; the others are there.
     ended = {process.poll() for process in processes} - {None}

@@ -1,0 +1,140 @@
+"""The commands `comity trust`, and a trust file as `--policy` of the offline commands."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import threading
+from dataclasses import replace
+from functools import partial
+from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from comity.ledger.tlog.trust import TrustFile
+from comity.nodes.cli import comity
+from tests.contracts import corridor as c
+from tests.ledger.periods import KZ, Periods, invented, three_periods
+
+
+def run(*arguments, status: int = 0) -> str:
+    result = CliRunner().invoke(comity, list(map(str, arguments)))
+    assert result.exit_code == status, (result.output, result.exception)
+    return result.output
+
+
+@pytest.fixture
+def archive(tmp_path: Path) -> Path:
+    return three_periods()[0].export(tmp_path / "archive")
+
+
+@pytest.fixture
+def trust(tmp_path: Path) -> Path:
+    (tmp_path / "genesis.cbor").write_bytes(three_periods()[0].book.genesis.encode())
+    run("trust", "create", "--genesis", tmp_path / "genesis.cbor", "--authority", KZ, "--out", tmp_path / "kz.trust")
+    return tmp_path / "kz.trust"
+
+
+def test_create_overwrites_nothing_and_names_the_authorities(trust, tmp_path):
+    genesis = ("trust", "create", "--genesis", tmp_path / "genesis.cbor")
+    assert trust.read_bytes() == three_periods()[0].first_day.encode()
+    assert "exists already" in run(*genesis, "--authority", KZ, "--out", trust, status=2)
+    assert "kz-kgd, cn-gacc" in run(*genesis, "--authority", "kz", "--out", tmp_path / "other", status=2)
+
+
+def test_an_update_says_what_is_new_once(trust, archive):
+    said = run("trust", "update", trust, "--from", archive)
+    assert ("membership change 4: promote" in said, "new log_key/cn-gacc" in said, "updated" in said) == (True,) * 3
+    assert trust.read_bytes() == three_periods()[0].trust_file()
+    assert json.loads(run("trust", "update", trust, "--from", archive, "--json"))["changed"] is False
+    assert "end of voters/2" in run("trust", "show", trust)
+
+
+@pytest.mark.parametrize("folder", ["archive", "log"], ids=["web server", "as a gateway"])
+def test_an_update_over_http(trust, archive, tmp_path, folder):
+    shutil.copytree(archive, tmp_path / "site" / folder)
+    with ThreadingHTTPServer(
+        ("127.0.0.1", 0), partial(SimpleHTTPRequestHandler, directory=tmp_path / "site")
+    ) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        url = f"http://127.0.0.1:{server.server_port}"
+        try:
+            assert "is no gateway or archive" in run("trust", "update", trust, "--from", f"{url}/none", status=3)
+            run("trust", "update", trust, "--from", f"{url}/archive/" if folder == "archive" else url)
+        finally:
+            server.shutdown()
+    assert trust.read_bytes() == three_periods()[0].trust_file()
+
+
+def test_a_failed_update_leaves_the_file_as_it_was(trust, archive):
+    ledger, periods = three_periods()
+    trust.write_bytes(before := periods[1].trust.encode())
+    for shown, says in (
+        (periods[0].trust.encode(), "trust_rollback"),
+        (periods[1].trust.encode(), "steps_withheld"),
+        (ledger.trust_file()[:-200], "bad_"),
+        (TrustFile(replace(ledger.book.genesis, time_ms=1), KZ).encode(), "other_network"),
+    ):
+        (archive / "trust").write_bytes(shown)
+        assert says in run("trust", "update", trust, "--from", archive, status=1)
+    (archive / "trust").unlink()
+    assert "earlier release" in run("trust", "update", trust, "--from", archive, status=3)
+    assert trust.read_bytes() == before
+
+
+def test_a_plain_policy_is_printed_for_other_tools_and_cannot_be_updated(trust, archive, tmp_path):
+    run("trust", "update", trust, "--from", archive)
+    plain = tmp_path / "kz.policy"
+    plain.write_text(run("trust", "show", trust, "--plain"))
+    run("audit", archive, "--policy", plain, "--jobs", 1, status=1)  # its log keys were never decided on this ledger
+    run("crossing", "make", archive, "--movement", c.MRN, "--policy", plain, "--out", tmp_path / "a.crossing")
+    assert "comity trust create" in run("trust", "update", plain, "--from", archive, status=2)
+
+
+def test_verify_against_an_archive_tells_a_backdated_file_from_a_real_one(trust, archive, tmp_path):
+    run("trust", "update", trust, "--from", archive)
+    real, forged = tmp_path / "real.crossing", tmp_path / "forged.crossing"
+    real.write_bytes(three_periods()[1][0].documents[-1].file)
+    forged.write_bytes(invented()[-1].file)
+    assert "retired keys" in run("verify", forged, "--policy", trust)
+    assert "is not part of the ledger" in run("verify", forged, "--policy", trust, "--against", archive, status=1)
+    assert "retired keys" not in run("verify", real, "--policy", trust, "--against", archive)
+    short = Periods().export(tmp_path / "short")
+    assert "does not have the first" in run("verify", real, "--policy", trust, "--against", short, status=3)
+
+
+def test_an_audit_takes_archives_of_every_period_and_continues_after_an_update(trust, tmp_path):
+    ledger, state = Periods(), tmp_path / "audit-state"
+    early, growing = ledger.export(tmp_path / "early"), ledger.export(tmp_path / "growing")
+    run("audit", growing, "--policy", trust, "--jobs", 1, "--save", state)
+    ledger.grow()
+    ledger.replace_validators()
+    ledger.grow()
+    ledger.export(growing)
+    assert "comity trust update" in run("audit", growing, "--policy", trust, "--jobs", 1, status=1)
+    run("trust", "update", trust, "--from", growing)
+    run("audit", growing, "--policy", trust, "--jobs", 1, "--since", state)
+    assert "beyond this archive" in run("audit", early, "--policy", trust, "--jobs", 1)
+    (growing / "trust").write_bytes(ledger.trust_file()[:-10])
+    run("audit", growing, "--policy", trust, "--jobs", 1, status=1)
+
+
+def test_an_audit_refuses_an_archive_that_retired_keys_continued_or_that_lacks_a_pin(trust, tmp_path):
+    real, continued, forked = Periods(), Periods(), Periods("kz/truck/other")
+    for ledger in (real, forked):
+        ledger.replace_validators()
+        ledger.grow()
+    continued.grow()
+    trust.write_bytes(real.trust_file())
+    for ledger, says in ((continued, "key_retired"), (forked, "lacks the checkpoint at which voters/2 ended")):
+        archive = ledger.export(tmp_path / says[:3])
+        assert says in run("audit", archive, "--policy", trust, "--jobs", 1, status=1)
+
+
+def test_a_certificate_of_retired_keys_is_printed(trust, archive, tmp_path):
+    run("trust", "update", trust, "--from", archive)
+    (tmp_path / "a.crossing").write_bytes(three_periods()[1][0].documents[-1].file)
+    run("crossing", "pdf", tmp_path / "a.crossing", "--policy", trust, "--language", "ru", "--out", tmp_path / "a.pdf")
+    assert (tmp_path / "a.pdf").read_bytes().startswith(b"%PDF")
