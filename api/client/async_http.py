@@ -203,6 +203,13 @@ class AsyncClient:
         """Every movement that the caller may see, page after page. Nobody can prove that none was left out."""
         return self._pages(lambda cursor: self._driver.page(state, carrier, cursor, page_items))
 
+    def declarations(
+        self, *, declarant: str = "", home: str = "", status: str = "", page_items: int = 100
+    ) -> AsyncIterator[dict[str, Any]]:
+        """List the declarations that the caller may see, the longest unchanged first."""
+        filters = {"declarant": declarant, "home": home, "status": status}
+        return self._pages(lambda cursor: self._driver.declarations_page(filters, cursor, page_items))
+
     def find(self, identifier: str, *, kind: str = "", page_items: int = 100) -> AsyncIterator[dict[str, Any]]:
         """Every declaration and movement that an identifier belongs to, newest first; its kind guessed if not said.
 

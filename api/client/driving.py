@@ -151,6 +151,10 @@ class Driver:
         query = {"state": state or None, "carrier": carrier or None, "cursor": cursor, "limit": page_items}
         return exchange.page_of("/v1/movements", "movements", query, self.retry, self._rng)
 
+    def declarations_page(self, filters: dict[str, str], cursor: str | None, page_items: int) -> Conversation[Page]:
+        query = {**{name: value or None for name, value in filters.items()}, "cursor": cursor, "limit": page_items}
+        return exchange.page_of("/v1/declarations", "declarations", query, self.retry, self._rng)
+
     def found_page(self, identifier: str, kind: str, cursor: str | None, page_items: int) -> Conversation[Page]:
         query = {kind or "q": identifier, "cursor": cursor, "limit": page_items}
         return exchange.page_of("/v1/lookup", "found", query, self.retry, self._rng)

@@ -423,7 +423,9 @@ class Pages:
 
 def _name_of(item: dict[str, Any]) -> str:
     """What an item of a list is called, however it has changed since."""
-    return next((str(item[name]) for name in ("id", "key", "mrn") if name in item), json.dumps(item, sort_keys=True))
+    return next(
+        (str(item[name]) for name in ("id", "key", "mrn", "ucr") if name in item), json.dumps(item, sort_keys=True)
+    )
 
 
 def octets(path: str, retry: Retry, rng: random.Random, *, authenticated: bool) -> Conversation[bytes]:

@@ -35,6 +35,7 @@ _COMMANDS: Final[dict[str, tuple[str, str, str]]] = {
     "crossing": ("comity.nodes.cli.crossing", "crossing", "Make and print the certificate of a crossing."),
     "demo": ("comity.nodes.cli.demo", "demo", "Run a whole corridor once: two authorities, trucks, a proof."),
     "disclosure": ("comity.nodes.cli.envelope", "disclosure", "Show single private fields to somebody else."),
+    "dismiss": ("comity.nodes.cli._dismiss", "dismiss", "End all open work of a suspended declarant."),
     "dwell": ("comity.nodes.cli.dwell", "dwell_command", "Show how long border crossings took, from an archive."),
     "document": ("comity.nodes.cli.documents", "document", "Attach, list and download sealed documents."),
     "enrol": ("comity.nodes.cli.participant", "enrol", "Enrol a participant's key on the ledger."),

@@ -17,6 +17,7 @@ from collections.abc import Callable, Mapping, Sequence
 from hashlib import sha256
 from typing import Any, Final
 
+from comity.contracts.declaration.v3.payloads import IMPORT_SCHEMAS
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.payloads import SCHEMAS
@@ -57,6 +58,8 @@ USUAL: Final = {
     "declaration.suspend_recognition": "partner officer",
     "declaration.resume_recognition": "partner officer",
     "declaration.withdraw_recognition": "partner officer",
+    "declaration.attach": "declarant",
+    **{f"declaration.{event}": "partner system" for event in IMPORT_SCHEMAS},
     "declaration": "home system",
     "escort.load": "weighbridge",
     "escort.seal": "gate",
@@ -251,8 +254,11 @@ class _ToldDeclaration(_Teller):
         if event.endswith(("recognise", "_recognition")):
             decided = recognition_of(self.scenario, self._version, reason["reason"])
             return {**decided, "number": numbers.get(self.partner.name, "")} if event == "recognise" else decided
+        if event in IMPORT_SCHEMAS:
+            return {"number": numbers.get(self.partner.name, ""), **(reason if event == "cancel_import" else {})}
         payloads: dict[str, dict[str, Any]] = {
             "lodge": self._lodging,
+            "attach": {"attachments": [photo(f"documents of {subject}")]},
             "accept": number,
             "accept_amendment": {} if self._numbered else number,
             "refuse_amendment": reason if self._numbered else {**reason, **number},

@@ -70,6 +70,8 @@ async def test_declarations_are_listed_by_status_recognition_and_side(running: R
         ({}, "kz/declarant/astyk", ["KZ26-1", "KZ26-3"]),
         ({"status": "lodged"}, "kz/declarant/astyk", []),
         ({}, "kz/truck/t-001", []),
+        ({"declarant": "kz/declarant/astyk"}, OFFICER, ["KZ26-1", "KZ26-3"]),
+        ({"declarant": "kz/declarant/other"}, "kz/declarant/astyk", []),
     ]
     for query, who, expected in cases:
         for limit in (1, 50):

@@ -117,6 +117,7 @@ async def list_declarations(
     ] = "oldest",
     cursor: Cursor = None,
     limit: Limit = None,
+    declarant: Annotated[str, Query(max_length=64, description="Only those that this participant lodged.")] = "",
 ) -> Response:
     limit = page_items(gateway, limit)
     if month is None and (heading or recognised is not None):
@@ -130,11 +131,19 @@ async def list_declarations(
         facets.append(() if known is None else (known,))
     else:
         name = DECLARATIONS
-        facets = [await viewers_of(gateway, caller)]
+        facets = [(declarant,) if declarant and caller.sees_all else await viewers_of(gateway, caller)]
         facets += [(each,) if each else () for each in (home, partner, status, recognition)]
-    filters = "\n".join((gateway.config.origin, caller.id, name, order, *map(str, facets)))
+    filters = "\n".join((gateway.config.origin, caller.id, name, order, declarant, *map(str, facets)))
     after = position_of(cursor, filters, gateway.cursors)
-    page = await listed_page(gateway, name, facets, after, limit, newest_first=order == "newest")
+    page = await listed_page(
+        gateway,
+        name,
+        facets,
+        after,
+        limit,
+        lambda record: declarant in ("", record.declarant),
+        newest_first=order == "newest",
+    )
     return list_response("declarations", page.views, page.next, filters, gateway.cursors)
 
 
