@@ -103,7 +103,7 @@ export const declaration = {
 };
 
 // `entry`: makes of a text the link to the entry that it comes from.
-const goodsTable = (items, entry) => table([t("field.hs"), t("field.description"), t("field.mass_g"), t("field.packages"), t("field.dangerous")], items.map((goods) => [[entry(goods.hs), (goods.tariff_codes ?? []).map(({ country, code, extension }) => make("div", { class: "faint" }, entry(`${country} ${fullCode(code, extension)}`)))], goods.description ? entry(goods.description) : hidden(), [goods.mass_g ? entry(mass(goods.mass_g)) : !goods.quantities && "—", goods.quantities && make("div", {}, entry(quantitiesOf(goods)))], goods.packages ? entry(goods.packages) : "—", goods.dangerous ? make("span", { class: "bad" }, entry(dangerWords(goods.dangerous))) : "—"]), { label: t("declaration.goods") });
+const goodsTable = (items, entry) => table([t("field.hs"), t("field.description"), t(items.some(({ quantities }) => quantities) ? "field.quantities" : "field.mass_g"), t("field.packages"), t("field.dangerous")], items.map((goods) => [[entry(goods.hs), (goods.tariff_codes ?? []).map(({ country, code, extension }) => make("div", { class: "faint" }, entry(`${country} ${fullCode(code, extension)}`)))], goods.description ? entry(goods.description) : hidden(), [goods.mass_g ? entry(mass(goods.mass_g)) : !goods.quantities && "—", goods.quantities && make("div", {}, entry(quantitiesOf(goods)))], goods.packages ? entry(goods.packages) : "—", goods.dangerous ? make("span", { class: "bad" }, entry(dangerWords(goods.dangerous))) : "—"]), { label: t("declaration.goods") });
 const hidden = () => make("span", { class: "faint" }, t("declaration.hidden"));
 
 // What somebody wants to have changed beside the goods, as it is and as it would be.

@@ -24,10 +24,10 @@ function goodsOf({ figures, figures_statement: statement }) {
 }
 
 function differenceRow({ field, kind, hs, unit, exported, imported }) {
-  const figure = (amount) => (amount === null ? "—" : quantity(amount, unit));
+  const figure = (amount) => (amount === null ? "—" : field === "value" ? decimal(amount) : quantity(amount, unit));
   // The next import declaration may make up for a shortfall, but not for an excess.
   const what = make("span", { class: ["excess", "not_exported"].includes(kind) ? "bad" : "" }, word("difference", kind));
-  return [hs || t("differences.whole"), [what, field === "value" && make("div", { class: "faint" }, `${t("field.value")}. ${t("field.amount")}`)], figure(exported), figure(imported)];
+  return [hs || t("differences.whole"), [what, field === "value" && make("div", { class: "faint" }, `${t("field.value")}, ${unit}. ${t("field.amount")}`)], figure(exported), figure(imported)];
 }
 
 export function importsOf({ imports = [], differences = [] }) {

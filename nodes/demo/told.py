@@ -258,7 +258,7 @@ class _ToldDeclaration(_Teller):
             return {"number": numbers.get(self.partner.name, ""), **(reason if event == "cancel_import" else {})}
         payloads: dict[str, dict[str, Any]] = {
             "lodge": self._lodging,
-            "attach": {"attachments": [photo(f"documents of {subject}")]},
+            "attach": {"attachments": [photo(f"document {len(self.steps)} of {subject}")]},
             "accept": number,
             "accept_amendment": {} if self._numbered else number,
             "refuse_amendment": reason if self._numbered else {**reason, **number},

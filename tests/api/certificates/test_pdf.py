@@ -29,6 +29,7 @@ from comity.ledger.tlog.proof import Proof, format_proof
 from tests.api.tales import key_of
 from tests.contracts import corridor as c
 from tests.contracts.crossings import CROSSED, DECLARED, POLICY, RealLedger, crossed, registrar_of
+from tests.contracts.declaration.v3.samples import import_figures, lodging, wheat
 from tests.ledger import corridor
 
 KAZAKH = "«Бақты Ағро Өңдеу» ЖШС"
@@ -357,3 +358,28 @@ def test_whoever_writes_every_character_there_is_does_not_make_the_names_of_othe
     book = RealLedger().send(("declaration.lodge", "kz/declarant/agro", c.UCR, lodge), *DECLARED[1:], *CROSSED)
     page = words(certificate_pdf(POLICY, book.certificate()))
     assert "[U+9F99][U+9F9F]" in page
+
+
+@pytest.mark.parametrize("listed", [False, True])
+def test_a_crossing_of_version_3_is_certified_with_its_import_and_without_a_net_mass(listed):
+    content = {**wheat(), "containers": [c.BOX], "gross_mass_g": c.MASS}
+    if listed:
+        content, _ = fold(c.UCR, content, bytes)
+    book = RealLedger(contracts={**RealLedger().genesis.contracts, "declaration": 3, "escort": 3})
+    book.time_ms = c.NUMBERS_MS
+    number = {"number": c.make_cn_number(7)}
+    book.send(
+        ("declaration.lodge", "kz/declarant/agro", c.UCR, lodging(content)),
+        *DECLARED[1:],
+        ("declaration.attach", "kz/declarant/agro", c.UCR, {"attachments": [bytes(32)]}),
+        ("declaration.declare_import", "cn-gacc/system", c.UCR, {**number, "figures": import_figures()}),
+        *CROSSED,
+        ("declaration.release_import", "cn-gacc/system", c.UCR, number),
+    )
+    report = check_certificate(POLICY, book.certificate())
+    assert report.holds
+    declaration = report.story.declarations[c.UCR]
+    assert (declaration.number, declaration.partner_number) == (c.make_kz_number(1), c.make_cn_number(1))
+    page = words(certificate_pdf(POLICY, book.certificate()))
+    assert "Import released" in page
+    assert ("HS 100199" if listed else "24.5 TNE") in page
