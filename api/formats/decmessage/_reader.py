@@ -32,6 +32,7 @@ _CERTIFICATES = {
 _UCR = re.compile(r"(?<![A-Za-z])UCR ?[:：] ?([A-Z0-9/-]{1,35})(?![A-Za-z0-9/-])[;；]? ?")
 # What programs write into an element that they do not fill.
 _PLACEHOLDER = re.compile(r"None|null|NULL|#+")
+_PLACEHOLDER_REASON = "a placeholder"
 _ZERO = "zero stands for no value"
 _AEO_COUNTRY = re.compile(r"(?:AEO)?([A-Z]{2})")
 
@@ -39,13 +40,11 @@ _AEO_COUNTRY = re.compile(r"(?:AEO)?([A-Z]{2})")
 def read(file: InputFile, options: ReadOptions, report: Report) -> model.Declaration:
     """Return what the file declares, and account for every value in the report."""
     root = xml.parse(file.data, report)
+    _drop_unfilled(root)
     message = only_message(root)
-    root.skip("part of the wrapper or signature of the transmission")
-    for element in message.values():
-        if _PLACEHOLDER.fullmatch(element.text):
-            element.skip("a placeholder")
-        else:
-            element.skip("the form of 2018 has no such element, or it belongs to one transmission or person")
+    if message is not root:
+        root.skip("part of the wrapper or signature of the transmission")
+    message.skip("the form of 2018 has no such element, or it belongs to one transmission or person")
     return _Reader(message, options, report).read()
 
 
@@ -58,20 +57,24 @@ def only_message(root: Element) -> Element:
     return messages[0]
 
 
-def _find(parent: Element, *names: str) -> Element:
-    """Return the first of these children that has a real value, or an empty element."""
-    for name in names:
-        element = parent.find(name)
-        if element.text and not _PLACEHOLDER.fullmatch(element.text):
-            return element
-    empty = Element(parent.report, names[0], parent.line)
-    empty.path = f"{parent.path}/{names[0]}"
-    return empty
+def _drop_unfilled(parent: Element) -> None:
+    """Remove the elements without a real value. Most of a form is unfilled, and its lists have blank rows."""
+    for child in parent.children:
+        if child.children:
+            _drop_unfilled(child)
+        elif child.text and _PLACEHOLDER.fullmatch(child.text):
+            child.skip(_PLACEHOLDER_REASON)
+    parent.children = [
+        child
+        for child in parent.children
+        if child.children or child.name == form.ROOT or (child.text and child.why != _PLACEHOLDER_REASON)
+    ]
 
 
-def _filled(parent: Element, path: str) -> list[Element]:
-    """Return the rows of a list, without the blank ones that forms contain."""
-    return [row for row in parent.find_all(path) if not all(_PLACEHOLDER.fullmatch(v.text) for v in row.values())]
+def _first(parent: Element, *names: str) -> Element:
+    """Return the first of these children that is there, or an empty element."""
+    found = [parent.find(name) for name in names]
+    return next(filter(None, found), found[0])
 
 
 def _positive(element: Element, to: str) -> Decimal | None:
@@ -99,14 +102,14 @@ class _Reader:
         self._read_references()
         self._read_parties()
         self._read_consignment()
-        for position, row in enumerate(_filled(self._message, "DecLists/DecList")):
+        for position, row in enumerate(self._message.find_all("DecLists/DecList")):
             self._declaration.items.append(self._item(row, position))
         self._complete_net_mass()
         self._read_documents()
         self._keep(self._head, (name for name in form.HEAD if name not in form.TRANSMISSION))
         self._keep(self._message.find("DecFreeTxt"), form.FREE_TEXT)
         for group, names in form.NATIONAL_LISTS.items():
-            for count, row in enumerate(_filled(self._message, f"{group}s/{group}"), 1):
+            for count, row in enumerate(self._message.find_all(f"{group}s/{group}"), 1):
                 self._keep(row, names, group=group, key=str(count))
         self._read_containers()
         return self._declaration
@@ -121,7 +124,7 @@ class _Reader:
         to = "national_fields" if item is None else f"items[{item}].national_fields"
         present = {child.name for child in parent.children if child.text}
         for name in filter(present.__contains__, names):
-            element = _find(parent, name)
+            element = parent.find(name)
             if not element.text or element.fate is not Fate.NOT_CARRIED or element.why == _ZERO:
                 continue
             if len(fields) >= MAX_NATIONAL_FIELDS or len(element.text) > MAX_DESCRIPTION_CHARS:
@@ -159,14 +162,14 @@ class _Reader:
     # The head.
 
     def _read_direction(self) -> None:
-        declaration, flag = self._declaration, _find(self._head, "IEFlag")
+        declaration, flag = self._declaration, self._head.find("IEFlag")
         text = flag.derive("direction", "I is an import, E an export").upper()
         declaration.direction = next((name for name, each in form.DIRECTIONS.items() if each.flag == text), "")
         if not declaration.direction:
             flag.fault("direction", f"expected I (import) or E (export), got {text[:20] or 'nothing'}")
             return
         self._direction = form.DIRECTIONS[declaration.direction]
-        abroad = _find(self._head, "TradeCountry")
+        abroad = self._head.find("TradeCountry")
         if declaration.direction == "import":
             declaration.dispatch_country = self._required_code(abroad, "dispatch_country", "cn-countries")
             declaration.destination_country = CHINA
@@ -176,19 +179,19 @@ class _Reader:
 
     def _read_references(self) -> None:
         declaration, head = self._declaration, self._head
-        number = _find(head, "EntryId")
+        number = head.find("EntryId")
         if number.take("number"):
             try:
                 declaration.number = as_written(parse_cn_number, number.text)
             except IdentifierError as error:
                 number.fault("number", str(error))
-        _find(head, "SeqNo").skip("the single window's own reference, not the customs number")
-        declaration.date = _find(head, "PDate").date("date")
-        declaration.procedure = _find(head, "TradeMode").take("procedure")
+        head.find("SeqNo").skip("the single window's own reference, not the customs number")
+        declaration.date = head.find("PDate").date("date")
+        declaration.procedure = head.find("TradeMode").take("procedure")
         for name, role in (("CustomMaster", "declaration"), ("IEPort", self._direction.office_role)):
-            if code := _find(head, name).take(f"offices[{len(declaration.offices)}]"):
+            if code := head.find(name).take(f"offices[{len(declaration.offices)}]"):
                 declaration.offices.append(model.Office(role, CHINA, code))
-        remarks = _find(head, "NoteS")
+        remarks = head.find("NoteS")
         if found := _UCR.search(remarks.text):
             declaration.ucr = found[1]
             if rest := remarks.take("ucr").replace(found[0], "", 1).strip():
@@ -197,7 +200,7 @@ class _Reader:
     def _read_parties(self) -> None:
         declaration, head, direction = self._declaration, self._head, self._direction
         domestic = self._chinese_party(direction.domestic_role, "Trade")
-        domestic.other_name = _find(head, "DomesticConsigneeEname").take(f"{direction.domestic_role}.other_name")
+        domestic.other_name = head.find("DomesticConsigneeEname").take(f"{direction.domestic_role}.other_name")
         setattr(declaration, direction.domestic_role, domestic)
         setattr(declaration, direction.overseas_role, self._overseas_party())
         for role, prefix in (("agent", "Agent"), ("owner", "Owner")):
@@ -207,20 +210,20 @@ class _Reader:
     def _chinese_party(self, to: str, prefix: str) -> model.Party:
         head = self._head
         return model.Party(
-            name=_find(head, f"{prefix}Name").take(f"{to}.name"),
-            business_number=_find(head, f"{prefix}CoScc", f"{prefix}CodeScc").take(f"{to}.business_number"),
-            customs_number=_find(head, f"{prefix}Code").take(f"{to}.customs_number"),
+            name=head.find(f"{prefix}Name").take(f"{to}.name"),
+            business_number=_first(head, f"{prefix}CoScc", f"{prefix}CodeScc").take(f"{to}.business_number"),
+            customs_number=head.find(f"{prefix}Code").take(f"{to}.customs_number"),
         )
 
     def _overseas_party(self) -> model.Party:
         head, to, prefix = self._head, self._direction.overseas_role, self._direction.overseas
         # The form has a Chinese name and an address for the overseas consignor only.
-        name = _find(head, f"{prefix}Ename", f"{prefix}Cname")
+        name = _first(head, f"{prefix}Ename", f"{prefix}Cname")
         party = model.Party(name=name.take(f"{to}.name"))
-        if (chinese := _find(head, f"{prefix}Cname")) is not name:
+        if (chinese := head.find(f"{prefix}Cname")) is not name:
             party.other_name = chinese.take(f"{to}.other_name")
-        party.address.street = _find(head, f"{prefix}Addr").take(f"{to}.address.street")
-        code = _find(head, f"{prefix}Code")
+        party.address.street = head.find(f"{prefix}Addr").take(f"{to}.address.street")
+        code = head.find(f"{prefix}Code")
         # The element is for AEO numbers, which begin with a country. Others write NO.
         if (found := _AEO_COUNTRY.match(code.text)) and any(map(str.isdigit, code.text)):
             party.aeo_number, party.aeo_country = code.take(f"{to}.aeo_number"), found[1]
@@ -229,27 +232,27 @@ class _Reader:
     def _read_consignment(self) -> None:
         declaration, head = self._declaration, self._head
         fields = declaration.national_fields
-        declaration.gross_mass_kg = _positive(_find(head, "GrossWet", "GrossWt"), "gross_mass_kg")
-        declaration.net_mass_kg = _positive(_find(head, "NetWt"), "net_mass_kg")
-        declaration.packages = _find(head, "PackNo").integer("packages")
-        declaration.trade_country = self._translate(_find(head, "TradeAreaCode"), "trade_country", "cn-countries")
-        declaration.incoterm = self._translate(_find(head, "TransMode"), "incoterm", "cn-delivery-terms")
-        mode = _find(head, "TrafMode")
+        declaration.gross_mass_kg = _positive(_first(head, "GrossWet", "GrossWt"), "gross_mass_kg")
+        declaration.net_mass_kg = _positive(head.find("NetWt"), "net_mass_kg")
+        declaration.packages = head.find("PackNo").integer("packages")
+        declaration.trade_country = self._translate(head.find("TradeAreaCode"), "trade_country", "cn-countries")
+        declaration.incoterm = self._translate(head.find("TransMode"), "incoterm", "cn-delivery-terms")
+        mode = head.find("TrafMode")
         declaration.transport_mode = self._translate_exactly(mode, "transport_mode", "cn-transport-modes", fields)
         # The old codes have one digit, and other meanings than the new ones with a leading zero.
-        packaging = _find(head, "WrapType")
+        packaging = head.find("WrapType")
         if len(packaging.text) == 1:
             declaration.package_kind = self._translate(packaging, "package_kind", "cn-old-package-kinds")
             fields[national_name(packaging.name)] = packaging.take("package_kind")
         else:
             declaration.package_kind = self._translate_exactly(packaging, "package_kind", "cn-package-kinds", fields)
-        if vehicle := _find(head, "TrafName").take("vehicles[0]"):
+        if vehicle := head.find("TrafName").take("vehicles[0]"):
             declaration.vehicles.append(model.Vehicle(vehicle))
         for name, prefix in form.CHARGES.items():
             setattr(declaration.valuation, name, self._charge(f"valuation.{name}", prefix))
 
     def _charge(self, to: str, prefix: str) -> model.Charge | None:
-        mark, rate, money = (_find(self._head, prefix + name) for name in ("Mark", "Rate", "Curr"))
+        mark, rate, money = (self._head.find(prefix + name) for name in ("Mark", "Rate", "Curr"))
         if not rate.text or rate.text.startswith("-"):  # the model has no deductions, so they stay national fields
             return None
         number = rate.decimal(to) if mark.text else _positive(rate, to)
@@ -274,36 +277,36 @@ class _Reader:
     def _item(self, row: Element, position: int) -> model.Item:
         to = f"items[{position}]"
         item = model.Item(
-            description=_find(row, "GName").take(f"{to}.description"),
-            specification=_find(row, "GModel").take(f"{to}.specification"),
+            description=row.find("GName").take(f"{to}.description"),
+            specification=row.find("GModel").take(f"{to}.specification"),
         )
         self._item_fields.append(item.national_fields)
         self._number_item(row, position)
         self._read_tariff_code(row, item, to)
         self._read_quantities(row, item, to)
         self._read_prices(row, item, to)
-        item.origin = self._translate(_find(row, self._direction.origin), f"{to}.origin", "cn-countries")
-        final = _find(row, self._direction.final_destination)
+        item.origin = self._translate(row.find(self._direction.origin), f"{to}.origin", "cn-countries")
+        final = row.find(self._direction.final_destination)
         country = self._tables.get("cn-countries").to_standard(final.text.upper())
         if country and country == self._declaration.destination_country:
             final.derive("destination_country", "the item's final destination is that of the declaration")
-        item.producer.registration = _find(row, "MnufctrRegNo").take(f"{to}.producer.registration")
-        item.producer.name = _find(row, "MnufctrRegName").take(f"{to}.producer.name")
-        if un_number := _find(row, "Uncode").take(f"{to}.dangerous"):
-            group = _find(row, "DangPackType")
+        item.producer.registration = row.find("MnufctrRegNo").take(f"{to}.producer.registration")
+        item.producer.name = row.find("MnufctrRegName").take(f"{to}.producer.name")
+        if un_number := row.find("Uncode").take(f"{to}.dangerous"):
+            group = row.find("DangPackType")
             packing_group = form.PACKING_GROUPS.get(group.text, "")
             if packing_group:
                 group.take(f"{to}.dangerous")
             item.dangerous = model.DangerousGoods(plainly(un_number).upper().removeprefix("UN"), "", packing_group)
-        for limit in _filled(row, f"{form.LIMITS}/DecGoodsLimit"):
-            _find(limit, "GoodsNo").derive("documents", "the item that the licence is listed under")
+        for limit in row.find_all(f"{form.LIMITS}/DecGoodsLimit"):
+            limit.find("GoodsNo").derive("documents", "the item that the licence is listed under")
             if number := self._coded_document(limit, "LicTypeCode", "LicenceNo", position + 1):
                 self._keep(limit, form.LIMIT, item=position, group=limit.name, key=number)
         self._keep(row, form.ITEM, item=position)
         return item
 
     def _number_item(self, row: Element, position: int) -> None:
-        element = _find(row, "GNo")
+        element = row.find("GNo")
         number = element.integer("items")
         number = position + 1 if number is None else number
         if self._positions.setdefault(number, position + 1) != position + 1:
@@ -313,7 +316,7 @@ class _Reader:
             self._report.note("the items are renumbered from 1, in the order of the file")
 
     def _read_tariff_code(self, row: Element, item: model.Item, to: str) -> None:
-        element, field = _find(row, "CodeTS"), f"{to}.tariff_codes.{CHINA}"
+        element, field = row.find("CodeTS"), f"{to}.tariff_codes.{CHINA}"
         if not element.take(field):
             return
         try:
@@ -322,8 +325,8 @@ class _Reader:
             element.fault(field, error.message)
             return
         if len(code) == 8:  # older programs have the last two digits in an element of their own
-            code += _find(row, "CodeS").take(field)
-        ciq = _find(row, "CiqCode")
+            code += row.find("CodeS").take(field)
+        ciq = row.find("CiqCode")
         extension = ciq.take(f"{to}.tariff_extensions.{CHINA}").removeprefix(code[:10])
         if code[10:] and extension and extension != code[10:]:
             ciq.fault(field, f"expected {code[10:]}, the last digits of CodeTS, got {extension[:20]}")
@@ -333,7 +336,7 @@ class _Reader:
 
     def _read_quantities(self, row: Element, item: model.Item, to: str) -> None:
         for kind, names in form.QUANTITIES.items():
-            amount, unit = (_find(row, name) for name in names)
+            amount, unit = (row.find(name) for name in names)
             field = f"{to}.quantities[{len(item.quantities)}]"
             if unit.text and not self._tables.get("cn-units").to_standard(unit.text):
                 self._report.warn(
@@ -354,11 +357,11 @@ class _Reader:
             item.net_mass_kg = mass.amount * _KILOGRAMS[mass.unit]
 
     def _read_prices(self, row: Element, item: model.Item, to: str) -> None:
-        total = _find(row, "DeclTotal").decimal(f"{to}.value")
-        price = _positive(_find(row, "DeclPrice"), f"{to}.valuation.unit_price")
+        total = row.find("DeclTotal").decimal(f"{to}.value")
+        price = _positive(row.find("DeclPrice"), f"{to}.valuation.unit_price")
         if total is None and price is None:
             return
-        money = _find(row, "TradeCurr")
+        money = row.find("TradeCurr")
         currency = self._required_code(money, f"{to}.value", "cn-currencies")
         if not money.text:
             money.fault(f"{to}.value", "expected the currency of the item's price, got nothing")
@@ -402,7 +405,7 @@ class _Reader:
 
     def _coded_document(self, row: Element, code_name: str, number_name: str, item: int = 0) -> str:
         """Add a licence or certificate, and return its number. Warn if the row lacks its code or its number."""
-        code, number = _find(row, code_name), _find(row, number_name)
+        code, number = row.find(code_name), row.find(number_name)
         if not code.text or not number.text:
             if code.text or number.text:
                 lacking = number_name if code.text else code_name
@@ -419,38 +422,38 @@ class _Reader:
             ("BillNo", model.Document(model.WAYBILL)),
             ("LicenseNo", model.Document(form.LICENCE_KIND, certificate="permit")),
         ):
-            if (number := _find(self._head, name)).text:
+            if (number := self._head.find(name)).text:
                 self._add_document(number, document)
-        for row in _filled(self._message, "DecLicenseDocus/LicenseDocu"):
+        for row in self._message.find_all("DecLicenseDocus/LicenseDocu"):
             self._coded_document(row, "DocuCode", "CertCode")
-        for row in _filled(self._message, "EcoRelation"):
+        for row in self._message.find_all("EcoRelation"):
             self._read_origin_link(row)
-        for row in _filled(self._message, "EdocRealation"):
-            if name := _find(row, "EdocCopId", "EdocID").text:
+        for row in self._message.find_all("EdocRealation"):
+            if name := _first(row, "EdocCopId", "EdocID").text:
                 self._report.drop_document(name[:100], "its file is not in the message: attach it with --document")
             row.skip("describes a file that was uploaded to the single window")
 
     def _read_origin_link(self, row: Element) -> None:
         """Read the link between an item and a line of a certificate of origin."""
-        number = _find(row, "EcoCertNo")
+        number = row.find("EcoCertNo")
         if not number.text:
             self._report.drop_document("a certificate of origin", f"{row.path} has no EcoCertNo")
             return
         document = model.Document(model.CERTIFICATE_OF_ORIGIN, certificate="origin")
-        for position in self._item_positions(_find(row, "DecGNo"), "documents") or [0]:
+        for position in self._item_positions(row.find("DecGNo"), "documents") or [0]:
             self._add_document(number, document, position)
             self._keep(row, form.ORIGIN_LINK, item=position - 1 if position else None, group=row.name, key=number.text)
 
     def _read_containers(self) -> None:
         declaration = self._declaration
-        for row in _filled(self._message, "DecContainers/Container"):
+        for row in self._message.find_all("DecContainers/Container"):
             to = f"containers[{len(declaration.containers)}]"
-            number = plainly(_find(row, "ContainerId").take(to)).upper().replace("-", "")
+            number = plainly(row.find("ContainerId").take(to)).upper().replace("-", "")
             if not number:
                 continue
             if number not in declaration.containers:
                 declaration.containers.append(number)
-            for position in self._item_positions(_find(row, "GoodsNo"), to):
+            for position in self._item_positions(row.find("GoodsNo"), to):
                 if number not in declaration.items[position - 1].containers:
                     declaration.items[position - 1].containers.append(number)
             self._keep(row, form.CONTAINER, group=row.name, key=number)
