@@ -77,7 +77,9 @@ def read_input(file: InputFile, options: ReadOptions) -> list[DeclarationFile | 
     references = message_references(file) if found is decmessage.FORMAT else frozenset()
     warnings: tuple[str, ...] = ()
     if len(figures["goods"]) < len(declaration.items):
-        warnings = (f"its {len(declaration.items)} items are recorded as {len(figures['goods'])} totals by code",)
+        warnings += (f"its {len(declaration.items)} items are recorded as {len(figures['goods'])} totals by code",)
+    if any("/GoodsReleaseIdDetails/" in value.path for value in report.values):
+        warnings += ("the release number in the file decides nothing: record a release with `comity inbound release`",)
     return [DeclarationFile(file.name, figures, declaration.number, declaration.ucr, references, warnings)]
 
 

@@ -126,6 +126,14 @@ def test_a_draft_without_references_takes_the_only_number_among_the_receipts():
         groups(draft, receipt("L"), receipt("L", number=OTHER_NUMBER))
 
 
+def test_a_kazakh_import_is_read_and_its_release_number_is_not_taken_for_a_decision():
+    mark = "<cacdo:GoodsReleaseIdDetails><csdo:EventDate>2026-11-18</csdo:EventDate></cacdo:GoodsReleaseIdDetails>"
+    data = example("wheat-r055.xml", (">ЭК<", ">ИМ<"), ("</gd:GoodsDeclaration>", f"{mark}</gd:GoodsDeclaration>"))
+    (step,) = plan(groups(data, number="57301/181126/0000018")[0], None)
+    assert (step.event, step.payload["figures"]["goods"][0]["hs"]) == ("declare_import", "1001990000")
+    assert "record a release with `comity inbound release`" in step.detail
+
+
 @pytest.mark.parametrize(
     ("data", "message"),
     [
