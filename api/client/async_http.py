@@ -184,10 +184,14 @@ class AsyncClient:
         path = f"/v1/declarations/{exchange.segment(ucr)}/notifications"
         return await self._run(self._driver.octets(path, authenticated=True))
 
+    async def draft(self, ucr: str, format_name: str, *, version: str = "") -> dict[str, Any]:
+        """Return a country's draft of a declaration, such as `eaeu-r055`, and the fields still to supply."""
+        return await self._run(self._driver.draft(ucr, format_name, version))
+
     async def import_declaration(
         self, document: bytes, *, home: str = "", partner: str = "", carrier: str = "", ucr: str = ""
     ) -> dict[str, Any]:
-        """A declaration in WCO Data Model XML as a payload to sign, with what became of every element."""
+        """Turn a national declaration, WCO XML or a goods list into a payload to sign, with a report."""
         query = {"home": home, "partner": partner, "carrier": carrier, "ucr": ucr}
         return await self._run(self._driver.import_declaration(document, query))
 

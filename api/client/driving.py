@@ -12,6 +12,7 @@ import random
 import time
 from collections.abc import Callable, Sequence
 from typing import Any
+from urllib.parse import urlencode
 
 from comity.api.attachments.documents import Document
 from comity.api.client import _documents, exchange
@@ -158,6 +159,10 @@ class Driver:
     def found_page(self, identifier: str, kind: str, cursor: str | None, page_items: int) -> Conversation[Page]:
         query = {kind or "q": identifier, "cursor": cursor, "limit": page_items}
         return exchange.page_of("/v1/lookup", "found", query, self.retry, self._rng)
+
+    def draft(self, ucr: str, format_name: str, version: str) -> Conversation[dict[str, Any]]:
+        query = urlencode({"format": format_name, "version": version})
+        return self.document(f"/v1/declarations/{exchange.segment(ucr)}/draft?{query}", authenticated=True)
 
     def import_declaration(self, raw: bytes, query: dict[str, str]) -> Conversation[dict[str, Any]]:
         return exchange.import_declaration(raw, query, self.retry, self._rng)

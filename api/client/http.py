@@ -236,10 +236,14 @@ class Client:
         path = f"/v1/declarations/{exchange.segment(ucr)}/notifications"
         return self._run(self._driver.octets(path, authenticated=True))
 
+    def draft(self, ucr: str, format_name: str, *, version: str = "") -> dict[str, Any]:
+        """Return a country's draft of a declaration, such as `eaeu-r055`, and the fields still to supply."""
+        return self._run(self._driver.draft(ucr, format_name, version))
+
     def import_declaration(
         self, document: bytes, *, home: str = "", partner: str = "", carrier: str = "", ucr: str = ""
     ) -> dict[str, Any]:
-        """A declaration in WCO Data Model XML as a payload to sign, with what became of every element."""
+        """Turn a national declaration, WCO XML or a goods list into a payload to sign, with a report."""
         query = {"home": home, "partner": partner, "carrier": carrier, "ucr": ucr}
         return self._run(self._driver.import_declaration(document, query))
 

@@ -3,6 +3,9 @@
 To add a format, add a folder whose `__init__.py` defines `FORMAT`, an `interface.Format`. `registry` finds it there.
 Importing such a folder must not import lxml or openpyxl: WCO XML is imported without the extra `formats`.
 
+    importing   a file to a payload and a report; `lodging` seals it; `ucr` derives its subject
+    exporting   a content on the ledger to a national draft
+    content     the model to and from the contract's content
     model       the declaration that every format reads into and writes from
     interface   what a format provides, and what it is given
     report      what became of each value of a file

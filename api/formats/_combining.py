@@ -50,6 +50,7 @@ def _merge_item(item: Item, other: Item, path: str, overruled: list[str], list_r
     if item.hs6 and other.hs6 and item.hs6 != other.hs6:
         message = f"expected {item.hs6}, as at this position in the first file, got {other.hs6}"
         list_report.problem(f"{message}: put the items into the same order", f"{path}.hs")
+        return
     skip = ("hs",) if item.hs6 else ()
     if skip and other.hs not in ("", item.hs, *item.tariff_codes.values()):
         overruled.append(f"{path}.hs")

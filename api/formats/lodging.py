@@ -78,10 +78,12 @@ def differences(ours: Mapping[str, Any], lodged: Mapping[str, Any]) -> list[str]
     Fields that are sealed in the lodged content cannot be compared, and files are sealed anew each time.
     """
     sealed = {each["name"] for each in lodged.get("commitments", ())}
-    ignored = {"commitments", "envelope_sha256", "attachments", "original", "goods", "documents"} | sealed
+    ignored = {"commitments", "envelope_sha256", "attachments", "original", "goods", "documents", "offices"} | sealed
     found = [name for name in sorted({*ours, *lodged} - ignored) if ours.get(name) != lodged.get(name)]
     if len({content.get("original", {}).get("number") for content in (ours, lodged)} - {None}) > 1:
         found.append("number")
+    if _border_offices(ours) != _border_offices(lodged):
+        found.append("offices")
     if _references(ours) != _references(lodged) and "documents/0" not in sealed:
         found.append("documents")
     if len(ours["goods"]) != len(lodged["goods"]):
@@ -90,6 +92,11 @@ def differences(ours: Mapping[str, Any], lodged: Mapping[str, Any]) -> list[str]
         names = (name for name in sorted({*item, *other}) if item.get(name) != other.get(name))
         found += [path for name in names if (path := f"goods/{index}/{name}") not in sealed]
     return found
+
+
+def _border_offices(content: Mapping[str, Any]) -> list[Any]:
+    """Leave out the office of declaration: a file gets it with its number, on registration."""
+    return [office for office in content.get("offices", ()) if office["role"] != "declaration"]
 
 
 def _references(content: Mapping[str, Any]) -> list[tuple[str, str]]:

@@ -68,7 +68,7 @@ def detect(file: InputFile) -> Format:
     known += [what for start, what in _UNSUPPORTED_BYTES.items() if file.data.startswith(start)]
     if known:
         found, advice = known[0]
-        raise FormatError("unsupported_format", f"cannot be imported: {advice} ({expected})", found=found)
+        raise FormatError("unsupported_format", f"expected a goods declaration or a goods list: {advice}", found=found)
     if file.xml_outline:
         namespace, name = file.xml_outline[0]
         found = f"XML with the root {name:.60}" + (f" in {namespace:.120}" if namespace else "")

@@ -53,4 +53,6 @@ def _problem(problem: dict[str, Any], document_format: str) -> str:
         advice = f"; give {_OPTION_OF_FIELD[field]}"
     elif document_format != "wco" and not where and field != "items" and ", got none" in problem["message"]:
         advice = f"; give --set '{field}=...'"
+    elif document_format != "wco" and "containers[" in field:
+        advice = f"; correct or clear the list with --set '{field.rpartition('[')[0]}=...'"
     return f"  problem: {where}{f'{field}: ' if field else ''}{problem['message']}{advice}"

@@ -104,8 +104,15 @@ def skip_if_lodged(job: Job, earlier: dict[str, Lodged], gateway: Gateway | None
     subjects = (result.subject, *result.earlier_subjects)
     lodged = next((earlier[ucr] for ucr in subjects if ucr in earlier), None)
     lodged = lodged or (gateway.find_lodged(subjects) if gateway is not None else None)
+    if (
+        lodged is not None
+        and result.number
+        and lodged.content.get("original", {}).get("number") not in (None, result.number)
+    ):
+        # Two customs numbers are two declarations, however alike. Only a given UCR can then be a conflict.
+        lodged = lodged if lodged.ucr == result.subject else None
     if lodged is None:
-        earlier[result.subject] = Lodged(result.subject, result.payload["content"])
+        earlier.update(dict.fromkeys(subjects, Lodged(result.subject, result.payload["content"])))
         return False
     job.report["subject"] = lodged.ucr
     if different := differences(result.payload["content"], lodged.content):

@@ -13,6 +13,10 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+from comity.api.formats.errors import FormatError
+from comity.api.formats.exporting import export_draft, format_names
+from comity.api.formats.importing import ImportOptions, import_file
+from comity.api.formats.interface import InputFile, WriteOptions
 from comity.api.problems import Problem
 from comity.api.tokens import parse_token
 from comity.api.wco.importing import Given, import_declaration
@@ -101,6 +105,17 @@ def _wco_seeds() -> Iterator[bytes]:
     yield (ROOT / "docs" / "examples" / "wheat.xml").read_bytes()
 
 
+def _r055_seeds() -> Iterator[bytes]:
+    yield (ROOT / "docs" / "examples" / "wheat-r055.xml").read_bytes()
+
+
+def _import_and_export(data: bytes) -> None:
+    """Whatever imports as ready can be written in every national format."""
+    result = import_file(InputFile(data), ImportOptions(home="kz-kgd", partner="cn-gacc"))
+    for name in format_names() if result.ready and "content" in result.payload else ():
+        export_draft(name, result.subject, result.payload["content"], WriteOptions())
+
+
 def _token_seeds() -> Iterator[bytes]:
     claims = {"iss": "kz/truck/t-001", "aud": "a", "iat": 1, "exp": 2}
     parts = (json.dumps({"alg": "EdDSA", "kid": "00" * 32}).encode(), json.dumps(claims).encode(), bytes(64))
@@ -160,5 +175,6 @@ TARGETS: tuple[Target, ...] = (
     Target("promise", _with_seed(Promise(9, 7, bytes(32), 1).encode()), Promise.decode, (UnknownDurableState,), 512),
     Target("token", _token_seeds, lambda data: parse_token(data.decode("latin-1")), (Problem,), 2048),
     Target("by-hand", _written_seeds, _written, (), 4096),
+    Target("r055", _r055_seeds, _import_and_export, (FormatError,), 32 * 1024),
     Target("wco", _wco_seeds, lambda data: import_declaration(data, Given()), (XmlRefused,), 32 * 1024),
 )

@@ -384,10 +384,22 @@ async def post_import(
         result = await _import(gateway, raw, options)
         if result.number and not ucr and (not result.subject or result.earlier_subjects):
             found = await _ucr_of_number(gateway, caller, result.number)
+            found = found or await _lodged_before_registration(gateway, caller, result.earlier_subjects)
             if found and found != result.subject:
                 result = await _import(gateway, raw, replace(options, ucr=found))
         report = await asyncio.to_thread(result.as_dict)
     return json_response(report, 200, NO_STORE)
+
+
+async def _lodged_before_registration(gateway: Gateway, caller: Principal, subjects: Sequence[str]) -> str:
+    """Return the UCR under which this declaration was lodged from a file without a number, if the caller may see it."""
+    for ucr in subjects:
+        raw = (await gateway.pool.records([declaration_key(ucr)])).get(declaration_key(ucr))
+        if raw is not None and await gateway.access.may_see_declaration(caller, ucr):
+            record: Declaration = read_record("declaration", raw)[1]
+            if not record.number:  # otherwise it was accepted under another number
+                return ucr
+    return ""
 
 
 async def _contract_version(gateway: Gateway) -> int | None:

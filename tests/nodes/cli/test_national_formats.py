@@ -1,0 +1,95 @@
+"""`comity import` and `comity export` with national formats, offline."""
+
+import json
+
+import pytest
+
+from comity.api.attachments.documents import open_document
+from comity.api.attachments.envelope import EnvelopePrivateKey
+from comity.ledger.algorithms import EDDSA, PrivateKey
+from comity.ledger.statement import parse_statement
+from tests.api.formats.support import EXAMPLE_UCR, GOODS_CSV, NUMBER, wheat
+from tests.nodes.test_cli import run, run_light
+
+SIDES = ("--home", "kz-kgd", "--partner", "cn-gacc")
+SIGN = (*SIDES, "--key", "declarant.pem", "--as", "kz/declarant/agro", "--out", "out")
+SEAL = ("--seal-to", "kz-kgd=kz.pub", "--seal-to", "cn-gacc=cn.pub")
+KEYS = {name: EnvelopePrivateKey.generate() for name in ("kz", "cn")}
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "wheat.xml").write_bytes(wheat())
+    (tmp_path / "invoice.pdf").write_bytes(b"%PDF-1.7 an invoice")
+    (tmp_path / "declarant.pem").write_bytes(PrivateKey.generate(EDDSA).to_pem())
+    for name, key in KEYS.items():
+        (tmp_path / f"{name}.pub").write_bytes(key.public_pem())
+    return tmp_path
+
+
+def test_the_statement_is_sealed_and_the_original_and_invoice_travel_with_it(folder):
+    result = run("import", "wheat.xml", *SIGN, *SEAL, "--document", "INV-412=invoice.pdf")
+    assert result.exit_code == 0, result.output
+    assert "attached: wheat.xml, invoice.pdf" in result.stdout
+    content = parse_statement((folder / "out/wheat.cose").read_bytes()).payload["content"]
+    assert not content.keys() & {"consignor", "consignee", "value", "parties", "vehicles"}
+    files = [open_document(path.read_bytes(), [KEYS["cn"]]).data for path in sorted(folder.glob("out/*.document"))]
+    assert files == [wheat(), b"%PDF-1.7 an invoice"]
+    assert (folder / "out/wheat.envelope").exists() and (folder / "out/wheat.openings").exists()
+
+
+@pytest.mark.parametrize(
+    ("options", "words"),
+    [
+        ((), "give the authorities' keys to seal them"),
+        (SEAL[:2], "expected an envelope key of cn-gacc"),
+        (("--open", "--attach", "invoice.pdf"), "--attach needs the authorities' keys"),
+        ((*SEAL, "--set", "colour=red"), "cannot set colour"),
+        ((*SEAL, "--set", "consignor.name"), "expected FIELD=VALUE"),
+    ],
+)
+def test_misuse_signs_and_writes_nothing(folder, options, words):
+    result = run("import", "wheat.xml", *SIGN, *options)
+    assert (result.exit_code, words in result.output, (folder / "out").exists()) == (2, True, False), result.output
+
+
+def test_signing_openly_without_keys_warns_that_the_original_stays_behind():
+    result = run("import", "wheat.xml", *SIGN, "--open")
+    assert result.exit_code == 0
+    assert result.stdout.splitlines()[1].startswith("  WARNING: no file is attached")
+
+
+def test_copies_in_one_run_are_signed_once_but_another_customs_number_is_another_declaration(folder):
+    (folder / "registered.xml").write_bytes(wheat(NUMBER))
+    (folder / "next.xml").write_bytes(wheat(NUMBER, ("0001234", "0001235")))
+    result = run("import", "registered.xml", "wheat.xml", "next.xml", *SIGN, *SEAL, "--json")
+    assert [each.get("state") for each in json.loads(result.stdout)["documents"]] == [None, "already_lodged", None]
+    assert (result.exit_code, len(list(folder.glob("out/*.cose")))) == (0, 2)
+
+
+def test_a_goods_list_names_the_options_that_complete_it(folder):
+    (folder / "goods.csv").write_text(GOODS_CSV, encoding="utf-8")
+    result = run("import", "goods.csv", *SIDES)
+    assert (result.exit_code, "give --set 'consignor.name=...'" in result.stdout) == (1, True)
+    assert run("import", "wheat.xml", "--goods", "goods.csv", *SIDES).exit_code == 0
+    wrong = run("import", "wheat.xml", "--goods", "invoice.pdf", *SIDES)
+    assert (wrong.exit_code, "REFUSED: invoice.pdf: PDF" in wrong.stdout) == (1, True)
+
+
+def test_the_light_install_says_which_extra_is_missing(folder):
+    result = run_light("import", folder / "wheat.xml", *SIDES)
+    assert (result.returncode, "comity[formats]" in result.stderr) == (3, True), result.stderr
+
+
+@pytest.mark.parametrize(
+    ("options", "words"),
+    [
+        ((), "goes with --declaration"),
+        (("--declaration", EXAMPLE_UCR), "give either --gateway"),
+        (("--declaration", EXAMPLE_UCR, "--format-version", "1.1.0"), "expected version 1.2.0 or 1.0.0"),
+    ],
+)
+def test_export_says_what_a_draft_needs(options, words):
+    result = run("export", "--format", "eaeu-r055", *options)
+    assert (result.exit_code, words in result.output) == (2, True), result.output
