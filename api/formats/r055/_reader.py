@@ -107,6 +107,7 @@ class _Reader:
     def __init__(self, root: Element, options: ReadOptions, report: Report) -> None:
         self._root = root
         self._shipment = root.find("GDGoodsShipmentDetails")
+        self._common_origin = self._shipment.find("OriginCountryDetails")
         self._tables = options.tables
         self._report = report
         self._declaration = Declaration()
@@ -229,7 +230,7 @@ class _Reader:
         ordinal = element.find("ConsignmentItemOrdinal")
         if ordinal.derive(to, "the position of the item").lstrip("0") not in ("", str(index + 1)):
             self._report.note("the items are renumbered from 1, in the order of the file")
-        origin = element.find("OriginCountryDetails") or self._shipment.find("OriginCountryDetails")
+        origin = element.find("OriginCountryDetails") or self._common_origin
         item = Item(
             description=_text(element.find_all("GoodsDescriptionText"), f"{to}.description"),
             specification=_text(element.find_all("GoodsItemGroupDetails/GoodsDescriptionText"), f"{to}.specification"),

@@ -17,6 +17,7 @@ from comity.api.formats.model import Declaration, Document, Item, Money, Party, 
 from comity.api.formats.r055 import _schema as schema
 from comity.api.formats.r055._tree import Node, Tree, fits
 
+MAX_DOCUMENT_REFERENCES = 30_000
 _MAX_DESCRIPTION_LINES = 4
 _MAX_ADDITIONAL_QUANTITIES = 3
 _NUMBER = re.compile(r"(\d{5}|\d{8})/(\d\d)(\d\d)(\d\d)/(\w{5,7})", re.ASCII)
@@ -37,10 +38,7 @@ class _Writer:
         self._direction = self._draft_direction()
         self._notes: dict[str, None] = {}
         self._item_containers = {number for item in declaration.items for number in item.containers}
-        self._documents: dict[int, list[Document]] = defaultdict(list)
-        for document in declaration.documents:
-            for number in document.items or range(1, len(declaration.items) + 1):
-                self._documents[number].append(document)
+        self._documents = self._documents_by_item()
 
     def write(self) -> Draft:
         declaration, root = self._declaration, self._tree.root
@@ -63,6 +61,19 @@ class _Writer:
         root.missing("SignatoryPersonV2Details", "the person who signs the declaration")
         self._note_omissions()
         return Draft(self._tree.to_bytes(), tuple(self._tree.missing), tuple(self._notes))
+
+    def _documents_by_item(self) -> dict[int, list[Document]]:
+        """R.055 repeats a document under each item that it covers, which could make a draft of gigabytes."""
+        documents, every_item = self._declaration.documents, range(1, len(self._declaration.items) + 1)
+        repeat = sum(len(each.items or every_item) for each in documents) <= MAX_DOCUMENT_REFERENCES
+        if not repeat:
+            what = "each document under all items that it covers: there are too many, so it is under its first item only"
+            self._tree.root.missing("GDGoodsShipmentDetails/GDGoodsItemDetails/PresentedDocDetails", what)
+        by_item: dict[int, list[Document]] = defaultdict(list)
+        for document in documents:
+            for number in (document.items or every_item)[: None if repeat else 1]:
+                by_item[number].append(document)
+        return by_item
 
     def _draft_direction(self) -> str:
         declaration = self._declaration

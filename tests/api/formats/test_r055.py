@@ -198,3 +198,12 @@ def test_long_texts_are_split_into_lines_and_joined_again(lengths):
         lines = split_lines(text, most)
         assert max(map(len, lines)) <= 250
         assert join_lines(lines) == text
+
+
+def test_a_draft_does_not_repeat_thousands_of_documents_under_every_item():
+    content = chinese_export()
+    content["goods"] *= 100
+    content["documents"] = [{"kind": "invoice", "number": str(number)} for number in range(400)]
+    draft = draft_of(content)
+    assert len(texts(draft, "DocId")) == 400
+    assert "under its first item only" in draft.missing[0].what

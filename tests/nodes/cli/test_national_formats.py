@@ -36,7 +36,8 @@ def test_the_statement_is_sealed_and_the_original_and_invoice_travel_with_it(fol
     assert not content.keys() & {"consignor", "consignee", "value", "parties", "vehicles"}
     files = [open_document(path.read_bytes(), [KEYS["cn"]]).data for path in sorted(folder.glob("out/*.document"))]
     assert files == [wheat(), b"%PDF-1.7 an invoice"]
-    assert (folder / "out/wheat.envelope").exists() and (folder / "out/wheat.openings").exists()
+    assert (folder / "out/wheat.envelope").exists()
+    assert (folder / "out/wheat.openings").exists()
 
 
 @pytest.mark.parametrize(
