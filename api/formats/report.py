@@ -59,7 +59,7 @@ class Value:
         self.path = path
         self.line = line
         # Editors indent and wrap text, and macOS decomposes letters. Neither may change the declaration.
-        self.text = unicodedata.normalize("NFC", " ".join(text.split()))
+        self.text = unicodedata.normalize("NFC", " ".join(text.split())) if text else ""
         self.fate = Fate.NOT_CARRIED
         self.to = ""
         self.why = NO_PLACE

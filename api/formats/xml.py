@@ -9,7 +9,6 @@ of a format and some systems omit them.
 from __future__ import annotations
 
 import re
-from collections import Counter
 from collections.abc import Iterator
 from contextlib import suppress
 from typing import Any
@@ -27,7 +26,10 @@ MAX_ATTRIBUTES = 32  # of one element
 MAX_NAME_CHARS = 100
 MAX_PATH_CHARS = 400
 MAX_TEXT_CHARS = 65_536  # of one value; signatures and certificates are the longest
+# lxml builds a whole start tag before it reports it, which takes 40 times its size if it is all attributes.
+MAX_RUN_BYTES = 512 * 1024
 
+_LONG_RUN = re.compile(rb"<[^<]{%d}" % MAX_RUN_BYTES)
 _OUTLINE_BYTES = 256 * 1024
 _OUTLINE_DEPTH = 5
 _CHUNK_BYTES = 64 * 1024
@@ -56,6 +58,8 @@ class Element(Value):
 
     def find_all(self, path: str) -> list[Element]:
         """Return all elements at a path of local names, such as `DecLists/DecList`, in document order."""
+        if "/" not in path:
+            return [child for child in self.children if child.name == path]
         found = [self]
         for name in path.split("/"):
             found = [child for element in found for child in element.children if child.name == name]
@@ -180,6 +184,10 @@ def _utf8(data: bytes) -> bytes:
         raise FormatError("malformed", "the file is empty")
     if _DOCTYPE.match(document):
         raise FormatError("doctype", "expected no document type declaration (DOCTYPE), got one")
+    if long_run := _LONG_RUN.search(document):
+        line = document.count(b"\n", 0, long_run.start()) + 1
+        message = f"expected at most {MAX_RUN_BYTES} bytes in a tag and the text after it"
+        raise FormatError("too_large", message, where=f"line {line}")
     return document
 
 
@@ -217,7 +225,8 @@ class _TreeBuilder:
         text = " ".join((node.text or "", *(child.tail or "" for child in node))) if children else node.text or ""
         element = self._element(node, node.tag, text)
         element.children = children
-        element.attributes = tuple(self._element(node, name, value) for name, value in node.items())
+        if attributes := node.items():
+            element.attributes = tuple(self._element(node, name, value) for name, value in attributes)
         self._open[-1].append(element)
         node.clear(keep_tail=True)
 
@@ -249,11 +258,10 @@ def _assign_paths(root: Element) -> None:
             raise FormatError("too_deep", message, where=f"line {element.line}")
         for attribute in element.attributes:
             attribute.path = f"{element.path}/@{attribute.name}"
-        if not element.children:
-            continue
-        totals = Counter(child.name for child in element.children)
-        seen: Counter[str] = Counter()
+        by_name: dict[str, list[Element]] = {}
         for child in element.children:
-            seen[child.name] += 1
-            position = f"[{seen[child.name]}]" if totals[child.name] > 1 else ""
-            child.path = f"{element.path}/{child.name}{position}"
+            child.path = f"{element.path}/{child.name}"
+            by_name.setdefault(child.name, []).append(child)
+        for siblings in by_name.values() if len(by_name) < len(element.children) else ():
+            for position, child in enumerate(siblings if len(siblings) > 1 else (), 1):
+                child.path += f"[{position}]"

@@ -25,6 +25,7 @@ from comity.api.formats.model import (
 from comity.api.formats.r055 import _schema as schema
 from comity.api.formats.report import Report
 from comity.api.formats.xml import Element
+from comity.contracts.declaration.v3.payloads import MAX_DOCUMENTS
 
 # By code of the EAEU's classifier of documents; the longest prefix counts. Section 01 is permits and certificates.
 _CERTIFICATES = {
@@ -286,6 +287,8 @@ class _Reader:
         ]
         documents = self._declaration.documents
         position = self._document_positions.setdefault(tuple(part.text for part in parts), len(documents))
+        if position >= MAX_DOCUMENTS:
+            raise FormatError("too_many", f"expected at most {MAX_DOCUMENTS} different documents", where=element.path)
         to = f"documents[{position}]"
         code = parts[0].take(f"{to}.national_code")
         document = Document(

@@ -67,7 +67,9 @@ class _Writer:
         documents, every_item = self._declaration.documents, range(1, len(self._declaration.items) + 1)
         repeat = sum(len(each.items or every_item) for each in documents) <= MAX_DOCUMENT_REFERENCES
         if not repeat:
-            what = "each document under all items that it covers: there are too many, so it is under its first item only"
+            what = (
+                "each document under all items that it covers: there are too many, so it is under its first item only"
+            )
             self._tree.root.missing("GDGoodsShipmentDetails/GDGoodsItemDetails/PresentedDocDetails", what)
         by_item: dict[int, list[Document]] = defaultdict(list)
         for document in documents:

@@ -57,6 +57,7 @@ HOSTILE = {
     "UTF-7": (b'<?xml version="1.0" encoding="UTF-7"?><a/>', "encoding"),
     "deep": (b"<a>" * 100 + b"</a>" * 100, "too_deep"),
     "many attributes": (b"<a " + b" ".join(b'a%d=""' % n for n in range(99)) + b"/>", "too_many"),
+    "huge tag": (b"<a " + b" ".join(b'a%d=""' % n for n in range(99_000)) + b"/>", "too_large"),
     "long text": (b"<a>" + b"x" * (xml.MAX_TEXT_CHARS + 1) + b"</a>", "too_large"),
     "long name": (b"<" + b"a" * 200 + b"/>", "too_large"),
     "large": (b"<a>" + b" " * xml.MAX_XML_BYTES + b"</a>", "too_large"),
