@@ -17,6 +17,17 @@ from comity.api.logs import dropped_lines
 LATENCY_BUCKETS_S = (0.002, 0.005, 0.01, 0.02, 0.04, 0.06, 0.1, 0.2, 0.3, 0.5, 1.0, 2.0, 5.0, 10.0, 30.0)
 
 
+class _CopyMetrics:
+    def __init__(self, registry: CollectorRegistry) -> None:
+        name = "comity_gateway_copy"
+        self.files = Counter(f"{name}_files", "Attachments copied from other gateways", ["kind"], registry=registry)
+        self.bytes = Counter(f"{name}_bytes", "Bytes fetched from other gateways", registry=registry)
+        self.failures = Counter(f"{name}_failures", "Failed attempts to copy", ["reason"], registry=registry)
+        self.queued = Gauge(f"{name}_queued", "Attachments that are still to be copied", ["kind"], registry=registry)
+        self.position = Gauge(f"{name}_position", "Entries of the log that the copier has read", registry=registry)
+        self.source_up = Gauge(f"{name}_source_up", "Whether a source can be read", ["url"], registry=registry)
+
+
 class GatewayMetrics:
     """Counters that the routes and streams touch; gauges that are read from the pool when asked for."""
 
@@ -51,6 +62,7 @@ class GatewayMetrics:
         self._rejected = statements.labels("rejected")
         self._refused = statements.labels("refused")
         self._unavailable = statements.labels("unavailable")
+        self.copying = _CopyMetrics(self.registry)
         self.openings = Counter(
             "comity_gateway_openings", "Sealed files that were opened for a caller", ["kind"], registry=self.registry
         )

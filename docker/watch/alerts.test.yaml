@@ -259,6 +259,8 @@ tests:
         values: 0+1x180
       - series: comity_gateway_requests_total{job="comity-gateway",instance="g",operation="addAttachment",status="507"}
         values: 0+1x180
+      - series: comity_gateway_copy_source_up{job="comity-gateway",instance="g",url="https://gateway.example"}
+        values: 0+0x180
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 3h
@@ -298,6 +300,8 @@ tests:
           - labels: '{alertname="ComityLogLost"}'
             value: 1
           - labels: '{alertname="ComityAttachmentsDamaged"}'
+            value: 1
+          - labels: '{alertname="ComityAttachmentsNotCopied"}'
             value: 1
           - labels: '{alertname="ComityAttachmentsFull"}'
             value: 1

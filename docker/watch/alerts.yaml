@@ -202,8 +202,21 @@ groups:
           description: >-
             Look at the disk, and fetch them again from the other authority's gateway.
           runbook: docs/configuration.md#attachments
+      - alert: ComityAttachmentsNotCopied
+        expr: comity_gateway_copy_source_up == 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} cannot copy attachments from {{ $labels.url }}
+          description: >-
+            Officers lack the other side's documents. The log event copy_source_down has the reason: the source is
+            away, or the registrar has not enrolled this gateway's key.
+          runbook: docs/gateways.md#copying-attachments
       - alert: ComityAttachmentsFull
-        expr: increase(comity_gateway_requests_total{status="507"}[15m]) > 0
+        expr: >-
+          increase(comity_gateway_requests_total{status="507"}[15m]) > 0
+          or increase(comity_gateway_copy_failures_total{reason="no_room"}[15m]) > 0
         labels: {severity: ticket}
         annotations:
           summary: >-

@@ -128,7 +128,7 @@ async def test_with_the_defaults_of_nginx_the_client_names_who_refuses(
     running: Running, nginx: tuple[Serve, bytes]
 ) -> None:
     serve, ca = nginx
-    address = serve(documented().replace("client_max_body_size 4m;", ""))
+    address = serve(documented().replace("client_max_body_size 17m;", ""))
     await until_there(address)
     async with client_of(running, address, ca) as client:
         with pytest.raises(ProblemError, match=r"http status 413 \(from a proxy before the gateway\?\)"):

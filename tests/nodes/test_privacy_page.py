@@ -66,6 +66,8 @@ def follow_the_page(network: Processes, gateways: dict[str, str]) -> list[str]:
     enrol(Path("border"), "kz-kgd", "kz/declarant/agro", "declarant.key", "declarant", gateways["kz-kgd"])
     enrol(Path("border"), "kz-kgd", "kz/truck/t-001", "truck.key", "truck", gateways["kz-kgd"])
     enrol(Path("border"), "cn-gacc", "cn-gacc/officer", "cn-officer.key", "customs.officer", gateways["cn-gacc"])
+    enrol(Path("border"), "cn-gacc", "cn-gacc/system", "cn-system.key", "customs.system", gateways["cn-gacc"])
+    Path("invoice.pdf").write_bytes(b"%PDF-1.7")
     Path("lodge.json").write_text(json.dumps({"home": "kz-kgd", "partner": "cn-gacc", "content": CONTENT}))
     parcels = {**CONTENT, "goods": large.items(300)}
     Path("parcels.json").write_text(json.dumps({"home": "kz-kgd", "partner": "cn-gacc", "content": parcels}))
@@ -79,7 +81,7 @@ def follow_the_page(network: Processes, gateways: dict[str, str]) -> list[str]:
             arguments = [gateways[authority] if word == documented else word for word in arguments]
         if arguments[0] == "erase" and "--list" in arguments:
             listed = run(*arguments)
-            assert (listed.exit_code, "1 found, 1 to delete" in listed.output) == (EXIT_DOES_NOT_HOLD, True)
+            assert (listed.exit_code, "2 found, 2 to delete" in listed.output) == (EXIT_DOES_NOT_HOLD, True)
         else:
             must(*arguments)
         done.append(" ".join(words[1:3]))
@@ -91,6 +93,7 @@ def check_what_came_of_it(gateways: dict[str, str]) -> None:
         must("envelope", "open", "lodge.envelope", "--key", "kz-envelope.key", "--statement", "lodge.cose", "--json")
     )
     assert opened["content"] == CONTENT
+    assert Path("inbox/invoice.pdf").read_bytes() == b"%PDF-1.7"
     assert opened["fields"]["value"] == {"amount": 7_500_000, "currency": "USD"}
     shown = json.loads(
         must("disclosure", "verify", "consignee.disclosure", "--policy", "border/policy/cn-gacc.policy", "--json")

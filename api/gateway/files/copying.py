@@ -26,7 +26,6 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 import structlog
-from prometheus_client import CollectorRegistry, Counter, Gauge
 
 from comity.api.attachments.kinds import KINDS, Kind, references_of
 from comity.api.client.async_http import AsyncClient
@@ -114,17 +113,6 @@ class _Source:
         return hashlib.sha256(self.url.encode()).hexdigest()[:12]
 
 
-class _CopyMetrics:
-    def __init__(self, registry: CollectorRegistry) -> None:
-        name = "comity_gateway_copy"
-        self.files = Counter(f"{name}_files", "Attachments copied from other gateways", ["kind"], registry=registry)
-        self.bytes = Counter(f"{name}_bytes", "Bytes fetched from other gateways", registry=registry)
-        self.failures = Counter(f"{name}_failures", "Failed attempts to copy", ["reason"], registry=registry)
-        self.queued = Gauge(f"{name}_queued", "Attachments that are still to be copied", ["kind"], registry=registry)
-        self.position = Gauge(f"{name}_position", "Entries of the log that the copier has read", registry=registry)
-        self.source_up = Gauge(f"{name}_source_up", "Whether a source can be read", ["url"], registry=registry)
-
-
 class Copier:
     """See the module. `run` does the work until it is cancelled."""
 
@@ -137,7 +125,7 @@ class Copier:
         self._partial = PartialFiles(directory / "copying")
         self._limiter = RateLimiter(settings.rate_bytes_per_s)
         self._part_bytes = min(_PART_BYTES, settings.rate_bytes_per_s)
-        self._metrics = _CopyMetrics(gateway.metrics.registry)
+        self._metrics = gateway.metrics.copying
         self._sources: list[_Source] = []
         self._active: set[bytes] = set()
         self._choosing = asyncio.Lock()
@@ -224,7 +212,7 @@ class Copier:
 
     # ---- the sources
 
-    def _connect(self, source: CopySource, tls: ssl.SSLContext | bool) -> _Source:
+    def _connect(self, source: CopySource, tls: ssl.SSLContext) -> _Source:
         signer = TokenSigner(
             self._settings.key,
             participant=self._settings.participant,
@@ -368,8 +356,10 @@ class Copier:
         data = bytearray(await asyncio.to_thread(self._partial.read, file.sha256, source.tag))
         while await asyncio.to_thread(self._is_wanted, file.sha256):
             part, size_bytes = await self._fetch_part(source, file, len(data))
-            if not part or not len(data) + len(part) <= size_bytes <= KINDS[file.kind].max_bytes:
-                raise UnexpectedAnswer(f"{len(part)} bytes at {len(data)} do not fit a {file.kind} of {size_bytes}")
+            # Parts that are too short are refused as well: a source could otherwise occupy a worker for ever.
+            expected_bytes, end = min(self._part_bytes, size_bytes - len(data)), len(data) + len(part)
+            if not 0 < expected_bytes <= len(part) or not end <= size_bytes <= KINDS[file.kind].max_bytes:
+                raise UnexpectedAnswer(f"{len(part)} bytes at {len(data)} do not fit a file of {size_bytes} bytes")
             data += part
             if len(data) == size_bytes:
                 if (await asyncio.to_thread(hashlib.sha256, data)).digest() != file.sha256:
@@ -402,9 +392,9 @@ class Copier:
         raise Problem("not_final")
 
 
-def _tls_context(source: CopySource) -> ssl.SSLContext | bool:
-    if source.ca_certificate is None:
-        return True
+def _tls_context(source: CopySource) -> ssl.SSLContext:
+    if source.url.startswith("http://"):
+        return ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # never used, so no certificates are loaded
     try:
         return ssl.create_default_context(cafile=source.ca_certificate)
     except OSError as error:

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from click.testing import Result
 
+from comity.nodes.config import load_gateway_config
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 from tests.nodes.parts import side
 from tests.nodes.provisioning.test_node_folders import tree
@@ -21,9 +22,8 @@ def exchanged(tmp_path: Path) -> Path:
     """Both sides' folders, and the three files that both have."""
     for name, country, host in (("kz-kgd", "KZ", "203.0.113.11"), ("cn-gacc", "CN", "198.51.100.11")):
         folder = tmp_path / name
-        made = run(
-            "network", "part", folder, "--authority", f"{name}:{country}", "--validator", f"{host}:7000", "--json"
-        )
+        nodes = ("--validator", f"{host}:7000", "--gateway", f"{host}:7010")
+        made = run("network", "part", folder, "--authority", f"{name}:{country}", *nodes, "--json")
         assert made.exit_code == EXIT_HOLDS, made.output
         Path(json.loads(made.output)["part"]).rename(tmp_path / f"{name}.part")
         (folder / f"{name}.part").write_bytes((tmp_path / f"{name}.part").read_bytes())
@@ -64,6 +64,16 @@ def test_it_may_be_asked_as_json_and_says_what_was_made(exchanged: Path) -> None
     heard = read_out(exchanged, "cn-gacc")
     made = json.loads(agree(exchanged, "kz-kgd", "--fingerprint", heard, "--json").stdout)
     assert Path(made["made"]["validators"][0]["config"]).exists()
+
+
+def test_the_gateways_are_set_up_to_copy_from_the_other_side(exchanged: Path) -> None:
+    heard = ("--fingerprint", read_out(exchanged, "cn-gacc"))
+    unknown = agree(exchanged, "kz-kgd", *heard, "--copy-from", "uz-sct=https://gateway.example")
+    assert (unknown.exit_code, "not an authority of this network" in unknown.output) == (2, True)
+    made = agree(exchanged, "kz-kgd", *heard, "--copy-from", "cn-gacc=https://gateway.example")
+    config = load_gateway_config(exchanged / "kz-kgd/gateways/kz-kgd-gateway-1/gateway.toml")
+    assert (config.copying.sources, config.envelope_keys) == ((("cn-gacc", "https://gateway.example", None),), ())
+    assert config.copying.key.public.kid.hex() in made.output
 
 
 def test_wrong_digits_end_with_1_and_what_cannot_be_digits_with_2(exchanged: Path) -> None:

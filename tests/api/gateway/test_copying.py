@@ -1,0 +1,306 @@
+"""A gateway copies attachments by itself: verified, resumably, at a limited rate, and never what was erased."""
+
+from __future__ import annotations
+
+import asyncio
+import hashlib
+import random
+
+import pytest
+
+from comity.api.attachments.documents import Document
+from comity.api.attachments.envelope import EnvelopePrivateKey
+from comity.api.attachments.kinds import PHOTO
+from comity.api.client.async_http import AsyncClient
+from comity.api.client.errors import Unreachable
+from comity.api.gateway.config import CopySettings, CopySource
+from comity.api.gateway.files import copying
+from comity.api.gateway.files._copy_queue import CopyQueue, PartialFiles, WantedFile
+from comity.api.gateway.files.copying import RateLimiter
+from comity.ledger.algorithms import EDDSA, PrivateKey
+from tests.api.conftest import until
+from tests.api.gateway.document_support import (
+    CN,
+    CN_OFFICER,
+    DECLARANT,
+    INVOICE,
+    KZ,
+    KZ_OFFICER,
+    PUBLIC_KEYS,
+    corridor,
+    free_port,
+    home,
+    problem,
+    sha,
+)
+from tests.api.people import MRNS, OTHER_UCR, UCR
+
+__all__ = ["corridor", "home"]  # fixtures
+COPIER, GATE = f"{CN}/gateway-1", "kz/terminal/gate-1"
+KEY = PrivateKey.generate(EDDSA)
+PART_BYTES = 4096
+SCAN = Document("scan.pdf", "application/pdf", random.Random(1).randbytes(10 * PART_BYTES))
+PICTURE = b"\xff\xd8\xff the seal"
+
+
+class Link:
+    """Stands between copier and sources: records the requests, and lets a test cut or alter the answers."""
+
+    def __init__(self):
+        self.requests = []
+        self.alter = lambda url, sha256, offset, answer: answer
+
+    def offsets(self, data):
+        return [offset for digest, offset in self.requests if digest == sha(data)]
+
+    def cut_at(self, first_lost):
+        def cut(url, sha256, offset, answer):
+            if offset >= first_lost:
+                raise Unreachable("the link is down")
+            return answer
+
+        self.alter = cut
+
+
+@pytest.fixture(autouse=True)
+def link(monkeypatch, corridor):
+    for name, value in (
+        ("_PART_BYTES", PART_BYTES),
+        ("_SCAN_PAUSE_S", 0.02),
+        ("_IDLE_S", 0.05),
+        ("_RETRY_MS", (50, 200)),
+    ):
+        monkeypatch.setattr(copying, name, value)
+    monkeypatch.setattr(copying, "_PROBE_DOWN_S", (0.05, 0.2))
+    link, fetch = Link(), AsyncClient.attachment_part
+
+    async def fetch_over_link(client, sha256, offset, length):
+        link.requests.append((sha256, offset))
+        return link.alter(str(client._http.base_url), sha256, offset, await fetch(client, sha256, offset, length))
+
+    monkeypatch.setattr(AsyncClient, "attachment_part", fetch_over_link)
+    corridor.enrol(COPIER, "auditor", key=KEY)
+    return link
+
+
+def partner_of(corridor, *urls, key=KEY, rate_bytes_per_s=1 << 30, **options):
+    settings = CopySettings(COPIER, key, tuple(CopySource(KZ, url) for url in urls), rate_bytes_per_s)
+    return corridor.gateway(CN, copying=settings, **options)
+
+
+def has_all(side, lodged):
+    return lambda: all(side.has(data) for _, data in lodged.files)
+
+
+def partial_files(corridor):
+    return list((corridor.directory / f"{CN}-gateway" / "copying").iterdir())
+
+
+def name_photo(corridor):
+    corridor.record(GATE, "escort.seal", MRNS[0], {"photo_sha256": hashlib.sha256(PICTURE).digest()})
+
+
+async def test_earlier_and_later_files_are_copied_once(corridor, home, link):
+    before = await corridor.lodge(home)
+    async with partner_of(corridor, home.url) as partner:
+        after = await corridor.lodge(home, ucr=OTHER_UCR, documents=[SCAN])
+        await until(lambda: has_all(partner, before)() and has_all(partner, after)())
+        assert (await partner.get(CN_OFFICER, before.path())).content == INVOICE.data
+        assert (await partner.get(DECLARANT, after.path())).content == SCAN.data
+        assert len(link.requests) == len(set(link.requests))
+        await until(lambda: partner.metric("copy_files_total", kind="document") == 2)
+        assert partner.metric("copy_bytes_total") == sum(len(data) for _, data in before.files + after.files)
+        assert partner.metric("copy_source_up", url=home.url) == 1
+        await until(lambda: not partial_files(corridor))
+        # A copy is still the declarant's: erasing the declarant finds it, erasing the copier does not.
+        assert await partner.erase(CN_OFFICER, COPIER) == []
+        assert await partner.erase(CN_OFFICER, DECLARANT) == [200] * 4
+
+
+async def test_a_large_file_is_resumed_after_a_restart(corridor, home, link):
+    lodged = await corridor.lodge(home, documents=[SCAN])
+    raw = lodged.documents[0].raw
+    link.cut_at(6 * PART_BYTES)
+    async with partner_of(corridor, home.url) as partner:
+        await until(lambda: link.offsets(raw).count(6 * PART_BYTES) >= 2)
+        assert problem(await partner.get(CN_OFFICER, lodged.path())) == (404, "attachment_not_copied")
+    link.requests.clear()
+    link.cut_at(len(raw))
+    async with partner_of(corridor, home.url) as partner:
+        await until(has_all(partner, lodged))
+        assert (await partner.get(CN_OFFICER, lodged.path())).content == SCAN.data
+    assert link.offsets(raw) == list(range(6 * PART_BYTES, len(raw), PART_BYTES))
+
+
+async def test_a_partial_file_that_a_crash_has_torn_is_fetched_anew(corridor, home, link):
+    lodged = await corridor.lodge(home, documents=[SCAN])
+    link.cut_at(6 * PART_BYTES)
+    async with partner_of(corridor, home.url):
+        await until(lambda: 6 * PART_BYTES in link.offsets(lodged.documents[0].raw))
+    for path in partial_files(corridor):
+        path.write_bytes(bytes(5000))
+    link.cut_at(1 << 30)
+    async with partner_of(corridor, home.url) as partner:
+        await until(has_all(partner, lodged))
+        assert (await partner.get(CN_OFFICER, lodged.path())).content == SCAN.data
+
+
+@pytest.mark.parametrize(
+    "lie",
+    [
+        lambda part, size: (bytes(len(part)), size),
+        lambda part, size: (part, 1 << 40),
+        lambda part, size: (part[:1], size),
+    ],
+    ids=["other bytes", "an endless file", "a trickle"],
+)
+async def test_a_lying_source_gets_nothing_stored_and_does_not_stop_an_honest_one(corridor, home, link, lie):
+    lodged = await corridor.lodge(home, documents=[SCAN])
+    link.alter = lambda url, sha256, offset, answer: lie(*answer) if url.startswith(home.url) else answer
+    async with corridor.gateway(KZ, name="honest") as honest, partner_of(corridor, home.url, honest.url) as partner:
+        await until(lambda: partner.metric("copy_failures_total", reason="bad_copy") >= 4)
+        assert len(partner.gateway.attaching.store) == 0
+        await honest.upload(lodged)
+        await until(has_all(partner, lodged))
+
+
+async def test_a_file_that_comes_after_its_statement_is_copied_when_it_is_there(corridor, home, link):
+    name_photo(corridor)
+    async with partner_of(corridor, home.url) as partner:
+        await until(lambda: len(link.requests) >= 2 and partner.metric("copy_queued", kind="photo") == 1)
+        await home.put(GATE, PHOTO, PICTURE)
+        await until(lambda: partner.has(PICTURE) and partner.metric("copy_queued", kind="photo") == 0)
+
+
+async def test_a_file_that_was_given_up_is_fetched_when_a_reader_asks(corridor, home, monkeypatch):
+    monkeypatch.setattr(copying, "_GIVE_UP_MS", -1)
+    lodged = corridor.commit(corridor.prepare())
+    async with partner_of(corridor, home.url) as partner:
+        await until(lambda: partner.metric("copy_failures_total", reason="abandoned") == 2)
+        await until(lambda: not partner.gateway.copier._active)
+        await home.upload(lodged)
+        assert problem(await partner.get(CN_OFFICER, lodged.path())) == (404, "attachment_not_copied")
+        await until(lambda: partner.has(lodged.documents[0].raw))
+        assert partner.gateway.attaching.store.entry(lodged.documents[0].sha256).by == DECLARANT
+
+
+async def test_copying_waits_for_a_source_that_is_away_and_gives_nothing_up(corridor, monkeypatch):
+    monkeypatch.setattr(copying, "_GIVE_UP_MS", -1)
+    port = free_port()
+    async with corridor.gateway(KZ, http_port=port) as source:
+        lodged = await corridor.lodge(source)
+    async with partner_of(corridor, source.url) as partner:
+        await until(lambda: partner.metric("copy_queued", kind="document") == 1)
+        assert partner.metric("copy_source_up", url=source.url) == 0
+        async with corridor.gateway(KZ, http_port=port):
+            await until(has_all(partner, lodged))
+
+
+async def test_an_erased_file_is_not_copied_back_and_its_parts_go_too(corridor, home, link):
+    lodged = await corridor.lodge(home, documents=[SCAN])
+    link.cut_at(6 * PART_BYTES)
+    async with partner_of(corridor, home.url) as partner:
+        await until(lambda: 6 * PART_BYTES in link.offsets(lodged.documents[0].raw))
+        assert await partner.erase(CN_OFFICER, UCR) == [200, 200]
+        assert partial_files(corridor) == []
+    link.cut_at(1 << 30)
+    link.requests.clear()
+    (corridor.directory / f"{CN}-gateway" / "copying.sqlite").unlink()  # so that the whole log is read again
+    later = await corridor.lodge(home, ucr=OTHER_UCR)
+    async with partner_of(corridor, home.url) as partner:
+        await until(has_all(partner, later))
+        assert problem(await partner.get(CN_OFFICER, lodged.path())) == (410, "attachment_deleted")
+    assert {digest for digest, _ in link.requests} == {sha(data) for _, data in later.files}
+
+
+async def test_files_sealed_to_an_earlier_key_are_copied(corridor, home):
+    lodged = await corridor.lodge(home)
+    corridor.publish(CN, PUBLIC_KEYS[CN], EnvelopePrivateKey.generate().public)
+    async with partner_of(corridor, home.url) as partner:
+        await until(has_all(partner, lodged))
+        assert (await partner.get(CN_OFFICER, lodged.path())).content == INVOICE.data
+
+
+async def test_a_full_gateway_keeps_its_queue(corridor, home):
+    lodged = await corridor.lodge(home)
+    async with partner_of(corridor, home.url, limits={"quota_bytes": 1}) as partner:
+        await until(lambda: partner.metric("copy_failures_total", reason="no_room") == 2)
+    async with partner_of(corridor, home.url) as partner:
+        await until(has_all(partner, lodged))
+
+
+async def test_the_gateway_asks_to_be_enrolled_and_sends_no_token_that_could_do_more_than_read(corridor, home, link):
+    lodged, key = await corridor.lodge(home), PrivateKey.generate(EDDSA)
+    async with partner_of(corridor, home.url, key=key) as partner:
+        await until(lambda: bool(partner.gateway.asking.waiting()))
+        (asked,) = partner.gateway.asking.waiting()
+        assert (asked.participant, asked.key.kid, asked.roles) == (COPIER, key.public.kid, ("auditor",))
+        corridor.enrol(COPIER, "auditor", "customs.officer", key=key)
+        await until(lambda: "auditor alone" in partner.gateway.copier._sources[0].last_error)
+        assert link.requests == []
+        assert home.metric("requests_total", operation="getParticipant", status="200") == 0
+        corridor.enrol(COPIER, "auditor", key=key)
+        await until(has_all(partner, lodged))
+        assert home.metric("requests_total", operation="getParticipant", status="200") > 0
+        for side in (home, partner):
+            deleted = await side.http.delete(f"/v1/attachments/{sha(lodged.files[0][1])}", headers=side.auth(COPIER))
+            assert problem(deleted) == (404, "not_found")
+            assert problem(await side.get(COPIER, lodged.path())) == (403, "not_yours_to_open")
+        assert (await home.get(KZ_OFFICER, lodged.path())).status_code == 200
+
+
+class FakeTime:
+    def __init__(self):
+        self.now_s = 0.0
+
+    async def sleep(self, seconds):
+        self.now_s += seconds
+        await asyncio.sleep(0)
+
+
+async def test_every_byte_is_charged_against_the_rate_limit(corridor, home, monkeypatch):
+    time = FakeTime()
+    monkeypatch.setattr(copying, "RateLimiter", lambda rate: RateLimiter(rate, lambda: time.now_s, time.sleep))
+    lodged = await corridor.lodge(home, documents=[SCAN])
+    async with partner_of(corridor, home.url, rate_bytes_per_s=2048) as partner:
+        await until(has_all(partner, lodged))
+    # The last part of each file is paid for afterwards.
+    assert time.now_s >= (sum(len(data) for _, data in lodged.files) - 2 * 2048) / 2048
+
+
+async def test_parallel_transfers_share_the_rate_and_idle_time_earns_no_burst():
+    time, started = FakeTime(), []
+    limiter = RateLimiter(1000, lambda: time.now_s, time.sleep)
+    time.now_s = 3600.0
+
+    async def transfer():
+        await limiter.acquire(500)
+        started.append(time.now_s - 3600)
+
+    await asyncio.gather(*(transfer() for _ in range(4)))
+    assert started == [0, 0.5, 1, 1.5]
+
+
+def test_the_queue_serves_readers_first_then_declarations_then_tracks(tmp_path):
+    queue = CopyQueue(tmp_path / "queue")
+    track, document, envelope, photo = (
+        WantedFile(bytes([number]), kind, UCR, DECLARANT, number)
+        for number, kind in enumerate(("telemetry", "document", "envelope", "photo"))
+    )
+    queue.advance(7, [track, document, envelope, photo])
+    queue.postpone(photo, 10, 86_400_000, interrupted=False)
+    queue.request(photo._replace(issuer="", since_ms=11))
+    assert queue.next_due(12, ()) == envelope, "readers cause no more than one attempt in two seconds"
+    queue.close()
+    queue, order = CopyQueue(tmp_path / "queue"), []
+    while (file := queue.next_due(5_000, {each.sha256 for each in order})) is not None:
+        order.append(file)
+    assert (queue.position(), order) == (7, [photo, envelope, document, track])
+    queue.close()
+
+
+def test_unfinished_downloads_are_limited_in_number(tmp_path):
+    files = PartialFiles(tmp_path / "parts")
+    for number in range(100):
+        files.append(bytes([number]), "source", b"part")
+    assert (len(list((tmp_path / "parts").iterdir())), files.read(bytes([99]), "source")) == (64, b"part")
