@@ -89,4 +89,6 @@ def not_checked(report: CertificateReport, language: str = "en") -> list[str]:
     told.append(say(language, "check.not.record"))
     if without:
         told.append(say(language, "check.not.declarations", names=", ".join(without)))
+    if report.quorum is not None and report.quorum.may_be_backdated:
+        told.append(say(language, "check.not.backdated"))
     return told

@@ -140,6 +140,11 @@ class QuorumResult:
             told += f"; missing {', '.join((*self.groups_missing, *self.missing))}"
         return self._with_remark(told)
 
+    @property
+    def may_be_backdated(self) -> bool:
+        """Whether retired keys signed it, and it is not their pinned checkpoint: they could have signed it later."""
+        return self.pin is not None and self.pin.root != self.checkpoint.root
+
     def _with_remark(self, text: str) -> str:
         return f"{text}; {self.remark}" if self.remark else text
 

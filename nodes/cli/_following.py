@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import time
+from dataclasses import replace
 from typing import Any
 
 from comity.ledger.errors import Untrue
+from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.policy import is_trust_file, parse_policy
-from comity.ledger.tlog.trust import TrustFile, parse_trust_file
+from comity.ledger.tlog.trust import TrustFile, TrustPolicy, parse_trust_file, trust_policy
 from comity.ledger.tlog.trust.history import FURTHER_COSIGNERS, LOG_KEY
 
 # Validators sign a new key history within a few seconds of a change.
@@ -35,10 +37,11 @@ def followed(client: Any, policy: bytes) -> bytes:
     from comity.api.client.http import NotFound
     from comity.ledger.archive.trust import update_trust
 
+    ours = trust_policy(policy).trust
     until_s = time.monotonic() + HISTORY_WAIT_S
     while True:
         try:
-            return update_trust(parse_trust_file(policy), client).trust.encode()
+            return policy if _is_up_to_date(ours, client) else update_trust(ours, client).trust.encode()
         except NotFound:
             return policy
         except Untrue as error:
@@ -47,6 +50,13 @@ def followed(client: Any, policy: bytes) -> bytes:
             if error.code == "trust_rollback" or time.monotonic() >= until_s:
                 return policy
         time.sleep(RETRY_PAUSE_S)
+
+
+def _is_up_to_date(ours: TrustFile, client: Any) -> bool:
+    """A mirror asks every few seconds; this spares it the tiles with which an update checks every pin."""
+    if trust_policy(client.trust_file()).trust.history != ours.history:
+        return False
+    return TrustPolicy(replace(ours, further=False)).check(parse_note(client.checkpoint())).satisfied
 
 
 def present_trust(client: Any, first: TrustFile) -> TrustFile | None:

@@ -176,7 +176,7 @@ class Periods:
         return self.note()
 
     def trust_file(self) -> bytes:
-        return self.trust().encode()
+        return (self.trust() if self.changes or self.decisions else self.first_day).encode()
 
     def tile(self, path: str) -> bytes:
         return self.chain.tile(path)

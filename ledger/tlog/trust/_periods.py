@@ -101,7 +101,10 @@ class TrustPolicy(Policy):
     def check(self, note: Note) -> QuorumResult:
         policy, pin = self._select(note)
         result = policy.check(note)
-        return result if pin is None or not result.satisfied else replace(result, pin=pin, remark=pin.told)
+        if pin is None or not result.satisfied:
+            return result
+        caveat = "" if pin.root == result.checkpoint.root else ", so their signatures alone do not exclude backdating"
+        return replace(result, pin=pin, remark=pin.told + caveat)
 
     def for_note(self, note: Note) -> Policy:
         return self._select(note)[0]

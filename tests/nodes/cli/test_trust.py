@@ -13,8 +13,16 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
+from comity.api.attachments.sealing import envelope_key_of
+from comity.api.certificates.checked import not_checked
+from comity.contracts.documents.certificate_check import check_certificate
+from comity.ledger.errors import Untrue
+from comity.ledger.evidence.bundle import SignedHead
+from comity.ledger.evidence.check import check_evidence
+from comity.ledger.evidence.making import conflicting_heads
 from comity.ledger.tlog.trust import TrustFile
 from comity.nodes.cli import comity
+from comity.nodes.cli._following import followed
 from tests.contracts import corridor as c
 from tests.ledger.periods import KZ, Periods, invented, three_periods
 
@@ -138,3 +146,35 @@ def test_a_certificate_of_retired_keys_is_printed(trust, archive, tmp_path):
     (tmp_path / "a.crossing").write_bytes(three_periods()[1][0].documents[-1].file)
     run("crossing", "pdf", tmp_path / "a.crossing", "--policy", trust, "--language", "ru", "--out", tmp_path / "a.pdf")
     assert (tmp_path / "a.pdf").read_bytes().startswith(b"%PDF")
+    for period, expected in zip(three_periods()[1], (True, True, False), strict=True):
+        report = check_certificate(trust.read_bytes(), period.documents[-1].file)
+        assert any("--against" in line for line in not_checked(report, "zh")) == expected
+
+
+def test_a_mirror_follows_changes_and_keeps_its_file_if_the_gateway_lags():
+    ledger = Periods()
+    assert followed(ledger, ledger.first_day.encode()) == ledger.first_day.encode()
+    ledger.replace_validators()
+    ledger.replace_log_keys()
+    ledger.grow()
+    updated = followed(ledger, ledger.first_day.encode())
+    assert updated == ledger.trust_file()
+    assert followed(Periods(), updated) == updated
+
+
+def test_evidence_against_validators_that_have_left_is_verified():
+    ledger, other = Periods(), Periods("kz/truck/other")
+    heads = SignedHead(ledger.note()), SignedHead(other.note())
+    bundle = conflicting_heads(*heads, ledger.chain).encode()
+    ledger.grow()
+    ledger.replace_validators()
+    ledger.replace_log_keys()
+    report = check_evidence([ledger.trust_file()], bundle)
+    assert report.holds
+    assert all(each.final and "kz-kgd-2" in each.names.values() for each in report.signers)
+
+
+def test_an_envelope_key_is_not_taken_on_the_word_of_retired_keys():
+    forged = invented()[0]
+    with pytest.raises(Untrue, match="earlier period"):
+        envelope_key_of(three_periods()[0].trust_file(), forged.file, forged.statement)
