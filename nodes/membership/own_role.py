@@ -169,12 +169,12 @@ class Participation:
 
     def is_current(self, note: bytes) -> bool:
         """Return whether the present voters and log keys signed a note from our own disk. Verifies no signature."""
-        log_keys = self._keys.keys.log_keys
-        if not self._roster.committed.number and all(len(each) == 1 for each in log_keys.values()):
+        replaced = [each[-1].value for each in self._keys.keys.log_keys.values() if len(each) > 1]
+        if not self._roster.committed.number and not replaced:
             return True
         lines = {(line.name, line.key_id) for line in parse_note(note).signatures}
         origin = self._identity.genesis.origin
-        if any((origin, log_verifier(origin, each[-1].value).key_id) not in lines for each in log_keys.values()):
+        if any((origin, log_verifier(origin, key).key_id) not in lines for key in replaced):
             return False
         voters = tuple(self._roster.voters().values())
         if self._quorum is None or self._quorum[0] != voters:
