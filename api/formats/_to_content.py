@@ -65,12 +65,11 @@ class ContentBuilder:
         self._rounded: dict[str, set[str]] = defaultdict(set)
         self._dropped: dict[str, set[str]] = defaultdict(set)
         self._sources: dict[str, Value] | None = None
-        self._wrong: list[tuple[str, str]] = []
 
     def build(self, declaration: Declaration) -> Payload:
         goods = [self._item(item, index, declaration) for index, item in enumerate(declaration.items[:MAX_ITEMS])]
         if len(declaration.items) > MAX_ITEMS:
-            self._wrong.append(("items", f"expected at most {MAX_ITEMS} items, got {len(declaration.items)}"))
+            self._problem("items", f"expected at most {MAX_ITEMS} items, got {len(declaration.items)}")
         containers = self._containers(declaration.containers, "containers")
         containers += (number for item in goods for number in item.get("containers", ()))
         gross_g = self._grams(declaration.gross_mass_kg, "gross_mass_kg")
@@ -107,8 +106,7 @@ class ContentBuilder:
 
     def check(self, content: Payload) -> None:
         """Report what is missing from a content, and what the contract would refuse."""
-        for field, message in self._wrong:
-            self._problem(field, message)
+        self._sources = None  # the user may have replaced values since the content was built
         goods, documents = content.get("goods"), content.get("documents", [])
         if not _is_list_of_maps(goods) or not _is_list_of_maps(documents):
             self._problem("items", "expected the goods items and the documents as lists of maps")
@@ -235,7 +233,7 @@ class ContentBuilder:
             try:
                 valid.append(as_written(parse_container, number))
             except IdentifierError as error:
-                self._wrong.append((f"{field}[{index}]", f"{number:.40}: {error}"))
+                self._problem(f"{field}[{index}]", f"{number:.40}: {error}")
         return list(dict.fromkeys(valid))
 
     def _procedure(self, declaration: Declaration) -> Payload:

@@ -123,6 +123,19 @@ def test_reference_tables_are_named_relative_to_the_file(files: tuple[Path, Path
             load_gateway_config(path)
 
 
+def test_code_tables_are_checked_when_the_configuration_is_read(files: tuple[Path, Path]) -> None:
+    path, folder = files[1], files[1].parent / "codes"
+    path.write_text('code_tables = "codes"\n' + path.read_text())
+    with pytest.raises(ConfigError, match="code_tables: expected a folder"):
+        load_gateway_config(path)
+    folder.mkdir()
+    (folder / "eaeu-units.csv").write_text("code,standard\n166,KGM\n")
+    assert load_gateway_config(path).code_tables == folder
+    (folder / "eaeu-units.csv").write_text("166,KGM\n")
+    with pytest.raises(ConfigError, match=r"eaeu-units\.csv: .*expected a heading"):
+        load_gateway_config(path)
+
+
 def test_a_file_that_is_not_there_is_named(tmp_path: Path) -> None:
     with pytest.raises(ConfigError, match=r"nowhere\.toml: cannot be read"):
         load_validator_config(tmp_path / "nowhere.toml")

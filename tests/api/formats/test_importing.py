@@ -265,3 +265,9 @@ def test_wco_keeps_every_digit_and_document_from_version_3(code, hs):
     assert (content["goods"][0]["hs"], content["goods"][0]["tariff_codes"]) == (hs, [{"country": "KZ", "code": code}])
     assert content["documents"] == [{"kind": "N851", "number": "PH-77", "certificate": "phytosanitary"}]
     assert content_of(data)["goods"][0]["hs"] == "100199"
+
+
+def test_a_wrong_container_can_be_corrected_in_either_way():
+    data, right = wheat(("CSQU3054383", "CSQU3054384")), {"containers": ["CSQU3054383"]}
+    by_name = content_of(data, overrides={"items[0].containers": "csqu 305438 3"})
+    assert by_name == content_of(data, fields={"content": right | {"goods": {"1": right}}}) == content_of(wheat())
