@@ -131,10 +131,9 @@ def envelope_keys(
 @click.option(
     "--hide",
     "names",
-    required=True,
     multiple=True,
     metavar="FIELD",
-    help="A field to hide, such as consignee or goods/0/value; repeat for each, or `all`.",
+    help="A field to hide, such as goods/0/value; repeat for each, or `all`. Default: prices and personal details.",
 )
 @click.option("--gateway", metavar="URL", help="Gateway to fetch the authorities' keys from.")
 @ledger_option
@@ -195,7 +194,7 @@ def envelope_seal(
     from comity.api.attachments.sealing import seal_content
     from comity.contracts.declaration.commitments import encode_openings
     from comity.contracts.declaration.goods_list import check_whole
-    from comity.contracts.declaration.private_fields import every_private_field
+    from comity.contracts.declaration.private_fields import default_sealed_fields, every_private_field
     from comity.contracts.kernel.identifiers import IdentifierError, parse_ucr
     from comity.contracts.kernel.schema import PayloadError
 
@@ -207,7 +206,7 @@ def envelope_seal(
     try:
         parse_ucr(subject)
         check_whole(content)  # nobody sees what is sealed before an authority opens it
-        chosen = every_private_field(content) if EVERY_FIELD in names else list(names)
+        chosen = every_private_field(content) if EVERY_FIELD in names else list(names or default_sealed_fields(content))
         sealed = seal_content(subject, content, chosen, keys)
     except IdentifierError as error:
         stop(f"--about: {error}", EXIT_MISUSE)

@@ -262,3 +262,12 @@ def test_a_batch_is_held_against_the_corridor_of_its_movement_s_plan(
     Path("other.cose").write_bytes(signed("escort.plan", "19GBCKKCQSXV2FGVA8", plan))
     other = run("telemetry", "verify", "inside", "--statement", "inside.cose", "--plan", "other.cose")
     assert (other.exit_code, "expected the escort.plan of" in other.output) == (EXIT_DOES_NOT_HOLD, True)
+
+
+def test_without_a_choice_of_fields_prices_and_personal_details_are_sealed(sealed):
+    done = run(
+        *("envelope", "seal", "--payload", "payload.json", "--about", UCR, "--json"),
+        *("--seal-to", "kz-kgd=kz.pub", "--seal-to", "cn-gacc=cn.pub"),
+        *("--out", "default.cbor", "--envelope", "default.envelope", "--openings", "default.openings"),
+    )
+    assert json.loads(done.stdout)["fields"] == ["consignee", "consignor"]
