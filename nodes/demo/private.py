@@ -11,8 +11,9 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Final, cast
 
+from comity.api.attachments.documents import Document, seal_document
 from comity.api.attachments.envelope import EnvelopePrivateKey
-from comity.api.attachments.kinds import ENVELOPE
+from comity.api.attachments.kinds import DOCUMENT, ENVELOPE
 from comity.api.attachments.sealing import proven_envelope_keys, seal_content
 from comity.api.client.http import Client, TokenSigner
 from comity.contracts.declaration.commitments import Opening
@@ -90,6 +91,8 @@ def _concealed(run: Run, running: RunningNetwork, story: Story) -> Story:
             lodged = cast(Mapping[str, Any], doing.payload["content"])
         elif doing.kind in BY_CUSTOMS and "content" in doing.payload:
             doing = _still_concealed(doing, lodged)
+        elif doing.kind == "declaration.attach":
+            doing = _with_sealed_document(run, running, doing)
         steps.append(doing)
     return replace(story, steps=tuple(steps))
 
@@ -103,12 +106,26 @@ def _still_concealed(doing: Step, lodged: Mapping[str, Any]) -> Step:
     return replace(doing, payload=payload)
 
 
-def _concealed_step(run: Run, running: RunningNetwork, doing: Step) -> Step:
+def _client_of(run: Run, running: RunningNetwork, doing: Step) -> Client:
     signer = TokenSigner(
         run.keys[doing.actor], participant=doing.actor, origin=run.scenario.origin, authority=doing.authority
     )
+    return Client(running.url(doing.authority), signer=signer)
+
+
+def _with_sealed_document(run: Run, running: RunningNetwork, doing: Step) -> Step:
+    """Upload a document and name it in the step: a gateway refuses a statement that names a file it does not have."""
+    document = Document("note.txt", "text/plain", f"A document about {doing.subject}".encode())
+    with _client_of(run, running, doing) as client:
+        keys = proven_envelope_keys(client, run.places.policy(doing.authority).read_bytes())
+        sealed = seal_document(doing.subject, document, keys)
+        client.put_attachment(DOCUMENT.media_type, sealed.raw)
+    return replace(doing, payload={"attachments": [sealed.sha256]})
+
+
+def _concealed_step(run: Run, running: RunningNetwork, doing: Step) -> Step:
     content = cast(Mapping[str, Any], doing.payload["content"])
-    with Client(running.url(doing.authority), signer=signer) as client:
+    with _client_of(run, running, doing) as client:
         keys = proven_envelope_keys(client, run.places.policy(doing.authority).read_bytes())
         sealed = seal_content(doing.subject, content, PRIVATE_FIELDS, keys)
         client.put_attachment(ENVELOPE.media_type, sealed.envelope.encode())
