@@ -11,7 +11,8 @@ from pathlib import Path
 
 from comity.ledger.binding import check_genesis_sha256, parse_genesis_sha256
 from comity.ledger.errors import Misuse
-from comity.ledger.ledger_file import genesis_sha256_in_file
+from comity.ledger.ledger_file import genesis_sha256_of_policy
+from comity.ledger.tlog.policy import Policy
 from comity.ledger.whole_files import replace_file
 
 FILE_NAME = "genesis.sha256"
@@ -20,8 +21,8 @@ FILE_NAME = "genesis.sha256"
 class LedgerPin:
     """Devices that share a directory share the learned ledger."""
 
-    def __init__(self, directory: Path, genesis_sha256: bytes | None, policy: bytes | None) -> None:
-        trusted = None if policy is None else genesis_sha256_in_file(policy)
+    def __init__(self, directory: Path, genesis_sha256: bytes | None, policy: Policy | None) -> None:
+        trusted = None if policy is None else genesis_sha256_of_policy(policy)
         if genesis_sha256 is not None:
             check_genesis_sha256(genesis_sha256)
             if trusted not in (None, genesis_sha256):

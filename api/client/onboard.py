@@ -155,7 +155,7 @@ class OnboardDevice:
     ) -> None:
         self.participant = participant
         self._policy = None if policy is None else parse_policy(policy).present()
-        self._ledger = LedgerPin(directory, genesis_sha256, policy)
+        self._ledger = LedgerPin(directory, genesis_sha256, self._policy)
         self._discovery = LedgerDiscovery()
         self._key = key
         self._clock_s = clock_s

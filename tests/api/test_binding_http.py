@@ -18,8 +18,11 @@ from comity.contracts.telemetry import Fix
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import MARKER, genesis_sha256_of, is_bound, is_bound_elsewhere
 from comity.ledger.cbor import encode
+from comity.ledger.errors import Misuse
+from comity.ledger.tlog.trust import TrustFile
 from tests.api.fakes import ORIGIN
 from tests.nodes.two_ledgers import KINDS, signed
+from tests.nodes.world import World
 
 LIVE, REHEARSAL = genesis_sha256_of(b"genesis"), genesis_sha256_of(b"rehearsal")
 OFFICER, TRUCK, MRN = "kz-kgd/officer", "kz/truck/t-001", "19GBCKKCQSXV2FGVA8"
@@ -163,6 +166,17 @@ async def test_a_device_learns_its_ledger_once_and_binds_offline_after_a_restart
     assert is_for(LIVE, device.close_batch())
     assert is_for(LIVE, device.sign("escort.position", MRN, HERE))
     device.close()
+
+
+def test_a_device_with_a_trust_file_binds_before_it_has_reached_any_gateway(tmp_path):
+    genesis = World().genesis
+    trust = TrustFile(genesis, "kz-kgd").encode()
+    (tmp_path / "genesis.sha256").write_text(REHEARSAL.hex())
+    device = OnboardDevice(TRUCK, KEY, tmp_path, clock_s=time.time, policy=trust)
+    assert is_for(genesis_sha256_of(genesis.encode()), device.sign("escort.position", MRN, HERE))
+    device.close()
+    with pytest.raises(Misuse, match="different ledgers"):
+        OnboardDevice(TRUCK, KEY, tmp_path, clock_s=time.time, policy=trust, genesis_sha256=REHEARSAL)
 
 
 async def test_a_device_at_the_gateway_of_another_ledger_keeps_everything(running, tmp_path):

@@ -14,6 +14,7 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.statement import parse_statement
 from comity.ledger.tlog.entry import Genesis
+from comity.ledger.tlog.trust import TrustFile
 from comity.nodes.cli import comity
 from tests.nodes.network import ORIGIN, gateway_of, running
 from tests.nodes.two_ledgers import KINDS, REGISTRAR, signed
@@ -86,6 +87,9 @@ def replay(url, network, folder):
     assert "another ledger" in run("submit", enrol_offline("test", "--ledger", rehearsal), *at, exits=1).stdout
     run("submit", enrol_offline("live", "--ledger", network.genesis), *at)
     run("hold", "kz/t-1", "--reason", "order 12", *at, *kz)
+    (folder / "rehearsal.trust").write_bytes(TrustFile(Genesis.decode(rehearsal.read_bytes()), "kz-kgd").encode())
+    by_trust = run("export", folder / "archive", *at, *kz, "--policy", folder / "rehearsal.trust", exits=1)
+    assert "serves another ledger" in by_trust.stderr
     refused = run("token", *at, *kz, "--ledger", other.hex(), exits=1)
     assert ("serves another ledger" in refused.stderr, refused.stdout) == (True, "")
 

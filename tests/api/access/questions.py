@@ -207,6 +207,7 @@ def calls(story: s.Story[Any]) -> tuple[Call, ...]:
     lodged = story.last("declaration.lodge", s.UCR)
     return (
         Call("Submit", [wire.SubmitRequest(statements=[accepted.raw])]),
+        Call("GetLedger", wire.LedgerRequest()),
         Call("GetStatus", wire.StatusRequest(id=lodged.id), "of `declaration.lodge`"),
         Call("GetStatus", wire.StatusRequest(id=accepted.id), "of `escort.accept`"),
         Call("Events", wire.EventsRequest(), found=lambda written: {each.id.hex() for each in written}),

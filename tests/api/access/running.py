@@ -144,7 +144,7 @@ class AskedThere(Asked):
             iter(request) if isinstance(request, list) else request, metadata=metadata, timeout=PATIENCE_S
         )
         try:
-            if method == "GetStatus":
+            if method in ("GetStatus", "GetLedger"):
                 return grpc.StatusCode.OK, [await calling]
             written = []
             async for each in calling:

@@ -5,6 +5,7 @@ import pytest
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import genesis_sha256_of, is_bound, is_bound_elsewhere
 from comity.ledger.statement import parse_statement
+from comity.ledger.tlog.trust import TrustFile
 from comity.nodes.cli._require_binding import extended_roles
 from comity.nodes.provisioning.rehearsal_network import policy_text
 from tests.contracts.governing import parameter
@@ -23,13 +24,16 @@ def sign(tmp_path, monkeypatch):
     (tmp_path / "genesis.cbor").write_bytes(GENESIS.encode())
     (tmp_path / "cut.cbor").write_bytes(GENESIS.encode()[:-9])
     (tmp_path / "plain.policy").write_text(policy_text(GENESIS, "kz-kgd"))
+    trust = TrustFile(GENESIS, "kz-kgd").encode()
+    (tmp_path / "kz.trust").write_bytes(trust)
+    (tmp_path / "cut.trust").write_bytes(trust[:-40])
     (tmp_path / "empty").touch()
     (tmp_path / "p.json").write_text('{"proposal": {"hex": "%s"}}' % ("00" * 32))
     words = ("--key", "own.key", "--as", "kz-kgd/registrar", "--kind", "governance.approve", "--about", "kz-kgd/1")
     return lambda *more: run("sign", *words, "--payload", "p.json", "--out", "out.cose", *more)
 
 
-@pytest.mark.parametrize("value", ["genesis.cbor", LEDGER.hex(), LEDGER.hex().upper()])
+@pytest.mark.parametrize("value", ["kz.trust", "genesis.cbor", LEDGER.hex(), LEDGER.hex().upper()])
 @pytest.mark.parametrize("by_variable", [False, True])
 def test_signing_offline_binds_to_the_named_ledger(sign, tmp_path, monkeypatch, value, by_variable):
     if by_variable:
@@ -48,7 +52,9 @@ def test_without_a_ledger_it_signs_as_before_and_warns(sign, tmp_path):
     assert "--ledger" in result.stderr
 
 
-@pytest.mark.parametrize("value", ["cut.cbor", "plain.policy", "empty", "own.key", "missing", ".", LEDGER.hex()[:-1]])
+@pytest.mark.parametrize(
+    "value", ["cut.trust", "cut.cbor", "plain.policy", "empty", "own.key", "missing", ".", LEDGER.hex()[:-1]]
+)
 def test_what_names_no_ledger_is_refused_and_nothing_is_signed(sign, tmp_path, value):
     result = sign("--ledger", value)
     assert (result.exit_code, f"--ledger {value}: " in result.stderr) == (2, True)
