@@ -8,6 +8,8 @@ from __future__ import annotations
 import importlib.util
 from typing import TYPE_CHECKING
 
+from comity.api.attachments.documents import Document, open_document, seal_document
+from comity.api.attachments.sealing import proven_envelope_keys
 from comity.api.client.answers import Event, Receipt, StatementRecord
 from comity.api.client.async_http import AsyncClient
 from comity.api.client.driving import TokenSigner
@@ -15,6 +17,7 @@ from comity.api.client.errors import (
     ClientError,
     MalformedStatement,
     NotAuthenticated,
+    NotCopied,
     NotFinal,
     NotFound,
     Overloaded,
@@ -40,9 +43,11 @@ __all__ = [
     "AsyncClient",
     "Client",
     "ClientError",
+    "Document",
     "Event",
     "MalformedStatement",
     "NotAuthenticated",
+    "NotCopied",
     "NotFinal",
     "NotFound",
     "OnboardDevice",
@@ -61,8 +66,11 @@ __all__ = [
     "Unreachable",
     "UntrueAnswer",
     "UntrueStatement",
+    "open_document",
     "parse_statement",
     "private_key",
+    "proven_envelope_keys",
+    "seal_document",
     "sign_statement",
 ]
 if importlib.util.find_spec("grpc") is not None:

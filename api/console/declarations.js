@@ -3,6 +3,7 @@
 import { beginButtons, beginnings } from "./beginning.js";
 import { dangerIn, dangerWords } from "./dangerous.js";
 import { make } from "./dom.js";
+import { documentsOf } from "./documents.js";
 import { inWords } from "./entry.js";
 import { label } from "./forms.js";
 import { get, query } from "./gateway.js";
@@ -93,6 +94,7 @@ export const declaration = {
       make("dl", { class: "facts" }, facts.map(([name, value]) => [make("dt", {}, name), make("dd", {}, value)])),
       make("h2", {}, t("declaration.goods")),
       goodsTable(items, lodged),
+      documentsOf(record, caller),
       importsOf(record),
       record.amendment && [make("h2", {}, t("declaration.do.request_amendment")), changes(content, record.amendment.content), goodsTable(record.amendment.content.goods, (text) => text)],
       make("h2", {}, t("movement.what")),

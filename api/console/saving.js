@@ -20,10 +20,10 @@ export function saved() {
   return make("p", { id: "saved", role: "status", class: here && last.failed ? "bad" : "" }, here && last.words);
 }
 
-export const save = (button, path, name, accept) => fetched(button, path, accept, (file) => {
+export const save = (button, path, name, accept, said = "paper.saved") => fetched(button, path, accept, (file) => {
   make("a", { href: file, download: name }).click();
   setTimeout(() => URL.revokeObjectURL(file), KEPT_MS);
-  return t("paper.saved", { name });
+  return t(said, { name });
 });
 
 // Where the browser shows PDFs, it prints this one at once, from a tab of its own, where it can be saved, too. Any other

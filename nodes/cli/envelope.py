@@ -31,7 +31,7 @@ from comity.nodes.cli.participant import (
 )
 from comity.nodes.cli.payload_files import payload_of_file
 from comity.nodes.commands import command
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
 
 if TYPE_CHECKING:
     from comity.api.attachments.envelope import EnvelopePrivateKey
@@ -331,14 +331,10 @@ def envelope_show(
     The gateway opens them for its own officers and for the declarant, and logs that. Exit status: 0 printed, 1 refused
     or it does not open, 3 the envelope has not been copied to this gateway yet.
     """
-    from comity.api.client.errors import NotCopied
-
     keys = [_private_key(path) for path in key_paths]
     with open_client(gateway, participant_id, key) as client:
         try:
             shown = _opened_here(client, ucr, keys) if keys else client.open_content(ucr)
-        except NotCopied as error:
-            stop(f"{error}; ask again later", EXIT_UNAVAILABLE)
         except LedgerError as error:
             stop(str(error), EXIT_DOES_NOT_HOLD)
     click.echo(json.dumps(shown, indent=2, ensure_ascii=False))

@@ -144,6 +144,8 @@ def open_client(url: str, participant_id: str | None = None, key: KeyPlace | Non
             yield client
     except (http.Unreachable, http.Unavailable, http.Overloaded) as error:
         stop(f"{url}: {error}{whom_to_believe(error)}", EXIT_UNAVAILABLE)
+    except http.NotCopied as error:
+        stop(f"{url}: {error}; ask again later", EXIT_UNAVAILABLE)
     except http.NotFinal as error:
         stop(f"{error}; ask again, or wait with --wait", EXIT_UNAVAILABLE)
     except http.ProblemError as error:

@@ -29,8 +29,7 @@ OF_PROGRAMS = {
     "token_missing", "token_malformed", "token_too_long", "token_wrong_audience", "bad_attachment",
     "attachment_differs", "envelope_of_other_subject", "envelope_not_sealed_to_all", "not_yours_to_send",
     "attachments_full", "bad_erasure", "bad_hold", "holds_differ", "change_refused",
-    "document_missing", "attachment_not_copied", "not_yours_to_open", "envelope_key_not_held",
-    "attachment_does_not_open", "range_not_satisfiable",
+    "document_missing", "range_not_satisfiable",
 }  # fmt: skip
 
 

@@ -8,9 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace
+from pathlib import Path
 from typing import Any
 
-from comity.api.attachments.envelope import parse_envelope
+from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
+
+from comity.api.attachments.documents import Document, open_document, parse_document_header
+from comity.api.attachments.envelope import EnvelopePrivateKey, parse_envelope
 from comity.contracts.declaration.commitments import Opening
 from comity.contracts.documents.certificate import parse_certificate
 from comity.contracts.documents.crossing_pass import parse_pass, verify_pass
@@ -85,6 +89,15 @@ def _differs_only_in_extra(data: bytes) -> bool:
 def _proof(data: bytes) -> object:
     proof = parse_proof(data)
     return verify_proof(proof, corridor.STATEMENT.id, _POLICY), proof.index
+
+
+def _document(data: bytes) -> Document:
+    return open_document(data, [_DOCUMENT_KEY])
+
+
+def _differs_only_in_recipient_name(data: bytes) -> bool:
+    name = parse_document_header(data).boxes[0].authority
+    return data.replace(name.encode(), b"kz-kgd", 1) == _DOCUMENT
 
 
 def _statement(data: bytes) -> object:
@@ -181,6 +194,9 @@ _OPENINGS = (Opening("consignee", bytes(range(16)), "Mill"), Opening("value", by
 _ENVELOPE = cbor.encode(
     (1, "19GBCKKCQSXV2FGVA8", (("cn-gacc", bytes(32), bytes(100)), ("kz-kgd", bytes(32), bytes(100))))
 )
+# Sealed once and kept: gateways store such files for years.
+_DOCUMENT = Path(__file__).with_name("document.sealed").read_bytes()
+_DOCUMENT_KEY = EnvelopePrivateKey(X25519PrivateKey.from_private_bytes(bytes(range(32))))
 _ENTRIES = [b"a", b"", b"bc", corridor.STATEMENT.raw, bytes(300)]
 _DESCRIPTOR = Descriptor(11, 4, 20, bytes(32), _NOTE, (bytes(32),) * 3, bytes(32) * 11)
 
@@ -229,6 +245,7 @@ FORMATS: tuple[Format, ...] = (
     ),
     Format("telemetry", encode_telemetry(_FIXES), parse_telemetry, CBOR, encode_telemetry),
     Format("envelope", _ENVELOPE, parse_envelope, CBOR, _write),
+    Format("sealed-document", _DOCUMENT, _document, BYTES, ignored=_differs_only_in_recipient_name),
     Format(
         "disclosure", Disclosure(corridor.STATEMENT.raw, _PROOF, _OPENINGS).encode(), parse_disclosure, CBOR, _write
     ),

@@ -17,6 +17,7 @@ from typing import Annotated, Any
 from fastapi import APIRouter, Query, Request
 from fastapi.responses import Response
 
+from comity.api.attachments.kinds import GOODS
 from comity.api.epcis import document as epcis
 from comity.api.formats import exporting
 from comity.api.formats.errors import FormatError
@@ -241,7 +242,7 @@ async def get_notifications(
     responses={
         200: example(EXAMPLE_GOODS),
         **_PROBLEMS,
-        **problems("attachments_not_kept"),
+        **problems("not_found", "attachment_not_copied", "attachments_not_kept"),
     },
 )
 async def get_goods_items(
@@ -263,8 +264,10 @@ async def get_goods_items(
         ]
     else:
         data = await asyncio.to_thread(gateway.attaching.store.get, listed.sha256)
+        if data is None and not await asyncio.to_thread(gateway.attaching.store.is_deleted, listed.sha256):
+            raise await gateway.attaching.not_copied(listed.sha256, GOODS, ucr)
         if data is None:
-            raise Problem("not_found", f"goods list {listed.sha256.hex()} is not at this gateway")
+            raise Problem("not_found", f"goods list {listed.sha256.hex()} was deleted here")
         items = [dict(item) for item in (await asyncio.to_thread(parse_goods_list, data)).items]
     return json_response({"subject": ucr, "version": record.version, "items": items}, 200, NO_STORE)
 

@@ -430,7 +430,7 @@ async def test_all_items_of_a_declaration_are_read_in_one_place_wherever_they_st
     async def items(who: str) -> httpx.Response:
         return await running.http.get(f"/v1/declarations/{UCR}/goods", headers=running.auth(who))
 
-    assert code(await items("kz-kgd/officer")) == (404, "not_found")  # not sent, or not copied yet
+    assert code(await items("kz-kgd/officer")) == (404, "attachment_not_copied")
     assert (await put(running, DECLARANT, goods.encode(), GOODS.media_type)).status_code == 201
     for who in ("kz-kgd/officer", "cn-gacc/system", "kz/carrier/sary"):
         found = GoodsItems.model_validate((await items(who)).json())
