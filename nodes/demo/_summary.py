@@ -38,28 +38,28 @@ def result_line(report: Mapping[str, Any]) -> str:
 
 def next_steps(report: Mapping[str, Any], out: Path | None, *, verbose: bool) -> Iterator[str]:
     """List what to open or run after a successful run. `out` is the folder that was kept, as the user typed it."""
-    yield "Next:"
-    if out is None:
-        yield _row("comity demo --out out", "keep the drafts, certificates and archive")
-    else:
-        yield from _kept_files(report, out)
+    rows = list(_kept_files(report, out)) if out else [("keep drafts and certificates", "comity demo --out out")]
     if not verbose:
-        details = "the log of the shift" if report.get("shift") else "each truck's timeline"
-        yield _row("comity demo --verbose", f"see every check, and {details}")
-    yield _row("comity up", "work in an officer's console, with live traffic")
+        rows.append(
+            ("see the shift's log" if report.get("shift") else "see each truck's timeline", "comity demo --verbose")
+        )
+    rows.append(("try an officer's console", "comity up"))
+    width = max(len(purpose) for purpose, _ in rows)
+    yield "Next:"
+    yield from (f"  {purpose:<{width}}  {what}" for purpose, what in rows)
 
 
-def _kept_files(report: Mapping[str, Any], out: Path) -> Iterator[str]:
-    papers = report.get("papers", {})
-    if papers.get("printed"):
-        yield _row(str(out / papers["printed"]), "a crossing certificate")
+def _kept_files(report: Mapping[str, Any], out: Path) -> Iterator[tuple[str, str]]:
+    for each in report.get("national", ()):
+        yield f"read the draft for {each['partner']}", str(out / each["draft"])
+    if papers := report.get("papers"):
+        if papers["printed"]:
+            yield "read a certificate", str(out / papers["printed"])
+        policy = shlex.quote(str(out / report["network"]["authorities"][0]["policy"]))
+        yield (
+            "verify the certificates",
+            f"comity verify {shlex.quote(str(out / 'papers'))}/*.crossing --policy {policy}",
+        )
     if report.get("shift"):
-        yield _row(str(out / "shift.txt"), "the log of the shift")
-    yield _row(str(out / "report.json"), "every check, for programs")
-    if papers:
-        policy = out / report["network"]["authorities"][0]["policy"]
-        yield f"  comity verify {shlex.quote(str(out / 'papers'))}/*.crossing --policy {shlex.quote(str(policy))}"
-
-
-def _row(what: str, purpose: str) -> str:
-    return f"  {what:<38} {purpose}"
+        yield "read the shift's log", str(out / "shift.txt")
+    yield "read every check", str(out / "report.json")

@@ -15,6 +15,7 @@ from comity.api.client.http import AsyncClient, ClientError, Retry, TokenSigner
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.keys.places import private_key
+from comity.nodes.demo._national import NationalDeclarations
 from comity.nodes.demo.attachments import mirror_and_check
 from comity.nodes.demo.context import Run
 from comity.nodes.demo.delivery import Delivery, PostOffice
@@ -57,9 +58,12 @@ async def run_online(run: Run) -> Network:
             async with bridged_fleet(run, running) as fleet, _devices(run, running, fleet.trucks) as stage:
                 await _enrol(run, network, running, stage)
                 private = await publish_envelope_keys(run, stage, network)
+                national = NationalDeclarations(run, running, stage)
+                await national.lodge()
                 await conceal_declarations(run, running, stage)
                 await import_declaration(run, running)
                 await _declare(run, running, stage)
+                await national.import_at_partner()
                 await _cross(run, running, stage)
                 await fleet.check(run)
                 await _check_records(run, running, stage)

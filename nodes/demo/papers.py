@@ -93,6 +93,12 @@ async def fetch_papers(run: Run, running: RunningNetwork, stage: Stage) -> None:
         certificate, receipts = await asyncio.gather(client.certificate(mrn), client.receipt(handover.statement.id_hex))
         (run.places.papers / f"{mrn}{CERTIFICATE}").write_bytes(certificate)
         (run.places.papers / f"{mrn}{TRANSPARENT}").write_bytes(receipts)
+        for national in run.report.get("national", ()):
+            for crossing in run.scenario.crossings:
+                if national["ucr"] in crossing.declarations:
+                    national["certificate"] = f"papers/{crossing.mrn}{CERTIFICATE}"
+                    if crossing.mrn != mrn:
+                        (run.places.root / national["certificate"]).write_bytes(await client.certificate(crossing.mrn))
         step.detail = f"of {mrn}: certificate {len(certificate)} bytes, handover with receipts {len(receipts)} bytes"
 
 
@@ -112,15 +118,22 @@ def verify_papers(run: Run, network: Network) -> None:
         policy = str(run.places.policy(other.name))
         ended = run_comity("verify", *map(str, files), "--policy", policy, "--json")
         require(ended.status == 0, f"comity verify ended with status {ended.status}: {ended.said()}")
-        kinds = sorted(each["kind"] for each in ended.report()["proofs"])
+        kinds = sorted({each["kind"] for each in ended.report()["proofs"]})
         require(kinds == ["crossing", "transparent-statement"], f"expected a certificate and receipts, got {kinds}")
         # What that command calls, by the other side's policy: a second process would cost more than it shows.
         context = Context(run.places.policy(home.name).read_bytes(), int(time.time()))
         for each in files:
             found = verify_file(each.read_bytes(), each.name, context)
             require(found.holds, f"{each.name} does not hold for {home.name}: {_failed(found)}")
-        summary = next(each["summary"] for each in ended.report()["proofs"] if each["kind"] == "crossing")
-        printed = _print(run, next(each for each in files if each.suffix == CERTIFICATE), policy)
+        for national in (each for each in run.report.get("national", ()) if "certificate" in each):
+            facts = verify_file((run.places.root / national["certificate"]).read_bytes(), CERTIFICATE, context).facts
+            named = [each["ucr"] for each in facts["declarations"]]
+            require(national["ucr"] in named, f"{national['certificate']} is about {named}, not {national['ucr']}")
+        # The crossing whose receipts were fetched too.
+        mrn = next(each.name.removesuffix(TRANSPARENT) for each in files if each.name.endswith(TRANSPARENT))
+        certificate = run.places.papers / f"{mrn}{CERTIFICATE}"
+        summary = ended.report()["proofs"][files.index(certificate)]["summary"]
+        printed = _print(run, certificate, policy)
         run.report["papers"] = {
             "files": [f"papers/{each.name}" for each in files],
             "summary": summary,

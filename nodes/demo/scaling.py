@@ -125,6 +125,7 @@ class _Copier:
             ucr=self._fresh(f"ucr {ucr}", lambda number: _suffixed(ucr, f"-R{number}", MAX_UCR_CHARS)),
             numbers={name: self._number(name, number) for name, number in original.numbers.items()},
             containers=tuple(containers[container] for container in original.containers),
+            national=None,  # the files describe the original only
         )
         self._declarations[copy.ucr] = copy
         return copy.ucr

@@ -137,6 +137,17 @@ class Proposal:
 
 
 @dataclass(frozen=True, slots=True)
+class NationalFiles:
+    """The files that a declaration is imported from, and what the importing side adds to its draft."""
+
+    file: Path
+    invoice: Path | None = None
+    invoice_number: str = ""  # under which `file` lists the invoice, if it does
+    importer_supplies: tuple[tuple[str, str], ...] = ()  # elements of the draft, and their texts
+    receipts: tuple[Path, ...] = ()  # of the importing side; without any, an officer releases the goods
+
+
+@dataclass(frozen=True, slots=True)
 class Declaration:
     ucr: str
     home: str
@@ -157,6 +168,7 @@ class Declaration:
     ends: str = ""
     recognition: str = ""
     title: str = ""  # what happens, in a few words
+    national: NationalFiles | None = None
 
 
 @dataclass(frozen=True, slots=True)

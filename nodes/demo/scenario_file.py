@@ -13,6 +13,7 @@ from comity.contracts.kernel import identifiers
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import genesis_parameters
 from comity.ledger.errors import Misuse
+from comity.nodes.demo._national_files import read_national_files
 from comity.nodes.demo.reading import Document, Table, read_document
 from comity.nodes.demo.scenario import (
     Authority,
@@ -83,6 +84,7 @@ class _Reader:
 
     def __init__(self, document: Document) -> None:
         self._root = document.root
+        self._folder = document.path.parent
         self._authorities: dict[str, Authority] = {}
         self._posts: dict[str, Post] = {}
         self._participants: dict[str, Participant] = {}
@@ -380,6 +382,7 @@ class _Reader:
             ends=table.choice("ends", STATUSES, None if steps else ""),
             recognition=table.choice("recognition", RECOGNITIONS, "none" if steps else ""),
             title=table.text("title", ""),
+            national=read_national_files(table, self._folder, is_released=decision == "release" and not steps),
         )
         net_mass_g = sum(item.mass_g for item in declaration.goods)
         if net_mass_g > declaration.gross_mass_g:
