@@ -8,9 +8,9 @@ from typing import Any
 from comity.api.certificates.words import EVENTS
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.documents.crossing_story import BESIDE, ESCORT, FOR_GOOD
-from comity.contracts.escort.escort_3 import DEADLINES_3 as DEADLINES
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.escort.record import BROKEN, OPENED, progress_names
+from comity.contracts.escort.v3.contract import DEADLINES_3 as DEADLINES
 
 _HEAD = """\
 // Generated from the contracts (api/verify_tables.py): `make generate` writes this file.

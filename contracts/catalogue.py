@@ -16,8 +16,8 @@ from typing import Any
 from comity.contracts.declaration.contract import DECLARATION
 from comity.contracts.declaration.declaration_2 import DECLARATION_2
 from comity.contracts.declaration.v3.contract import DECLARATION_3
-from comity.contracts.escort.contract import ESCORT, ESCORT_2
-from comity.contracts.escort.escort_3 import ESCORT_3
+from comity.contracts.escort.v1_2.contract import ESCORT, ESCORT_2
+from comity.contracts.escort.v3.contract import ESCORT_3
 from comity.contracts.governance.contract import GOVERNANCE, GOVERNANCE_2, GOVERNANCE_3
 from comity.contracts.governance.v4.contract import GOVERNANCE_4
 from comity.contracts.kernel.machine import Contract, RecordType

@@ -19,7 +19,7 @@ from comity.api.bridge.mqtt import Broker
 from comity.api.bridge.report import Unreadable
 from comity.api.bridge.truck import Rules
 from comity.contracts.corridor import positions_of
-from comity.contracts.escort.payloads import MAX_CORRIDOR_M
+from comity.contracts.escort.v1_2.payloads import MAX_CORRIDOR_M
 from comity.contracts.kernel.identifiers import IdentifierError, parse_participant_id, parse_seal
 from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.keys.places import KeyPlace, key_place

@@ -23,7 +23,7 @@ from typing import Any, Final
 
 from comity.api.bridge.report import Report
 from comity.api.bridge.truck import Fact, Remembered
-from comity.contracts.escort.payloads import MAX_BATCH_FIXES
+from comity.contracts.escort.v1_2.payloads import MAX_BATCH_FIXES
 from comity.contracts.telemetry import Fix
 from comity.ledger import cbor
 

@@ -11,7 +11,7 @@ import math
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from comity.contracts.escort.payloads import MAX_SPEED_MM_S, MAX_TIME_MS
+from comity.contracts.escort.v1_2.payloads import MAX_SPEED_MM_S, MAX_TIME_MS
 from comity.contracts.kernel.identifiers import MAX_LATITUDE_UDEG, MAX_LONGITUDE_UDEG
 
 MAX_MESSAGE_BYTES = 1024 * 1024

@@ -20,8 +20,8 @@ from comity.api.bridge.truck import Journey
 from comity.api.client.exchange import ClientError
 from comity.api.client.http import AsyncClient
 from comity.api.client.onboard import NOBODY_THERE, OnboardDevice
-from comity.contracts.escort.late_reports import UNDER_WAY
 from comity.contracts.escort.record import SENT_BACK
+from comity.contracts.escort.v1_2.late_reports import UNDER_WAY
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.keys.token import KeyUnavailable
 

@@ -10,7 +10,7 @@ import asyncio
 from typing import TYPE_CHECKING, Any
 
 from comity.contracts.declaration.record import ACCEPTED, LODGED, REGISTERED, UNDER_CONTROL
-from comity.contracts.escort.escort_3 import ESCORT_3
+from comity.contracts.escort.v3.contract import ESCORT_3
 from comity.contracts.listed import ALL, DECLARATIONS, MOVEMENTS, OPEN, phase_of
 
 if TYPE_CHECKING:

@@ -4,6 +4,21 @@ from typing import Final
 
 # Released module -> current module.
 MODULES: Final[dict[str, str]] = {
+    "contracts.escort.contract": "contracts.escort.v1_2.contract",
+    "contracts.escort.effects": "contracts.escort.v1_2.effects",
+    "contracts.escort.effects_3": "contracts.escort.v3.effects",
+    "contracts.escort.effects_3_later": "contracts.escort.v3.exception_effects",
+    "contracts.escort.escort_3": "contracts.escort.v3.contract",
+    "contracts.escort.guards": "contracts.escort.v1_2.guards",
+    "contracts.escort.guards_3": "contracts.escort.v3.guards",
+    "contracts.escort.guards_3_later": "contracts.escort.v3.exception_guards",
+    "contracts.escort.holdings": "contracts.escort.reservations",
+    "contracts.escort.late_reports": "contracts.escort.v1_2.late_reports",
+    "contracts.escort.particulars": "contracts.escort.record_extension",
+    "contracts.escort.payloads": "contracts.escort.v1_2.payloads",
+    "contracts.escort.payloads_3": "contracts.escort.v3.payloads",
+    "contracts.escort.sides": "contracts.escort.v1_2.sides",
+    "contracts.escort.sides_3": "contracts.escort.v3.sides",
     "ledger.chain.increment_building": "ledger.chain.increment_builder",
     "ledger.chain.snapshot_building": "ledger.chain.snapshot_builder",
     "ledger.state.recent_state": "ledger.state.value_cache",

@@ -54,9 +54,9 @@ from comity.ledger.tlog.note import NoteSigner, is_key_name
 from comity.ledger.tlog.policy import Policy
 
 MAX_PASS_BYTES = 16 * 1024
-# What a gate needs is here and in `ledger` alone, so that it starts at once: these are as `contracts.escort.payloads`,
-# `contracts.kernel.parameters`, `contracts.escort.record` and `contracts.declaration.record` have them, held equal by a
-# test.
+# What a gate needs is here and in `ledger` alone, so that it starts at once: these are as
+# `contracts.escort.v1_2.payloads`, `contracts.kernel.parameters`, `contracts.escort.record` and
+# `contracts.declaration.record` have them, held equal by a test.
 MAX_DECLARATIONS, MAX_CONTAINERS, MAX_SEALS = 20, 10, 32
 MAX_PASS_MINUTES = 1_440
 RELEASED, RECOGNISED = "released", "recognised"

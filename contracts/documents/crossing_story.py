@@ -22,9 +22,9 @@ from comity.contracts.catalogue import CONTRACTS, kind_parts
 from comity.contracts.declaration import record as d
 from comity.contracts.declaration.v3.payloads import IMPORT_SCHEMAS
 from comity.contracts.escort import record as m
-from comity.contracts.escort.escort_3 import DEADLINES_3 as DEADLINES
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.escort.incidents import SAME as CONSEQUENCE_SAME
+from comity.contracts.escort.v3.contract import DEADLINES_3 as DEADLINES
 from comity.contracts.kernel.machine import ABSENT
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.payloads import validate_payload

@@ -17,7 +17,7 @@ from functools import lru_cache
 from operator import attrgetter
 from typing import Any, cast
 
-from comity.contracts.escort.particulars import NOTHING, REPORTED, Particulars, particulars_of
+from comity.contracts.escort.record_extension import NOTHING, REPORTED, Particulars, particulars_of
 from comity.contracts.kernel.amending import amender
 from comity.contracts.kernel.working import Working, record_fields
 from comity.ledger.cbor import decode, encode, encode_sequence, head

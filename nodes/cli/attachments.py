@@ -246,7 +246,7 @@ def telemetry_new(fixes: Path, out: Path, payload_path: Path, as_json: bool) -> 
 
     Then: `comity sign --kind escort.position --payload PAYLOAD`, and `comity attachment put OUT --kind telemetry`.
     """
-    from comity.contracts.escort.payloads import MAX_BATCH_FIXES
+    from comity.contracts.escort.v1_2.payloads import MAX_BATCH_FIXES
     from comity.contracts.telemetry import Fix, batch_payload, encode_telemetry, parse_telemetry, summary_of
     from comity.ledger import cbor
 
@@ -364,7 +364,7 @@ def telemetry_verify(
 def _corridor(batch: bytes, mrn: str, plan_path: Path, places: tuple[str, ...]) -> dict[str, Any]:
     """How the fixes of a batch lie to the corridor of the movement's plan."""
     from comity.contracts.corridor import deviation, positions_of
-    from comity.contracts.escort.payloads import SCHEMAS
+    from comity.contracts.escort.v1_2.payloads import SCHEMAS
     from comity.contracts.kernel.schema import PayloadError
     from comity.contracts.telemetry import parse_telemetry
     from comity.ledger.errors import Misuse

@@ -13,8 +13,9 @@ from comity.api.bridge.calling import WHY
 from comity.api.bridge.passage import Seen
 from comity.api.problems import PROBLEMS
 from comity.contracts.catalogue import CONTRACTS
-from comity.contracts.escort import guards, guards_3
 from comity.contracts.escort.incidents import ABORTED, INCIDENTS
+from comity.contracts.escort.v1_2 import guards
+from comity.contracts.escort.v3 import guards as guards_3
 from comity.contracts.kernel.outcome import Outcome
 from tests.browser.calling import LANGUAGES, call
 

@@ -11,9 +11,9 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, precondition, rule
 
 from comity.contracts.declaration import contract as d
-from comity.contracts.escort import contract as e
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.escort.record import Movement
+from comity.contracts.escort.v1_2 import contract as e
 from comity.contracts.execute import BlockExecution, next_deadline_ms
 from comity.contracts.kernel.deadlines import due_at
 from comity.contracts.kernel.machine import ABSENT

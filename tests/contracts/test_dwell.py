@@ -15,7 +15,7 @@ from hypothesis import strategies as st
 
 from comity.contracts import dwell
 from comity.contracts.dwell import INTERVALS, Figure, Measured, Passage, figures, follow, nearest_rank
-from comity.contracts.escort.escort_3 import ESCORT_3
+from comity.contracts.escort.v3.contract import ESCORT_3
 from comity.contracts.kernel.identifiers import IdentifierError
 from comity.ledger.errors import Malformed
 

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from comity.contracts.escort import contract as e
+from comity.contracts.escort.v1_2 import contract as e
 from comity.contracts.execute import BlockExecution, genesis_state, next_deadline_ms
 from comity.contracts.kernel.machine import ContractBug
 from comity.contracts.kernel.outcome import Outcome

@@ -8,7 +8,7 @@ from difflib import unified_diff
 import pytest
 
 from comity.contracts.catalogue import CONTRACTS, newest_versions
-from comity.contracts.escort.contract import ESCORT_2
+from comity.contracts.escort.v1_2.contract import ESCORT_2
 from comity.contracts.kernel.machine import Contract
 from comity.contracts.kernel.schema import Field, Schema, boolean
 from tests.contracts import frozen

@@ -9,8 +9,8 @@ import pytest
 
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.declaration import contract as d
-from comity.contracts.escort import contract as e
-from comity.contracts.escort.escort_3 import TRANSITIONS_3
+from comity.contracts.escort.v1_2 import contract as e
+from comity.contracts.escort.v3.contract import TRANSITIONS_3
 from comity.contracts.kernel.machine import ABSENT, ROLES, Transitions
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.payloads import SCHEMAS

@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from comity.contracts.escort import contract as e
+from comity.contracts.escort.v1_2 import contract as e
 from comity.contracts.views import declaration_view, movement_view, participant_view
 from tests.contracts import corridor as c
 from tests.contracts import stages as s

@@ -19,8 +19,8 @@ from comity.api.gateway.access import REMEMBERED_S, Access
 from comity.api.problems import PROBLEMS, Problem, type_of
 from comity.api.tokens import TOKEN_MAX_BYTES, _taken_names, parse_token, sign_token, verify_token
 from comity.contracts.catalogue import CONTRACTS
-from comity.contracts.escort.particulars import NOTHING
 from comity.contracts.escort.record import Reading, terminals_at_work
+from comity.contracts.escort.record_extension import NOTHING
 from comity.contracts.registry.contract import REVOKED, SUSPENDED
 from comity.ledger.algorithms import EDDSA, ES256, PrivateKey
 from tests.api.conftest import Running, bearer

@@ -27,8 +27,8 @@ from comity.contracts.documents.crossing_pass import (
 from comity.contracts.documents.pass_facts import pass_facts
 from comity.contracts.documents.verifying import Context
 from comity.contracts.documents.verifying_kinds import check_pass
-from comity.contracts.escort import payloads as escort_payloads
 from comity.contracts.escort import record as mv
+from comity.contracts.escort.v1_2 import payloads as escort_payloads
 from comity.contracts.kernel.machine import ABSENT
 from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter, encode_parameter, parameter_key
 from comity.ledger.errors import Malformed, Misuse, Untrue

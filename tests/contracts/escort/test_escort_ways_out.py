@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from comity.contracts.escort import contract as e
 from comity.contracts.escort.incidents import INCIDENTS_2
+from comity.contracts.escort.v1_2 import contract as e
 from comity.contracts.kernel.machine import ABSENT
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.views import movement_view

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from comity.contracts.escort.escort_3 import ESCORT_3
 from comity.contracts.escort.record import decode_movement, movement_parties
+from comity.contracts.escort.v3.contract import ESCORT_3
 from comity.contracts.kernel.machine import OFFICER, TERMINAL
 from comity.contracts.kernel.outcome import Outcome
 from tests.contracts import border as b

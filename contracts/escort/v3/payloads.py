@@ -12,7 +12,7 @@ from types import MappingProxyType
 
 from comity.contracts.declaration.payloads import CONTAINER, INVOICE_VALUE, MASS, PARTICIPANT
 from comity.contracts.escort.incidents import INCIDENTS_3
-from comity.contracts.escort.payloads import (
+from comity.contracts.escort.v1_2.payloads import (
     FIX,
     MAX_CONTAINERS,
     MAX_DECLARATIONS,
@@ -25,7 +25,7 @@ from comity.contracts.escort.payloads import (
     READING,
     VEHICLE,
 )
-from comity.contracts.escort.payloads import SCHEMAS as SCHEMAS_2
+from comity.contracts.escort.v1_2.payloads import SCHEMAS as SCHEMAS_2
 from comity.contracts.kernel.container_types import parse_container_type
 from comity.contracts.kernel.identifiers import parse_country, parse_hs, parse_ucr
 from comity.contracts.kernel.schema import (

@@ -18,10 +18,11 @@ The state decides the order, not the time of arrival. If an event comes too earl
 rejected, and may be sent again. Deadlines run in block time, and stop while a movement is held.
 
 Version 2 accepts what a truck without a connection reports about a journey that has ended, and compares only weighings
-of the same vehicle (`contracts.escort.late_reports`). Version 3 has a module of its own (`contracts.escort.escort_3`).
+of the same vehicle (`contracts.escort.v1_2.late_reports`). Version 3 has a module of its own
+(`contracts.escort.v3.contract`).
 
-`contracts.escort.sides` says who may send what, `contracts.escort.guards` has the conditions,
-`contracts.escort.effects` the changes of the record; this module has the tables.
+`contracts.escort.v1_2.sides` says who may send what, `contracts.escort.v1_2.guards` has the conditions,
+`contracts.escort.v1_2.effects` the changes of the record; this module has the tables.
 """
 
 from __future__ import annotations
@@ -30,12 +31,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from comity.contracts.escort import effects as do
-from comity.contracts.escort import guards as guard
-from comity.contracts.escort import late_reports as reports
-from comity.contracts.escort import sides as by
 from comity.contracts.escort.incidents import INCIDENTS_2
-from comity.contracts.escort.payloads import SCHEMAS
 from comity.contracts.escort.record import (
     ABORTED,
     ARRIVED,
@@ -61,6 +57,11 @@ from comity.contracts.escort.record import (
     movement_key,
     movement_parties,
 )
+from comity.contracts.escort.v1_2 import effects as do
+from comity.contracts.escort.v1_2 import guards as guard
+from comity.contracts.escort.v1_2 import late_reports as reports
+from comity.contracts.escort.v1_2 import sides as by
+from comity.contracts.escort.v1_2.payloads import SCHEMAS
 from comity.contracts.escort.views import movement_view
 from comity.contracts.kernel.identifiers import parse_mrn
 from comity.contracts.kernel.machine import (

@@ -7,10 +7,10 @@ from typing import Any, cast
 
 from comity.contracts.declaration import consignment
 from comity.contracts.declaration.record import RELEASED, Declaration, load_declaration
-from comity.contracts.escort import guards as guard
-from comity.contracts.escort.holdings import NOT_STARTED, most_g, rest_g
-from comity.contracts.escort.payloads import MAX_SEALS
 from comity.contracts.escort.record import HANDED_OVER, INTACT, OVERDUE, Movement, Plan, container_key, load_movement
+from comity.contracts.escort.reservations import NOT_STARTED, most_g, rest_g
+from comity.contracts.escort.v1_2 import guards as guard
+from comity.contracts.escort.v1_2.payloads import MAX_SEALS
 from comity.contracts.kernel.container_types import usual_tare_g
 from comity.contracts.kernel.identifiers import parse_place
 from comity.contracts.kernel.machine import CARRIER, DECLARANT, ESEAL, TRUCK, Context, refuses

@@ -1,7 +1,7 @@
 """The effects of version 3 of `escort` for incidents, disputes, the destination, and everything after the arrival.
 
 It also has the effects of controls and of what a gate saw, and those that take a decision back.
-`contracts.escort.effects_3` has the rest.
+`contracts.escort.v3.effects` has the rest.
 """
 
 from __future__ import annotations
@@ -10,25 +10,9 @@ from dataclasses import replace
 from typing import Any, cast
 
 from comity.contracts.declaration.record import CLEARED, RELEASED, Declaration, declaration_key, load_declaration
-from comity.contracts.escort.effects import MAX_INCIDENTS_KEPT
-from comity.contracts.escort.effects_3 import decided, gate_of, handed_over, knowing, later_position, put_on, reading
-from comity.contracts.escort.guards import other_decision
-from comity.contracts.escort.guards_3 import declarations_of, goods_g, says_how_it_is_closed
-from comity.contracts.escort.guards_3_later import (
-    goes_on_after_unloading,
-    is_first_weighing,
-    left_behind,
-    opened_by_the_change,
-    vehicle_changes,
-    vehicle_from_now,
-    weighed_last_g,
-)
-from comity.contracts.escort.holdings import NOT_STARTED, settle, shared, shares_of
 from comity.contracts.escort.incidents import ABORTED as CONSEQUENCE_ABORTED
 from comity.contracts.escort.incidents import HELD as CONSEQUENCE_HELD
 from comity.contracts.escort.incidents import INCIDENTS_3
-from comity.contracts.escort.late_reports import MAX_FORMER_TRUCKS
-from comity.contracts.escort.particulars import latest
 from comity.contracts.escort.record import (
     ABORTED,
     ARRIVED,
@@ -59,6 +43,22 @@ from comity.contracts.escort.record import (
     movement_key,
     restored,
 )
+from comity.contracts.escort.record_extension import latest
+from comity.contracts.escort.reservations import NOT_STARTED, settle, shared, shares_of
+from comity.contracts.escort.v1_2.effects import MAX_INCIDENTS_KEPT
+from comity.contracts.escort.v1_2.guards import other_decision
+from comity.contracts.escort.v1_2.late_reports import MAX_FORMER_TRUCKS
+from comity.contracts.escort.v3.effects import decided, gate_of, handed_over, knowing, later_position, put_on, reading
+from comity.contracts.escort.v3.exception_guards import (
+    goes_on_after_unloading,
+    is_first_weighing,
+    left_behind,
+    opened_by_the_change,
+    vehicle_changes,
+    vehicle_from_now,
+    weighed_last_g,
+)
+from comity.contracts.escort.v3.guards import declarations_of, goods_g, says_how_it_is_closed
 from comity.contracts.kernel.deadlines import ceil_s, lift_deadline, set_deadline
 from comity.contracts.kernel.machine import Context
 

@@ -6,8 +6,8 @@ from typing import Any, cast
 
 from comity.contracts.declaration.record import RELEASED, Declaration, load_declaration
 from comity.contracts.escort.incidents import INCIDENTS_2
-from comity.contracts.escort.payloads import MAX_SEALS
 from comity.contracts.escort.record import BROKEN, HANDED_OVER, INTACT, Movement, container_key
+from comity.contracts.escort.v1_2.payloads import MAX_SEALS
 from comity.contracts.kernel.identifiers import parse_place
 from comity.contracts.kernel.machine import CARRIER, DECLARANT, ESEAL, TRUCK, Context, refuses
 from comity.contracts.kernel.outcome import Outcome

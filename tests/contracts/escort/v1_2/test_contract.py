@@ -10,8 +10,8 @@ import pytest
 
 from comity.contracts.declaration import contract as d
 from comity.contracts.declaration.record import declaration_key
-from comity.contracts.escort import contract as e
 from comity.contracts.escort.incidents import HELD, INCIDENTS_2
+from comity.contracts.escort.v1_2 import contract as e
 from comity.contracts.execute import next_deadline_ms
 from comity.contracts.kernel.machine import ABSENT
 from comity.contracts.kernel.outcome import Outcome

@@ -21,8 +21,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from comity.contracts.escort import effects as do
-from comity.contracts.escort import guards as guard
 from comity.contracts.escort.record import (
     ABORTED,
     ARRIVED,
@@ -38,7 +36,9 @@ from comity.contracts.escort.record import (
     STARTED,
     Movement,
 )
-from comity.contracts.escort.sides import its_truck
+from comity.contracts.escort.v1_2 import effects as do
+from comity.contracts.escort.v1_2 import guards as guard
+from comity.contracts.escort.v1_2.sides import its_truck
 from comity.contracts.kernel.machine import Context, refuses
 from comity.contracts.kernel.outcome import Outcome
 

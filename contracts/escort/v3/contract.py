@@ -28,17 +28,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from comity.contracts.escort import effects_3 as do
-from comity.contracts.escort import effects_3_later as later
-from comity.contracts.escort import guards as guard
-from comity.contracts.escort import guards_3 as guard_3
-from comity.contracts.escort import guards_3_later as guard_later
-from comity.contracts.escort import late_reports as reports
-from comity.contracts.escort import sides as by
-from comity.contracts.escort import sides_3 as by_3
-from comity.contracts.escort.contract import ESCORT_2
 from comity.contracts.escort.incidents import INCIDENTS_3
-from comity.contracts.escort.payloads_3 import SCHEMAS
 from comity.contracts.escort.record import (
     ABORTED,
     ARRIVED,
@@ -60,6 +50,16 @@ from comity.contracts.escort.record import (
     STARTED,
     UNLOADED,
 )
+from comity.contracts.escort.v1_2 import guards as guard
+from comity.contracts.escort.v1_2 import late_reports as reports
+from comity.contracts.escort.v1_2 import sides as by
+from comity.contracts.escort.v1_2.contract import ESCORT_2
+from comity.contracts.escort.v3 import effects as do
+from comity.contracts.escort.v3 import exception_effects as later
+from comity.contracts.escort.v3 import exception_guards as guard_later
+from comity.contracts.escort.v3 import guards as guard_3
+from comity.contracts.escort.v3 import sides as by_3
+from comity.contracts.escort.v3.payloads import SCHEMAS
 from comity.contracts.kernel.machine import (
     ABSENT,
     TERMINAL,

@@ -1,7 +1,7 @@
 """The effects of the contract `escort`, versions 1 and 2: how each event changes the record and the indexes beside it.
 
-Promises: an effect never refuses anything; the guards of its row have already said yes. `contracts.escort.contract`
-says what every effect must preserve.
+Promises: an effect never refuses anything; the guards of its row have already said yes.
+`contracts.escort.v1_2.contract` says what every effect must preserve.
 """
 
 from __future__ import annotations
@@ -10,7 +10,6 @@ from dataclasses import replace
 from typing import Any, cast
 
 from comity.contracts.declaration.record import declaration_key, load_declaration
-from comity.contracts.escort import guards as guard
 from comity.contracts.escort.incidents import ABORTED as CONSEQUENCE_ABORTED
 from comity.contracts.escort.incidents import HELD as CONSEQUENCE_HELD
 from comity.contracts.escort.incidents import INCIDENTS_2
@@ -48,6 +47,7 @@ from comity.contracts.escort.record import (
     movement_key,
     seal_key,
 )
+from comity.contracts.escort.v1_2 import guards as guard
 from comity.contracts.kernel.deadlines import ceil_s, lift_deadline, set_deadline
 from comity.contracts.kernel.machine import Context, ContractBug
 from comity.contracts.kernel.working import Working

@@ -6,10 +6,23 @@ from typing import cast
 
 from comity.contracts.declaration import consignment
 from comity.contracts.declaration.record import RELEASED, Declaration, load_declaration
-from comity.contracts.escort.guards_3 import declarations_of, exceeds, is_free, own_mass_is_known, says_how_it_is_closed
-from comity.contracts.escort.holdings import FREE, NOT_STARTED, UNDER_WAY, containers_held, standing, standings_changed
 from comity.contracts.escort.incidents import INCIDENTS_3, Incident
 from comity.contracts.escort.record import BROKEN, INTACT, OPENED, IncidentReport, Movement, Seal, restored
+from comity.contracts.escort.reservations import (
+    FREE,
+    NOT_STARTED,
+    UNDER_WAY,
+    containers_held,
+    standing,
+    standings_changed,
+)
+from comity.contracts.escort.v3.guards import (
+    declarations_of,
+    exceeds,
+    is_free,
+    own_mass_is_known,
+    says_how_it_is_closed,
+)
 from comity.contracts.kernel.machine import ESEAL, OFFICER, TRUCK, Context, refuses
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.registry.contract import load_participant

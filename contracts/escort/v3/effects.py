@@ -12,18 +12,6 @@ from dataclasses import replace
 from typing import Any, cast
 
 from comity.contracts.declaration.record import load_declaration
-from comity.contracts.escort import late_reports as reports
-from comity.contracts.escort.guards_3 import (
-    declarations_of,
-    destination_of,
-    differences,
-    goods_g,
-    new_seals,
-    place_of,
-    speaks_for_truck,
-)
-from comity.contracts.escort.holdings import NOT_STARTED, rest_g, settle, shared
-from comity.contracts.escort.particulars import NOTHING, Particulars, latest
 from comity.contracts.escort.record import (
     ABORTED,
     ARRIVED,
@@ -51,6 +39,18 @@ from comity.contracts.escort.record import (
     movement_key,
     replaced_by,
     seal_key,
+)
+from comity.contracts.escort.record_extension import NOTHING, Particulars, latest
+from comity.contracts.escort.reservations import NOT_STARTED, rest_g, settle, shared
+from comity.contracts.escort.v1_2 import late_reports as reports
+from comity.contracts.escort.v3.guards import (
+    declarations_of,
+    destination_of,
+    differences,
+    goods_g,
+    new_seals,
+    place_of,
+    speaks_for_truck,
 )
 from comity.contracts.kernel.container_types import usual_tare_g
 from comity.contracts.kernel.deadlines import ceil_s, lift_deadline, set_deadline

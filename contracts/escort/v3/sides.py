@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from comity.contracts.escort import sides as by
-from comity.contracts.escort.guards_3 import place_of
 from comity.contracts.escort.incidents import ABORTED, INCIDENTS_3
-from comity.contracts.escort.late_reports import its_truck_now_or_before
 from comity.contracts.escort.record import AT_BORDER, DISPUTED, HELD, OFFERED, SENT_BACK
+from comity.contracts.escort.v1_2 import sides as by
+from comity.contracts.escort.v1_2.late_reports import its_truck_now_or_before
+from comity.contracts.escort.v3.guards import place_of
 from comity.contracts.kernel.machine import ESEAL, OFFICER, SYSTEM, TERMINAL, TRUCK, Context, Who, refuses
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.registry.contract import load_participant
