@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from comity.api.certificates.words import EVENTS
+from comity.api.certificates.translations import EVENTS
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.documents.crossing_story import BESIDE, ESCORT, FOR_GOOD
 from comity.contracts.escort.incidents import INCIDENTS

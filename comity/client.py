@@ -10,9 +10,7 @@ from typing import TYPE_CHECKING
 
 from comity.api.attachments.documents import Document, open_document, seal_document
 from comity.api.attachments.sealing import proven_envelope_keys
-from comity.api.client.answers import Event, Receipt, StatementRecord
 from comity.api.client.async_http import AsyncClient
-from comity.api.client.driving import TokenSigner
 from comity.api.client.errors import (
     ClientError,
     MalformedStatement,
@@ -32,6 +30,8 @@ from comity.api.client.errors import (
 from comity.api.client.exchange import Retry
 from comity.api.client.http import Client
 from comity.api.client.onboard import OnboardDevice
+from comity.api.client.request_driver import TokenSigner
+from comity.api.client.responses import Event, Receipt, StatementRecord
 from comity.ledger.algorithms import PrivateKey, PublicKey
 from comity.ledger.keys.places import private_key
 from comity.ledger.statement import Statement, parse_statement, sign_statement

@@ -17,7 +17,7 @@ from pathlib import Path
 from types import UnionType
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from comity.api.tracing import TracingTarget, tracing_is_installed
+from comity.api.runtime.tracing import TracingTarget, tracing_is_installed
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.by_hand.text import NotUnderstood
 from comity.ledger.by_hand.toml_text import TomlText

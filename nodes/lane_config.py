@@ -16,7 +16,7 @@ from comity.api.bridge.lane import LaneRules
 from comity.api.bridge.mqtt import Broker
 from comity.api.bridge.passage import WAITED_FOR
 from comity.api.bridge.readings import KINDS, Reading
-from comity.api.bridge.weighing import Lines, OpcUa
+from comity.api.bridge.weighbridge import Lines, OpcUa
 from comity.contracts.kernel.identifiers import IdentifierError, parse_participant_id
 from comity.ledger.errors import Malformed
 from comity.ledger.keys.places import key_place

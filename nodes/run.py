@@ -18,9 +18,9 @@ import structlog
 from prometheus_client import CollectorRegistry, Gauge, generate_latest
 
 from comity import consensus
-from comity.api.collection import leave_out_what_is_loaded
-from comity.api.logs import configure_logs, everything_logged, flush_logs
-from comity.api.stop_signals import stop_signals
+from comity.api.runtime.gc import leave_out_what_is_loaded
+from comity.api.runtime.logs import configure_logs, everything_logged, flush_logs
+from comity.api.runtime.stop_signals import stop_signals
 from comity.ledger.errors import LedgerError, UnknownDurableState, WriteFailed
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.store.interface import StoreUnavailable

@@ -22,7 +22,7 @@ from typing import Any
 import structlog
 
 from comity import consensus
-from comity.api.tracing import tracer_of
+from comity.api.runtime.tracing import tracer_of
 from comity.consensus import Config, Entry
 from comity.ledger.errors import Malformed, UnknownDurableState, WriteFailed
 from comity.ledger.store.interface import StoreUnavailable

@@ -92,7 +92,7 @@ def _verify_page_tables() -> dict[str, bytes]:
 def _access_table() -> dict[str, bytes]:
     import asyncio
 
-    from comity.api.logs import configure_logs
+    from comity.api.runtime.logs import configure_logs
     from comity.api.wco.reference import fill
     from tests.api.access.table import NAME, PAGE, make_table, rendered
 

@@ -9,7 +9,7 @@ from typing import Final, Protocol
 import httpx
 
 from comity.api.bridge.mqtt import Broker, BrokerRefused, publish_once
-from comity.api.proxies import httpx_mounts
+from comity.api.runtime.proxies import httpx_mounts
 
 ANSWER_S: Final = 5.0
 OPEN: Final = b"open"

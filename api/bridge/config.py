@@ -13,7 +13,7 @@ from comity.api.bridge.local_map import LocalMap
 from comity.api.bridge.mqtt import Broker
 from comity.api.bridge.readings import Reading
 from comity.api.bridge.truck import Rules
-from comity.api.bridge.weighing import Lines, OpcUa
+from comity.api.bridge.weighbridge import Lines, OpcUa
 from comity.ledger.keys.places import KeyPlace
 
 

@@ -3,7 +3,7 @@
 Promises: when `take` returns, the result of the message is in the inbox on the disk. Everything in the inbox is signed
 once, with the key of its truck, and sent until it is final (`api.client.onboard`).
 
-Does not: wait or listen. `api.bridge.running` does.
+Does not: wait or listen. `api.bridge.fleet_runner` does.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from typing import Final
 
 from paho.mqtt.client import topic_matches_sub
 
-from comity.api.bridge.counting import Counts
+from comity.api.bridge.counters import Counts
 from comity.api.bridge.inbox import TRACK, Inbox, PutOff, Signed, Taken, Unsigned, digest_of
 from comity.api.bridge.mqtt import Message
 from comity.api.bridge.report import Report, Unreadable

@@ -18,7 +18,7 @@ from starlette.responses import PlainTextResponse, Response
 from starlette.routing import Route
 
 from comity.api.attachments.kinds import MAX_PHOTO_BYTES
-from comity.api.bridge.counting import Counts
+from comity.api.bridge.counters import Counts
 from comity.api.bridge.mqtt import Message
 from comity.api.bridge.readings import Read, Reading, read
 from comity.api.bridge.report import Unreadable

@@ -20,9 +20,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final, Protocol
 
+from comity.api.bridge.alerts import PERSON_TOLD_EVERY_S, Calling, Halt, Row, Tell, answered
 from comity.api.bridge.barrier import Barrier, BarrierFailed
-from comity.api.bridge.calling import PERSON_TOLD_EVERY_S, Calling, Halt, Row, Tell, answered
-from comity.api.bridge.let_through import TOLD_FOR_MS, LetThrough
+from comity.api.bridge.offline_passages import TOLD_FOR_MS, LetThrough
 from comity.api.bridge.passage import (
     DIFFERENCES,
     DIFFERS,

@@ -23,7 +23,7 @@ from typing import Final
 
 from comity.api.bridge.passage import Seen
 from comity.api.bridge.readings import Read, together
-from comity.api.bridge.weighing import EMPTY_G
+from comity.api.bridge.weighbridge import EMPTY_G
 
 # A vehicle that was let through may stand before the camera for so long.
 CLEARS_S: Final = 10.0

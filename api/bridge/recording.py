@@ -19,9 +19,9 @@ from typing import Any, Final
 
 from paho.mqtt.client import MQTTMessageInfo
 
-from comity.api.bridge.made_up import Vehicle
 from comity.api.bridge.mqtt import KEEPALIVE_S, Broker, BrokerRefused, client_for
 from comity.api.bridge.report import MAX_MESSAGE_BYTES
+from comity.api.bridge.synthetic import Vehicle
 
 # So many messages may wait for the broker's acknowledgement.
 UNANSWERED: Final = 200

@@ -15,8 +15,8 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 from typing import Any, NamedTuple
 
+from comity.api.bridge.intervals import Stretch, Stretches, around, lasted, put
 from comity.api.bridge.report import Incident, Report
-from comity.api.bridge.stretches import Stretch, Stretches, around, lasted, put
 from comity.contracts.corridor import Position, distance_m
 from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn
 

@@ -34,22 +34,9 @@ from reportlab.platypus import (
     Table,
 )
 
-from comity.api.certificates.checked import checked, not_checked, signers
-from comity.api.certificates.drawn import FOOT, GAP, HEIGHT, MARGIN, QR_SIZE, SIDES, WIDTH, Code, CustodyBar
-from comity.api.certificates.lettering import (
-    BAND,
-    CHINESE,
-    FAINT,
-    FONT,
-    INK,
-    RULE,
-    register_fonts,
-    safe,
-    style_of,
-    text_in,
-)
-from comity.api.certificates.lettering import BOLD as BOLD  # released here
-from comity.api.certificates.words import (
+from comity.api.certificates.check_summary import checked, not_checked, signers
+from comity.api.certificates.graphics import FOOT, GAP, HEIGHT, MARGIN, QR_SIZE, SIDES, WIDTH, Code, CustodyBar
+from comity.api.certificates.translations import (
     LANGUAGES,
     WORDS,
     event_details,
@@ -68,6 +55,19 @@ from comity.api.certificates.words import (
     utc,
     word,
 )
+from comity.api.certificates.typography import (
+    BAND,
+    CHINESE,
+    FAINT,
+    FONT,
+    INK,
+    RULE,
+    register_fonts,
+    safe,
+    style_of,
+    text_in,
+)
+from comity.api.certificates.typography import BOLD as BOLD  # released here
 from comity.contracts.declaration.commitments import Opening, check_opening
 from comity.contracts.declaration.list_summary import listed_codes
 from comity.contracts.documents.certificate import Certificate

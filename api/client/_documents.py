@@ -8,9 +8,9 @@ from typing import Any
 from urllib.parse import unquote
 
 from comity.api.attachments.documents import UNKNOWN_MEDIA_TYPE, Document, safe_file_name
-from comity.api.client.answers import member
 from comity.api.client.errors import UnexpectedAnswer
 from comity.api.client.exchange import Conversation, Request, Retry, exchange, get, json_of, segment
+from comity.api.client.responses import member
 
 _PARTIAL_CONTENT = 206
 _CONTENT_RANGE = re.compile(r"bytes (\d{1,15})-(\d{1,15})/(\d{1,15})", re.ASCII)

@@ -17,7 +17,6 @@ import httpx
 from comity.api.attachments.documents import Document
 from comity.api.client import exchange
 from comity.api.client._ledger_discovery import STATUS_REQUEST, discovery_error
-from comity.api.client.driving import Driver, TokenSigner
 from comity.api.client.exchange import (
     ClientError,
     Conversation,
@@ -34,8 +33,9 @@ from comity.api.client.exchange import (
     StatementRecord,
     Unreachable,
 )
-from comity.api.client.over_http import no_reply_of, reply_of, request_timeout, stream_timeout, too_large
-from comity.api.proxies import httpx_mounts
+from comity.api.client.httpx_transport import no_reply_of, reply_of, request_timeout, stream_timeout, too_large
+from comity.api.client.request_driver import Driver, TokenSigner
+from comity.api.runtime.proxies import httpx_mounts
 
 T = TypeVar("T")
 

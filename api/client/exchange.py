@@ -19,19 +19,6 @@ from dataclasses import dataclass, field
 from typing import Any, TypeAlias, TypeVar
 from urllib.parse import quote, urlencode
 
-from comity.api.client.answers import (
-    Event,
-    Receipt,
-    StatementRecord,
-    about_statement,
-    bytes_of_hash,
-    event_of,
-    json_object,
-    member,
-    receipt_of,
-    record_of,
-    statement_record_of,
-)
 from comity.api.client.errors import (
     FOREIGN,
     ClientError,
@@ -49,6 +36,19 @@ from comity.api.client.errors import (
     UntrueAnswer,
     UntrueStatement,
     error_of,
+)
+from comity.api.client.responses import (
+    Event,
+    Receipt,
+    StatementRecord,
+    about_statement,
+    bytes_of_hash,
+    event_of,
+    json_object,
+    member,
+    receipt_of,
+    record_of,
+    statement_record_of,
 )
 from comity.api.problems import CONTENT_TYPE
 
@@ -437,7 +437,7 @@ def octets(path: str, retry: Retry, rng: random.Random, *, authenticated: bool) 
 def file_about(
     path: str, about: str, hold: Callable[[bytes, str], bytes], retry: Retry, rng: random.Random
 ) -> Conversation[bytes]:
-    """A file that verifies offline, held to be about what was asked for (`api.client.answers`)."""
+    """A file that verifies offline, held to be about what was asked for (`api.client.responses`)."""
     reply = yield from exchange(get(path, authenticated=True), retry, rng)
     return hold(reply.content, about)
 

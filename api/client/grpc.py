@@ -21,14 +21,14 @@ import grpc
 import grpc.aio
 
 from comity.api.client._ledger_discovery import LedgerDiscovery
-from comity.api.client.answers import held_statement
-from comity.api.client.driving import token_for
 from comity.api.client.exchange import ClientError, Event, ProblemError, Receipt, Unreachable, UntrueAnswer, error_of
 from comity.api.client.http import TokenSigner
+from comity.api.client.request_driver import token_for
+from comity.api.client.responses import held_statement
 from comity.api.problems import PROBLEMS, type_of
 from comity.api.proto import gateway_pb2 as wire
 from comity.api.proto import gateway_pb2_grpc as service
-from comity.api.proxies import WITHOUT_PROXY, is_loopback
+from comity.api.runtime.proxies import WITHOUT_PROXY, is_loopback
 from comity.ledger.binding import GENESIS_SHA256_BYTES
 from comity.ledger.merkle import leaf_hash
 from comity.ledger.statement import MAX_STATEMENT_BYTES
@@ -398,7 +398,7 @@ def _error(status: wire.StatementStatus) -> ProblemError:
 
 
 def _event(event: wire.Event, subject: str) -> Event:
-    """As `api.client.answers` has it: what the signed bytes say, and the gateway's word for the rest."""
+    """As `api.client.responses` has it: what the signed bytes say, and the gateway's word for the rest."""
     statement = held_statement(event.statement, event.id.hex())
     if subject and statement.sub != subject:
         raise UntrueAnswer(f"event: expected one about {subject}, got one about {statement.sub}")

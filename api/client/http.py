@@ -3,14 +3,14 @@
 Promises: it sends a statement until it is answered, as often as `Retry` allows, with `Retry-After` and random pauses.
 It signs tokens with the participant's key, and renews them before they expire. The event iterator continues where it
 was, and gives each event once. Every problem is an exception of its own type. If an answer is about something else than
-you asked, or contradicts the signed bytes in it, the client raises UntrueAnswer (`api.client.answers`).
+you asked, or contradicts the signed bytes in it, the client raises UntrueAnswer (`api.client.responses`).
 
 Does not: verify proofs; `contracts.documents.verifying` does, offline. Until then, only the gateway says that a
 statement is final, how a record stands, or that a list is complete. The signed bytes, and what was read from them, are
 what somebody signed.
 
 Needs httpx and PyJWT (`comity[client]`), but neither grpc nor fastapi. `api.client.exchange` has the requests and reads
-the answers; both clients run it (`api.client.driving`).
+the answers; both clients run it (`api.client.request_driver`).
 """
 
 from __future__ import annotations
@@ -28,7 +28,6 @@ from comity.api.attachments.documents import Document
 from comity.api.client import exchange
 from comity.api.client._ledger_discovery import STATUS_REQUEST, discovery_error
 from comity.api.client.async_http import AsyncClient
-from comity.api.client.driving import Driver, TokenSigner
 from comity.api.client.errors import NotCopied
 from comity.api.client.exchange import (
     ClientError,
@@ -57,7 +56,7 @@ from comity.api.client.exchange import (
     UntrueAnswer,
     UntrueStatement,
 )
-from comity.api.client.over_http import (
+from comity.api.client.httpx_transport import (
     CONNECT_TIMEOUT_S,
     EVENTS_SILENCE_MAX_S,
     REQUEST_TIMEOUT_S,
@@ -67,7 +66,8 @@ from comity.api.client.over_http import (
     stream_timeout,
     too_large,
 )
-from comity.api.proxies import httpx_mounts
+from comity.api.client.request_driver import Driver, TokenSigner
+from comity.api.runtime.proxies import httpx_mounts
 
 __all__ = [
     "CONNECT_TIMEOUT_S",

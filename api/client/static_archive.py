@@ -12,7 +12,7 @@ import time
 import urllib.error
 import urllib.request
 
-from comity.api.proxies import open_url
+from comity.api.runtime.proxies import open_url
 from comity.ledger.archive.export import CHECKPOINT, TRUST
 from comity.ledger.archive.proving import NoTrustFile, tile_file_limit
 from comity.ledger.errors import Malformed

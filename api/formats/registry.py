@@ -13,7 +13,7 @@ from comity.api.formats.interface import MAX_FILE_BYTES, Format, InputFile, Read
 from comity.api.formats.model import Declaration
 from comity.api.formats.report import Report
 from comity.api.formats.xml import looks_like_xml
-from comity.api.wco.reading import XmlRefused, read_document
+from comity.api.wco.xml_reader import XmlRefused, read_document
 
 # Files that people bring by mistake: the name of an outer element, or the first bytes; then what it is, and advice.
 _ATTACH = "attach it to a declaration with --attach"

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from comity.api.attachments.envelope import EnvelopePrivateKey
-from comity.api.tracing import TracingTarget
+from comity.api.runtime.tracing import TracingTarget
 from comity.ledger.algorithms import PrivateKey
 
 LOOPBACK = ("127.0.0.1", "::1")

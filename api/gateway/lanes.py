@@ -21,7 +21,7 @@ from comity.api.gateway.answers import Answer
 from comity.api.gateway.config import ValidatorEndpoint
 from comity.api.proto import validator_pb2 as wire
 from comity.api.proto import validator_pb2_grpc as service
-from comity.api.proxies import WITHOUT_PROXY
+from comity.api.runtime.proxies import WITHOUT_PROXY
 
 MESSAGE_MAX_BYTES = 32 * 1024 * 1024
 BACKOFF_FIRST_S = 0.05

@@ -21,7 +21,6 @@ import structlog
 import uvicorn
 import uvloop
 
-from comity.api.collection import leave_out_what_is_loaded
 from comity.api.gateway.config import GatewayConfig, PublicTlsPaths, RequestLimits, TlsPaths, ValidatorEndpoint
 from comity.api.gateway.connections import ConnectionTable
 from comity.api.gateway.core import Gateway
@@ -32,8 +31,9 @@ from comity.api.gateway.parts import keep_running
 from comity.api.gateway.validators import ValidatorPool
 from comity.api.problems import Problem
 from comity.api.proto.gateway_pb2_grpc import add_GatewayServicer_to_server
-from comity.api.stop_signals import stop_signals
-from comity.api.tracing import tracer_of
+from comity.api.runtime.gc import leave_out_what_is_loaded
+from comity.api.runtime.stop_signals import stop_signals
+from comity.api.runtime.tracing import tracer_of
 
 __all__ = [
     "GatewayConfig",

@@ -7,7 +7,7 @@ from functools import partial
 
 from comity.api.gateway.answers import Accepted, Answer, Refused, Rejected
 from comity.api.gateway.finality import Finality
-from comity.api.spans import Facts, Tracer
+from comity.api.runtime.spans import Facts, Tracer
 
 
 class StatementTraces:

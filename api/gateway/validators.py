@@ -34,7 +34,7 @@ from comity.api.gateway.streams import SubmitStreams
 from comity.api.gateway.viewers import RECORDS_AT_ONCE
 from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire
-from comity.api.unreachable import Unreachable, detail_of
+from comity.api.runtime.connection_errors import Unreachable, detail_of
 from comity.contracts.documents.crossing_pass import parse_pass
 
 HEALTH_INTERVAL_S = 1.0

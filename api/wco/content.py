@@ -10,11 +10,11 @@ import re
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from comity.api.wco import places
-from comity.api.wco.leaves import Leaves
+from comity.api.wco import field_locations
+from comity.api.wco.import_report import Leaves
 from comity.api.wco.mapping import Fate
-from comity.api.wco.reading import Element
 from comity.api.wco.units import MeasureError, amount, count, mass_g
+from comity.api.wco.xml_reader import Element
 from comity.contracts.declaration.payloads_2 import MAX_LISTED_ITEMS
 from comity.contracts.identify import as_written, exactly
 from comity.contracts.kernel.dangerous_goods import parse_un_number
@@ -80,8 +80,8 @@ class ContentReader:
             )
             items = items[:MAX_LISTED_ITEMS]
         content: Payload = {
-            "consignor": self._party("consignor", places.CONSIGNOR),
-            "consignee": self._party("consignee", places.CONSIGNEE),
+            "consignor": self._party("consignor", field_locations.CONSIGNOR),
+            "consignee": self._party("consignee", field_locations.CONSIGNEE),
             "origin": self._origin(),
         }
         # The tariff is that of the country whose customs the document is for.
@@ -101,7 +101,9 @@ class ContentReader:
         self._transport(shipment)
         return {name: value for name, value in content.items() if value not in ("", None)}
 
-    def _said(self, name: str, ranks: places.Ranks, read: Callable[[Element, int], str]) -> tuple[str, Element | None]:
+    def _said(
+        self, name: str, ranks: field_locations.Ranks, read: Callable[[Element, int], str]
+    ) -> tuple[str, Element | None]:
         """What the document says, of the first rank that says anything: all of it the same, or it is a problem."""
         to = f"content.{name}"
         for rank, paths in enumerate(ranks):
@@ -113,7 +115,7 @@ class ContentReader:
                 if text.casefold() != first.casefold():
                     self._leaves.fault(other, to, f"expected one {name}, got {first} and {text}")
                     return "", at
-            if places.ITEM in at.pattern and len(said) < self._items:
+            if field_locations.ITEM in at.pattern and len(said) < self._items:
                 self.notes.append(f"{to} is {first}: {len(said)} of {self._items} items say it, and the others nothing")
             return first, at
         return "", None
@@ -121,7 +123,7 @@ class ContentReader:
     def _at(self, path: str) -> list[Element]:
         return self._leaves.at(self._declaration, path)
 
-    def _party(self, name: str, ranks: places.Ranks) -> str:
+    def _party(self, name: str, ranks: field_locations.Ranks) -> str:
         """The name of a party, else its identifier."""
         leaves, to = self._leaves, f"content.{name}"
 
@@ -136,7 +138,7 @@ class ContentReader:
             self.notes.append(f"{to} is the importer: the document names no other consignee")
         return text
 
-    def _country(self, name: str, ranks: places.Ranks, second: str) -> tuple[str, Element | None]:
+    def _country(self, name: str, ranks: field_locations.Ranks, second: str) -> tuple[str, Element | None]:
         """The country that the document names; one of the second rank only stands in for it, which is noted."""
         leaves, to = self._leaves, f"content.{name}"
 
@@ -148,7 +150,7 @@ class ContentReader:
 
     def _origin(self) -> str:
         leaves, to = self._leaves, "content.origin"
-        text, element = self._country("origin", places.ORIGIN, "")
+        text, element = self._country("origin", field_locations.ORIGIN, "")
         if element is not None:
             return text
         element = leaves.one(self._root, "ResponsibleCountryCode")
@@ -160,7 +162,7 @@ class ContentReader:
         return ""
 
     def _destination(self) -> str:
-        text, element = self._country("destination", places.DESTINATION, ", as no Destination says it")
+        text, element = self._country("destination", field_locations.DESTINATION, ", as no Destination says it")
         if element is None:
             self._leaves.fault(None, "content.destination", "expected a country of destination, got none")
         elif text and "Address" in element.pattern:
@@ -310,7 +312,7 @@ class ContentReader:
         leaves = self._leaves
         containers: dict[str, int] = {}  # number -> its place in the list
         seals: dict[str, list[str]] = {}
-        for path in places.CONTAINERS:
+        for path in field_locations.CONTAINERS:
             for equipment in self._at(path):
                 self._sequence(equipment, equipment.number - 1)
                 container = self._container(leaves.one(equipment, "ID"), containers)
@@ -325,7 +327,7 @@ class ContentReader:
         declared = leaves.take(code, Fate.CHECK, "1: there are containers, 0: there are none")
         if declared == "0" and containers:
             leaves.fault(code, "content.containers", f"expected no containers, got {len(containers)}")
-        if declared == "1" and not any(map(self._at, places.CONTAINERS)):
+        if declared == "1" and not any(map(self._at, field_locations.CONTAINERS)):
             leaves.fault(code, "content.containers", "expected containers, got none")
         if seals:
             self.escort["seals"] = seals
@@ -356,7 +358,7 @@ class ContentReader:
         leaves = self._leaves
         documents: dict[tuple[str, str, bytes], Payload] = {}
         of_file: dict[str, list[str]] = {}
-        for document in [each for path in places.DOCUMENTS for each in self._at(path)]:
+        for document in [each for path in field_locations.DOCUMENTS for each in self._at(path)]:
             identifier = leaves.one(document, "ID")
             parts = [leaves.one(document, name) for name in ("CategoryCode", "TypeCode")]
             number = "" if identifier is None else identifier.text.strip()

@@ -12,8 +12,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from enum import StrEnum
 
-from comity.api.wco import places
-from comity.api.wco.places import CONSIGNMENT, ITEM, Ranks
+from comity.api.wco import field_locations
+from comity.api.wco.field_locations import CONSIGNMENT, ITEM, Ranks
 
 
 class Fate(StrEnum):
@@ -65,14 +65,14 @@ def _party(to: str, ranks: Ranks) -> Iterator[Row]:
 
 def _documents() -> Iterator[Row]:
     kind = "content.documents.kind, where the file is given"
-    for path in places.DOCUMENTS:
+    for path in field_locations.DOCUMENTS:
         yield Row(f"{path}/ID", Fate.COMMERCIAL, "content.documents.number, where the file is given, for its hash")
         yield Row(f"{path}/CategoryCode", Fate.COMMERCIAL, kind)
         yield Row(f"{path}/TypeCode", Fate.COMMERCIAL, kind)
 
 
 def _containers() -> Iterator[Row]:
-    for path in places.CONTAINERS:
+    for path in field_locations.CONTAINERS:
         yield Row(f"{path}/ID", Fate.FIELD, "content.containers (ISO 6346), each once")
         yield Row(f"{path}/SequenceNumeric", Fate.CHECK, "counts from 1; 0: no container")
 
@@ -112,8 +112,8 @@ ROWS: tuple[Row, ...] = (
     Row("Agent/ID", Fate.NOWHERE, "an agent signs as the declarant"),
     Row("Agent/FunctionCode", Fate.NOWHERE, "an agent signs as the declarant"),
     Row("Agent/Name", Fate.NOWHERE, "an agent signs as the declarant"),
-    *_party("content.consignor", places.CONSIGNOR),
-    *_party("content.consignee", places.CONSIGNEE),
+    *_party("content.consignor", field_locations.CONSIGNOR),
+    *_party("content.consignee", field_locations.CONSIGNEE),
     Row("Consignment/Carrier/…", Fate.NOWHERE, "a carrier is an enrolled participant, named by who imports"),
     Row("AuthorisationHolder/…", Fate.NOWHERE, "authorisations are the home authority's to know"),
     # Which declaration.
@@ -132,8 +132,8 @@ ROWS: tuple[Row, ...] = (
         "the ledger refers to declarations, not to their lines",
     ),
     # Where from, where to.
-    *_said("content.origin", places.ORIGIN, Fate.FIELD),
-    *_said("content.destination", places.DESTINATION, Fate.FIELD),
+    *_said("content.origin", field_locations.ORIGIN, Fate.FIELD),
+    *_said("content.destination", field_locations.DESTINATION, Fate.FIELD),
     Row("ExitOffice/ID", Fate.ESCORT, "exit_office"),
     Row("SupervisingOffice/ID", Fate.NOWHERE, "the home authority knows its offices"),
     Row(f"{CONSIGNMENT}/GoodsLocation/Name", Fate.ESCORT, "goods_location, a UN/LOCODE where it is one"),

@@ -1,7 +1,7 @@
 """Validates a WCO document against the operator's own XML Schemas (extra `wco`: lxml).
 
 Promises: the schemas, and everything that they import, come from the given folder. Any other location, or a web
-address, is an error and is never fetched. `api.wco.reading` has read the document first, so it has no DTD.
+address, is an error and is never fetched. `api.wco.xml_reader` has read the document first, so it has no DTD.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from urllib.parse import quote, unquote
 
 from lxml import etree
 
-from comity.api.wco.reading import XmlRefused, utf8_of
+from comity.api.wco.xml_reader import XmlRefused, utf8_of
 
 MAX_SCHEMA_BYTES = 8 * 1024 * 1024
 MAX_SCHEMA_FILES = 256

@@ -23,14 +23,14 @@ def _always(_arguments: dict[str, Any]) -> bool:
 _CONTRACT_OF_COLLECTION = {"declarations": "declaration", "movements": "escort", "participants": "registry"}
 
 
-@adapts("comity.api.client.driving:Driver.record")
+@adapts("comity.api.client.request_driver:Driver.record")
 def _driver_record(current: _Current, self: Any, collection: str, name: str) -> Any:
     return current(self, collection, _CONTRACT_OF_COLLECTION.get(collection, collection.rpartition("/")[2]), name)
 
 
 @adapts("comity.api.client.exchange:receipt_of")
 def _receipt_of(_current: _Current, document: Any) -> Any:
-    from comity.api.client.answers import _parse_receipt
+    from comity.api.client.responses import _parse_receipt
 
     return _parse_receipt(document)
 

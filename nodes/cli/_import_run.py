@@ -14,8 +14,8 @@ from comity.api.formats.errors import FormatError, MissingExtraError
 from comity.api.formats.importing import NATIONAL_CONTRACT_VERSION, WCO, ImportOptions, ImportResult, import_file
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile
 from comity.api.formats.lodging import Lodgement, differences, seal
-from comity.api.wco.importing import LODGE, undeclared
-from comity.api.wco.reading import XmlRefused
+from comity.api.wco.importer import LODGE, undeclared
+from comity.api.wco.xml_reader import XmlRefused
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.places import KeyPlace
 from comity.ledger.statement import Statement

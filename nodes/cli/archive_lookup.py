@@ -69,7 +69,7 @@ class ArchiveLookup:
 
     def certificate(self, mrn: str) -> bytes:
         """The certificate of a crossing, verified."""
-        from comity.api.certificates.certifying import certificate_of_archive
+        from comity.api.certificates.builder import certificate_of_archive
 
         return certificate_of_archive(self._directory, read_policy(self._policy_path), mrn)
 

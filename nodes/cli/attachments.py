@@ -160,7 +160,7 @@ def attachment_mirror(
     1 something is missing or was refused, or your gateway is full, 3 a gateway cannot be reached.
     """
     from comity.api.client import http
-    from comity.api.client.mirroring import mirror
+    from comity.api.client.attachment_mirror import mirror
 
     _signer_needed(participant_id)
     first, waiting = _read_position(position)

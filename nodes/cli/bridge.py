@@ -271,7 +271,7 @@ def _devices(config: FleetConfig) -> Iterator[dict[str, OnboardDevice]]:
 
 
 async def _until_told(for_s: float | None) -> asyncio.Event:
-    from comity.api.stop_signals import stop_signals
+    from comity.api.runtime.stop_signals import stop_signals
 
     told = asyncio.Event()
     loop = asyncio.get_running_loop()
@@ -285,11 +285,11 @@ async def _until_told(for_s: float | None) -> asyncio.Event:
 async def _run(config: FleetConfig, devices: dict[str, OnboardDevice], said: _Said, for_s: float | None) -> None:
     import sqlite3
 
-    from comity.api.bridge.counting import Counts
+    from comity.api.bridge.counters import Counts
     from comity.api.bridge.fleet import Fleet, Signing
+    from comity.api.bridge.fleet_runner import Bridge, Sending
     from comity.api.bridge.inbox import Inbox
     from comity.api.bridge.mqtt import Listener
-    from comity.api.bridge.running import Bridge, Sending
     from comity.api.client.http import AsyncClient, TokenSigner
     from comity.nodes.cli.bridge_check import learn_ledger
 
@@ -354,7 +354,7 @@ class _Report:
 
 async def _rehearse(config: FleetConfig, said: _Said, for_s: float | None) -> None:
     """The same up to the signature, over a line that takes nothing from the bridge that may be running."""
-    from comity.api.bridge.counting import Counts
+    from comity.api.bridge.counters import Counts
     from comity.api.bridge.fleet import Fleet
     from comity.api.bridge.inbox import Inbox
     from comity.api.bridge.mqtt import Listener

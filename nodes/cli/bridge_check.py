@@ -62,7 +62,7 @@ def check_fleet(config: FleetConfig) -> list[Found]:
 
 def check_lane(config: LaneConfig) -> list[Found]:
     """The key, the gateway and what it knows of the terminal, broker and weighbridge. The barrier stays shut."""
-    from comity.api.bridge.weighing import Lines, try_weighbridge
+    from comity.api.bridge.weighbridge import Lines, try_weighbridge
 
     read_policy(config.policy)
     found = [Found(f"{config.path.name}: lane {config.rules.name}, which signs {', '.join(config.rules.signs)}")]

@@ -21,8 +21,8 @@ from comity.nodes.cli.participant import stop
 from comity.nodes.exit_status import EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:
+    from comity.api.bridge.alerts import Row
     from comity.api.bridge.barrier import Barrier
-    from comity.api.bridge.calling import Row
     from comity.api.bridge.config import LaneConfig
     from comity.api.bridge.lane import Signer
     from comity.api.bridge.readings import Read
@@ -105,11 +105,11 @@ def _own_folder(folder: Path) -> Iterator[None]:
 async def _run(
     config: LaneConfig, device: Signer, barrier: Barrier, folder: Path, told: asyncio.Event, said: Said
 ) -> None:
-    from comity.api.bridge.counting import Counts
+    from comity.api.bridge.counters import Counts
     from comity.api.bridge.intake import Intake, Server
     from comity.api.bridge.lane import Lane
     from comity.api.bridge.mqtt import Listener
-    from comity.api.bridge.weighing import Weighbridge
+    from comity.api.bridge.weighbridge import Weighbridge
     from comity.api.client.http import AsyncClient, Retry, TokenSigner
     from comity.api.client.onboard import OnboardDevice
 

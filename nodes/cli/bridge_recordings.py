@@ -18,9 +18,9 @@ if TYPE_CHECKING:
 
 def write_made_up(config: FleetConfig, path: Path, orders: Sequence[str], minutes: float, every_s: float) -> int:
     """Returns how many messages there are. Ends the command where the file of the bridge says too little."""
-    from comity.api.bridge.made_up import Vehicle
     from comity.api.bridge.recording import drive
     from comity.api.bridge.report import Place
+    from comity.api.bridge.synthetic import Vehicle
     from comity.nodes.bridge_config import VDA5050
 
     if not config.maps or not config.rules.route:

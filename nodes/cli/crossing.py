@@ -76,7 +76,7 @@ def crossing_make(
 
 
 def _from_archive(archive: Path, policy: bytes, mrn: str, declarations: bool) -> bytes:
-    from comity.api.certificates.certifying import NoSuchMovement, certificate_of_archive
+    from comity.api.certificates.builder import NoSuchMovement, certificate_of_archive
 
     try:
         with progress_bar("entries") as progress:
@@ -90,7 +90,7 @@ def _from_archive(archive: Path, policy: bytes, mrn: str, declarations: bool) ->
 def _from_gateway(
     gateway: str, policy: bytes, mrn: str, declarations: bool, participant_id: str | None, key: KeyPlace | None
 ) -> bytes:
-    from comity.api.certificates.certifying import verified
+    from comity.api.certificates.builder import verified
     from comity.contracts.documents.certificate import parse_certificate
 
     with open_client(gateway, participant_id, key) as client:

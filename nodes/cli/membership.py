@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 import click
 
-from comity.api.proxies import is_loopback
+from comity.api.runtime.proxies import is_loopback
 from comity.ledger.by_hand.text import NotUnderstood, text_of
 from comity.ledger.errors import LedgerError, Malformed, Untrue
 from comity.ledger.keys.places import KeyPlace

@@ -104,7 +104,7 @@ class _StopRequest:
     _POLL_S = 0.1
 
     def __init__(self) -> None:
-        from comity.api.stop_signals import stop_signals
+        from comity.api.runtime.stop_signals import stop_signals
 
         self.stop = False
         self._before = {number: signal.signal(number, self._on_signal) for number in stop_signals()}

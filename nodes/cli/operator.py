@@ -199,7 +199,7 @@ def _append(path: Path, line: str) -> None:
 @click.option("--config", "path", required=True, type=click.Path(path_type=Path, dir_okay=False), help="validator.toml")
 def validator_run(path: Path) -> None:
     """Run one validator until you stop it (SIGTERM, SIGINT, SIGHUP). Logs: standard error, JSON lines."""
-    from comity.api.logs import silence_grpc
+    from comity.api.runtime.logs import silence_grpc
     from comity.ledger.algorithms.eddsa import require_fit
 
     silence_grpc()
@@ -283,7 +283,7 @@ def gateway_init(
 @click.option("--config", "path", required=True, type=click.Path(path_type=Path, dir_okay=False), help="gateway.toml")
 def gateway_run(path: Path) -> None:
     """Run one gateway until you stop it (SIGTERM, SIGINT, SIGHUP). Logs: standard error, JSON lines."""
-    from comity.api.logs import configure_logs, everything_logged, silence_grpc
+    from comity.api.runtime.logs import configure_logs, everything_logged, silence_grpc
 
     silence_grpc()
     from comity.api.gateway.files.attachments import DirectoryTaken

@@ -18,8 +18,8 @@ from paho.mqtt.client import Client
 from paho.mqtt.enums import CallbackAPIVersion
 
 from comity.api.bridge.local_map import LocalMap, ReferencePoint
-from comity.api.bridge.made_up import Vehicle
 from comity.api.bridge.report import Place
+from comity.api.bridge.synthetic import Vehicle
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.whole_files import PRIVATE_FILE_MODE, replace_file
 from comity.nodes.demo.broker import mosquitto_program

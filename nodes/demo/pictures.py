@@ -9,8 +9,8 @@ from importlib.resources import files
 from typing import Final
 
 from comity.api.attachments.kinds import PHOTO
+from comity.api.client.attachment_mirror import mirror
 from comity.api.client.http import AsyncClient, Client, ClientError
-from comity.api.client.mirroring import mirror
 
 COPY_EVERY_S: Final = 1.0
 _FOLDER = files("comity.nodes.demo") / "scenarios"

@@ -6,7 +6,7 @@ import datetime
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, cast
 
-from comity.api.certificates.words import EVENTS, payload_details
+from comity.api.certificates.translations import EVENTS, payload_details
 from comity.nodes.demo.delivery import Delivery
 from comity.nodes.demo.rows import DEADLINE_EVENT
 from comity.nodes.demo.scenario import Scenario

@@ -10,7 +10,7 @@ from typing import Any, cast
 from rich.table import Table
 from rich.text import Text
 
-from comity.api.certificates.words import payload_details
+from comity.api.certificates.translations import payload_details
 from comity.api.client.http import StatementRecord
 from comity.nodes.demo.delivery import Delivery
 

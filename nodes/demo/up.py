@@ -23,7 +23,7 @@ import httpx
 from rich.console import Console
 
 from comity.api.client.http import AsyncClient, Client, ClientError, RejectedStatement, TokenSigner
-from comity.api.proxies import httpx_mounts
+from comity.api.runtime.proxies import httpx_mounts
 from comity.api.tokens import sign_token
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import genesis_sha256_of

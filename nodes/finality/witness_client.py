@@ -16,7 +16,7 @@ import urllib.request
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from comity.api.proxies import open_url
+from comity.api.runtime.proxies import open_url
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import LedgerError, Malformed
 from comity.ledger.tlog.note import Note, NoteSignature, format_note

@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from comity.api.gateway.expiry import warning
-from comity.api.logs import dropped_lines
 from comity.api.proto import validator_pb2
+from comity.api.runtime.logs import dropped_lines
 from comity.ledger.tlog.membership import Role
 from comity.nodes.finality.extra_cosignatures import Health
 

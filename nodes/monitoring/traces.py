@@ -13,7 +13,7 @@ from comity.ledger.merkle import leaf_hash
 from comity.nodes.execution.executor import Accepted, Executed
 
 if TYPE_CHECKING:
-    from comity.api.spans import Tracer
+    from comity.api.runtime.spans import Tracer
 
 # Not final for so long, or never ordered: the oldest are given up.
 MAX_OPEN = 10_000

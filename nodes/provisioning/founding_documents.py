@@ -21,7 +21,7 @@ from functools import cached_property
 from hashlib import scrypt, sha256
 from itertools import combinations
 
-from comity.api.proxies import is_loopback
+from comity.api.runtime.proxies import is_loopback
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter, check_parameter, contradiction
 from comity.ledger.algorithms import EDDSA, PublicKey

@@ -19,7 +19,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from comity.api.proxies import is_loopback
+from comity.api.runtime.proxies import is_loopback
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.places import private_key
 from comity.ledger.tlog.entry import Genesis

@@ -28,8 +28,8 @@ import grpc
 import structlog
 
 from comity.api.gateway.lanes import task_is_cancelled
-from comity.api.proxies import WITHOUT_PROXY
-from comity.api.unreachable import Unreachable, detail_of
+from comity.api.runtime.connection_errors import Unreachable, detail_of
+from comity.api.runtime.proxies import WITHOUT_PROXY
 from comity.nodes.clock import Clock, SystemClock
 from comity.nodes.config import PeerEntry, ValidatorConfig
 from comity.nodes.proto import peer_pb2, peer_pb2_grpc

@@ -21,7 +21,7 @@ from comity.api.gateway.core import Gateway
 from comity.api.gateway.http import create_app
 from comity.api.gateway.serve import Listening, serve_gateway
 from comity.api.gateway.validators import ValidatorPool
-from comity.api.logs import configure_logs
+from comity.api.runtime.logs import configure_logs
 from comity.ledger.algorithms import PrivateKey
 from tests.api.fakes import ORIGIN, FakeLedger, FakeValidator
 from tests.api.people import enrol_people

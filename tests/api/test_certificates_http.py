@@ -10,7 +10,7 @@ import httpx
 import pypdfium2
 import pytest
 
-from comity.api.certificates.certifying import certificate_of_archive, verified
+from comity.api.certificates.builder import certificate_of_archive, verified
 from comity.api.client.http import AsyncClient, Client, TokenSigner
 from comity.api.problems import type_of
 from comity.contracts.documents.certificate import MEDIA_TYPE, parse_certificate

@@ -24,7 +24,7 @@ import psutil
 from paho.mqtt.client import Client
 from paho.mqtt.enums import CallbackAPIVersion
 
-from comity.api.bridge.made_up import Vehicle
+from comity.api.bridge.synthetic import Vehicle
 from comity.contracts.telemetry import parse_telemetry
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import parse_statement

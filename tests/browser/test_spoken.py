@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from comity.api.bridge.calling import WHY
+from comity.api.bridge.alerts import WHY
 from comity.api.bridge.passage import Seen
 from comity.api.problems import PROBLEMS
 from comity.contracts.catalogue import CONTRACTS

@@ -19,8 +19,8 @@ from comity.api.formats.importing import ImportOptions, import_file
 from comity.api.formats.interface import InputFile, WriteOptions
 from comity.api.problems import Problem
 from comity.api.tokens import parse_token
-from comity.api.wco.importing import Given, import_declaration
-from comity.api.wco.reading import XmlRefused
+from comity.api.wco.importer import Given, import_declaration
+from comity.api.wco.xml_reader import XmlRefused
 from comity.contracts.declaration.commitments import SALT_BYTES, Opening, encode_openings, parse_openings
 from comity.contracts.documents.verifying import Context, verify_file
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container, parse_mrn, parse_ucr, parse_vehicle

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from comity.api.gateway.config import AttachmentLimits, RequestLimits
-from comity.api.tracing import TracingTarget
+from comity.api.runtime.tracing import TracingTarget
 from comity.nodes import config as reading
 from comity.nodes.config import ConfigError, FurtherEntry, Tuning, load_gateway_config, load_validator_config
 from comity.nodes.provisioning.rehearsal_network import init_network

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from comity.api.wco.importing import Given, import_declaration
+from comity.api.wco.importer import Given, import_declaration
 from comity.nodes.exit_status import EXIT_HOLDS
 from tests.api.wco.documents import lodged
 from tests.ledger.archives import write_archive

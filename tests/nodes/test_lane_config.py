@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from comity.api.bridge.weighing import Lines
+from comity.api.bridge.weighbridge import Lines
 from comity.nodes.config import ConfigError
 from comity.nodes.lane_config import load_lane_config
 

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from comity.api.stop_signals import stop_signals
+from comity.api.runtime.stop_signals import stop_signals
 from comity.nodes import run as running
 from comity.nodes.validator import EXIT_STOPPED, REOPEN
 

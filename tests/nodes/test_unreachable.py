@@ -12,8 +12,8 @@ import grpc
 import pytest
 import structlog
 
-from comity.api.proxies import WITHOUT_PROXY
-from comity.api.unreachable import MAX_REASON_CHARS, TOLD_AGAIN_S, Unreachable, detail_of, in_words
+from comity.api.runtime.connection_errors import MAX_REASON_CHARS, TOLD_AGAIN_S, Unreachable, detail_of, in_words
+from comity.api.runtime.proxies import WITHOUT_PROXY
 from comity.nodes.transport.certificates import CertificateAuthority, create_authority, issue
 
 NOW = datetime.datetime.now(datetime.UTC)

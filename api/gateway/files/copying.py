@@ -29,9 +29,9 @@ import structlog
 
 from comity.api.attachments.kinds import KINDS, Kind, references_of
 from comity.api.client.async_http import AsyncClient
-from comity.api.client.driving import TokenSigner
 from comity.api.client.errors import ClientError, NotFound, ProblemError, UnexpectedAnswer
 from comity.api.client.exchange import Retry
+from comity.api.client.request_driver import TokenSigner
 from comity.api.gateway.config import CopySettings, CopySource
 from comity.api.gateway.feed import PAGE_MAX_ENTRIES
 from comity.api.gateway.files._copy_queue import CopyQueue, PartialFiles, WantedFile

@@ -14,7 +14,7 @@ from typing import Annotated, Literal
 from fastapi import APIRouter, Query, Request
 from fastapi.responses import Response
 
-from comity.api.certificates.certifying import NoSuchMovement, certificate_of_entries, declarations_of
+from comity.api.certificates.builder import NoSuchMovement, certificate_of_entries, declarations_of
 from comity.api.gateway.access import Principal
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.feed import PAGE_MAX_ENTRIES, FeedEntry

@@ -15,12 +15,12 @@ from pathlib import Path
 import pytest
 
 from comity.api.bridge import vda5050
-from comity.api.bridge.counting import Counts
+from comity.api.bridge.counters import Counts
 from comity.api.bridge.fleet import Fleet, Signing, Source, Truck
 from comity.api.bridge.inbox import Inbox
 from comity.api.bridge.local_map import LocalMap, ReferencePoint
-from comity.api.bridge.made_up import Vehicle
 from comity.api.bridge.mqtt import Broker
+from comity.api.bridge.synthetic import Vehicle
 from comity.api.bridge.truck import Rules
 from comity.api.client.exchange import Unreachable
 from comity.api.client.onboard import OnboardDevice

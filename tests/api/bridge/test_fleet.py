@@ -16,12 +16,12 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from comity.api.bridge.counting import Counts
+from comity.api.bridge.counters import Counts
 from comity.api.bridge.fleet import Fleet, Truck
+from comity.api.bridge.fleet_runner import Bridge, Sending
 from comity.api.bridge.inbox import Inbox
 from comity.api.bridge.mqtt import Message
 from comity.api.bridge.report import Report
-from comity.api.bridge.running import Bridge, Sending
 from comity.api.client.exchange import RejectedStatement
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.statement import parse_statement

@@ -14,12 +14,12 @@ import pytest
 
 from comity.api.bridge import fleet as fleet_module
 from comity.api.bridge import jt808, seals
-from comity.api.bridge.counting import Counts
+from comity.api.bridge.counters import Counts
 from comity.api.bridge.fleet import SEALS, Fleet, Signing, Source, Truck
+from comity.api.bridge.fleet_runner import Bridge, Sending
 from comity.api.bridge.inbox import Inbox
 from comity.api.bridge.mqtt import Message
 from comity.api.bridge.report import Incident, Place, Report
-from comity.api.bridge.running import Bridge, Sending
 from comity.api.bridge.truck import Journey, Rules
 from comity.api.client.exchange import Unreachable
 from tests.api.bridge.fleets import SOURCE, vehicle

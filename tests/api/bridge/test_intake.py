@@ -7,7 +7,7 @@ import errno
 import httpx
 import pytest
 
-from comity.api.bridge.counting import Counts
+from comity.api.bridge.counters import Counts
 from comity.api.bridge.intake import Intake
 from comity.api.bridge.passage import Seen
 from comity.api.bridge.readings import Read, Reading, read

@@ -12,7 +12,7 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from comity.api.bridge import jt808, seals
-from comity.api.bridge.counting import Counts
+from comity.api.bridge.counters import Counts
 from comity.api.bridge.fleet import SEALS, Fleet, Signing, Source, Truck
 from comity.api.bridge.inbox import Inbox
 from comity.api.bridge.mqtt import Message

@@ -12,13 +12,13 @@ from typing import Any
 
 import pytest
 
-from comity.api.bridge import calling
+from comity.api.bridge import alerts
+from comity.api.bridge.alerts import Row
 from comity.api.bridge.barrier import BarrierFailed
-from comity.api.bridge.calling import Row
 from comity.api.bridge.lane import Lane, LaneRules
 from comity.api.bridge.readings import Reading, read
 from comity.api.bridge.report import Unreadable
-from comity.api.bridge.weighing import Lines, Weighbridge
+from comity.api.bridge.weighbridge import Lines, Weighbridge
 from comity.api.client.exchange import ClientError, RejectedStatement, Unreachable, error_of
 from comity.api.client.onboard import OnboardDevice
 from comity.api.gateway.access import Viewers, principal_of
@@ -373,7 +373,7 @@ async def test_what_waits_for_the_ledger_waits_for_the_key_too(tmp_path: Path, m
 async def test_a_line_that_is_cut_without_a_word_holds_up_no_vehicle(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(calling, "ANSWER_S", 0.02)
+    monkeypatch.setattr(alerts, "ANSWER_S", 0.02)
     ledger = c.at("at_border", 3)
     link = Link(ledger, cut=True)
     now_s = int(time.time())
@@ -388,7 +388,7 @@ async def test_a_line_that_is_cut_without_a_word_holds_up_no_vehicle(
         await gate.go(1)
         assert gate.barrier.opened == 1
         # What it signed waits for an answer, and the next vehicle does not.
-        monkeypatch.setattr(calling, "ANSWER_S", 3600)
+        monkeypatch.setattr(alerts, "ANSWER_S", 3600)
         gate.lane._changed.clear()
         sending = asyncio.create_task(gate.lane.step())
         await asyncio.sleep(0.01)
@@ -420,7 +420,7 @@ async def test_who_stands_on_the_weighbridge_while_the_one_before_leaves_is_weig
 async def test_a_gateway_that_has_much_to_take_after_an_outage_is_not_away(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(calling, "ANSWER_S", 0.02)
+    monkeypatch.setattr(alerts, "ANSWER_S", 0.02)
     ledger = c.at("at_border", 3)
     link = Link(ledger)
     gate = Gate(tmp_path, link, ("offer",))
@@ -441,7 +441,7 @@ async def test_a_gateway_that_has_much_to_take_after_an_outage_is_not_away(
     gate.see_all()
     await gate.go(1)
     assert gate.barrier.opened == 0
-    monkeypatch.setattr(calling, "ANSWER_S", 60)
+    monkeypatch.setattr(alerts, "ANSWER_S", 60)
     await gate.go()
     assert (link.said, gate.barrier.opened) == (["offer"], 1)
     assert not (tmp_path / "let-through.jsonl").exists()
@@ -546,4 +546,4 @@ def test_what_makes_no_sense_is_refused(reading: Reading, payload: bytes) -> Non
 
 def test_the_console_has_a_sentence_for_each_reason() -> None:
     words = (Path(__file__).resolve().parents[3] / "api/verify/words.js").read_text()
-    assert [why for why in calling.WHY if f'"gate.why.{why}": [' not in words] == []
+    assert [why for why in alerts.WHY if f'"gate.why.{why}": [' not in words] == []

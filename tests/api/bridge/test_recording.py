@@ -12,10 +12,10 @@ from click.testing import CliRunner
 from paho.mqtt.client import Client, MQTTMessageInfo
 from paho.mqtt.enums import CallbackAPIVersion, MQTTErrorCode
 
-from comity.api.bridge.made_up import Vehicle
 from comity.api.bridge.mqtt import BrokerRefused
 from comity.api.bridge.recording import NotARecording, Recorded, _answered, drive, play, read_line
 from comity.api.bridge.report import moment_ms
+from comity.api.bridge.synthetic import Vehicle
 from comity.nodes.cli import comity
 from tests.api.bridge.fleets import MRN, mosquitto
 from tests.api.bridge.test_jt808_and_seals import FILE

@@ -13,8 +13,8 @@ from vda5050.validation import SchemaValidator
 
 from comity.api.bridge import vda5050
 from comity.api.bridge.local_map import LocalMap, PointsDoNotFit, ReferencePoint
-from comity.api.bridge.made_up import VERSION_2, VERSION_3, Vehicle
 from comity.api.bridge.report import Incident, Place, Report, Unreadable
+from comity.api.bridge.synthetic import VERSION_2, VERSION_3, Vehicle
 
 NOW_MS = 1_797_000_000_123
 # 1 km to the east, and the map is turned by a quarter: its y goes west.

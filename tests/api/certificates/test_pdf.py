@@ -10,9 +10,9 @@ from typing import Any
 import pypdfium2
 import pytest
 
-from comity.api.certificates.checked import checked, not_checked
+from comity.api.certificates.check_summary import checked, not_checked
 from comity.api.certificates.pdf import certificate_pdf, code_text
-from comity.api.certificates.words import EVENTS, LANGUAGES, duration, local, mass, money, say, utc
+from comity.api.certificates.translations import EVENTS, LANGUAGES, duration, local, mass, money, say, utc
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.declaration.commitments import commit_fields
 from comity.contracts.declaration.goods_list import fold

@@ -6,10 +6,10 @@ from xml.etree import ElementTree
 
 import pytest
 
-from comity.api.wco.importing import Given, import_declaration
-from comity.api.wco.leaves import Leaf
+from comity.api.wco.field_locations import DOCUMENTS
+from comity.api.wco.import_report import Leaf
+from comity.api.wco.importer import Given, import_declaration
 from comity.api.wco.mapping import ROWS, Fate, Row, row_of
-from comity.api.wco.places import DOCUMENTS
 from tests.api.wco.documents import LODGED
 
 SIDES = Given(home="kz-kgd", partner="cn-gacc")

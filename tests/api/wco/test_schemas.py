@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from comity.api.wco.reading import DECLARATION_NAMESPACE, METADATA_NAMESPACE, XmlRefused
 from comity.api.wco.schemas import Schemas, SchemaUnusable
+from comity.api.wco.xml_reader import DECLARATION_NAMESPACE, METADATA_NAMESPACE, XmlRefused
 from tests.api.wco.documents import CLOSED, DATA, HEAD, ROOT, SAMPLES, UNCLOSED
 
 METADATA = f"""<xs:schema xmlns:xs="http://www.w3.org/2001/XMLSchema" targetNamespace="{METADATA_NAMESPACE}"

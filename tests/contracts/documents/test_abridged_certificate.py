@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 from pypdfium2 import PdfDocument
 
-from comity.api.certificates.certifying import certificate_of_archive
+from comity.api.certificates.builder import certificate_of_archive
 from comity.api.certificates.pdf import certificate_pdf
 from comity.contracts.documents import certificate as format_
 from comity.contracts.documents import crossing_story, verifying

@@ -11,9 +11,9 @@ from typing import Any
 import pytest
 from click.testing import CliRunner
 
-from comity.api.client import mirroring
+from comity.api.client import attachment_mirror
+from comity.api.client.attachment_mirror import Mirrored
 from comity.api.client.exchange import NotAuthenticated, ProblemError, Unreachable
-from comity.api.client.mirroring import Mirrored
 from comity.ledger.keys.token import KeyUnavailable
 from comity.nodes.cli import attachments
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_UNAVAILABLE
@@ -29,7 +29,7 @@ class Rounds:
         self.began: list[tuple[int, list[int]]] = []
         monkeypatch.setattr(attachments, "connect", self.connect)
         monkeypatch.setattr(attachments, "time", SimpleNamespace(sleep=lambda _: None))
-        monkeypatch.setattr(mirroring, "mirror", self.mirror)
+        monkeypatch.setattr(attachment_mirror, "mirror", self.mirror)
 
     @contextmanager
     def connect(self, url: str, *_: Any) -> Iterator[str]:

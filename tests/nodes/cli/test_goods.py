@@ -12,7 +12,7 @@ from comity.ledger import cbor
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.statement import MAX_STATEMENT_BYTES, parse_statement
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
-from tests.api.wco.test_importing import many
+from tests.api.wco.test_importer import many
 from tests.contracts import large
 from tests.nodes.test_cli import run
 

@@ -11,9 +11,9 @@ from typing import Any, cast
 
 import pytest
 
-from comity.api.client.answers import Receipt as GatewaysReceipt
 from comity.api.client.exchange import Unreachable
 from comity.api.client.http import AsyncClient
+from comity.api.client.responses import Receipt as GatewaysReceipt
 from comity.contracts.telemetry import check_batch
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import Statement

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from comity.api.wco.importing import Given, import_declaration
+from comity.api.wco.importer import Given, import_declaration
 from comity.nodes.demo.formats import SHIPPED_COUNTRY, SHIPPED_DOCUMENT
 
 

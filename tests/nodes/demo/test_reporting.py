@@ -13,12 +13,12 @@ from typing import Any
 import pytest
 
 from comity.api.bridge import vda5050
-from comity.api.bridge.counting import Counts
+from comity.api.bridge.counters import Counts
 from comity.api.bridge.fleet import Fleet, Signing, Source, Truck
 from comity.api.bridge.inbox import Inbox
-from comity.api.bridge.made_up import Vehicle
 from comity.api.bridge.mqtt import Message
 from comity.api.bridge.report import Place
+from comity.api.bridge.synthetic import Vehicle
 from comity.api.bridge.truck import Rules
 from comity.api.client.exchange import Unreachable
 from comity.api.client.onboard import OnboardDevice

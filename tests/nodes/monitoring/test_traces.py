@@ -17,9 +17,9 @@ from opentelemetry.proto.common.v1.common_pb2 import AnyValue, KeyValue
 from opentelemetry.proto.resource.v1.resource_pb2 import Resource
 from opentelemetry.proto.trace.v1.trace_pb2 import ResourceSpans, ScopeSpans, Span
 
-from comity.api import spans
 from comity.api.client.http import AsyncClient
 from comity.api.gateway.serve import Listening, serve_gateway
+from comity.api.runtime import spans
 from comity.nodes.config import ConfigError, load_gateway_config, load_validator_config
 from comity.nodes.membership.identity import load_identity
 from comity.nodes.provisioning.rehearsal_network import init_network

@@ -11,9 +11,9 @@ from typing import Any
 import pytest
 from asyncua import Server, ua
 
-from comity.api.bridge import weighing
+from comity.api.bridge import weighbridge
 from comity.api.bridge.barrier import BarrierFailed, ByRequest, ByVariable
-from comity.api.bridge.weighing import Lines, OpcUa, Weighbridge, mass_in, try_weighbridge
+from comity.api.bridge.weighbridge import Lines, OpcUa, Weighbridge, mass_in, try_weighbridge
 from tests.api.bridge.fleets import free_port
 
 KILOGRAM = int.from_bytes(b"KGM", "big")
@@ -67,8 +67,8 @@ async def until(condition: Callable[[], object]) -> None:
 
 @pytest.fixture(autouse=True)
 def sooner(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(weighing, "LOOK_S", 0.02)
-    monkeypatch.setattr(weighing, "AGAIN_S", 0.05)
+    monkeypatch.setattr(weighbridge, "LOOK_S", 0.02)
+    monkeypatch.setattr(weighbridge, "AGAIN_S", 0.05)
 
 
 async def test_a_real_server_gives_masses_that_stand_still_and_opens_a_barrier() -> None:
@@ -119,7 +119,7 @@ async def test_a_mass_that_was_read_while_it_moved_is_none(
             return ua.DataValue(ua.Variant(value))
 
     parts = {name: name for name in ("Gross", "WeightStable", "Overload")}
-    assert await weighing._stable(Answers(), None, parts, "Gross", "kg") == mass_g
+    assert await weighbridge._stable(Answers(), None, parts, "Gross", "kg") == mass_g
 
 
 async def test_a_barrier_that_does_not_answer_is_not_open() -> None:
@@ -230,7 +230,7 @@ async def test_a_weighbridge_that_is_not_understood_is_found_out_before_a_truck_
 
 async def test_a_weighbridge_that_says_nothing_is_found_out_too(monkeypatch: pytest.MonkeyPatch) -> None:
     async def silent(_: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        monkeypatch.setattr(weighing, "ANSWER_S", 0.05)  # from here on: nobody waits longer
+        monkeypatch.setattr(weighbridge, "ANSWER_S", 0.05)  # from here on: nobody waits longer
         await asyncio.sleep(60)
 
     server = await asyncio.start_server(silent, "127.0.0.1", 0)
@@ -255,7 +255,7 @@ async def test_an_indicator_that_repeated_itself_and_falls_silent_weighs_nobody(
     monkeypatch: pytest.MonkeyPatch, lines: int, is_watched: bool
 ) -> None:
     """It was switched off: who stands there now is another vehicle. One that speaks only of changes may be silent."""
-    monkeypatch.setattr(weighing, "SILENCE_S", 0.02)
+    monkeypatch.setattr(weighbridge, "SILENCE_S", 0.02)
     told: list[object] = []
     said: list[str] = []
 

@@ -14,7 +14,7 @@ from contextlib import suppress
 from itertools import pairwise
 from typing import Any, Final, cast
 
-from comity.api.bridge.counting import Counts
+from comity.api.bridge.counters import Counts
 from comity.api.bridge.fleet import Fleet, Signing
 from comity.api.bridge.truck import Journey
 from comity.api.client.exchange import ClientError

@@ -5,7 +5,7 @@ The texts are those of the page that verifies (`api/verify/words.js`). The Engli
 
 from __future__ import annotations
 
-from comity.api.certificates.words import say, utc, word
+from comity.api.certificates.translations import say, utc, word
 from comity.contracts.documents.certificate_check import CertificateReport
 from comity.ledger.calendar import time_text
 from comity.ledger.errors import Misuse

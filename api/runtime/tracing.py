@@ -10,7 +10,7 @@ from importlib.util import find_spec
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from comity.api.spans import Tracer
+    from comity.api.runtime.spans import Tracer
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,6 +28,6 @@ def tracing_is_installed() -> bool:
 def tracer_of(target: TracingTarget | None, node: str, authority: str) -> Tracer | None:
     if target is None:
         return None
-    from comity.api.spans import Tracer
+    from comity.api.runtime.spans import Tracer
 
     return Tracer(target, node, authority)

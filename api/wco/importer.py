@@ -3,8 +3,8 @@
 Function code 9 lodges a declaration; 4 and 5 amend one; 13 asks to invalidate it (type INV) or to amend it (type COR).
 
 Promises: if the document is ready, the contract's schema accepts the payload. Masses are exact. The report names every
-value of the document (`api.wco.leaves`). Each problem has its element and line, and a document with a problem is not
-ready to sign. The user may supply fields that are missing or wrong; the report marks them.
+value of the document (`api.wco.import_report`). Each problem has its element and line, and a document with a problem is
+not ready to sign. The user may supply fields that are missing or wrong; the report marks them.
 
 Does not: sign, send, or know whether places, tariff codes or participants exist.
 """
@@ -15,11 +15,11 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from comity.api.wco import places
+from comity.api.wco import field_locations
 from comity.api.wco.content import ContentReader, Payload, identified
-from comity.api.wco.leaves import Leaf, Leaves, Problem
+from comity.api.wco.import_report import Leaf, Leaves, Problem
 from comity.api.wco.mapping import Fate
-from comity.api.wco.reading import DECLARATION_NAMESPACE, METADATA_NAMESPACE, Element, XmlRefused, read_document
+from comity.api.wco.xml_reader import DECLARATION_NAMESPACE, METADATA_NAMESPACE, Element, XmlRefused, read_document
 from comity.contracts.declaration.goods_list import fold_if_large
 from comity.contracts.declaration.payloads_2 import GOODS_ITEM_2
 from comity.contracts.declaration.private_fields import every_private_field, private_fields_refusal
@@ -200,7 +200,7 @@ class _Import:
     def _check_whole(self) -> None:
         """An amendment that has only the items that it changes would take the others away."""
         leaves = self._leaves
-        items = leaves.at(self._declaration, places.ITEM)
+        items = leaves.at(self._declaration, field_locations.ITEM)
         numbers = [leaves.value(leaves.one(item, "SequenceNumeric")).lstrip("0") for item in items]
         pointed = [
             leaves.value(leaves.one(pointer, "SequenceNumeric")).lstrip("0")
@@ -281,7 +281,7 @@ class _Import:
         """Where the UCR stands: at the shipment, else at its items."""
         leaves = self._leaves
         found: list[Element] = []
-        for paths in places.UCR:
+        for paths in field_locations.UCR:
             of_rank = [
                 element for path in paths for element in leaves.at(self._declaration, path) if self._is_ucr(element)
             ]

@@ -6,9 +6,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity.api.wco import reading
-from comity.api.wco.importing import Given, import_declaration
-from comity.api.wco.reading import XmlRefused, read_document
+from comity.api.wco import xml_reader
+from comity.api.wco.importer import Given, import_declaration
+from comity.api.wco.xml_reader import XmlRefused, read_document
 from tests.api.wco.documents import LODGED, ROOT, lodged
 
 SIBLINGS = 1_000
@@ -73,16 +73,16 @@ def test_what_is_no_document_of_this_kind_is_refused_with_a_code(raw: bytes, cod
 @pytest.mark.parametrize(
     ("raw", "code"),
     [
-        (b" " * (reading.MAX_DOCUMENT_BYTES + 1), "too_large"),
-        (wrapped("<ID>" * reading.MAX_DEPTH + "</ID>" * reading.MAX_DEPTH), "too_deep"),
-        (wrapped("<ID/>" * reading.MAX_ELEMENTS), "too_many"),
-        (wrapped(f"<ID>{'x' * (reading.MAX_VALUE_CHARS + 1)}</ID>"), "too_large"),
+        (b" " * (xml_reader.MAX_DOCUMENT_BYTES + 1), "too_large"),
+        (wrapped("<ID>" * xml_reader.MAX_DEPTH + "</ID>" * xml_reader.MAX_DEPTH), "too_deep"),
+        (wrapped("<ID/>" * xml_reader.MAX_ELEMENTS), "too_many"),
+        (wrapped(f"<ID>{'x' * (xml_reader.MAX_VALUE_CHARS + 1)}</ID>"), "too_large"),
         (wrapped("<ID>" + "<!-- -->".join("x" * 99 for _ in range(99)) + "</ID>"), "too_large"),
-        (wrapped(f'<ID a="{"x" * (reading.MAX_VALUE_CHARS + 1)}"/>'), "too_large"),
-        (wrapped("<ID" + "".join(f" a{n}='1'" for n in range(reading.MAX_ATTRIBUTES + 1)) + "/>"), "too_many"),
+        (wrapped(f'<ID a="{"x" * (xml_reader.MAX_VALUE_CHARS + 1)}"/>'), "too_large"),
+        (wrapped("<ID" + "".join(f" a{n}='1'" for n in range(xml_reader.MAX_ATTRIBUTES + 1)) + "/>"), "too_many"),
         (
             wrapped(
-                "<ID" + "".join(f" xmlns:a{n}='urn:{n}'" for n in range(reading.MAX_NAMESPACE_DECLARATIONS)) + "/>"
+                "<ID" + "".join(f" xmlns:a{n}='urn:{n}'" for n in range(xml_reader.MAX_NAMESPACE_DECLARATIONS)) + "/>"
             ),
             "too_many",
         ),
@@ -94,10 +94,10 @@ def test_one_more_than_each_limit_is_refused(raw: bytes, code: str) -> None:
 
 
 def test_as_much_as_each_limit_allows_is_read() -> None:
-    within = reading.MAX_DEPTH - 1
+    within = xml_reader.MAX_DEPTH - 1
     assert read_document(wrapped("<ID>" * within + "</ID>" * within)).name == "MetaData"
-    assert len(read_document(wrapped("<ID/>" * (reading.MAX_ELEMENTS - 1))).children) == reading.MAX_ELEMENTS - 1
-    text = "x" * reading.MAX_VALUE_CHARS
+    assert len(read_document(wrapped("<ID/>" * (xml_reader.MAX_ELEMENTS - 1))).children) == xml_reader.MAX_ELEMENTS - 1
+    text = "x" * xml_reader.MAX_VALUE_CHARS
     assert read_document(wrapped(f"<ID>{text}</ID>")).children[0].text == text
 
 

@@ -16,7 +16,7 @@ from urllib.parse import urlencode
 
 from comity.api.attachments.documents import Document
 from comity.api.client import _documents, exchange
-from comity.api.client import answers as client_answers
+from comity.api.client import responses as client_answers
 from comity.api.client._ledger_discovery import LedgerDiscovery
 from comity.api.client.exchange import (
     ClientError,

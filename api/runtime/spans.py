@@ -25,7 +25,7 @@ from opentelemetry.sdk.trace.export import BatchSpanProcessor, SpanExporter, Spa
 from opentelemetry.sdk.trace.id_generator import RandomIdGenerator
 
 if TYPE_CHECKING:
-    from comity.api.tracing import TracingTarget
+    from comity.api.runtime.tracing import TracingTarget
 
 EXPORT_TIMEOUT_S: Final = 5
 Facts = Mapping[str, str | int]

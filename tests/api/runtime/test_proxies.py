@@ -15,7 +15,7 @@ from comity.api.gateway.config import ValidatorEndpoint
 from comity.api.gateway.lanes import channel_to
 from comity.api.proto import validator_pb2 as wire
 from comity.api.proto import validator_pb2_grpc as service
-from comity.api.proxies import is_loopback, open_url
+from comity.api.runtime.proxies import is_loopback, open_url
 from comity.nodes.transport.peers import _CHANNEL_OPTIONS
 from tests.api.conftest import Running
 from tests.api.fakes import signed_statement

@@ -10,9 +10,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity.api.wco.importing import AMEND, INVALIDATE, LODGE, Given, Imported, import_declaration
+from comity.api.wco.importer import AMEND, INVALIDATE, LODGE, Given, Imported, import_declaration
 from comity.api.wco.mapping import ROWS, Fate, row_of
-from comity.api.wco.reading import XmlRefused
+from comity.api.wco.xml_reader import XmlRefused
 from comity.contracts.payloads import validate_payload
 from tests.api.wco.documents import CLOSED, DATA, LODGED, SAMPLES, SHIPMENT, UNCLOSED, lodged, request
 

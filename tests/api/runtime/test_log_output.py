@@ -18,9 +18,9 @@ from typing import Any
 import pytest
 import structlog
 
-from comity.api import logs
-from comity.api.log_output import LogOutput
-from comity.api.logs import configure_logs, everything_logged
+from comity.api.runtime import logs
+from comity.api.runtime.log_output import LogOutput
+from comity.api.runtime.logs import configure_logs, everything_logged
 
 
 @pytest.fixture
@@ -89,7 +89,7 @@ def test_a_line_that_was_torn_does_not_spoil_the_next(monkeypatch: pytest.Monkey
         room[0] = 0
         return done
 
-    monkeypatch.setattr("comity.api.log_output.os.write", little_room)
+    monkeypatch.setattr("comity.api.runtime.log_output.os.write", little_room)
     with (tmp_path / "log").open("wb") as file:
         output = LogOutput(file.fileno())
         output.put("a long line")
@@ -158,7 +158,7 @@ def test_what_python_says_by_itself_is_a_line_of_json_too(lines: Callable[[], li
 LOGS_FOR_EVER = """
 import signal, sys, threading
 import structlog
-from comity.api.logs import configure_logs
+from comity.api.runtime.logs import configure_logs
 stop = threading.Event()
 signal.signal(signal.SIGTERM, lambda *_: stop.set())
 configure_logs("info")

@@ -1,6 +1,6 @@
 """Structured logs: one JSON object a line on standard error, so that standard output stays the program's own.
 
-Promises: logging never raises, and never waits for whoever reads (`api.log_output`).
+Promises: logging never raises, and never waits for whoever reads (`api.runtime.log_output`).
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from typing import Any
 
 import structlog
 
-from comity.api.log_output import LogOutput
+from comity.api.runtime.log_output import LogOutput
 
 STANDARD_ERROR = 2
 

@@ -12,8 +12,8 @@ from reportlab.lib.pagesizes import A4
 from reportlab.lib.units import mm
 from reportlab.platypus import Flowable
 
-from comity.api.certificates.lettering import FAINT, FONT, INK, text_in
-from comity.api.certificates.words import duration, in_each, say, utc
+from comity.api.certificates.translations import duration, in_each, say, utc
+from comity.api.certificates.typography import FAINT, FONT, INK, text_in
 from comity.contracts.documents.crossing_story import Story
 
 # One colour a side, told apart without colour too: each bar carries its name.

@@ -10,9 +10,9 @@ from collections import Counter
 from dataclasses import dataclass
 from typing import Any
 
+from comity.api.wco.field_locations import SEVERAL
 from comity.api.wco.mapping import UNNAMED, Fate, row_of
-from comity.api.wco.places import SEVERAL
-from comity.api.wco.reading import Element
+from comity.api.wco.xml_reader import Element
 
 MAX_SHOWN_CHARS = 120
 

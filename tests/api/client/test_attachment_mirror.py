@@ -10,9 +10,9 @@ import pytest
 from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.api.attachments.kinds import KINDS
 from comity.api.attachments.sealing import seal_content
-from comity.api.client import mirroring
+from comity.api.client import attachment_mirror
+from comity.api.client.attachment_mirror import mirror
 from comity.api.client.exchange import NotFound, ProblemError, error_of
-from comity.api.client.mirroring import mirror
 from comity.api.problems import Problem
 from comity.contracts.telemetry import Fix, batch_payload, encode_telemetry
 from comity.ledger.tlog.tiles import encode_entry_bundle, parse_tile_path
@@ -114,7 +114,7 @@ def test_photos_come_to_the_other_side_and_one_that_stays_where_it_was_taken_is_
     assert own.kept == source.kept
     source.kept[sha(late)] = late
     assert mirror(source, own, done.next, done.waiting).copied == 1
-    monkeypatch.setattr(mirroring, "PHOTO_MAX_ENTRIES", 0)
+    monkeypatch.setattr(attachment_mirror, "PHOTO_MAX_ENTRIES", 0)
     own.kept, source.kept = {}, {}
     assert len(mirror(source, own).waiting) == len(BATCHES), "nobody waits for photos for ever"
 
@@ -136,7 +136,7 @@ def test_what_is_not_there_yet_is_asked_for_again_and_nothing_else_is(source: Fa
 def test_of_much_that_never_comes_each_run_asks_for_some_and_all_get_their_turn(
     source: FakeGateway, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(mirroring, "WAITING_AT_ONCE", 2)
+    monkeypatch.setattr(attachment_mirror, "WAITING_AT_ONCE", 2)
     own = FakeGateway()
     source.kept = {}
     done = mirror(source, own)
@@ -147,14 +147,14 @@ def test_of_much_that_never_comes_each_run_asks_for_some_and_all_get_their_turn(
         assert source.asked == [sha(BATCHES[number]) for number in turn]
         source.asked.clear()
     assert sorted(mirror(FakeGateway(), own, done.next, done.waiting).waiting) == [1, 3, 5, 7]
-    monkeypatch.setattr(mirroring, "WAITING_MAX", 3)
+    monkeypatch.setattr(attachment_mirror, "WAITING_MAX", 3)
     assert mirror(source, own).waiting == [3, 5, 7]
 
 
 def test_no_file_is_forgotten_while_the_destination_has_no_room(
     source: FakeGateway, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(mirroring, "WAITING_MAX", 2)
+    monkeypatch.setattr(attachment_mirror, "WAITING_MAX", 2)
     own = FakeGateway()
     missing = source.kept.pop(sha(BATCHES[0]))
     own.full = error_of(Problem("attachments_full").document())

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from comity.api.bridge.let_through import LetThrough
+from comity.api.bridge.offline_passages import LetThrough
 from comity.api.bridge.passage import Seen
 from comity.api.bridge.presence import Passage
 

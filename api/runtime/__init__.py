@@ -1,0 +1,1 @@
+"""What long-running processes share: logging, tracing, signals, proxies and garbage collection."""
