@@ -482,7 +482,9 @@ async function crossing(checks, data, context, report) {
     await verifyMultiproof(leaves, checkpoint.size, certificate.hashes, checkpoint.root);
     return [null, said("entries", { count: leaves.length, size: checkpoint.size })];
   });
-  await checks.make("genesis", async () => {
+  const isProven = checks.made.every(({ verdict }) => verdict === "holds");
+  if (!isProven && certificate.genesis.origin === checkpoint.origin) checks.notReached("genesis", "entries that are proven under a final checkpoint");
+  else await checks.make("genesis", async () => {
     const { genesis } = certificate;
     if (genesis.origin !== checkpoint.origin) throw new Untrue(`it begins another log: expected ${checkpoint.origin}, got ${genesis.origin}`);
     const named = policy?.logs.some(({ key }) => genesis.authorities.some(({ logKey }) => equal(logKey, key.publicKey)));

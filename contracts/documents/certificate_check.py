@@ -222,6 +222,8 @@ def _genesis(report: CertificateReport, policy: Policy | None, certificate: Cert
     if genesis.origin != report.checkpoint.origin:
         detail = f"it begins another log: expected {report.checkpoint.origin}, got {genesis.origin}"
         report.add(6, "genesis", Verdict.FAILS, detail)
+    elif any(check.verdict is not Verdict.HOLDS for check in report.checks):
+        report.add(6, "genesis", Verdict.NOT_REACHED, "needs entries that are proven under a final checkpoint")
     else:
         # Log keys are replaced, the genesis record never is. Check 5 ties it to the root that both cosigned.
         replaced = not any(log.key.public_key in keys for log in policy.logs)

@@ -240,6 +240,7 @@ class _Audit:
         signers.check_agreed(agreed)
         if checkpoint is not None and root == checkpoint.root:  # else these are not the blocks that were cosigned
             signers.check_times(blocks.genesis, blocks.place[1], None if self.since is None else self.since.header.note)
+        self._complete(checkpoint, root, 0 < size == before + entries, blocks)
         report = AuditReport(
             origin=None if checkpoint is None else checkpoint.origin,
             size=size,
@@ -260,6 +261,7 @@ class _Audit:
             membership=signers.changes,
             membership_undecided=signers.undecided(blocks.decided_changes()),
             remarks=tuple(signers.remarks),
+            completed=frozenset(self.faults.completed),
         )
         try:
             if self.save is not None and report.holds:
@@ -273,6 +275,30 @@ class _Audit:
         if report.faults and begun.listed.issuperset(report.faults) and not self._is_listed_still(report):
             raise StoreUnavailable(f"{self.directory} was written to while it was audited: audit it again")
         return report
+
+    def _complete(self, checkpoint: Checkpoint | None, root: bytes | None, all_read: bool, blocks: ReplayCheck) -> None:
+        """Record which checks of the log ran to their end. `all_read`: no entry was missing or unreadable."""
+        faults = self.faults
+        if checkpoint is not None:  # without it nobody knows how large the tree should be
+            faults.complete(Check.FILES, Check.NOTHING_ELSE)
+        if not all_read:
+            return
+        faults.complete(Check.ENTRIES, Check.UNIQUE)
+        if not faults.found(Check.FILES):
+            faults.complete(Check.TILES)
+        if faults.found(Check.TILES):  # altered entries are passed over
+            return
+        faults.complete(Check.BLOCKS)
+        is_executed = blocks.genesis is not None and blocks.not_comparable_from is None and not blocks.pending
+        if is_executed:
+            faults.complete(Check.SIGNATURES, Check.OUTCOMES, Check.STATE_ROOTS)
+        if checkpoint is not None and root is not None:
+            faults.complete(Check.ROOT)
+        # These two compare the signatures with the last block of the tree that was signed.
+        if checkpoint is not None and root == checkpoint.root and Check.QUORUM in faults.completed:
+            faults.complete(Check.SIGNATURE_LINES)
+            if is_executed:
+                faults.complete(Check.LOG_SIGNATURE)
 
     # --- an archive that grows meanwhile -----------------------------------------------------------------------------
 

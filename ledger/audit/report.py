@@ -1,7 +1,8 @@
 """The checks of an audit, by number and name, and the faults that it found.
 
 Promises: code, documents and reports use the same numbers. Every fault is reported with its entry or file. Above a
-limit, faults of one check are only counted, so no archive can make the report fill the memory.
+limit, faults of one check are only counted, so no archive can make the report fill the memory. A check
+is "not reached" until it has run to its end: the absence of faults never makes it hold.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ from dataclasses import asdict, dataclass, field
 from enum import IntEnum
 
 from comity.ledger.tlog.agreed_cosigners import Agreed
+from comity.ledger.tlog.proof_check import Verdict
 from comity.ledger.tlog.tenure import Tenure
 
 MAX_FAULTS_PER_CHECK = 1000
@@ -119,10 +121,23 @@ class AuditReport:
     remarks: tuple[str, ...] = ()
     # The further cosigners that both authorities have agreed on, as the log says at its end.
     further_cosigners: Agreed | None = None
+    # The checks that ran over everything that they cover. None if the report's maker does not say.
+    completed: frozenset[Check] | None = None
 
     @property
     def holds(self) -> bool:
-        return not self.faults and self.not_comparable_from is None
+        all_ran = self.completed is None or len(self.completed) == len(Check)
+        return all_ran and not self.faults and self.not_comparable_from is None
+
+    def fault_count(self, check: Check) -> int:
+        return sum(fault.check is check for fault in self.faults) + self.uncounted.get(check, 0)
+
+    def verdict(self, check: Check) -> Verdict:
+        """Return the result of one check. Every form of the report takes it from here."""
+        if self.fault_count(check):
+            return Verdict.FAILS
+        has_run = self.holds if self.completed is None else check in self.completed
+        return Verdict.HOLDS if has_run else Verdict.NOT_REACHED
 
     def as_dict(self) -> dict[str, object]:
         """The report for JSON."""
@@ -160,7 +175,8 @@ class AuditReport:
                     "number": int(check),
                     "name": check.name.lower(),
                     "sentence": check.sentence,
-                    "faults": sum(fault.check is check for fault in self.faults) + self.uncounted.get(check, 0),
+                    "verdict": self.verdict(check).value,
+                    "faults": self.fault_count(check),
                 }
                 for check in Check
             ],
@@ -184,6 +200,15 @@ class FaultList:
     faults: list[Fault] = field(default_factory=list)
     uncounted: dict[Check, int] = field(default_factory=dict)
     _counts: dict[Check, int] = field(default_factory=dict)
+    completed: set[Check] = field(default_factory=set)
+
+    def complete(self, *checks: Check) -> None:
+        """Record that these checks have run over everything that they cover."""
+        self.completed.update(checks)
+
+    def found(self, *checks: Check) -> bool:
+        """Whether any of these checks has a fault."""
+        return any(self._counts.get(check) for check in checks)
 
     def add(
         self,
@@ -206,8 +231,9 @@ class FaultList:
 
     def mark(self) -> FaultList:
         """What was found so far, for `back_to`."""
-        return FaultList(list(self.faults), dict(self.uncounted), dict(self._counts))
+        return FaultList(list(self.faults), dict(self.uncounted), dict(self._counts), set(self.completed))
 
     def back_to(self, mark: FaultList) -> None:
         """Forget what was found since."""
         self.faults, self.uncounted, self._counts = list(mark.faults), dict(mark.uncounted), dict(mark._counts)
+        self.completed = set(mark.completed)

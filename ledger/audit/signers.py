@@ -54,6 +54,7 @@ class SignerCheck:
         self._directory = directory
         self._faults = faults
         self._policy = given = self._read_policy(policy)
+        faults.complete(Check.POLICY)
         # Who joined after genesis, by changes that all authorities' registrars signed.
         self.joined: list[Member] = []
         # The steps of each change of the membership, as the registrars signed them.
@@ -94,6 +95,8 @@ class SignerCheck:
         log_keys = LogKeys(self.checkpoint, genesis, tenures, place)
         self._check_log_keys(log_keys)
         self._check_genesis(genesis, log_keys)
+        if self._policy is not None and self.checkpoint is not None and genesis is not None:
+            self._faults.complete(Check.GENESIS)
 
     def check_agreed(self, agreed: Agreed | None) -> None:
         """Remark on a checkpoint that lacks what both authorities have agreed on: it is final all the same."""
@@ -190,6 +193,7 @@ class SignerCheck:
         if replace(found, logs=()) != replace(own, logs=()):
             self._faults.add(Check.ARCHIVE_POLICY, "witnesses, groups or quorum are not the auditor's", file=POLICY)
         # Each authority hands out its own log key; one log has them all, and says itself whose they are.
+        self._faults.complete(Check.ARCHIVE_POLICY)
         known = {log.key for log in own.logs}
         self._archive_logs = [log.key for log in found.logs if log.key not in known]
 
@@ -223,6 +227,7 @@ class SignerCheck:
             self._faults.add(Check.QUORUM, message, file=CHECKPOINT)
         if policy.advice and not (logged and met):
             self.remarks.append(policy.advice)
+        self._faults.complete(Check.QUORUM)
         return checkpoint, logged and met
 
     def _check_lines(self, note: Note, checkpoint: Checkpoint, genesis: Genesis | None) -> dict[VerifierKey, int]:

@@ -285,8 +285,9 @@ def _print(directory: Path, report: Any) -> None:
     from comity.ledger.audit.report import Check
     from comity.ledger.calendar import signed_text
 
+    origin = report.origin or "no readable checkpoint"
     click.echo(f"{directory}: {'holds' if report.holds else 'DOES NOT HOLD'}")
-    click.echo(f"  {report.origin}: {report.size} entries, {report.statements} statements, {report.blocks} blocks")
+    click.echo(f"  {origin}: {report.size} entries, {report.statements} statements, {report.blocks} blocks")
     if report.before:
         click.echo(f"  the first {report.before} entries were audited before, and not read again")
     if report.root is not None:
@@ -308,8 +309,9 @@ def _print(directory: Path, report: Any) -> None:
     for remark in report.remarks:
         click.echo(f"  remark: {plain(remark)}")
     for check in Check:
-        faults = sum(fault.check is check for fault in report.faults) + report.uncounted.get(check, 0)
-        click.echo(f"  {int(check):>2} {'holds' if not faults else f'{faults} FAULTS':<10} {check.sentence}")
+        faults = report.fault_count(check)
+        verdict = f"{faults} FAULTS" if faults else report.verdict(check).value
+        click.echo(f"  {int(check):>2} {verdict:<10} {check.sentence}")
     for fault in report.faults:
         click.echo(f"fault: {plain(str(fault))}")
     if any(fault.check is Check.QUORUM for fault in report.faults):

@@ -19,6 +19,7 @@ from comity.contracts.dwell import EPOCH, INTERVALS
 from comity.ledger.audit.report import AuditReport, Check
 from comity.ledger.calendar import SHORT, time_text
 from comity.ledger.plain_text import plain
+from comity.ledger.tlog.proof_check import Verdict
 
 MAX_SHOWN_FAULTS = 1000
 MAX_SHOWN_CHANGES = 500
@@ -162,8 +163,10 @@ def _checks(body: Element, report: AuditReport) -> None:
     _text(body, "h2", "What was checked")
     rows = []
     for check in Check:
-        faults = sum(fault.check is check for fault in report.faults) + report.uncounted.get(check, 0)
-        verdict = ("holds", "good") if not faults else (f"{_number(faults)} fault{'s' if faults > 1 else ''}", "bad")
+        faults, found = report.fault_count(check), report.verdict(check)
+        verdict = (found.value, "good" if found is Verdict.HOLDS else "soft")
+        if faults:
+            verdict = (f"{_number(faults)} fault{'s' if faults > 1 else ''}", "bad")
         sentence = check.sentence[:1].upper() + check.sentence[1:].replace("`", "")
         rows.append([(str(int(check)), "number"), (f"{sentence}.", ""), verdict])
     _table(body, (), rows)
@@ -191,6 +194,9 @@ def _signers(body: Element, report: AuditReport) -> None:
 
 def _membership(body: Element, report: AuditReport) -> None:
     _text(body, "h2", "Who belonged to it")
+    if not report.membership and report.verdict(Check.GENESIS) is not Verdict.HOLDS:
+        _text(body, "p", f"Not established: see check {int(Check.GENESIS)}.")
+        return
     if not report.membership:
         _text(body, "p", "The validators of the genesis record; no change since.")
         return

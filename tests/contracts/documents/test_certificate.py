@@ -134,6 +134,12 @@ def test_the_certificate_is_the_same_bytes_again_and_reads_back_as_it_was_writte
     assert parse_certificate(made()).encode() == made()
 
 
+def test_a_genesis_record_that_nothing_proves_is_not_said_to_have_had_its_log_key_replaced() -> None:
+    policy, _ = with_new_log_key(ledger())
+    verdicts = {each.name: each.verdict for each in check(made(), policy).checks}
+    assert (verdicts["log"], verdicts["genesis"]) == (Verdict.FAILS, Verdict.NOT_REACHED)
+
+
 def test_the_golden_certificate_still_verifies() -> None:
     assert golden(GOLDEN, made()) == made()
     assert check(GOLDEN.read_bytes()).holds

@@ -57,6 +57,37 @@ def test_years_of_audits_go_on_from_one_another(tmp_path: Path, world: World) ->
         before = world.chain.size
 
 
+def _last_bundle(archive: Path) -> Path:
+    return max(path for path in (archive / "tile" / "entries").rglob("*") if path.is_file())
+
+
+def _with_crlf(path: Path) -> None:
+    path.write_bytes(path.read_bytes().replace(b"\n", b"\r\n"))
+
+
+WITHOUT_CHECKPOINT = {4, 5, 6, 8, 9, 16}
+DAMAGE = {
+    "nothing": (lambda archive: None, set()),
+    "no checkpoint": (lambda archive: (archive / "checkpoint").unlink(), WITHOUT_CHECKPOINT),
+    "empty checkpoint": (lambda archive: (archive / "checkpoint").write_bytes(b""), WITHOUT_CHECKPOINT),
+    "checkpoint with CRLF": (lambda archive: _with_crlf(archive / "checkpoint"), WITHOUT_CHECKPOINT),
+    "last entries missing": (lambda archive: _last_bundle(archive).unlink(), {3, 5, 7, 8, 10, 11, 12, 14, 15}),
+}
+
+
+@pytest.mark.parametrize("name", DAMAGE)
+def test_a_check_that_did_not_run_is_not_reached_in_text_json_and_html(tmp_path: Path, world: World, name: str) -> None:
+    damage, expected = DAMAGE[name]
+    exported(world, tmp_path)
+    damage(tmp_path / "archive")
+    text = run(tmp_path, world, "--html", tmp_path / "report.html").stdout
+    checks = json.loads(run(tmp_path, world, "--json").stdout)["checks"]
+    assert {each["number"] for each in checks if each["verdict"] == "not reached"} == expected
+    assert {int(line.split()[0]) for line in text.splitlines() if " not reached " in line} == expected
+    assert (tmp_path / "report.html").read_text().count(">not reached<") == len(expected)
+    assert "None" not in text
+
+
 def test_who_did_not_sign_is_no_fault_where_the_policy_holds_without(tmp_path: Path, world: World) -> None:
     exported(world, tmp_path)
     for without, enough in ((("kz-kgd-2",), True), (("kz-kgd-1", "kz-kgd-2"), False)):
