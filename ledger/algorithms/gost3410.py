@@ -12,11 +12,15 @@ Does not: take part in statements; other curves, nor keys of 256 bits.
 from __future__ import annotations
 
 import secrets
+from typing import TYPE_CHECKING
 
 from comity.ledger.algorithms import pkcs8
 from comity.ledger.algorithms.streebog import streebog512
-from comity.ledger.algorithms.weierstrass import Curve
+from comity.ledger.algorithms.weierstrass import Curve, warn_of_plain_python
 from comity.ledger.errors import Malformed, Misuse, Untrue
+
+if TYPE_CHECKING:
+    from comity.ledger.algorithms._botan import Botan
 
 NAME = "GOST R 34.10-2012"
 SECRET_BYTES = 64
@@ -43,8 +47,10 @@ CURVE = Curve(
         16,
     ),
 )
-# What comes before the secret in PKCS #8 (RFC 9215 section 4.4): all lengths are fixed.
-_BEFORE = bytes.fromhex("3068020100302106082a85030701010102301506092a850307010201020106082a850307010102030440")
+# The OIDs of key, curve and hash: in RFC 9215, and at Kazakhstan's national CA, where it is GOST R 34.10-2015.
+_OIDS = ("1.2.643.7.1.1.1.2", "1.2.643.7.1.2.1.2.1", "1.2.643.7.1.1.2.3")
+_KAZAKH_OIDS = ("1.2.398.3.10.1.1.2.2", "1.2.398.3.10.1.1.2.2.1", "1.2.398.3.10.1.3.3")
+_REMEDY = "install Botan (Debian: libbotan-2-19; conda-forge: botan)"
 
 
 def _point(public_key: bytes) -> tuple[int, int]:
@@ -93,39 +99,78 @@ def verify(public_key: bytes, message: bytes, signature: bytes) -> None:
         raise Untrue("bad_signature", "gost signature does not verify")
 
 
-class Signer:
-    """A private key."""
+def convert_kazakh_signature(signature: bytes) -> bytes:
+    """Convert a signature between our order (s, r, big-endian) and that of Kazakhstan's national CA, either way."""
+    return signature[::-1]
 
-    __slots__ = ("_secret", "material")
+
+class Signer:
+    """A private key. Botan does all arithmetic with it; without Botan, plain Python does, with a warning."""
+
+    __slots__ = ("_botan", "_secret", "material")
 
     def __init__(self, secret: bytes) -> None:
         """`secret`: little-endian, as in files."""
-        self._secret = int.from_bytes(secret, "little")
-        if len(secret) != SECRET_BYTES or not 0 < self._secret < CURVE.order:
+        if not _is_secret(secret):
             raise Misuse("gost secret is out of range: expected 64 bytes, from 1 to q - 1")
-        point = CURVE.multiple(self._secret) or (0, 0)
-        self.material = b"".join(each.to_bytes(64, "little") for each in point)
+        self._secret = secret
+        self._botan = _load_botan()
+        if self._botan is None:
+            warn_of_plain_python(NAME, _REMEDY)
+            point = CURVE.multiple(int.from_bytes(secret, "little")) or (0, 0)
+            self.material = b"".join(each.to_bytes(64, "little") for each in point)
+        else:
+            self.material = b"".join(each[::-1] for each in self._botan.public_point(self._for_botan(), 64))
 
     @classmethod
     def generate(cls) -> Signer:
-        return cls((secrets.randbelow(CURVE.order - 1) + 1).to_bytes(SECRET_BYTES, "little"))
+        botan = _load_botan()
+        if botan is None:
+            return cls((secrets.randbelow(CURVE.order - 1) + 1).to_bytes(SECRET_BYTES, "little"))
+        return cls(botan.generate("GOST-34.10-2012-512", "gost_512A", SECRET_BYTES)[::-1])
 
     @classmethod
     def from_pem(cls, pem: bytes) -> Signer:
-        """Read a key as `to_pem` and OpenSSL's GOST engine write it; Malformed if it is none."""
-        der = pkcs8.der_of(pem)
-        secret = der.removeprefix(_BEFORE)
-        if len(secret) != SECRET_BYTES or not 0 < int.from_bytes(secret, "little") < CURVE.order:
-            raise Malformed("unknown_algorithm", "pem holds no key of gost r 34.10-2012 with 512 bits, parameter set A")
-        return cls(secret)
+        """Read PKCS #8 as OpenSSL's GOST engine, Botan or Kazakhstan's national CA write it; else Malformed."""
+        from comity.ledger.algorithms import _key_info
+
+        info = _key_info.parse(pkcs8.der_of(pem))
+        oids = (info.algorithm, *info.parameters)
+        known = list(zip(_OIDS, _KAZAKH_OIDS, strict=True))
+        # The hash is optional.
+        if len(oids) in (2, 3) and all(oid in names for oid, names in zip(oids, known, strict=False)):
+            secret = _key_info.parse_gost(info.private_key, SECRET_BYTES)
+            if _is_secret(secret):
+                return cls(secret)
+        raise Malformed("unknown_algorithm", "pem holds no key of gost r 34.10-2012 with 512 bits, parameter set A")
 
     def to_pem(self) -> bytes:
-        return pkcs8.pem_of_der(_BEFORE + self._secret.to_bytes(SECRET_BYTES, "little"))
+        from comity.ledger.algorithms import _key_info
+
+        return pkcs8.pem_of_der(_key_info.encode(_key_info.KeyInfo(_OIDS[0], _OIDS[1:], self._secret)))
+
+    def _for_botan(self) -> bytes:
+        from comity.ledger.algorithms import _key_info
+
+        return _key_info.encode_ec(_OIDS[0], _OIDS[1], self._secret[::-1])
 
     def sign(self, message: bytes) -> bytes:
-        e = _digest(message, CURVE.order)
+        if self._botan is not None:
+            padding = "Streebog-512" if self._botan.major_version >= 3 else "EMSA1(Streebog-512)"
+            return self._botan.sign(self._for_botan(), padding, message, SIGNATURE_BYTES)
+        e, secret = _digest(message, CURVE.order), int.from_bytes(self._secret, "little")
         while True:
-            found = signed(CURVE, self._secret, e, secrets.randbelow(CURVE.order - 1) + 1)
+            found = signed(CURVE, secret, e, secrets.randbelow(CURVE.order - 1) + 1)
             if found is not None:
                 r, s = found
                 return s.to_bytes(64, "big") + r.to_bytes(64, "big")
+
+
+def _is_secret(secret: bytes) -> bool:
+    return len(secret) == SECRET_BYTES and 0 < int.from_bytes(secret, "little") < CURVE.order
+
+
+def _load_botan() -> Botan | None:
+    from comity.ledger.algorithms import _botan
+
+    return _botan.load()

@@ -9,11 +9,15 @@ Does not: take part in statements; encrypt or agree on keys.
 from __future__ import annotations
 
 import secrets
+from collections.abc import Callable
+from functools import partial
+from typing import Any
 
 from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature
 
 from comity.ledger.algorithms import pkcs8
-from comity.ledger.algorithms.weierstrass import Curve
+from comity.ledger.algorithms.weierstrass import Curve, warn_of_plain_python
 from comity.ledger.errors import Malformed, Misuse, Untrue
 
 NAME = "SM2"
@@ -30,9 +34,10 @@ CURVE = Curve(
     x=0x32C4AE2C1F1981195F9904466A39C9948FE30BBFF2660BE1715A4589334C74C7,
     y=0xBC3736A2F4F6779C59BDCEE36B692153D0A9877CC62A474002DF32E52139F0A0,
 )
-# What comes before the secret in PKCS #8, and between it and the public key: all lengths are fixed.
-_BEFORE = bytes.fromhex("308187020100301306072a8648ce3d020106082a811ccf5501822d046d306b0201010420")
-_BETWEEN = bytes.fromhex("a14403420004")
+_CURVE_OID = "1.2.156.10197.1.301"
+# id-ecPublicKey, which OpenSSL and GmSSL write; then those of OpenSSL 3.0's own encoder and of Botan.
+_KEY_OIDS = ("1.2.840.10045.2.1", _CURVE_OID, "1.2.156.10197.1.301.1")
+_REMEDY = "pip install 'comity[sm2]'"
 
 
 def _sm3(data: bytes) -> bytes:
@@ -75,39 +80,55 @@ def verify(public_key: bytes, message: bytes, signature: bytes) -> None:
 
 
 class Signer:
-    """A private key."""
+    """A private key. GmSSL does all arithmetic with it; without GmSSL, plain Python does, with a warning."""
 
-    __slots__ = ("_secret", "material")
+    __slots__ = ("_gmssl", "_secret", "material")
 
     def __init__(self, secret: bytes) -> None:
-        self._secret = _number(secret)
-        if len(secret) != SECRET_BYTES or not 0 < self._secret < CURVE.order - 1:
+        if not _is_secret(secret):
             raise Misuse("sm2 secret is out of range: expected 32 bytes, from 1 to n - 2")
-        point = CURVE.multiple(self._secret) or (0, 0)
+        self._secret = secret
+        self._gmssl = _load_gmssl()
+        if self._gmssl is None:
+            warn_of_plain_python(NAME, _REMEDY)
+            point = CURVE.multiple(_number(secret)) or (0, 0)
+        else:
+            point = _recover_public_key(partial(self._gmssl.sm2_sign_sm3_digest, secret))
         self.material = b"".join(each.to_bytes(32, "big") for each in point)
 
     @classmethod
     def generate(cls) -> Signer:
-        return cls((secrets.randbelow(CURVE.order - 2) + 1).to_bytes(SECRET_BYTES, "big"))
+        gmssl = _load_gmssl()
+        if gmssl is None:
+            return cls((secrets.randbelow(CURVE.order - 2) + 1).to_bytes(SECRET_BYTES, "big"))
+        return cls(gmssl.sm2_key_generate()[1])
 
     @classmethod
     def from_pem(cls, pem: bytes) -> Signer:
-        """Read a key as `to_pem` and `openssl genpkey -algorithm SM2` write it; Malformed if it is none."""
-        der = pkcs8.der_of(pem)
-        secret = der[len(_BEFORE) : len(_BEFORE) + SECRET_BYTES]
-        signer = cls(secret) if der.startswith(_BEFORE) and 0 < _number(secret) < CURVE.order - 1 else None
-        if signer is None or der != signer._der():
-            raise Malformed("unknown_algorithm", "pem holds no sm2 key")
-        return signer
+        """Read PKCS #8, with or without the public key in it; Malformed if it is no SM2 key."""
+        from comity.ledger.algorithms import _key_info
 
-    def _der(self) -> bytes:
-        return _BEFORE + self._secret.to_bytes(SECRET_BYTES, "big") + _BETWEEN + self.material
+        info = _key_info.parse(pkcs8.der_of(pem))
+        if info.algorithm in _KEY_OIDS and info.parameters == (_CURVE_OID,):
+            secret, public = _key_info.parse_ec(info.private_key)
+            if _is_secret(secret := secret.rjust(SECRET_BYTES, b"\0")):
+                signer = cls(secret)
+                compressed = bytes((2 + signer.material[-1] % 2,)) + signer.material[:32]
+                if public not in (None, b"\x04" + signer.material, compressed):
+                    raise Malformed("bad_key", "the public key in the pem does not belong to its sm2 secret")
+                return signer
+        raise Malformed("unknown_algorithm", "pem holds no sm2 key")
 
     def to_pem(self) -> bytes:
-        return pkcs8.pem_of_der(self._der())
+        from comity.ledger.algorithms import _key_info
+
+        return pkcs8.pem_of_der(_key_info.encode_ec(_KEY_OIDS[0], _CURVE_OID, self._secret, b"\x04" + self.material))
 
     def sign(self, message: bytes) -> bytes:
         e, n = _digest(self.material, message), CURVE.order
+        if self._gmssl is not None:
+            numbers = decode_dss_signature(self._gmssl.sm2_sign_sm3_digest(self._secret, e.to_bytes(32, "big")))
+            return b"".join(each.to_bytes(32, "big") for each in numbers)
         while True:
             k = secrets.randbelow(n - 1) + 1
             signature = self._sign(e, k)
@@ -118,7 +139,38 @@ class Signer:
         """Section 6.1 from step A4 on; None where it wants another k."""
         n, point = CURVE.order, CURVE.multiple(k)
         r = (e + (0 if point is None else point[0])) % n
-        s = pow(1 + self._secret, -1, n) * (k - r * self._secret) % n
+        secret = _number(self._secret)
+        s = pow(1 + secret, -1, n) * (k - r * secret) % n
         if not r or r + k == n or not s:
             return None
         return r.to_bytes(32, "big") + s.to_bytes(32, "big")
+
+
+def _is_secret(secret: bytes) -> bool:
+    return len(secret) == SECRET_BYTES and 0 < _number(secret) < CURVE.order - 1
+
+
+def _load_gmssl() -> Any:
+    try:
+        import gmssl_pyx
+    except ImportError:
+        return None
+    return gmssl_pyx
+
+
+def _recover_public_key(sign_digest: Callable[[bytes], bytes]) -> tuple[int, int]:
+    """Find a signer's public key from two of its signatures: gmssl-pyx has no call that derives it.
+
+    Signatures are public, so this arithmetic never sees the secret. With the digest 0, r is the x of the point
+    R = sG + (r + s)P. That leaves two candidates for P, and the second signature picks one.
+    """
+    n, p = CURVE.order, CURVE.p
+    (r, s), (other_r, other_s) = (decode_dss_signature(sign_digest(bytes(32))) for _ in range(2))
+    y = pow(r**3 + CURVE.a * r + CURVE.b, (p + 1) // 4, p)
+    inverse = pow(r + s, -1, n)
+    for each in (y, p - y):
+        candidate = CURVE.combined(-s * inverse % n, inverse, (r, each))
+        other = candidate and CURVE.combined(other_s, (other_r + other_s) % n, candidate)
+        if candidate and other and other[0] % n == other_r:
+            return candidate
+    raise Misuse("the sm2 library made signatures that no public key verifies")

@@ -4,12 +4,13 @@
 
 Promises: the group law; `multiple` does the same steps for every factor of a curve, and hides which one by a random
 multiple of the order. Does not: run in constant time, for Python's numbers do not. Who can measure this process while
-it signs may learn a key; who verifies has no secret.
+it signs may learn a key; who verifies has no secret. So `multiple` is only the fallback for machines without a library.
 """
 
 from __future__ import annotations
 
 import secrets
+import warnings
 from dataclasses import dataclass
 
 # An affine point; None is the one at infinity.
@@ -18,6 +19,16 @@ Point = tuple[int, int] | None
 _Jacobian = tuple[int, int, int]
 _INFINITY: _Jacobian = (1, 1, 0)
 _BLINDING_BITS = 64
+
+
+class TimingLeakWarning(RuntimeWarning):
+    """A secret key is used by Python's arithmetic, whose timing can reveal it."""
+
+
+def warn_of_plain_python(algorithm: str, remedy: str) -> None:
+    """Warn that no library for an algorithm is installed."""
+    message = f"{algorithm} secret keys are used in plain Python, whose timing can reveal them: {remedy}"
+    warnings.warn(message, TimingLeakWarning, stacklevel=3)
 
 
 @dataclass(frozen=True)

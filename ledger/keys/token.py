@@ -17,7 +17,7 @@ import queue
 import secrets
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from dataclasses import dataclass
 from functools import cache, partial
@@ -147,25 +147,42 @@ class _Library:
         known = self._sessions.get(slot)
         if known is not None and (known.rw or not write):
             return known
-        errors = _pkcs11().exceptions
         try:
-            pin = None if known is not None else uri.pin()
+            with self.pin(uri, needed=known is None) as pin:
+                session = token.open(rw=write, user_pin=pin)
+        except _pkcs11().exceptions.UserAlreadyLoggedIn:
+            session = token.open(rw=write)
+        self._sessions[slot] = session  # one that can write takes the place of one that cannot
+        return session
+
+    @contextlib.contextmanager
+    def pin(self, uri: TokenUri, *, needed: bool = True) -> Iterator[str | None]:
+        """Yield the PIN for one login. If the token refuses it, it is never yielded again."""
+        errors, serial = _pkcs11().exceptions, self.token(uri).serial.hex()
+        try:
+            pin = uri.pin() if needed else None
         except OSError as error:
             raise KeyUnavailable(f"{uri}: the PIN cannot be read: {error.strerror or error}") from error
         digest = sha256((pin or "").encode()).digest()
-        if pin is not None and self._refused.get(token.serial.hex()) == digest:
+        if pin is not None and self._refused.get(serial) == digest:
             raise PinRefused(f"{uri}: the token has refused this PIN before; it is not tried again")
         try:
-            session = token.open(rw=write, user_pin=pin)
-        except errors.UserAlreadyLoggedIn:
-            session = token.open(rw=write)
+            yield pin
         except (errors.PinIncorrect, errors.PinInvalid, errors.PinLenRange) as error:
-            self._refused[token.serial.hex()] = digest
+            self._refused[serial] = digest
             raise PinRefused(f"{uri}: the token does not take the PIN") from error
         except (errors.PinLocked, errors.PinExpired) as error:
             raise PinRefused(f"{uri}: the PIN is locked or has expired: see to it with the token's own tool") from error
-        self._sessions[slot] = session  # one that can write takes the place of one that cannot
-        return session
+
+    def public_key(self, uri: TokenUri, private: Any) -> Any:
+        """The public key with the private key's CKA_ID: smart cards label the two differently."""
+        constants = _pkcs11().constants
+        attribute, kind = constants.Attribute, constants.ObjectClass.PUBLIC_KEY
+        if key_id := private[attribute.ID]:
+            found = list(self.session(uri).get_objects({attribute.CLASS: kind, attribute.ID: key_id}))
+            if len(found) == 1:
+                return found[0]
+        return self.key(uri, kind)
 
     def key(self, uri: TokenUri, kind: Any) -> Any:
         """The private (or public) key that the URI names."""
@@ -202,12 +219,12 @@ def _pkcs11() -> Any:
 def _is_named(token: pkcs11.Token, uri: TokenUri) -> bool:
     serial = token.serial.decode(errors="replace").strip("\0 ")
     return all(
-        not wanted or wanted == got
-        for wanted, got in (
-            (uri.token, token.label),
-            (uri.serial, serial),
-            (uri.manufacturer, token.manufacturer_id),
-            (uri.model, token.model),
+        wanted == got or not (wanted or name in uri.empty)
+        for name, wanted, got in (
+            ("token", uri.token, token.label),
+            ("serial", uri.serial, serial),
+            ("manufacturer", uri.manufacturer, token.manufacturer_id),
+            ("model", uri.model, token.model),
         )
     ) and uri.slot_id in (None, token.slot.slot_id)
 
@@ -236,10 +253,18 @@ def _call(uri: TokenUri, what: Callable[[_Library], T], *, again: bool = True) -
         raise KeyUnavailable(f"{uri}: the token does not do what it is asked: {said}") from error
 
 
+def _always_authenticates(key: Any) -> bool:
+    """Whether a key wants the PIN again for every signature, as the signature keys of smart cards do."""
+    try:
+        return bool(key[_pkcs11().Attribute.ALWAYS_AUTHENTICATE])
+    except _pkcs11().exceptions.AttributeTypeInvalid:
+        return False
+
+
 class TokenSigner:
     """A private key that stays in its token."""
 
-    __slots__ = ("_generation", "_key", "_public", "alg", "material", "uri")
+    __slots__ = ("_asks_pin", "_generation", "_key", "_public", "alg", "material", "uri")
 
     def __init__(self, uri: TokenUri) -> None:
         if not uri.names_a_key:
@@ -247,6 +272,7 @@ class TokenSigner:
         self.uri = uri
         self._generation = -1
         self._key: Any = None
+        self._asks_pin = False
         self.alg, self.material = _call(uri, self._read)
         self._public = PublicKey.from_material(self.alg, self.material)
 
@@ -257,7 +283,7 @@ class TokenSigner:
         alg = types.get(private.key_type)
         if alg is not None:
             prefix, length = _POINTS[alg]
-            point = library.key(self.uri, constants.ObjectClass.PUBLIC_KEY)[constants.Attribute.EC_POINT]
+            point = library.public_key(self.uri, private)[constants.Attribute.EC_POINT]
             material = point if len(point) == length else point.removeprefix(prefix)
             if len(material) == length:
                 return alg, material
@@ -266,12 +292,19 @@ class TokenSigner:
     def _sign(self, message: bytes, library: _Library) -> bytes:
         if self._generation != library.generation:
             self._key = library.key(self.uri, _pkcs11().ObjectClass.PRIVATE_KEY)
+            self._asks_pin = _always_authenticates(self._key)
             self._generation = library.generation
+        if not self._asks_pin:
+            return self._sign_with(message, None)
+        with library.pin(self.uri) as pin:
+            return self._sign_with(message, pin)
+
+    def _sign_with(self, message: bytes, pin: str | None) -> bytes:
         mechanisms = _pkcs11().Mechanism
         if self.alg == EDDSA:
-            return bytes(self._key.sign(message, mechanism=mechanisms.EDDSA))
+            return bytes(self._key.sign(message, mechanism=mechanisms.EDDSA, pin=pin))
         # The hash is made here: few tokens have a mechanism that makes it too.
-        return es256.in_lower_half(self._key.sign(sha256(message).digest(), mechanism=mechanisms.ECDSA))
+        return es256.in_lower_half(self._key.sign(sha256(message).digest(), mechanism=mechanisms.ECDSA, pin=pin))
 
     def sign(self, message: bytes) -> bytes:
         """Return the signature in its one spelling, checked. Raises KeyUnavailable."""

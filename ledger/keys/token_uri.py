@@ -28,6 +28,7 @@ MAX_URI_CHARS = 4096
 MAX_PIN_BYTES = 1024
 
 _PATH = ("token", "serial", "manufacturer", "model", "object", "id", "type", "slot-id")
+_MAY_BE_EMPTY = ("token", "serial", "manufacturer", "model")
 _QUERY = ("module-path", "pin-source", "pin-value")
 # RFC 8089: with an empty host or none. A bare path is taken too.
 _is_file = re.compile(r"(?:file:(?://)?)?/(?!/).*", re.DOTALL).fullmatch
@@ -48,6 +49,8 @@ class TokenUri:
     module_path: str = ""
     pin_source: str = ""
     pin_value: str = field(default="", repr=False)
+    # Which of `token`, `serial`, `manufacturer` and `model` were given without a value: they match only an empty one.
+    empty: frozenset[str] = frozenset()
 
     def __str__(self) -> str:
         """The URI again, without a PIN that stands in it."""
@@ -58,7 +61,11 @@ class TokenUri:
             "model": self.model,
             "object": self.object,
         }
-        parts = [f"{name}={quote(value, safe=' ').replace(' ', '%20')}" for name, value in path.items() if value]
+        parts = [
+            f"{name}={quote(value, safe=' ').replace(' ', '%20')}"
+            for name, value in path.items()
+            if value or name in self.empty
+        ]
         if self.id:
             parts.append("id=" + "".join(f"%{byte:02x}" for byte in self.id))
         if self.slot_id is not None:
@@ -122,7 +129,8 @@ def parse_token_uri(text: str) -> TokenUri:
         raise _bad("pin-source: expected an absolute path, as file:/run/pin; no program is run for a PIN")
     if source and "pin_value" in values:
         raise _bad("expected pin-source or pin-value, not both")
-    return TokenUri(id=raw_id, slot_id=None if slot is None else int(slot), **values)
+    empty = frozenset(name for name, value in values.items() if not value)
+    return TokenUri(id=raw_id, slot_id=None if slot is None else int(slot), empty=empty, **values)
 
 
 def _attributes(text: str, separator: str, known: tuple[str, ...]) -> dict[str, bytes]:
@@ -135,7 +143,7 @@ def _attributes(text: str, separator: str, known: tuple[str, ...]) -> dict[str, 
             raise _bad(f"expected {', '.join(known)} {'after' if separator == '&' else 'before'} `?`, got {shown}")
         if name in found:
             raise _bad(f"{name}: is there twice")
-        if not value or not _is_escaped_well(value):
+        if not (value or (equals and name in _MAY_BE_EMPTY)) or not _is_escaped_well(value):
             raise _bad(f"{name}: expected text, with blanks and signs as %20")
         found[name] = unquote_to_bytes(value)
     return found

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import json
+import warnings
 from collections.abc import Callable
 from pathlib import Path
-from typing import NoReturn
+from typing import TYPE_CHECKING, NoReturn
 
 import click
 
@@ -13,6 +14,9 @@ from comity.ledger.algorithms import PrivateKey
 from comity.nodes.cli.keys import token_option
 from comity.nodes.commands import command
 from comity.nodes.exit_status import EXIT_MISUSE, EXIT_UNAVAILABLE
+
+if TYPE_CHECKING:
+    from comity.ledger.tlog.cosignature import SubtreeCosigner
 
 
 def _misuse(message: str) -> NoReturn:
@@ -136,18 +140,48 @@ def validator_ml_dsa_key(config: Path, as_json: bool) -> None:
     type=click.Path(path_type=Path, dir_okay=False),
     help="Also append the witness line to this file, for `comity governance propose --further-cosigners`.",
 )
+@click.option(
+    "--pkcs12",
+    type=click.Path(path_type=Path, dir_okay=False),
+    help="Take the key from this .p12 file of Kazakhstan's national CA, instead of making one. Asks for its password.",
+)
 @click.option("--json", "as_json", is_flag=True, help="Print what was made as JSON.")
-def validator_further_key(config: Path, alg: str, lines: Path | None, as_json: bool) -> None:
+def validator_further_key(
+    config: Path, alg: str, lines: Path | None, as_json: bool, pkcs12: Path | None = None
+) -> None:
     """Make a key for further cosignatures, beside the validator.toml CONFIG: ML-DSA-44, SM2 or GOST R 34.10-2012.
 
     Prints the witness line for the policy of further cosignatures, and says what to write into CONFIG. No entry needs a
     signature of this key to become final.
     """
-    _make_further_key(config, alg, as_json, lines)
+    _make_further_key(config, alg, as_json, lines, pkcs12)
 
 
-def _make_further_key(config: Path, alg: str, as_json: bool, lines: Path | None = None) -> None:
-    from comity.ledger.tlog.cosignature import GostCosigner, MlDsaCosigner, Sm2Cosigner, SubtreeCosigner
+def _further_key(kind: type[SubtreeCosigner], pkcs12: Path | None) -> SubtreeCosigner:
+    """Generate a key or read it from a PKCS #12 file, and print any warning as one line."""
+    from comity.ledger.errors import LedgerError
+    from comity.ledger.keys.pkcs12 import MAX_PKCS12_BYTES, private_key_pem
+    from comity.nodes.cli.offline import read_small_file
+
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always", RuntimeWarning)
+        try:
+            if pkcs12 is None:
+                key = kind.generate()
+            else:
+                data = read_small_file(pkcs12, MAX_PKCS12_BYTES)
+                key = kind.from_pem(private_key_pem(data, click.prompt("Password", hide_input=True, err=True)))
+        except LedgerError as error:
+            _misuse(f"{pkcs12}: {error}" if pkcs12 else str(error))
+    for each in caught:
+        click.echo(f"warning: {each.message}", err=True)
+    return key
+
+
+def _make_further_key(
+    config: Path, alg: str, as_json: bool, lines: Path | None = None, pkcs12: Path | None = None
+) -> None:
+    from comity.ledger.tlog.cosignature import GostCosigner, MlDsaCosigner, Sm2Cosigner
     from comity.ledger.tlog.note import format_vkey
     from comity.nodes.config import ConfigError, load_validator_config
     from comity.nodes.provisioning.node_folders import write_new
@@ -159,7 +193,7 @@ def _make_further_key(config: Path, alg: str, as_json: bool, lines: Path | None 
         _misuse(str(error))
     if lines is not None and not lines.parent.is_dir():
         _misuse(f"{lines.parent}: there is no such folder")
-    key, path = kinds[alg].generate(), config.resolve().parent / f"{alg}.key"
+    key, path = _further_key(kinds[alg], pkcs12), config.resolve().parent / f"{alg}.key"
     try:
         write_new(path, key.to_pem(), durable=True)
     except FileExistsError:

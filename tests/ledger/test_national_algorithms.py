@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
+import random
 import subprocess
+import warnings
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -10,10 +13,12 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature, encode_dss_signature
 
-from comity.ledger.algorithms import gost3410, sm2
+from comity.ledger.algorithms import _botan, gost3410, pkcs8, sm2
 from comity.ledger.algorithms.streebog import streebog512
-from comity.ledger.algorithms.weierstrass import Curve
+from comity.ledger.algorithms.weierstrass import Curve, TimingLeakWarning
 from comity.ledger.errors import Malformed, Misuse, Untrue
+from comity.ledger.keys.pkcs12 import private_key_pem
+from tests.ledger.kazakh_keys import PASSWORD, kazakh_pkcs8, kazakh_pkcs12
 
 BOTH = pytest.mark.parametrize("module", [sm2, gost3410], ids=["SM2", "GOST"])
 
@@ -191,6 +196,102 @@ def test_openssl_takes_our_keys_and_signatures_and_we_take_its(module: Any, tmp_
             signature = reader.sign(content)
             assert holds_for_openssl(module, key, message, signature)
             assert not holds_for_openssl(module, key, message, signature[:-1] + bytes((signature[-1] ^ 1,)))
+
+
+# --- libraries and key files -----------------------------------------------------------------------------------------
+
+
+@BOTH
+def test_with_a_library_our_arithmetic_never_sees_a_secret(module: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    if (sm2._load_gmssl() if module is sm2 else _botan.load()) is None:
+        pytest.skip("gmssl-pyx or Botan (Debian: libbotan-2-19) is not installed")
+    chosen = [number.to_bytes(module.SECRET_BYTES, "big") for number in (1, 2, 1 << 200)]
+    points = [module.CURVE.multiple(int.from_bytes(each, "big")) for each in chosen]
+    monkeypatch.delattr(Curve, "multiple")
+    monkeypatch.delattr(module, "secrets")
+    order = "big" if module is sm2 else "little"
+    with warnings.catch_warnings(action="error"):
+        for secret, point in zip(chosen, points, strict=True):
+            signer = module.Signer(secret if module is sm2 else secret[::-1])
+            assert signer.material == b"".join(each.to_bytes(module.SECRET_BYTES, order) for each in point)
+        for _ in range(8):
+            signer = module.Signer.from_pem(module.Signer.generate().to_pem())
+            module.verify(signer.material, b"a tree", signer.sign(b"a tree"))
+
+
+@BOTH
+def test_without_a_library_it_still_signs_and_warns(module: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(module, "_load_gmssl" if module is sm2 else "_load_botan", lambda: None)
+    with pytest.warns(TimingLeakWarning, match="install"):
+        signer = module.Signer.from_pem(module.Signer.generate().to_pem())
+    module.verify(signer.material, b"a tree", signer.sign(b"a tree"))
+
+
+def test_key_files_are_written_as_the_releases_read_them() -> None:
+    secret = bytes(range(1, 65))
+    start = "3068020100302106082a85030701010102301506092a850307010201020106082a850307010102030440"
+    assert pkcs8.der_of(gost3410.Signer(secret).to_pem()) == bytes.fromhex(start) + secret
+    signer = sm2.Signer(secret[:32])
+    start = "308187020100301306072a8648ce3d020106082a811ccf5501822d046d306b0201010420"
+    expected = f"{start}{secret[:32].hex()}a14403420004{signer.material.hex()}"
+    assert pkcs8.der_of(signer.to_pem()).hex() == expected
+
+
+def test_an_sm2_key_is_read_without_its_public_part_and_refused_with_a_wrong_one() -> None:
+    secret = bytes(range(1, 33))
+    signer = sm2.Signer(secret)
+    bare = bytes.fromhex("3041020100301306072a8648ce3d020106082a811ccf5501822d042730250201010420") + secret
+    assert sm2.Signer.from_pem(pkcs8.pem_of_der(bare)).material == signer.material
+    with pytest.raises(Malformed, match="does not belong"):
+        sm2.Signer.from_pem(pkcs8.pem_of_der(pkcs8.der_of(signer.to_pem())[:-64] + sm2.Signer.generate().material))
+
+
+def test_gost_keys_are_read_with_kazakh_oids_and_without_the_hash() -> None:
+    secret = bytes(range(1, 65))
+    without_hash = bytes.fromhex("305e020100301706082a85030701010102300b06092a85030701020102010440") + secret
+    for der in (kazakh_pkcs8(secret), without_hash):
+        assert gost3410.Signer.from_pem(pkcs8.pem_of_der(der)).material == gost3410.Signer(secret).material
+    with pytest.raises(Malformed, match="parameter set A"):
+        gost3410.Signer.from_pem(pkcs8.pem_of_der(without_hash.replace(b"\x02\x01\x04\x40", b"\x02\x02\x04\x40")))
+
+
+def test_a_kazakh_signature_is_r_then_s_each_little_endian() -> None:
+    signer = gost3410.Signer.generate()
+    ours = signer.sign(b"a tree")
+    s, r = (int.from_bytes(half, "big") for half in (ours[:64], ours[64:]))
+    kazakh = r.to_bytes(64, "little") + s.to_bytes(64, "little")
+    gost3410.verify(signer.material, b"a tree", gost3410.convert_kazakh_signature(kazakh))
+    with pytest.raises(Untrue):  # a cosignature has one spelling
+        gost3410.verify(signer.material, b"a tree", kazakh)
+
+
+@pytest.mark.parametrize(("mac", "password"), [("sha1", "Qwerty12"), ("sha256", "құпия сөз " * 5)])
+def test_a_key_is_taken_from_a_pkcs12_file_that_openssl_wrote(tmp_path: Path, mac: str, password: str) -> None:
+    need_openssl(gost3410)
+    signer, key = gost3410.Signer.generate(), tmp_path / "key.pem"
+    key.write_bytes(signer.to_pem())
+    options = ("-engine", "gost", "-nocerts", "-keypbe", "PBE-SHA1-3DES", "-macalg", mac, "-inkey", key)
+    data = openssl("pkcs12", "-export", *options, "-passout", f"pass:{password}")
+    assert gost3410.Signer.from_pem(private_key_pem(data, password)).material == signer.material
+    with pytest.raises(Malformed, match="password is wrong"):
+        private_key_pem(data, "another")
+
+
+def test_a_damaged_key_file_is_malformed_or_gives_a_key_and_a_damaged_pkcs12_file_never_another() -> None:
+    rng, secret = random.Random(1), bytes(range(1, 65))
+    container = kazakh_pkcs12(secret)
+    files = ((gost3410, kazakh_pkcs8(secret)), (sm2, pkcs8.der_of(sm2.Signer(secret[:32]).to_pem())))
+
+    def damaged(data: bytes, within: int) -> bytes:
+        at = rng.randrange(within)
+        return data[:at] + bytes((data[at] ^ 1 << rng.randrange(8),)) + data[at + 1 :]
+
+    for _ in range(150):
+        with contextlib.suppress(Malformed):
+            assert pkcs8.der_of(private_key_pem(damaged(container, len(container)), PASSWORD)) == kazakh_pkcs8(secret)
+        for module, der in files:
+            with contextlib.suppress(Malformed):
+                module.Signer.from_pem(pkcs8.pem_of_der(damaged(der, 44)))
 
 
 # --- attacks ---------------------------------------------------------------------------------------------------------

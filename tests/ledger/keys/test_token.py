@@ -13,7 +13,7 @@ from comity.ledger.keys import token
 from comity.ledger.keys.places import private_key
 from comity.ledger.keys.token import KeyUnavailable, PinRefused, describe_token, make_token_key
 from comity.ledger.keys.token_uri import parse_token_uri
-from tests.tokens import PIN, SoftToken, forget_tokens, soft_token
+from tests.tokens import MODULE, PIN, SoftToken, forget_tokens, soft_token
 
 __all__ = ["soft_token"]
 
@@ -35,6 +35,40 @@ def test_a_p256_key_gives_the_one_spelling_of_its_signatures(soft_token: SoftTok
         message = number.to_bytes(2, "big")
         es256.check_signature_spelling(key.sign(message))
         key.public.verify(message, key.sign(message))
+
+
+def make_smart_card_key() -> None:
+    """As PIV's signature slot has it: two labels, one id, and the PIN for every signature."""
+    import pkcs11
+    from pkcs11 import Attribute
+
+    with pkcs11.lib(str(MODULE)).get_token(token_label="kz").open(rw=True, user_pin=PIN) as session:
+        curve = {Attribute.EC_PARAMS: token._CURVES[ES256]}
+        session.create_domain_parameters(pkcs11.KeyType.EC, curve, local=True).generate_keypair(
+            id=b"\2",
+            store=True,
+            public_template={Attribute.LABEL: "SIGN pubkey"},
+            private_template={Attribute.LABEL: "SIGN", Attribute.ALWAYS_AUTHENTICATE: True},
+        )
+
+
+def test_a_smart_card_gets_its_pin_for_every_signature_and_a_wrong_one_once(soft_token: SoftToken) -> None:
+    make_smart_card_key()
+    key = private_key(soft_token.uri("SIGN"))
+    for message in (b"one", b"two"):
+        key.public.verify(message, key.sign(message))
+    soft_token.pin_file.write_text("wrong pin\n")
+    with pytest.raises(PinRefused, match="does not take the PIN"):
+        key.sign(b"three")
+    with pytest.raises(PinRefused, match="not tried again"):
+        key.sign(b"three")
+    soft_token.pin_file.write_text(f"{PIN}\n")
+    key.public.verify(b"four", key.sign(b"four"))
+
+
+def test_an_empty_attribute_matches_only_a_token_that_has_it_empty(soft_token: SoftToken) -> None:
+    with pytest.raises(KeyUnavailable, match="not there"):
+        describe_token(parse_token_uri("pkcs11:token=kz;serial="))
 
 
 def test_a_key_is_never_made_in_the_place_of_another(soft_token: SoftToken) -> None:

@@ -17,10 +17,10 @@ def test_examples_of_rfc_7512_are_read() -> None:
     # Section 3; those that name a library by its description are not for us.
     uri = parse_token_uri(
         "pkcs11:token=The%20Software%20PKCS%2311%20Softtoken;manufacturer=Snake%20Oil,%20Inc.;model=1.0;"
-        "object=my-certificate;type=private;id=%69%95%3E%5C%F4%BD%EC%91;serial=?pin-source=file:/etc/token_pin".replace(
-            ";serial=", ""
-        )
+        "object=my-certificate;type=private;id=%69%95%3E%5C%F4%BD%EC%91;serial=?pin-source=file:/etc/token_pin"
     )
+    assert uri.empty == {"serial"}
+    assert parse_token_uri(str(uri)) == uri
     assert uri.token == "The Software PKCS#11 Softtoken"
     assert uri.manufacturer == "Snake Oil, Inc."
     assert uri.id == bytes.fromhex("69953e5cf4bdec91")
@@ -45,7 +45,8 @@ def test_a_uri_is_written_as_it_is_read(uri: TokenUri) -> None:
     ("text", "why"),
     [
         ("pkcs11:token=a;token=b", "twice"),
-        ("pkcs11:token=", "expected text"),
+        ("pkcs11:token", "expected text"),
+        ("pkcs11:object=", "expected text"),
         ("pkcs11:token=a b", "blanks"),
         ("pkcs11:token=%zz", "blanks and signs"),
         ("pkcs11:token=%ff", "UTF-8"),

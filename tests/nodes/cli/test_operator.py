@@ -4,8 +4,13 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from click.testing import CliRunner
+
+from comity.ledger.algorithms import gost3410, sm2
 from comity.ledger.tlog.agreed_cosigners import agreed_lines, parse_agreed
+from comity.nodes.cli import comity
 from comity.nodes.exit_status import EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from tests.ledger.kazakh_keys import PASSWORD, kazakh_pkcs12
 from tests.nodes.test_cli import run
 
 
@@ -33,3 +38,17 @@ def test_a_line_that_the_disk_does_not_take_is_shown_as_its_key_is_made_only_onc
     assert full.exit_code == EXIT_UNAVAILABLE
     assert "/dev/full: No space left on device; add this line to it: witness kz-kgd-1-sm2 kz-kgd-1+" in full.output
     assert config.with_name("sm2.key").exists()
+
+
+def test_a_further_key_is_taken_from_a_pkcs12_file_and_a_missing_library_is_named(tmp_path: Path, monkeypatch) -> None:
+    assert run("network", "init", tmp_path / "border", "--validators", "1").exit_code == EXIT_HOLDS
+    folder, secret = tmp_path / "border/validators/kz-kgd-1", bytes(range(1, 65))
+    (tmp_path / "a.p12").write_bytes(kazakh_pkcs12(secret))
+    make = ["validator", "further-key", str(folder / "validator.toml"), "--alg"]
+    take = [*make, "gost", "--pkcs12", str(tmp_path / "a.p12")]
+    wrong = CliRunner().invoke(comity, take, input="wrong\n")
+    assert (wrong.exit_code, "password is wrong" in wrong.stderr) == (EXIT_MISUSE, True)
+    assert CliRunner().invoke(comity, take, input=f"{PASSWORD}\n").exit_code == EXIT_HOLDS
+    assert (folder / "gost.key").read_bytes() == gost3410.Signer(secret).to_pem()
+    monkeypatch.setattr(sm2, "_load_gmssl", lambda: None)
+    assert "warning: SM2 secret keys are used in plain Python" in run(*make, "sm2").stderr
