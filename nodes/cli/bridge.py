@@ -74,11 +74,24 @@ def check(file: Path, as_json: bool) -> None:
     found = check_lane(config) if isinstance(config, LaneConfig) else check_fleet(config)
     if as_json:
         click.echo(
-            json.dumps([{"what": each.what, "holds": not each.trouble, "trouble": each.trouble} for each in found])
+            json.dumps(
+                [
+                    {
+                        "what": each.what,
+                        "holds": not each.trouble,
+                        "trouble": each.trouble,
+                        "verdict": each.verdict.value,
+                    }
+                    for each in found
+                ]
+            )
         )
     else:
         for each in found:
-            click.echo(f"{'NO ' if each.trouble else 'ok '} {each.what}{': ' + each.trouble if each.trouble else ''}")
+            mark = "-- " if not each.reached else "NO " if each.trouble else "ok "
+            click.echo(f"{mark} {each.what}{': ' + each.trouble if each.trouble else ''}")
+    if isinstance(config, LaneConfig):
+        click.echo("not checked: that the barrier opens, and that cameras and seal readers report", err=True)
     if any(each.trouble for each in found):
         raise SystemExit(EXIT_UNAVAILABLE if any(each.unavailable for each in found) else EXIT_DOES_NOT_HOLD)
 

@@ -14,6 +14,7 @@ from comity.ledger.errors import LedgerError
 from comity.ledger.keys.places import KeyPlace, private_key
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.ledger_file import genesis_sha256_in_file
+from comity.ledger.tlog.proof_check import Verdict
 from comity.nodes.cli.offline import progress_bar, read_policy
 from comity.nodes.cli.participant import stop
 from comity.nodes.exit_status import EXIT_MISUSE, EXIT_UNAVAILABLE
@@ -37,6 +38,14 @@ class Found:
     what: str
     trouble: str = ""
     unavailable: bool = False
+    # False if the check could not run; `trouble` then says what it needs.
+    reached: bool = True
+
+    @property
+    def verdict(self) -> Verdict:
+        if not self.reached:
+            return Verdict.NOT_REACHED
+        return Verdict.FAILS if self.trouble else Verdict.HOLDS
 
 
 def key_at(place: KeyPlace) -> PrivateKey:
@@ -93,20 +102,24 @@ def check_ledger(ledger: Ledger, keys: dict[str, PrivateKey]) -> list[Found]:
     from comity.api.client import http
 
     what = f"gateway {ledger.gateway}"
+    unchecked = Found("enrolled", "not reached: needs the right gateway", reached=False)
     try:
         with http.Client(ledger.gateway, retry=http.Retry(attempts=1)) as client:
             status = client.status()
     except http.ClientError as error:
-        return [Found(what, str(error), unavailable=True)]
+        return [Found(what, str(error), unavailable=True), unchecked]
     for name, expected, got in (
         ("authority", ledger.authority, status["authority"]),
         ("log", ledger.log, status["origin"]),
     ):
         if expected != got:
-            return [Found(what, f"the file says {name} {expected!r}, the gateway is of {got!r}")]
+            return [Found(what, f"the file says {name} {expected!r}, the gateway is of {got!r}"), unchecked]
     own, served = configured_ledger(ledger), status.get("genesis_sha256")
     if own is not None and served not in (None, own.hex()):
-        return [Found(what, f"serves another ledger: the trust file has the genesis hash {own.hex()}, got {served}")]
+        return [
+            Found(what, f"serves another ledger: the trust file has the genesis hash {own.hex()}, got {served}"),
+            unchecked,
+        ]
     troubles: dict[str, list[str]] = {}
     with progress_bar("keys") as progress:
         for number, (name, key) in enumerate(keys.items()):

@@ -608,6 +608,8 @@ def status(gateway: str, as_json: bool) -> None:
         click.echo(
             f"  {document['size']} entries, {document['final_size']} of them final, height {document['height']}, "
             f"finality lag {document['final_lag_ms']} ms"
+            if document["authorities"]
+            else "  entries, finality lag and authorities: not known, because no validator answers"
         )
         for authority in document["authorities"]:
             here = "reachable" if authority["reachable"] else "NOT REACHABLE"

@@ -1,0 +1,210 @@
+"""Generates docs/limits.md from the constants in the source.
+
+A limit is a module-level constant with MAX in its name. Every module that has one is named here: in `SUBJECTS`, and its
+limits appear on the page under labels made from their names; or in `INTERNAL`, if no user's input can reach them.
+tests/test_limits.py fails for a module that is in neither.
+"""
+
+from __future__ import annotations
+
+import ast
+import importlib
+import re
+from collections.abc import Iterator
+from dataclasses import fields
+from fnmatch import fnmatchcase
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[1]
+_PACKAGES = ("api", "contracts", "ledger", "nodes")
+_IS_LIMIT = re.compile(r"_?(?:[A-Z0-9]+_)*MAX(?:_[A-Z0-9]+)*").fullmatch
+# In any module: caches, what a message shows, pauses, and the ranges of time stamps.
+_IS_INTERNAL = re.compile(r"REMEMBERED|CACHED|SHOWN|BACKOFF|RETRY|_TIME_M?S$|^TIME_MAX|TIMESTAMP|_IAT_").search
+
+# One row each: what is limited, and the modules. `module:A,B` takes only these constants.
+SUBJECTS: dict[str, str] = {
+    "statement": "ledger.statement",
+    "CBOR in any file": "ledger.cbor:MAX_CBOR_DEPTH,MAX_CBOR_ITEMS",
+    "identifiers and texts in a statement": "contracts.kernel.identifiers contracts.kernel.schema",
+    "declaration, versions 1 and 2": "contracts.declaration.payloads contracts.declaration.private_fields",
+    "declaration, version 3": "contracts.declaration.v3.payloads contracts.declaration.additions",
+    "large declaration": "contracts.declaration.payloads_2 contracts.declaration.goods_list"
+    " contracts.declaration.list_summary",
+    "private fields": "contracts.declaration.commitments contracts.documents.disclosure",
+    "movements of one declaration": "contracts.declaration.consignment:MAX_UNDER_WAY",
+    "movement": "contracts.escort.payloads contracts.escort.payloads_3 contracts.escort.guards_3_later",
+    "phytosanitary certificate": "contracts.phytosanitary_2",
+    "participant": "contracts.registry.*",
+    "governance": "contracts.governance.* contracts.kernel.parameters contracts.kernel.official_time",
+    "record in the state": "ledger.state.statemap:MAX_STATE_KEY_BYTES,MAX_STATE_VALUE_BYTES",
+    "rejected statements of one participant": "nodes.intake.rejection_limits:REJECTIONS_MAX,WAIT_MAX_S",
+    "HTTP": "api.gateway.http api.gateway.connections api.gateway.routes.statements",
+    "gRPC": "api.gateway.device:REQUEST_MAX_STATEMENTS,MESSAGE_MAX_BYTES",
+    "token": "api.tokens",
+    "queries": "api.gateway.lookup api.gateway.routes.records api.gateway.routes.reference"
+    " api.gateway.routes.contracts api.gateway.routes.statistics contracts.identify",
+    "statistics": "contracts.dwell:MAX_DAYS,MAX_UTC_OFFSET_MIN contracts.trade",
+    "EPCIS or WCO export of one subject": "api.history:MAX_HISTORY_ENTRIES",
+    "requests for enrolment": "api.gateway.asking api.gateway.routes.enrolments",
+    "reports of gates": "api.gateway.attended api.gateway.routes.gates",
+    "photo and telemetry": "api.attachments.kinds contracts.telemetry:MAX_TELEMETRY_BYTES",
+    "attached document": "api.attachments.documents",
+    "envelope": "api.attachments.envelope",
+    "attachments in transfer": "api.gateway.files.attaching",
+    "erasures and legal holds": "api.attachments.erasure api.attachments.holds api.attachments.off_ledger"
+    " api.gateway.files.erasing",
+    "file to import": "api.formats.interface api.formats.model api.formats.codes api.gateway.routes.formats"
+    " nodes.cli.imports",
+    "national XML": "api.formats.xml",
+    "Chinese declaration and receipt": "api.formats.decmessage.*",
+    "EAEU declaration": "api.formats.r055.*",
+    "spreadsheet or CSV invoice": "api.formats.tabular._[cghnvw]*",
+    "WCO XML": "api.wco.reading api.wco.units api.wco.schemas",
+    "reference table (CSV)": "api.gateway.reference_tables",
+    "MQTT message": "api.bridge.report",
+    "weighbridge": "api.bridge.weighing",
+    "bridge": "nodes.bridge_config nodes.lane_config api.bridge.recording",
+    "answer that a client reads": "api.client.exchange:ANSWER_MAX_BYTES",
+    "crossing certificate (beyond this it is abridged)": "contracts.documents.certificate"
+    " contracts.documents.certificate_selection",
+    "crossing pass": "contracts.documents.crossing_pass contracts.documents.pass_code",
+    "proof and receipt": "ledger.tlog.proof ledger.tlog.receipt ledger.state.status_proof:MAX_STATUS_PROOF_BYTES",
+    "checkpoint": "ledger.tlog.note",
+    "evidence": "ledger.evidence.bundle",
+    "policy or trust file": "ledger.tlog._policy ledger.tlog.trust.* ledger.tlog.agreed_cosigners ledger.ledger_file",
+    "genesis and block records": "ledger.tlog.entry",
+    "membership": "ledger.tlog.membership ledger.tlog.signed_changes",
+    "founding a network": "nodes.provisioning.founding_documents nodes.provisioning.rehearsal_network",
+    "keys": "ledger.algorithms.pkcs8 ledger.keys.*",
+    "other files given to commands": "nodes.cli.offline nodes.cli.participant nodes.cli.identify"
+    " nodes.config:MAX_CONFIG_BYTES ledger.by_hand.table ledger.by_hand.json_text",
+    "between validators": "nodes.transport.peers:MAX_MESSAGE_BYTES nodes.ordering.blocks nodes.statesync.serve",
+}
+# Limits on queues, output and stored data, on what nodes of one authority send each other, and copies of limits above.
+INTERNAL = """
+    api.bridge.counting api.bridge.fleet api.bridge.mqtt api.bridge.pictures api.bridge.running api.bridge.stretches
+    api.certificates.* api.client.* api.formats.tabular._totals api.gateway.answers api.gateway.expiry api.gateway.feed
+    api.gateway.files._copy_queue api.gateway.files.attachments api.gateway.given_* api.gateway.http_reference
+    api.gateway.lanes api.gateway.listed api.gateway.listing api.gateway.routes.events api.gateway.routes.governance
+    api.gateway.routes.log api.gateway.streams api.gateway.validators api.log_output api.unreachable
+    contracts.audit_figures contracts.documents.verifying contracts.escort.effects contracts.escort.late_reports
+    contracts.escort.particulars
+    ledger.algorithms ledger.algorithms.eddsa ledger.algorithms.es256 ledger.algorithms.mldsa44 ledger.archive.*
+    ledger.audit.* ledger.chain.* ledger.evidence.making ledger.merkle ledger.state.* ledger.store.*
+    ledger.tlog.attestation ledger.tlog.multiproof ledger.tlog.tiles ledger.tlog.witnessing
+    nodes.cli._import_run nodes.cli._inbound_recorder nodes.cli.archive_lookup nodes.cli.attachments
+    nodes.cli.audit_html nodes.cli.documents nodes.cli.evidence nodes.cli.lookup nodes.cli.mirror
+    nodes.execution.* nodes.finality.* nodes.intake.* nodes.membership.* nodes.monitoring.* nodes.ordering.*
+    nodes.protocol_versions nodes.statesync.* nodes.storage.* nodes.transport.*
+""".split()  # noqa: SIM905
+# Where the name makes no clear label.
+_LABELS = {
+    "MAX_ASKED": "open requests",
+    "MAX_OF_ADDRESS": "open requests of one address",
+    "MAX_ERASED": "files in one erasure",
+    "OPEN_MAX": "open erasure requests",
+    "REQUESTS_MAX": "open requests",
+    "HEAD_MAX_BYTES": "request head",
+    "UPLOADS_OF_ONE_MAX": "uploads of one participant",
+    "_DOWNLOADS_OF_ONE_MAX": "downloads of one participant",
+    "MAX_UNDER_WAY": "under way at once",
+    "MAX_WHOLE_BYTES": "content without a goods list",
+    "MAX_PROTECTED_BYTES": "protected header",
+    "MAX_SMALL_FILE_BYTES": "any other file",
+    "IMPORT_MAX_BYTES": "over HTTP",
+    "MAX_SESSIONS": "snapshots served at once",
+    "_MAX_CHARS": "text",
+}
+_UNITS = {
+    "BYTES": "bytes",
+    "CHARS": "characters",
+    "G": "g",
+    "M": "m",
+    "MIN": "minutes",
+    "MM_S": "mm/s",
+    "MS": "ms",
+    "S": "s",
+    "UDEG": "millionths of a degree",
+}
+_ACRONYMS = {"ca", "cbor", "cose", "kdf", "pem", "pin", "pkcs12", "ucr", "uri", "utc", "xml"}
+_HEAD = """# Limits
+
+Generated from the source by `make generate`. Every figure is the most that is allowed. [contracts.md](contracts.md) has
+the range of each field. The last three rows are defaults, which an operator can [change](configuration.md).
+
+| what | limits |
+| --- | --- |
+"""
+
+
+def find_limits(root: Path = ROOT) -> dict[str, list[str]]:
+    """Return the names of the limits that each module defines."""
+    found = {}
+    for path in (path for package in _PACKAGES for path in sorted((root / package).rglob("*.py"))):
+        assignments = (each for each in ast.parse(path.read_bytes()).body if isinstance(each, ast.Assign | ast.AnnAssign))
+        stored = (each for node in assignments for each in ast.walk(node) if isinstance(each, ast.Name))
+        names = [each.id for each in stored if isinstance(each.ctx, ast.Store) and _IS_LIMIT(each.id)]
+        if names := [name for name in names if not _IS_INTERNAL(name)]:
+            found[".".join(path.relative_to(root).with_suffix("").parts).removesuffix(".__init__")] = names
+    return found
+
+
+def patterns() -> list[str]:
+    return [each.partition(":")[0] for modules in SUBJECTS.values() for each in modules.split()] + INTERNAL
+
+
+def unclassified(limits: dict[str, list[str]]) -> list[str]:
+    """Return the modules with limits that are neither on the page nor known to be internal."""
+    known = patterns()
+    return [module for module in limits if not any(fnmatchcase(module, pattern) for pattern in known)]
+
+
+def _amount(value: int, unit: str) -> str:
+    if unit == "bytes":
+        for name, size in (("GiB", 1024**3), ("MiB", 1024**2), ("KiB", 1024)):
+            if value % size == 0:
+                return f"{value // size:,} {name}"
+    day = {"s": 86_400, "ms": 86_400_000}.get(unit)
+    if day is not None and value > day and value % day == 0:
+        return f"{value // day:,} days"
+    return f"{int(value):,} {unit}".strip()
+
+
+def describe(name: str, value: int) -> str:
+    """`MAX_FILE_NAME_BYTES` and 255 give "file name 255 bytes"."""
+    text = "_".join(word for word in name.split("_") if word not in ("", "MAX"))
+    suffix = max((each for each in _UNITS if f"_{text}".endswith(f"_{each}")), key=len, default="")
+    words = text.removesuffix(suffix).lower().split("_")
+    label = _LABELS.get(name) or " ".join(word.upper() if word in _ACRONYMS else word for word in words).strip()
+    return f"{label} {_amount(value, _UNITS.get(suffix, ''))}"
+
+
+def _described(modules: str, limits: dict[str, list[str]]) -> Iterator[str]:
+    for each in modules.split():
+        pattern, _, only = each.partition(":")
+        for module in (module for module in limits if fnmatchcase(module, pattern)):
+            values = importlib.import_module(f"comity.{module}")
+            for name in only.split(",") if only else limits[module]:
+                value = getattr(values, name)
+                if isinstance(value, dict):
+                    yield from (describe(f"{key.upper()}_{name}", limit) for key, limit in value.items())
+                else:
+                    yield describe(name, value)
+
+
+def _defaults(settings: type, only: str = "") -> Iterator[str]:
+    for each in fields(settings):
+        if type(each.default) is int and only in each.name:
+            yield f"`{each.name}` {_amount(each.default, 'bytes' if each.name.endswith('bytes') else '')}"
+
+
+def render() -> str:
+    from comity.api.gateway.config import AttachmentLimits, RequestLimits
+    from comity.nodes.config import Tuning
+
+    limits = find_limits()
+    rows = {subject: _described(modules, limits) for subject, modules in SUBJECTS.items()}
+    rows["daily budget of a participant"] = _defaults(Tuning, "budget")
+    rows["gateway, `[limits]`"] = _defaults(RequestLimits)
+    rows["gateway, `[attachments]`"] = _defaults(AttachmentLimits)
+    return _HEAD + "".join(f"| {subject} | {'; '.join(dict.fromkeys(row))} |\n" for subject, row in rows.items())
