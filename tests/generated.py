@@ -89,6 +89,12 @@ def _verify_page_tables() -> dict[str, bytes]:
     return {"api/verify/tables.js": tables_js().encode()}
 
 
+def _limits() -> dict[str, bytes]:
+    from tests.limits import render
+
+    return {"docs/limits.md": render().encode()}
+
+
 def _access_table() -> dict[str, bytes]:
     import asyncio
 
@@ -111,6 +117,7 @@ GENERATORS: tuple[Callable[[], dict[str, bytes]], ...] = (
     _http_reference,
     _format_tables,
     _verify_page_tables,
+    _limits,
     _access_table,
 )
 # Folders in which nothing but what is generated may lie: a file that nothing writes any more is told of, and removed.

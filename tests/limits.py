@@ -41,8 +41,9 @@ SUBJECTS: dict[str, str] = {
     "HTTP": "api.gateway.http api.gateway.connections api.gateway.routes.statements",
     "gRPC": "api.gateway.device:REQUEST_MAX_STATEMENTS,MESSAGE_MAX_BYTES",
     "token": "api.tokens",
-    "queries": "api.gateway.lookup api.gateway.routes.records api.gateway.routes.reference"
+    "queries": "api.gateway.routes.records api.gateway.routes.reference"
     " api.gateway.routes.contracts api.gateway.routes.statistics contracts.identify",
+    "look-up": "api.gateway.lookup",
     "statistics": "contracts.dwell:MAX_DAYS,MAX_UTC_OFFSET_MIN contracts.trade",
     "EPCIS or WCO export of one subject": "api.history:MAX_HISTORY_ENTRIES",
     "requests for enrolment": "api.gateway.asking api.gateway.routes.enrolments",
@@ -65,7 +66,7 @@ SUBJECTS: dict[str, str] = {
     "weighbridge": "api.bridge.weighing",
     "bridge": "nodes.bridge_config nodes.lane_config api.bridge.recording",
     "answer that a client reads": "api.client.exchange:ANSWER_MAX_BYTES",
-    "crossing certificate (beyond this it is abridged)": "contracts.documents.certificate"
+    "crossing certificate (beyond this it is abridged)": "contracts.documents.certificate:MAX_CERTIFICATE_BYTES"
     " contracts.documents.certificate_selection",
     "crossing pass": "contracts.documents.crossing_pass contracts.documents.pass_code",
     "proof and receipt": "ledger.tlog.proof ledger.tlog.receipt ledger.state.status_proof:MAX_STATUS_PROOF_BYTES",
@@ -76,7 +77,7 @@ SUBJECTS: dict[str, str] = {
     "membership": "ledger.tlog.membership ledger.tlog.signed_changes",
     "founding a network": "nodes.provisioning.founding_documents nodes.provisioning.rehearsal_network",
     "keys": "ledger.algorithms.pkcs8 ledger.keys.*",
-    "other files given to commands": "nodes.cli.offline nodes.cli.participant nodes.cli.identify"
+    "other files given to commands": "nodes.cli.offline nodes.cli.participant nodes.cli.identify:MAX_LINES"
     " nodes.config:MAX_CONFIG_BYTES ledger.by_hand.table ledger.by_hand.json_text",
     "between validators": "nodes.transport.peers:MAX_MESSAGE_BYTES nodes.ordering.blocks nodes.statesync.serve",
 }
@@ -94,8 +95,8 @@ INTERNAL = """
     ledger.tlog.attestation ledger.tlog.multiproof ledger.tlog.tiles ledger.tlog.witnessing
     nodes.cli._import_run nodes.cli._inbound_recorder nodes.cli.archive_lookup nodes.cli.attachments
     nodes.cli.audit_html nodes.cli.documents nodes.cli.evidence nodes.cli.lookup nodes.cli.mirror
-    nodes.execution.* nodes.finality.* nodes.intake.* nodes.membership.* nodes.monitoring.* nodes.ordering.*
-    nodes.protocol_versions nodes.statesync.* nodes.storage.* nodes.transport.*
+    nodes.demo.* nodes.execution.* nodes.finality.* nodes.intake.* nodes.membership.* nodes.monitoring.*
+    nodes.ordering.* nodes.protocol_versions nodes.statesync.* nodes.storage.* nodes.transport.*
 """.split()  # noqa: SIM905
 # Where the name makes no clear label.
 _LABELS = {
@@ -113,7 +114,10 @@ _LABELS = {
     "MAX_SMALL_FILE_BYTES": "any other file",
     "IMPORT_MAX_BYTES": "over HTTP",
     "MAX_SESSIONS": "snapshots served at once",
-    "_MAX_CHARS": "text",
+    "SCAN_MAX_RECORDS": "records scanned for a page",
+    "MAX_RUN_BYTES": "text between two tags",
+    "MAX_DOCUMENT_FILE_BYTES": "a document that is only hashed",
+    "MAX_CHAIN_BYTES": "all signed changes",
 }
 _UNITS = {
     "BYTES": "bytes",
@@ -141,7 +145,9 @@ def find_limits(root: Path = ROOT) -> dict[str, list[str]]:
     """Return the names of the limits that each module defines."""
     found = {}
     for path in (path for package in _PACKAGES for path in sorted((root / package).rglob("*.py"))):
-        assignments = (each for each in ast.parse(path.read_bytes()).body if isinstance(each, ast.Assign | ast.AnnAssign))
+        assignments = (
+            each for each in ast.parse(path.read_bytes()).body if isinstance(each, ast.Assign | ast.AnnAssign)
+        )
         stored = (each for node in assignments for each in ast.walk(node) if isinstance(each, ast.Name))
         names = [each.id for each in stored if isinstance(each.ctx, ast.Store) and _IS_LIMIT(each.id)]
         if names := [name for name in names if not _IS_INTERNAL(name)]:

@@ -33,4 +33,4 @@ def test_the_page_has_the_values_of_the_constants(monkeypatch):
 def test_the_documented_proxy_lets_the_largest_body_through():
     page = (limits.ROOT / "docs" / "gateways.md").read_text(encoding="utf-8")
     allowed_bytes = int(re.search(r"client_max_body_size (\d+)m;", page)[1]) * 1024**2
-    assert allowed_bytes >= max(IMPORT_MAX_BYTES, *(kind.max_bytes for kind in KINDS))
+    assert allowed_bytes >= max(IMPORT_MAX_BYTES, *(kind.max_bytes for kind in KINDS.values()))

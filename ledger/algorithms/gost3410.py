@@ -12,6 +12,7 @@ Does not: take part in statements; other curves, nor keys of 256 bits.
 from __future__ import annotations
 
 import secrets
+from functools import cache
 from typing import TYPE_CHECKING
 
 from comity.ledger.algorithms import pkcs8
@@ -50,7 +51,7 @@ CURVE = Curve(
 # The OIDs of key, curve and hash: in RFC 9215, and at Kazakhstan's national CA, where it is GOST R 34.10-2015.
 _OIDS = ("1.2.643.7.1.1.1.2", "1.2.643.7.1.2.1.2.1", "1.2.643.7.1.1.2.3")
 _KAZAKH_OIDS = ("1.2.398.3.10.1.1.2.2", "1.2.398.3.10.1.1.2.2.1", "1.2.398.3.10.1.3.3")
-_REMEDY = "install Botan (Debian: libbotan-2-19; conda-forge: botan)"
+_REMEDY = "install a Botan library that has this algorithm (Debian: libbotan-2-19)"
 
 
 def _point(public_key: bytes) -> tuple[int, int]:
@@ -120,7 +121,7 @@ class Signer:
             point = CURVE.multiple(int.from_bytes(secret, "little")) or (0, 0)
             self.material = b"".join(each.to_bytes(64, "little") for each in point)
         else:
-            self.material = b"".join(each[::-1] for each in self._botan.public_point(self._for_botan(), 64))
+            self.material = b"".join(each[::-1] for each in self._botan.public_point(_botan_key(secret), 64))
 
     @classmethod
     def generate(cls) -> Signer:
@@ -149,15 +150,9 @@ class Signer:
 
         return pkcs8.pem_of_der(_key_info.encode(_key_info.KeyInfo(_OIDS[0], _OIDS[1:], self._secret)))
 
-    def _for_botan(self) -> bytes:
-        from comity.ledger.algorithms import _key_info
-
-        return _key_info.encode_ec(_OIDS[0], _OIDS[1], self._secret[::-1])
-
     def sign(self, message: bytes) -> bytes:
         if self._botan is not None:
-            padding = "Streebog-512" if self._botan.major_version >= 3 else "EMSA1(Streebog-512)"
-            return self._botan.sign(self._for_botan(), padding, message, SIGNATURE_BYTES)
+            return _botan_sign(self._botan, self._secret, message)
         e, secret = _digest(message, CURVE.order), int.from_bytes(self._secret, "little")
         while True:
             found = signed(CURVE, secret, e, secrets.randbelow(CURVE.order - 1) + 1)
@@ -170,7 +165,28 @@ def _is_secret(secret: bytes) -> bool:
     return len(secret) == SECRET_BYTES and 0 < int.from_bytes(secret, "little") < CURVE.order
 
 
+def _botan_key(secret: bytes) -> bytes:
+    from comity.ledger.algorithms import _key_info
+
+    return _key_info.encode_ec(_OIDS[0], _OIDS[1], secret[::-1])
+
+
+def _botan_sign(botan: Botan, secret: bytes, message: bytes) -> bytes:
+    padding = "Streebog-512" if botan.major_version >= 3 else "EMSA1(Streebog-512)"
+    return botan.sign(_botan_key(secret), padding, message, SIGNATURE_BYTES)
+
+
+@cache
 def _load_botan() -> Botan | None:
+    """Return Botan if it is installed and passes a self-test: a build may leave GOST out."""
     from comity.ledger.algorithms import _botan
 
-    return _botan.load()
+    botan = _botan.load()
+    if botan is None:
+        return None
+    base_point = CURVE.x.to_bytes(64, "little") + CURVE.y.to_bytes(64, "little")
+    try:
+        verify(base_point, b"self-test", _botan_sign(botan, (1).to_bytes(SECRET_BYTES, "little"), b"self-test"))
+    except (Misuse, Untrue):
+        return None
+    return botan

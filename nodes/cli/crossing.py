@@ -156,10 +156,11 @@ def crossing_pdf(
     if len(languages) > 2:
         raise click.UsageError("--language: expected one or two languages")
     from comity.api.certificates.pdf import certificate_pdf
+    from comity.contracts.documents.disclosure import MAX_DISCLOSURE_BYTES
 
     policy = read_policy(policy_path)
     try:
-        opened = [read_small_file(each) for each in disclosures]
+        opened = [read_small_file(each, MAX_DISCLOSURE_BYTES) for each in disclosures]
         pdf = certificate_pdf(policy, read_small_file(file), opened, *languages)
     except LedgerError as error:
         stop(f"{file}: {error}", EXIT_DOES_NOT_HOLD)

@@ -227,6 +227,11 @@ def test_without_a_library_it_still_signs_and_warns(module: Any, monkeypatch: py
     module.verify(signer.material, b"a tree", signer.sign(b"a tree"))
 
 
+def test_a_botan_whose_signatures_do_not_verify_is_not_used(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(_botan.Botan, "sign", lambda *_: bytes(gost3410.SIGNATURE_BYTES))
+    assert gost3410._load_botan.__wrapped__() is None
+
+
 def test_key_files_are_written_as_the_releases_read_them() -> None:
     secret = bytes(range(1, 65))
     start = "3068020100302106082a85030701010102301506092a850307010201020106082a850307010102030440"
