@@ -95,6 +95,9 @@ class _TableReader:
                 lines.append(self._item(row, f"items[{len(lines)}]"))
             else:
                 self._total_or_charge(row)
+        for column in self._sums.values():
+            column.check_total_above()
+        self._warn_of_unknown_total(lines)
         totals = {name: total for name in SUMMED[1:] if (total := self._total(name, lines)) is not None}
         for message, places in self._findings.items():
             more = f" and {len(places) - 3} more" if len(places) > 3 else ""
@@ -103,6 +106,15 @@ class _TableReader:
 
     def _warn(self, place: str, message: str) -> None:
         self._findings.setdefault(message, []).append(place)
+
+    def _warn_of_unknown_total(self, lines: list[Line]) -> None:
+        """A total row in another language looks like a last item whose figures are half of each sum."""
+        if len(lines) < 3 or "tariff_code" in lines[-1].row.cells:
+            return
+        figures = {name: getattr(each, "amount", each) for name, each in lines[-1].values.items() if name in SUMMED}
+        if figures and all(2 * figure == self._sums[name].sum for name, figure in figures.items()):
+            message = "this item equals the sum of the others: if it is a total, list the row in skip_rows"
+            self._warn(lines[-1].place("description"), message)
 
     def _item(self, row: Row, item: str) -> Line:
         line = Line(row, self._table)

@@ -15,9 +15,10 @@ from comity.api.formats.tabular import _csv
 from comity.api.formats.tabular._grid import Sheet, column_letters
 from comity.api.formats.tabular._headings import MAX_ROWS_TO_HEADING, Table, find_table
 from comity.api.formats.tabular._listing import FIELDS, Line, Listing, read_listing
-from comity.api.formats.tabular._mapping import COLUMNS, ColumnMapping, lookup_key, parse_mapping
+from comity.api.formats.tabular._mapping import COLUMNS, SUMMED, ColumnMapping, lookup_key, parse_mapping
 from comity.api.formats.tabular._numbers import CODE_LENGTHS
 from comity.api.formats.tabular._rows import Role, sort_rows
+from comity.api.formats.tabular._vocabulary import multiplier_in
 from comity.ledger.by_hand.codes import code_digits
 from comity.ledger.by_hand.text import NotUnderstood
 
@@ -121,6 +122,10 @@ def _account_for_columns(table: Table) -> None:
         message = f"columns {' and '.join(map(table.label, columns))} could each be the {name.replace('_', ' ')}"
         advice = f'choose one under [columns] in a mapping, as {name} = "{column_letters(columns[0])}"'
         raise FormatError("malformed", f"{message}: {advice}", where=sheet.place(table.heading_rows[0], columns[0]))
+    for column in (table.columns[name][0] for name in SUMMED if name in table.columns):
+        if word := multiplier_in(table.heading(column)):
+            message = f"expected figures written in full, but the heading of {table.label(column)} has {word!r}"
+            raise FormatError("malformed", message, where=table.headings[column][0].value.path)
     for row in table.heading_rows:
         sheet.skip_row(row, "heading")
     unread: set[int] = set()

@@ -7,13 +7,16 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from comity.api.formats.errors import FormatError
 from comity.api.formats.tabular import _vocabulary as words
 from comity.api.formats.tabular._grid import Cell
-from comity.api.formats.tabular._headings import Table
+from comity.api.formats.tabular._headings import Table, heading_score
 from comity.api.formats.tabular._mapping import SUMMED, ColumnMapping
 from comity.api.formats.tabular._numbers import is_placeholder
 
 _STARTS_AS_NUMBER = re.compile(r"\W*(?:[A-Za-z]{2,3}\W*)?\d")
+_ZERO = re.compile(r"0([.,]0+)?")
+_COLONS = (":", "：")
 
 
 class Role(enum.Enum):
@@ -48,6 +51,9 @@ def sort_rows(table: Table, mapping: ColumnMapping) -> Iterator[Row]:
             sheet.skip_row(number, "the mapping skips this row")
         elif texts in headings or _numbers_the_columns(texts):
             sheet.skip_row(number, "heading")
+        elif _starts_another_table(list(texts.values()), mapping):
+            message = "expected one table in a sheet, got the headings of another: move it to a sheet of its own"
+            raise FormatError("malformed", message, where=sheet.place(number, min(own)))
         elif role := _role(number, cells, list(texts.values()), previous):
             previous = Row(number, role, cells)
             yield previous
@@ -55,7 +61,7 @@ def sort_rows(table: Table, mapping: ColumnMapping) -> Iterator[Row]:
             sheet.skip_row(number, "text outside the goods items")
             follows_item = previous is not None and previous.role is Role.ITEM
             for cell in cells.get("description", ()) if follows_item else ():
-                if cell.row == number:
+                if cell.row == number and not cell.text.endswith(_COLONS):
                     sheet.report.warn(f"{cell.value.path}: {cell.text!r:.60} has no figures, and is not an item")
 
 
@@ -84,6 +90,13 @@ def _numbers_the_columns(texts: dict[int, str]) -> bool:
     return len(texts) > 2 and list(texts.values()) == [str(number) for number in range(1, len(texts) + 1)]
 
 
+def _starts_another_table(texts: list[str], mapping: ColumnMapping) -> bool:
+    if any(_STARTS_AS_NUMBER.match(text) or text.endswith(_COLONS) for text in texts):
+        return False
+    describes = any((words.column_of((text,)) or ("",))[0] == "description" for text in texts)
+    return describes and heading_score(texts, mapping) >= 2
+
+
 def _role(number: int, cells: dict[str, list[Cell]], texts: list[str], previous: Row | None) -> Role | None:
     own = {name: found[0] for name, found in cells.items() if found[0].row == number}
     figures = {name for name, cell in own.items() if cell.is_broken or _STARTS_AS_NUMBER.match(cell.text)}
@@ -92,15 +105,21 @@ def _role(number: int, cells: dict[str, list[Cell]], texts: list[str], previous:
         return Role.ITEM
     described = any(name in cells for name in ("description", "article", "specification"))
     has_item_fields = figures & {"line_number", "unit_price"} or "origin" in own
-    if any(map(words.is_total_label, texts)) or (any(map(words.starts_with_total, texts)) and not has_item_fields):
+    labels = [own["description"].text] if "description" in own else texts  # not a supplier named `Total Oil`
+    may_be_total = previous is not None and not has_item_fields
+    if any(map(words.is_total_label, texts)) or (may_be_total and any(map(words.starts_with_total, labels))):
         return Role.TOTAL if summed else None
+    if not has_item_fields and "description" in own and own["description"].text.endswith(_COLONS):
+        return Role.CHARGE if summed == {"value"} else None  # a label, such as `Gross weight:`
     if not described:
+        if all(_ZERO.fullmatch(own[name].text) for name in summed):
+            return None  # an unused row of a template
         labelled = any(any(map(str.isalpha, text)) and not _STARTS_AS_NUMBER.match(text) for text in texts)
         if "unit_price" in figures and summed:
             return Role.ITEM  # whose description is missing
         if summed == {"value"} and labelled and "line_number" not in figures:
             return Role.CHARGE
-        return Role.TOTAL if summed else None
+        return Role.TOTAL
     after_total = previous is not None and previous.role is not Role.ITEM
     if after_total and not has_item_fields and summed <= {"value"}:
         return Role.CHARGE if summed else None

@@ -25,6 +25,7 @@ class ColumnSum:
         self.is_readable = True  # false once an item's figure could not be read
         self.is_confirmed = False  # a total below the last item equals the sum
         self.stated: Decimal | None = None  # a total of a column in which no item has a figure
+        self._stated_in: Cell | None = None
         self._sum_at_last_total = Decimal(0)
         self._totals = self._charges = Decimal(0)
         self._half_unit = Decimal("0.5")
@@ -46,7 +47,7 @@ class ColumnSum:
         if not self.is_readable:
             value.skip("a total that cannot be checked, because an item's figure is unreadable")
         elif not self.count:
-            self.stated = total
+            self.stated, self._stated_in = total, cell
             value.take(self.to)
         elif any(self._equal(total, each) for each in (self.sum, since_last_total, self.sum + self._charges)):
             self.is_confirmed = self.is_confirmed or self._equal(total, self.sum)
@@ -57,7 +58,13 @@ class ColumnSum:
             value.report.warn(f"{value.path}: {message}")
         else:
             advice = f"correct it, describe the item if the row is one, or add skip_rows = [{cell.row}] to the mapping"
-            value.fault("", f"expected the total of the items above, {plain(self.sum)}, got {plain(total)}: {advice}")
+            value.fault("", f"expected the total of the items, {plain(self.sum)}, got {plain(total)}: {advice}")
+
+    def check_total_above(self) -> None:
+        """After the last row: check a total that came before the first figure of the column."""
+        if self.count and self._stated_in is not None and self.stated is not None:
+            self._totals = Decimal(0)
+            self.check_total(self._stated_in, self.stated)
 
     def _equal(self, total: Decimal, expected: Decimal) -> bool:
         # CSV has the figures as displayed, so the items and the total were each rounded.

@@ -12,22 +12,33 @@ from decimal import Decimal
 from functools import lru_cache
 
 MAX_HEADING_CHARS = 200
-KILOGRAMS = {"kg": Decimal(1), "t": Decimal(1000), "g": Decimal("0.001"), "lb": Decimal("0.45359237")}
+KILOGRAMS = {
+    "kg": Decimal(1),
+    "t": Decimal(1000),
+    "q": Decimal(100),
+    "g": Decimal("0.001"),
+    "lb": Decimal("0.45359237"),
+}
 
 _MASS_UNITS = {
     "kg": r"kgs?|kgm|kilo(gram)?s?|кг|килограмм\w*|千克|公斤",
     "t": r"t|mts?|tne|(metric )?(tonne|ton)s?|т|тн(?![ .]*вэд)(?<!сэқ тн)|тонн\w*|公?吨",
+    "q": r"quintals?|ц|центнер\w*",
     "g": r"g|grams?|г|гр|грамм\w*|克",
     "lb": r"lbs?|磅",
 }
 # On this corridor, the dollar sign means US dollars and the yuan sign does not mean yen.
 _CURRENCIES = {
     "USD": r"usd|(us ?)?\$|(us )?dollars?|долл\w*( сша)?|美元|美金",
-    "CNY": r"cny|rmb|¥|yuan|юан\w+|人民币元?|元",
+    "CNY": r"cny|rmb|¥|yuan|юан\w+|人民币元?|(?<![加澳新坡台])元",
     "KZT": r"kzt|₸|tenge|тенге|теңге|тг|坚戈",
     "RUB": r"rub|₽|руб\w*|卢布",
     "EUR": r"eur|euros?|€|евро|欧元",
-    **{code: code.lower() for code in ("AED", "BYN", "CHF", "GBP", "HKD", "JPY", "KRW", "TRY", "UZS")},
+    "BYN": r"byn|бел\w*\.? ?руб\w*",
+    "HKD": r"hkd|hk ?\$|港[元币]",
+    "JPY": r"jpy|日元",
+    "KRW": r"krw|韩元",
+    **{code: code.lower() for code in ("AED", "CHF", "GBP", "TRY", "UZS")},
 }
 
 
@@ -74,8 +85,10 @@ _RULES = (
         r"description|наименование|описание",
     ),
     _Rule("origin", r"origin|coo|made in|страна", r"\borigin\b|происхожд|原产|产地", r"certificate|сертификат|证"),
-    _Rule("net_mass", r"net", r"\bnet (weight|wt|mass)|(weight|mass) .*\bnet\b|нетто|净重", _PER_UNIT),
-    _Rule("gross_mass", r"gross", r"\bgross (weight|wt|mass)|(weight|mass) .*\bgross\b|брутто|毛重", _PER_UNIT),
+    _Rule("net_mass", r"(total )?net", r"\bnet (weight|wt|mass)|(weight|mass) .*\bnet\b|нетто|净重", _PER_UNIT),
+    _Rule(
+        "gross_mass", r"(total )?gross", r"\bgross (weight|wt|mass)|(weight|mass) .*\bgross\b|брутто|毛重", _PER_UNIT
+    ),
     _Rule(
         "packages",
         rf"(total )?{_PACKAGE}|места?|总?[件箱]数|包装件?数量?",
@@ -97,7 +110,7 @@ _RULES = (
     _Rule("specification", r"(model|spec\w*)( no| number)?|модель|характеристик\w+|规格|型号|规格型号|型号规格"),
     _Rule(
         "description",
-        r"goods|commodity|product|item|name|товары?|название|名称|货物|商品",
+        r"goods|commodity|product|item|name|товары?( работы услуги)?|название|名称|货物|商品",
         r"description|(goods|product|item|commodity) name|name of (the )?(goods|commodity|product)"
         r"|наименование|описание|название товара|品名|货描|(商品|货物|产品)(名称|描述)",
         r"supplier|seller|buyer|packag|manufactur|поставщик|продав|покупател|отправител|получател|упаков|изготов|производ",
@@ -105,8 +118,10 @@ _RULES = (
     ),
 )
 _TOTAL_LABEL = re.compile(
-    r"(grand |sub ?|page )?totals?\b|(общий |под|промежуточный )?итого?\b|всего\b|[合总小共] ?计|总[金数]?[额量]"
+    r"(grand |sub ?|page )?totals?\b|(общий |под|промежуточный )?итого?\b|(всего|sum|барлығы|жиыны)\b"
+    r"|[合总小共] ?计|总[金数]?[额量]"
 )
+_MULTIPLIER = re.compile(r"\b(thousands?|millions?|mln|mio|k|000s?|1000|тыс\w*|млн)\b|[万亿]|千(?!克)")
 _GROUP = re.compile(r"weight|mass|вес|масса|重量")
 
 
@@ -161,6 +176,12 @@ def as_currency(text: str) -> str:
     """Return the currency that the whole text names, or an empty string."""
     found = _CURRENCY.fullmatch(" ".join(_folded(text).replace(".", " ").split()))
     return str(found.lastgroup) if found else ""
+
+
+def multiplier_in(text: str) -> str:
+    """Return the word by which a heading says that its figures are in thousands or millions, if it has one."""
+    found = _MULTIPLIER.search(_folded(text))
+    return found[0] if found else ""
 
 
 def is_group_heading(text: str) -> bool:

@@ -67,6 +67,9 @@ LAYOUTS = {
     "total": [*GOODS, TOTAL],
     "total without a label": [*GOODS, changed(TOTAL, "Description", None)],
     "subtotals": [HEADINGS, WHEAT, ["小计", *[None] * 6, 7200.5], BEEF, ["小计", *[None] * 6, 4100], TOTAL],
+    "total above the items": [HEADINGS, TOTAL, WHEAT, BEEF],
+    "unused rows of a template": [*GOODS, [3, None, None, 0, None, 0, 0, "0.00"], [4, *[None] * 6, 0], TOTAL],
+    "labels below": [*GOODS, [], [None, "Gross weight:", None, "25650 kg"]],
     "signatures": [*GOODS, TOTAL, [None, "Director", None, "A. Nur"], ["Всего наименований 2, на сумму 11 300,50"]],
 }
 
@@ -120,17 +123,37 @@ def test_a_mass_that_only_the_total_row_has_is_that_of_the_whole():
 
 def test_a_wrong_total_is_refused_and_can_be_skipped():
     data = as_xlsx([*GOODS, changed(TOTAL, "Amount, USD", 11400.5)])
-    assert only_problem(data).startswith("Goods!H4: expected the total of the items above, 11300.5, got 11400.5")
+    assert only_problem(data).startswith("Goods!H4: expected the total of the items, 11300.5, got 11400.5")
     assert read_cleanly(data, skip_rows=[4]) == EXPECTED
 
 
 def test_an_item_without_a_description_is_not_taken_for_a_total():
-    assert "expected the total of the items above" in only_problem(as_csv([*GOODS, [3, *[None] * 6, 99]]))
+    assert "expected the total of the items" in only_problem(as_csv([*GOODS, [3, *[None] * 6, 99]]))
 
 
 def test_goods_whose_name_begins_with_total_are_an_item():
     rows = [["No.", "Description", "Qty, pcs"], [1, "Tripod", 1], [2, "Total station", 1]]
     assert [item.description for item in read_cleanly(as_csv(rows)).items] == ["Tripod", "Total station"]
+
+
+def test_a_first_row_whose_name_begins_with_total_is_an_item():
+    assert len(read_cleanly(as_csv([["Description", "Qty, pcs"], ["Total station", 2], ["Tripod", 1]])).items) == 2
+
+
+def test_a_total_above_the_items_is_checked_too():
+    assert only_problem(as_csv([HEADINGS, changed(TOTAL, "Qty", 531), WHEAT, BEEF])).startswith(
+        "D2: expected the total"
+    )
+
+
+def test_a_total_in_an_unknown_language_is_pointed_out():
+    rows = [["Description", "Qty, pcs", "Amount, USD"], ["Tea", 2, 10], ["Rice", 1, 3], ["Gesamt", 3, 13]]
+    assert read(as_csv(rows))[1].warnings[0].startswith("A4: this item equals the sum of the others")
+
+
+def test_a_second_table_with_other_columns_is_not_read_as_more_items():
+    with pytest.raises(FormatError, match="B5: expected one table in a sheet"):
+        read(as_csv([*GOODS, [], [None, "Description", "Net kg", "Gross kg"], [None, "Wheat", 5, 6]]))
 
 
 def test_a_charge_below_the_total_is_no_item_and_is_pointed_out():
@@ -147,7 +170,7 @@ def test_a_hidden_row_is_read_with_a_warning():
 
 
 def test_the_total_column_is_preferred_and_a_mass_per_unit_is_not_read():
-    rows = [["Description", "Net weight per unit, kg", "N.W./CTN (kg)", "Total net weight, kg"], ["Tea", 1, 5, 20]]
+    rows = [["Description", "Net weight per unit, kg", "N.W./CTN (kg)", "Total N.W., kg"], ["Tea", 1, 5, 20]]
     assert read_cleanly(as_csv(rows)).items[0].net_mass_kg == 20
 
 

@@ -7,6 +7,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from comity.api.formats.errors import FormatError
 from comity.api.formats.model import Money, Quantity
 from tests.api.formats.tabular.sheets import (
     HEADINGS,
@@ -35,7 +36,8 @@ def coded(code, save=as_csv):
         ("1234.5", "1234.5"), ("1234,5", "1234.5"), ("1 234,5", "1234.5"), ("1\u00a0234,500", "1234.5"),
         ("1,234.5", "1234.5"), ("1.234,5", "1234.5"), ("1'234.5", "1234.5"), ("1,234,567", "1234567"),
         ("0,125", "0.125"), (".5", "0.5"), ("１２３４．５", "1234.5"), ("12 kg", "12"), ("24,5 т", "24500"),
-        ("24.5吨", "24500"), ("12KGS", "12"), ("5 кг.", "5"), ("3.31E+01", "33.1"), ("5,5e-03", "0.0055"),
+        ("24.5吨", "24500"), ("245 ц", "24500"), ("12KGS", "12"), ("5 кг.", "5"),
+        ("3.31E+01", "33.1"), ("5,5e-03", "0.0055"),
     ],
 )  # fmt: skip
 def test_spellings_of_a_mass(cell, expected):
@@ -88,6 +90,21 @@ def test_a_currency_is_taken_from_the_number_format_and_must_agree_with_the_head
 
     assert read_cleanly(as_xlsx([["Goods", "Amount"], ["Tea", 5]], edit=in_yuan)).value == Money(5, "CNY")
     assert "got CNY and USD" in only_problem(as_xlsx([["Goods", "Amount, USD"], ["Tea", 5]], edit=in_yuan))
+
+
+@pytest.mark.parametrize(
+    "heading", ["Amount, thousand USD", "Сумма, тыс. тенге", "金额(万元)", "净重(千吨)", "Qty ('000)"]
+)
+def test_figures_in_thousands_are_refused(heading):
+    with pytest.raises(FormatError, match="B1: expected figures written in full"):
+        read(masses(5, heading=heading))
+
+
+@pytest.mark.parametrize(
+    ("heading", "currency"), [("金额(日元)", "JPY"), ("金额(元)", "CNY"), ("Сумма, бел. руб", "BYN")]
+)
+def test_a_currency_is_not_mistaken_for_one_whose_name_it_contains(heading, currency):
+    assert read_cleanly(masses(5, heading=heading)).value == Money(5, currency)
 
 
 def test_items_in_different_currencies_have_no_total():
