@@ -33,7 +33,7 @@ from comity.api.client.onboard import OnboardDevice
 from comity.api.client.request_driver import TokenSigner
 from comity.api.client.responses import Event, Receipt, StatementRecord
 from comity.ledger.algorithms import PrivateKey, PublicKey
-from comity.ledger.keys.places import private_key
+from comity.ledger.keys.loader import private_key
 from comity.ledger.statement import Statement, parse_statement, sign_statement
 
 if TYPE_CHECKING:

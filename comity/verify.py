@@ -3,8 +3,8 @@
 from comity.contracts.documents.verification import Context, Verification
 from comity.contracts.documents.verifying import verify_file
 from comity.contracts.replay import ContractReplay
-from comity.ledger.audit.course import audit_archive
 from comity.ledger.audit.report import AuditReport
+from comity.ledger.audit.run import audit_archive
 from comity.ledger.errors import LedgerError, Malformed, Misuse, Untrue
 from comity.ledger.statement import Statement, parse_statement
 from comity.ledger.tlog.policy import Policy, parse_policy

@@ -20,7 +20,7 @@ from dataclasses import dataclass, fields
 from typing import Any, TypeAlias
 
 from comity.contracts.kernel import identifiers as i
-from comity.ledger.by_hand.codes import LOOK_ALIKES, RUSSIAN_KEYS, made_a_number, plainly
+from comity.ledger.parsing.codes import LOOK_ALIKES, RUSSIAN_KEYS, made_a_number, plainly
 
 MAX_TEXT_CHARS = 128
 Parse: TypeAlias = Callable[[str], Any]

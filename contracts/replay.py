@@ -13,7 +13,7 @@ from comity.ledger.algorithms import PublicKey
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.agreed_cosigners import Agreed
 from comity.ledger.tlog.entry import Genesis
-from comity.ledger.tlog.tenure import Tenures
+from comity.ledger.tlog.key_periods import Tenures
 
 
 class ReplayedBlock:
@@ -33,7 +33,7 @@ class ReplayedBlock:
 
 
 class ContractReplay:
-    """Hand this to `ledger.audit.course.audit_archive`."""
+    """Hand this to `ledger.audit.run.audit_archive`."""
 
     def genesis_state(self, genesis: Genesis) -> Mapping[str, bytes]:
         return genesis_state(genesis)

@@ -22,7 +22,7 @@ from comity.contracts.corridor import positions_of
 from comity.contracts.escort.v1_2.payloads import MAX_CORRIDOR_M
 from comity.contracts.kernel.identifiers import IdentifierError, parse_participant_id, parse_seal
 from comity.ledger.errors import Malformed, Misuse
-from comity.ledger.keys.places import KeyPlace, key_place
+from comity.ledger.keys.loader import KeyPlace, key_place
 from comity.nodes.config import _read, _Table
 
 MAX_TRUCKS = 5000

@@ -19,11 +19,11 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from comity.api.runtime.tracing import TracingTarget, tracing_is_installed
 from comity.ledger.algorithms import PrivateKey
-from comity.ledger.by_hand.text import NotUnderstood
-from comity.ledger.by_hand.toml_text import TomlText
 from comity.ledger.errors import Malformed
-from comity.ledger.keys.places import KeyPlace, key_place
+from comity.ledger.keys.loader import KeyPlace, key_place
 from comity.ledger.keys.token_uri import SCHEME
+from comity.ledger.parsing.text import NotUnderstood
+from comity.ledger.parsing.toml_text import TomlText
 
 if TYPE_CHECKING:
     from comity.api.gateway.config import CopySettings, GatewayConfig

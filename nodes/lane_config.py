@@ -19,7 +19,7 @@ from comity.api.bridge.readings import KINDS, Reading
 from comity.api.bridge.weighbridge import Lines, OpcUa
 from comity.contracts.kernel.identifiers import IdentifierError, parse_participant_id
 from comity.ledger.errors import Malformed
-from comity.ledger.keys.places import key_place
+from comity.ledger.keys.loader import key_place
 from comity.nodes.bridge_config import load_fleet_config, read_broker, read_ledger, read_url
 from comity.nodes.config import _read, _Table
 

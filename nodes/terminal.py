@@ -1,7 +1,7 @@
 """Makes everything that the command line prints safe for a terminal or a file.
 
 Promises: no control character from outside reaches the terminal, and none that turns the direction of writing: they are
-printed as codes (`ledger.plain_text`). So is a character that the terminal does not have. A document that somebody
+printed as codes (`ledger.safe_text`). So is a character that the terminal does not have. A document that somebody
 asked for is written unchanged. If the reader goes away, as `grep -q` does, the exit status stays the same. If the
 output cannot be written, for example on a full disk, the command ends with *not available*.
 
@@ -21,7 +21,7 @@ from typing import Any, TextIO
 
 import click
 
-from comity.ledger.plain_text import plain
+from comity.ledger.safe_text import plain
 from comity.nodes.exit_status import EXIT_UNAVAILABLE
 
 KEPT = "\n\t"

@@ -14,7 +14,7 @@ from comity.api.bridge.mqtt import Broker
 from comity.api.bridge.readings import Reading
 from comity.api.bridge.truck import Rules
 from comity.api.bridge.weighbridge import Lines, OpcUa
-from comity.ledger.keys.places import KeyPlace
+from comity.ledger.keys.loader import KeyPlace
 
 
 @dataclass(frozen=True, slots=True)

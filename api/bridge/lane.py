@@ -47,9 +47,9 @@ from comity.contracts.documents.verifying_kinds import check_pass, check_status_
 from comity.contracts.escort import record as e
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.listed import OVER, phase_of
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.tlog.proof_check import Verdict
-from comity.ledger.whole_files import PRIVATE_FILE_MODE, replace_file
 
 LOOK_S: Final = 0.25
 ASK_EVERY_S: Final = 1.0

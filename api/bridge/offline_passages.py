@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from comity.api.bridge.presence import Passage
-from comity.ledger.whole_files import PRIVATE_FILE_MODE, replace_file
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 
 # A person is told of it for so long.
 TOLD_FOR_MS: Final = 86_400_000

@@ -15,8 +15,8 @@ from comity.api.attachments.kinds import PHOTO
 from comity.api.client.exchange import ClientError, ProblemError
 from comity.api.client.http import AsyncClient
 from comity.api.client.onboard import NOBODY_THERE
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file, sync
 from comity.ledger.keys.token import KeyUnavailable
-from comity.ledger.whole_files import PRIVATE_FILE_MODE, replace_file, sync
 
 # A plate that was misread may want an older one.
 PICTURES_MAX: Final = 50

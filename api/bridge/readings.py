@@ -18,8 +18,8 @@ from comity.contracts.documents.crossing_pass import parse_pass
 from comity.contracts.documents.pass_code import pass_of
 from comity.contracts.identify import as_written
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container, parse_seal, parse_vehicle
-from comity.ledger.by_hand.codes import LOOK_ALIKES
 from comity.ledger.errors import Malformed
+from comity.ledger.parsing.codes import LOOK_ALIKES
 
 KINDS: Final = ("vehicle", "containers", "seals", "photo", "pass")
 # What cameras say when they have read nothing. Every plate has a digit; a fleet may name its vehicles without.

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from comity.api.certificates.translations import say, utc, word
 from comity.contracts.documents.certificate_check import CertificateReport
-from comity.ledger.calendar import time_text
 from comity.ledger.errors import Misuse
+from comity.ledger.time_format import time_text
 from comity.ledger.tlog.policy import Policy
 
 _LISTED = {"zh": "、"}

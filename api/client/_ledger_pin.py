@@ -9,11 +9,11 @@ from __future__ import annotations
 from contextlib import suppress
 from pathlib import Path
 
+from comity.ledger.atomic_files import replace_file
 from comity.ledger.binding import check_genesis_sha256, parse_genesis_sha256
 from comity.ledger.errors import Misuse
 from comity.ledger.ledger_file import genesis_sha256_of_policy
 from comity.ledger.tlog.policy import Policy
-from comity.ledger.whole_files import replace_file
 
 FILE_NAME = "genesis.sha256"
 

@@ -58,13 +58,13 @@ from comity.contracts.escort.v1_2.payloads import MAX_BATCH_FIXES
 from comity.contracts.payloads import validate_signable, validate_subject
 from comity.contracts.telemetry import Fix, batch_payload, encode_telemetry
 from comity.ledger.algorithms import PrivateKey
+from comity.ledger.atomic_files import sync
 from comity.ledger.binding import is_bound_elsewhere, parse_genesis_sha256
 from comity.ledger.cbor import Encodable
 from comity.ledger.errors import LedgerError, Misuse
 from comity.ledger.statement import CTI_BYTES, Statement, sign_statement
 from comity.ledger.tlog.policy import Policy, parse_policy
 from comity.ledger.tlog.proof import parse_proof, verify_proof
-from comity.ledger.whole_files import sync
 
 _ROW = struct.Struct(">QiiI")  # a time, a place, a speed and one more, 0 where it is not known
 SPEED_UNKNOWN = 0

@@ -21,9 +21,9 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
+from comity.ledger.atomic_files import lock_exclusively, sync
 from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.statement import MAX_STATEMENT_BYTES, Statement, parse_statement
-from comity.ledger.whole_files import lock_exclusively, sync
 
 LENGTH_BYTES: Final = 4
 COMPACT_BYTES: Final = 8 * 1024 * 1024

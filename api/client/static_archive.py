@@ -14,7 +14,7 @@ import urllib.request
 
 from comity.api.runtime.proxies import open_url
 from comity.ledger.archive.export import CHECKPOINT, TRUST
-from comity.ledger.archive.proving import NoTrustFile, tile_file_limit
+from comity.ledger.archive.proofs import NoTrustFile, tile_file_limit
 from comity.ledger.errors import Malformed
 from comity.ledger.tlog.note import MAX_NOTE_BYTES
 from comity.ledger.tlog.trust import MAX_TRUST_BYTES

@@ -14,8 +14,8 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 
 from comity.api.formats.errors import FormatError
-from comity.ledger.by_hand.table import table_of
-from comity.ledger.by_hand.text import NotUnderstood
+from comity.ledger.parsing.table import table_of
+from comity.ledger.parsing.text import NotUnderstood
 
 MAX_TABLE_BYTES = 4 * 1024 * 1024
 _COLUMNS = {"code": ("code",), "standard": ("standard",), "only": ("only",), "name": ("name",)}

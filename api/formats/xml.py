@@ -1,6 +1,6 @@
 """Reads untrusted XML into elements that record how they were used.
 
-Any encoding that `ledger.by_hand.xml_text` knows is accepted. A document type declaration is refused before lxml sees
+Any encoding that `ledger.parsing.xml_text` knows is accepted. A document type declaration is refused before lxml sees
 the file, so no entity is expanded and nothing is fetched. The limits below are checked while parsing. Comments and
 processing instructions are ignored. Elements are looked up by local name, because namespaces change with each version
 of a format and some systems omit them.
@@ -16,8 +16,8 @@ from xml.parsers import expat
 
 from comity.api.formats.errors import FormatError, require
 from comity.api.formats.report import Report, Value
-from comity.ledger.by_hand.text import NotUnderstood, utf_of
-from comity.ledger.by_hand.xml_text import utf8_of_xml
+from comity.ledger.parsing.text import NotUnderstood, utf_of
+from comity.ledger.parsing.xml_text import utf8_of_xml
 
 MAX_XML_BYTES = 16 * 1024 * 1024
 MAX_DEPTH = 32

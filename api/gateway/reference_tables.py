@@ -17,7 +17,7 @@ table does not subdivide.
 Files: UN/LOCODE as UNECE publishes it, CSV with twelve columns, with or without a heading, in one file or several; the
 Harmonized System as CSV with a heading that has `hscode` or `code`, and `description`, or the names that customs use in
 Russian and Chinese. Separators, titles above the heading, empty rows and blanks within codes may be as spreadsheets
-save them (`ledger.by_hand`).
+save them (`ledger.parsing`).
 """
 
 from __future__ import annotations
@@ -31,9 +31,9 @@ from comity.contracts.identify import as_written
 from comity.contracts.kernel.identifiers import IdentifierError, parse_hs, parse_place
 from comity.contracts.kernel.schema import Schema, Type
 from comity.contracts.payloads import SCHEMAS
-from comity.ledger.by_hand.codes import code_digits
-from comity.ledger.by_hand.table import Row, table_of
-from comity.ledger.by_hand.text import NotUnderstood
+from comity.ledger.parsing.codes import code_digits
+from comity.ledger.parsing.table import Row, table_of
+from comity.ledger.parsing.text import NotUnderstood
 
 MAX_TABLE_BYTES = 64 * 1024 * 1024
 MAX_TABLE_ROWS = 500_000

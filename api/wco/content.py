@@ -19,8 +19,8 @@ from comity.contracts.declaration.payloads_2 import MAX_LISTED_ITEMS
 from comity.contracts.identify import as_written, exactly
 from comity.contracts.kernel.dangerous_goods import parse_un_number
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container, parse_country, parse_hs, parse_seal
-from comity.ledger.by_hand.codes import code_digits
-from comity.ledger.by_hand.text import NotUnderstood
+from comity.ledger.parsing.codes import code_digits
+from comity.ledger.parsing.text import NotUnderstood
 
 TARIFF_TYPES = ("", "TSP", "SRZ", "HS")
 HS_DIGITS = 6

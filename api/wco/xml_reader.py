@@ -19,8 +19,8 @@ from dataclasses import dataclass, field
 from typing import Any
 from xml.parsers import expat
 
-from comity.ledger.by_hand.text import NotUnderstood
-from comity.ledger.by_hand.xml_text import utf8_of_xml
+from comity.ledger.parsing.text import NotUnderstood
+from comity.ledger.parsing.xml_text import utf8_of_xml
 
 METADATA_NAMESPACE = "urn:wco:datamodel:WCO:DocumentMetaData-DMS:2"
 DECLARATION_NAMESPACE = "urn:wco:datamodel:WCO:DEC-DMS:2"

@@ -27,10 +27,10 @@ from comity.contracts.documents.certificate import Abridgement, Certificate, bel
 from comity.contracts.documents.crossing_story import Story, tell
 from comity.contracts.escort.record import Movement, decode_movement, movement_key
 from comity.contracts.kernel.working import UnreadableRecord
-from comity.ledger.calendar import time_text
 from comity.ledger.errors import LedgerError, Malformed, Untrue
 from comity.ledger.state.stateproof import verify_state_proof
 from comity.ledger.statement import Statement
+from comity.ledger.time_format import time_text
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.entry import BlockRecord, Genesis
 from comity.ledger.tlog.multiproof import verify_multiproof

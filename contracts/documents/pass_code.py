@@ -13,8 +13,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from comity.ledger.by_hand.text import NotUnderstood, text_of
 from comity.ledger.errors import Malformed
+from comity.ledger.parsing.text import NotUnderstood, text_of
 
 ALPHABET: Final = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ $%*+-./:"
 # What a version 40 code holds in this mode, at the lowest level of error correction.

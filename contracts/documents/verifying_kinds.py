@@ -29,7 +29,7 @@ from comity.contracts.documents.crossing_pass import (
 from comity.contracts.documents.pass_code import pass_of
 from comity.contracts.documents.verification import Checks, Context, Verification
 from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn, parse_participant_id, parse_ucr
-from comity.ledger import calendar
+from comity.ledger import time_format
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.merkle import inclusion_root, leaf_hash
 from comity.ledger.state.stateproof import verify_state_proof
@@ -72,7 +72,7 @@ _KEY_NOT_CHECKED = "that the truck has its key: a challenge that it signs would 
 
 
 def time_text(at_s: int) -> str:
-    return calendar.time_text(at_s, _SECONDS)
+    return time_format.time_text(at_s, _SECONDS)
 
 
 def _policy(checks: Checks, context: Context) -> Policy | None:
@@ -282,7 +282,7 @@ def _weighed(checks: Checks, policy: Policy | None, proof: StatusProof | None) -
     except BAD as error:
         checks.fails("checkpoint", error)
         return None
-    signed = ", ".join(calendar.signed_text(name, at_s, _SECONDS) for name, at_s in result.timestamps.items())
+    signed = ", ".join(time_format.signed_text(name, at_s, _SECONDS) for name, at_s in result.timestamps.items())
     origin = f"{result.checkpoint.origin}, {result.checkpoint.size} entries"
     checks.holds("checkpoint", f"{origin}; {result.quorum}: cosigned by {signed or 'nobody, as the policy allows'}")
     return result

@@ -3,7 +3,7 @@
 Promises: the checkpoint is final under the policy. If the reading ends without an error, its entries are exactly those
 of the checkpoint. Before that, the caller must not conclude anything.
 
-Does not: verify statements or execute anything; `ledger.audit.course` does.
+Does not: verify statements or execute anything; `ledger.audit.run` does.
 """
 
 from __future__ import annotations

@@ -12,7 +12,7 @@ under another name and then renamed. The checkpoint comes last, so an interrupte
 it was. A second export fetches only what is new. Every hash and entry is verified before its file has its final name,
 and the new tree must continue the old one.
 
-Does not: check the signatures of statements or execute anything; `ledger.audit.course` does.
+Does not: check the signatures of statements or execute anything; `ledger.audit.run` does.
 """
 
 from __future__ import annotations
@@ -25,6 +25,7 @@ from functools import partial
 from pathlib import Path
 from typing import Protocol
 
+from comity.ledger.atomic_files import PRIVATE_FOLDER_MODE, PUBLIC_FILE_MODE, replace_file
 from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.merkle import HASH_BYTES, TILE_HEIGHT, TILE_WIDTH, leaf_hash, perfect_root, root_from_tiles
 from comity.ledger.tlog.checkpoint import Checkpoint, parse_checkpoint
@@ -32,7 +33,6 @@ from comity.ledger.tlog.note import MAX_NOTE_BYTES, parse_note
 from comity.ledger.tlog.policy import Policy, format_policy, is_trust_file, parse_policy, verify_checkpoint
 from comity.ledger.tlog.tiles import ENTRIES, MAX_ENTRY_BYTES, decode_entry_bundle, tile_path, tile_width
 from comity.ledger.tlog.trust import TrustFile, parse_trust_file
-from comity.ledger.whole_files import PRIVATE_FOLDER_MODE, PUBLIC_FILE_MODE, replace_file
 
 CHECKPOINT = "checkpoint"
 POLICY = "policy"

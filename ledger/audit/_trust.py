@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from comity.ledger.archive.export import CHECKPOINT, POLICY, TRUST, archive_policy
 from comity.ledger.archive.files import read_file
-from comity.ledger.archive.proving import ArchiveFolder
+from comity.ledger.archive.proofs import ArchiveFolder
 from comity.ledger.archive.trust import is_prefix
 from comity.ledger.audit.report import Check, FaultList
 from comity.ledger.errors import LedgerError, Malformed, Untrue

@@ -2,7 +2,7 @@
 
 The archive is read here, and each bundle is sent together with its tile. So a worker needs no file of the archive, and
 the report is the same, byte for byte, as without a cluster. If there are kept states of the log
-(`ledger.audit.kept_states`), the cluster also executes its segments. If not, the blocks are executed here, one after
+(`ledger.audit.saved_states`), the cluster also executes its segments. If not, the blocks are executed here, one after
 the other, and a cluster does not make that part faster.
 
 Promises: results come in order, each once. Only a few per worker are under way, so memory does not grow. Work that the
@@ -88,7 +88,7 @@ def _known_keys(digest: str, keys: dict[bytes, bytes], asked_by: str) -> KnownKe
 
 
 class Cluster:
-    """Hand this to `ledger.audit.course.audit_archive` as `spread`. `client`: a `distributed.Client`."""
+    """Hand this to `ledger.audit.run.audit_archive` as `spread`. `client`: a `distributed.Client`."""
 
     def __init__(self, client: Any) -> None:
         self._client = client

@@ -14,7 +14,7 @@ from collections.abc import Iterator, Mapping
 
 from comity.ledger.archive.export import CHECKPOINT, MEMBERSHIP, POLICY, TRUST, archive_levels
 from comity.ledger.archive.files import read_file
-from comity.ledger.archive.proving import tile_file_limit
+from comity.ledger.archive.proofs import tile_file_limit
 from comity.ledger.audit.chunks import Task, read_first_entry
 from comity.ledger.audit.report import Check, FaultList
 from comity.ledger.errors import LedgerError, Malformed

@@ -26,7 +26,7 @@ from comity.ledger.statement import Statement, verify_statement
 from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.tlog.agreed_cosigners import Agreed
 from comity.ledger.tlog.entry import MAX_BLOCK_STATEMENTS, BlockRecord, Genesis, parse_entry
-from comity.ledger.tlog.tenure import Tenures
+from comity.ledger.tlog.key_periods import Tenures
 from comity.ledger.tlog.tiles import ENTRIES, tile_path, tile_width
 
 ACCEPTED = 0

@@ -12,8 +12,8 @@ from dataclasses import asdict, dataclass, field
 from enum import IntEnum
 
 from comity.ledger.tlog.agreed_cosigners import Agreed
+from comity.ledger.tlog.key_periods import Tenure
 from comity.ledger.tlog.proof_check import Verdict
-from comity.ledger.tlog.tenure import Tenure
 
 MAX_FAULTS_PER_CHECK = 1000
 

@@ -1,14 +1,14 @@
 """Audits a number of whole blocks independently of all others: a segment.
 
-A segment begins with a part of the state (`ledger.audit.state_part`) whose root is the one in the block record before
-it. It ends with the root in its own last record. The next segment begins there, and the first begins with the genesis
-record. So all segments together prove the same as one audit from beginning to end.
+A segment begins with a part of the state (`ledger.audit.partial_state`) whose root is the one in the block record
+before it. It ends with the root in its own last record. The next segment begins there, and the first begins with the
+genesis record. So all segments together prove the same as one audit from beginning to end.
 
 Promises: the result is `Executed` only if an ordinary audit finds no fault in these entries. Otherwise it is
 `NotExecuted` with the reason, and an ordinary audit has to say what is wrong. Input and result are plain data, so this
 runs in other processes and on other machines.
 
-Does not: compare one segment with the next (`ledger.audit.side_by_side` does).
+Does not: compare one segment with the next (`ledger.audit.merge` does).
 """
 
 from __future__ import annotations
@@ -20,9 +20,9 @@ from pathlib import Path
 
 from comity.ledger.archive.files import read_file
 from comity.ledger.audit.chunks import Chunk, KnownKeys, Task, pack_chunk, process, with_contents
+from comity.ledger.audit.partial_state import NOTHING, NotInPart, PartialState
 from comity.ledger.audit.replay import Replay, ReplayCheck, statement_numbers
 from comity.ledger.audit.report import FaultList
-from comity.ledger.audit.state_part import NOTHING, NotInPart, PartialState
 from comity.ledger.errors import LedgerError, Malformed
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH
 from comity.ledger.state.stateproof import EMPTY

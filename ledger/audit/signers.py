@@ -18,12 +18,13 @@ from comity.ledger.archive.export import CHECKPOINT, MEMBERSHIP, POLICY, archive
 from comity.ledger.archive.files import read_file
 from comity.ledger.audit._trust import check_trust_files, policy_of_period
 from comity.ledger.audit.report import Check, FaultList
-from comity.ledger.calendar import time_text
 from comity.ledger.errors import Malformed, Untrue
+from comity.ledger.time_format import time_text
 from comity.ledger.tlog.agreed_cosigners import Agreed, beside, parse_agreed
 from comity.ledger.tlog.checkpoint import Checkpoint, log_verifier, parse_checkpoint
 from comity.ledger.tlog.cosignature import SUBTREE_KEYS, cosignature_timestamp_s, cosigner_verifier, verify_cosignature
 from comity.ledger.tlog.entry import Genesis
+from comity.ledger.tlog.key_periods import Tenures
 from comity.ledger.tlog.membership import Member, parse_change
 from comity.ledger.tlog.note import (
     COSIGNATURE_V1,
@@ -37,7 +38,6 @@ from comity.ledger.tlog.note import (
 )
 from comity.ledger.tlog.policy import MAX_POLICY_BYTES, Policy, parse_policy
 from comity.ledger.tlog.signed_changes import MAX_CHAIN_BYTES, split_chain, verify_chain
-from comity.ledger.tlog.tenure import Tenures
 
 # No validator cosigns a block that is further ahead of its own clock: `nodes.execution.executor.MAX_AHEAD_MS`, held
 # equal by a test.

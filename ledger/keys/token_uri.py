@@ -18,8 +18,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from urllib.parse import quote, unquote_to_bytes
 
-from comity.ledger.by_hand.text import NotUnderstood, text_of
 from comity.ledger.errors import Malformed
+from comity.ledger.parsing.text import NotUnderstood, text_of
 
 SCHEME = "pkcs11:"
 PIN_VARIABLE = "COMITY_PKCS11_PIN"

@@ -17,8 +17,8 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from comity.ledger.calendar import signed_text, time_text
 from comity.ledger.errors import Malformed, Misuse, Untrue
+from comity.ledger.time_format import signed_text, time_text
 from comity.ledger.tlog.checkpoint import Checkpoint, parse_checkpoint
 from comity.ledger.tlog.cosignature import SUBTREE_KEYS, verify_cosignature
 from comity.ledger.tlog.note import (

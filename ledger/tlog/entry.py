@@ -4,7 +4,7 @@ Promises: no kind can be taken for another. A statement begins with its COSE tag
 with their type. Each has exactly one form. A block record contains the leaf hash of the previous one, so the block
 records form a chain; it also contains the root of the state after its block.
 
-Does not: check whether a record is true for its log (`ledger.audit.course` does), or what the contracts do with it.
+Does not: check whether a record is true for its log (`ledger.audit.run` does), or what the contracts do with it.
 """
 
 from __future__ import annotations

@@ -11,7 +11,7 @@ Promises: every check that is possible is made. If an earlier failure makes a ch
 Bytes from outside never raise an error here. `NOT_CHECKED` says what a proof cannot tell.
 
 Does not: check the signature of the statement. It must be made with the key that was enrolled at that place of the
-ledger. Both authorities checked that before they cosigned, and `ledger.audit.course` checks it from the archive.
+ledger. Both authorities checked that before they cosigned, and `ledger.audit.run` checks it from the archive.
 """
 
 from __future__ import annotations
@@ -19,10 +19,10 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from enum import Enum
 
-from comity.ledger.calendar import time_text
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.merkle import leaf_hash, verify_inclusion
 from comity.ledger.statement import Statement, parse_statement
+from comity.ledger.time_format import time_text
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.policy import Pin, Policy, QuorumResult, parse_policy

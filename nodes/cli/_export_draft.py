@@ -19,9 +19,9 @@ from comity.api.formats.interface import WriteOptions
 from comity.api.formats.lodging import differences
 from comity.api.history import History
 from comity.contracts.declaration.private_fields import ENVELOPE as ENVELOPE_HASH
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.errors import Untrue
 from comity.ledger.tlog.proof_check import check_proof
-from comity.ledger.whole_files import PRIVATE_FILE_MODE
 from comity.nodes.cli._declaration_content import Fetch, content_statement, gateway_fetch, goods_list_of, with_items
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import read_small_file, stop

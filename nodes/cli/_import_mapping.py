@@ -10,7 +10,7 @@ import click
 from comity.api.formats import registry, tabular
 from comity.api.formats.errors import FormatError, MissingExtraError
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
-from comity.ledger.whole_files import PRIVATE_FILE_MODE
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.nodes.cli.keys import write_together
 from comity.nodes.cli.offline import read_small_file
 from comity.nodes.cli.participant import stop

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.places import KeyPlace
+from comity.ledger.keys.loader import KeyPlace
 from comity.nodes.cli.no_answer import is_no_answer
 from comity.nodes.cli.participant import connect, open_client, stop
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD

@@ -17,7 +17,7 @@ from comity.api.formats.lodging import Lodgement, differences, seal
 from comity.api.wco.importer import LODGE, undeclared
 from comity.api.wco.xml_reader import XmlRefused
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.places import KeyPlace
+from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.statement import Statement
 from comity.nodes.cli._import_json import json_bytes
 from comity.nodes.cli._import_network import Gateway, Lodged

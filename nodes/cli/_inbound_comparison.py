@@ -18,7 +18,7 @@ from comity.contracts.declaration.commitments import Opening
 from comity.contracts.declaration.goods_list import LISTED
 from comity.contracts.declaration.private_fields import ENVELOPE
 from comity.ledger.errors import LedgerError, Untrue
-from comity.ledger.keys.places import KeyPlace
+from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli._declaration_content import content_statement
 from comity.nodes.cli._inbound_recorder import typed_ucr

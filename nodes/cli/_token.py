@@ -8,7 +8,7 @@ import time
 import click
 
 from comity.api.tokens import JOSE_NAMES, TOKEN_LIFETIME_MAX_S, sign_token
-from comity.ledger.keys.places import KeyPlace
+from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.statement import is_participant_id
 from comity.nodes.cli._ledger import ledger_at
 from comity.nodes.cli.keys import KEY, private_key

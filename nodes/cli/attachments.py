@@ -10,14 +10,14 @@ from typing import Any
 
 import click
 
-from comity.ledger.by_hand.codes import hash_digits
-from comity.ledger.by_hand.json_text import json_lines_of
-from comity.ledger.by_hand.text import NotUnderstood, text_of
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE, replace_file
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.places import KeyPlace
+from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.keys.token import KeyUnavailable
+from comity.ledger.parsing.codes import hash_digits
+from comity.ledger.parsing.json_text import json_lines_of
+from comity.ledger.parsing.text import NotUnderstood, text_of
 from comity.ledger.statement import parse_statement
-from comity.ledger.whole_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE, replace_file
 from comity.nodes.cli.keys import write_new, write_together
 from comity.nodes.cli.no_answer import is_no_answer
 from comity.nodes.cli.offline import other_unit, read_policy, read_small_file

@@ -15,14 +15,14 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity.ledger.plain_text import plain
+from comity.ledger.safe_text import plain
 from comity.nodes.cli.offline import genesis_option, progress_bar, read_policy, read_small_file, renewal, stop
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:
-    from comity.ledger.audit.course import AuditReport, Spread
-    from comity.ledger.audit.kept_states import KeptStates
-    from comity.ledger.audit.saved import SavedAudit
+    from comity.ledger.audit.run import AuditReport, Spread
+    from comity.ledger.audit.saved_audit import SavedAudit
+    from comity.ledger.audit.saved_states import KeptStates
 
 _file = click.Path(path_type=Path, dir_okay=False)
 _folder = click.Path(path_type=Path, file_okay=False)
@@ -82,7 +82,7 @@ def audit(
     from comity.contracts.audit_figures import Figures
     from comity.contracts.replay import ContractReplay
     from comity.ledger.archive.export import is_archive
-    from comity.ledger.audit.course import NotSaved, Save, audit_archive
+    from comity.ledger.audit.run import NotSaved, Save, audit_archive
     from comity.ledger.errors import Misuse
     from comity.ledger.store.interface import StoreUnavailable
 
@@ -164,8 +164,8 @@ def _policies(policy: bytes, directory: Path, genesis_path: Path | None) -> list
     from comity.ledger.archive.export import CHECKPOINT, MEMBERSHIP
     from comity.ledger.errors import LedgerError
     from comity.ledger.tlog.entry import Genesis
+    from comity.ledger.tlog.policy_succession import policy_that_takes, succeeding_policies
     from comity.ledger.tlog.signed_changes import split_chain
-    from comity.ledger.tlog.succession import policy_that_takes, succeeding_policies
 
     if genesis_path is None:
         return [policy]
@@ -198,7 +198,7 @@ def this_program() -> str:
 
 def _since(path: Path, program: str, policies: Sequence[bytes]) -> SavedAudit:
     """What an earlier audit left, under one of these policies."""
-    from comity.ledger.audit.saved import SavedAudit
+    from comity.ledger.audit.saved_audit import SavedAudit
     from comity.ledger.errors import Malformed, Misuse
     from comity.ledger.tlog.policy import policy_digest
 
@@ -214,7 +214,7 @@ def _since(path: Path, program: str, policies: Sequence[bytes]) -> SavedAudit:
 
 
 def _kept_states(folder: Path, archive: Path) -> KeptStates:
-    from comity.ledger.audit.kept_states import KeptStates
+    from comity.ledger.audit.saved_states import KeptStates
     from comity.ledger.errors import Misuse
 
     if folder.resolve().is_relative_to(archive.resolve()):
@@ -258,9 +258,9 @@ def _write_evidence(
     """The bundles that the faults come to, each to a file named by its id."""
     from comity.ledger.audit.archive_tree import ArchiveTree
     from comity.ledger.errors import LedgerError
+    from comity.ledger.evidence.builder import conflicting_heads, evidence_in_archive
     from comity.ledger.evidence.bundle import SUFFIX, SignedHead
     from comity.ledger.evidence.check import check_evidence
-    from comity.ledger.evidence.making import conflicting_heads, evidence_in_archive
 
     found = [] if report.holds else list(evidence_in_archive(directory, policy, report))
     if since is not None:
@@ -283,7 +283,7 @@ def _write_evidence(
 
 def _print(directory: Path, report: Any) -> None:
     from comity.ledger.audit.report import Check
-    from comity.ledger.calendar import signed_text
+    from comity.ledger.time_format import signed_text
 
     origin = report.origin or "no readable checkpoint"
     click.echo(f"{directory}: {'holds' if report.holds else 'DOES NOT HOLD'}")

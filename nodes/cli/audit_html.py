@@ -17,8 +17,8 @@ from xml.etree.ElementTree import Element, SubElement, tostring
 from comity.contracts.audit_figures import Figures
 from comity.contracts.dwell import EPOCH, INTERVALS
 from comity.ledger.audit.report import AuditReport, Check
-from comity.ledger.calendar import SHORT, time_text
-from comity.ledger.plain_text import plain
+from comity.ledger.safe_text import plain
+from comity.ledger.time_format import SHORT, time_text
 from comity.ledger.tlog.proof_check import Verdict
 
 MAX_SHOWN_FAULTS = 1000

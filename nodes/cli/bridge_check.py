@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.places import KeyPlace, private_key
+from comity.ledger.keys.loader import KeyPlace, private_key
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.ledger_file import genesis_sha256_in_file
 from comity.ledger.tlog.proof_check import Verdict

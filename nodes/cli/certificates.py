@@ -13,7 +13,7 @@ from typing import NoReturn
 
 import click
 
-from comity.ledger.whole_files import PUBLIC_FILE_MODE
+from comity.ledger.atomic_files import PUBLIC_FILE_MODE
 from comity.nodes.cli.keys import write_together
 from comity.nodes.exit_status import EXIT_MISUSE
 

@@ -13,7 +13,7 @@ import click
 
 from comity.contracts.kernel.identifiers import parse_mrn
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.places import KeyPlace
+from comity.ledger.keys.loader import KeyPlace
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import progress_bar, read_policy, read_small_file, typed
 from comity.nodes.cli.participant import gateway_option, open_client, signer_options, stop

@@ -11,8 +11,8 @@ from typing import Any
 
 import click
 
-from comity.ledger.keys.places import KeyPlace
-from comity.ledger.whole_files import PRIVATE_FILE_MODE
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE
+from comity.ledger.keys.loader import KeyPlace
 from comity.nodes.cli._ledger import ledger_option
 from comity.nodes.cli.keys import KEY
 from comity.nodes.cli.offline import policy_option, read_policy, read_scanned, stop, typed

@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 import click
 
-from comity.ledger.calendar import SHORT, time_text
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
 from comity.ledger.errors import LedgerError, Misuse
-from comity.ledger.keys.places import KeyPlace
-from comity.ledger.whole_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
+from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.time_format import SHORT, time_text
 from comity.nodes.cli.envelope import printable
 from comity.nodes.cli.keys import private_key, read_pem, write_new
 from comity.nodes.cli.offline import read_policy, read_small_file

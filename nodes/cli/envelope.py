@@ -14,10 +14,10 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity.ledger import cbor
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
 from comity.ledger.errors import LedgerError, Misuse, Untrue
-from comity.ledger.keys.places import KeyPlace
+from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.statement import Statement, parse_statement
-from comity.ledger.whole_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
 from comity.nodes.cli._ledger import ledger_option
 from comity.nodes.cli.keys import KEY, private_key, read_pem, write_new, write_together
 from comity.nodes.cli.offline import read_policy, read_small_file

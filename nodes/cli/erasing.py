@@ -20,10 +20,10 @@ import click
 from comity.api.attachments.erasure import parse_erasure, sign_done, sign_refusal, sign_request
 from comity.api.attachments.off_ledger import MAX_REASON_CHARS
 from comity.ledger.algorithms import PrivateKey, PublicKey
-from comity.ledger.calendar import DAY, time_text
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.places import KeyPlace
+from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.statement import Statement, is_participant_id, verify_statement
+from comity.ledger.time_format import DAY, time_text
 from comity.nodes.cli.keys import private_key
 from comity.nodes.cli.participant import command_ledger, gateway_option, open_client, signer_options, stop
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE

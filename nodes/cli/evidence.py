@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity.ledger.keys.places import KeyPlace
+from comity.ledger.keys.loader import KeyPlace
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
 from comity.nodes.cli.participant import gateway_option, open_client, signer_options
@@ -125,8 +125,8 @@ def _shown(head: SignedHead) -> dict[str, Any]:
 
 
 def _entry_words(raw: bytes) -> str:
-    from comity.ledger.calendar import time_text
     from comity.ledger.errors import LedgerError
+    from comity.ledger.time_format import time_text
     from comity.ledger.tlog.entry import BlockRecord, Genesis, parse_entry
 
     try:
@@ -177,8 +177,8 @@ def make(files: tuple[Path, Path], policy_paths: tuple[Path, ...], archive: Path
     """
     from comity.ledger.audit.archive_tree import ArchiveTree
     from comity.ledger.errors import LedgerError, Misuse
+    from comity.ledger.evidence.builder import conflicting_heads
     from comity.ledger.evidence.bundle import SignedHead
-    from comity.ledger.evidence.making import conflicting_heads
 
     policies = [read_policy(path) for path in policy_paths]
     contents = [read_small_file(path) for path in files]
@@ -221,8 +221,8 @@ def _checkpoint_in(data: bytes) -> bytes:
 def join(files: tuple[Path, Path], policy_paths: tuple[Path, ...], out: Path) -> None:
     """Join both sides' bundles about one difference, to show how their last blocks differ."""
     from comity.ledger.errors import LedgerError
+    from comity.ledger.evidence.builder import joined
     from comity.ledger.evidence.bundle import decode_evidence
-    from comity.ledger.evidence.making import joined
 
     policies = [read_policy(path) for path in policy_paths]
     try:

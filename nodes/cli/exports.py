@@ -15,9 +15,9 @@ import click
 
 from comity.api.formats.registry import formats
 from comity.contracts.kernel.identifiers import parse_mrn, parse_ucr
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.places import KeyPlace
-from comity.ledger.whole_files import PRIVATE_FILE_MODE
+from comity.ledger.keys.loader import KeyPlace
 from comity.nodes.cli._code_tables import code_tables, tables_option
 from comity.nodes.cli.keys import read_pem, write_new
 from comity.nodes.cli.offline import genesis_option, led_on, progress_bar, read_policy, typed

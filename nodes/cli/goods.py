@@ -10,9 +10,9 @@ from typing import Any
 import click
 
 from comity.ledger import cbor
+from comity.ledger.atomic_files import PUBLIC_FILE_MODE
 from comity.ledger.errors import LedgerError, Untrue
 from comity.ledger.statement import parse_statement
-from comity.ledger.whole_files import PUBLIC_FILE_MODE
 from comity.nodes.cli.envelope import json_view, printable
 from comity.nodes.cli.keys import write_together
 from comity.nodes.cli.offline import read_small_file

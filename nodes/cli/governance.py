@@ -17,9 +17,9 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity.ledger.binding import is_bound_elsewhere
-from comity.ledger.calendar import SHORT, time_text
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.places import KeyPlace
+from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.time_format import SHORT, time_text
 from comity.nodes.cli._ledger import held_ledger, ledger_option
 from comity.nodes.cli._require_binding import require_binding
 from comity.nodes.cli.keys import KEY, private_key, read_public_key, write_new

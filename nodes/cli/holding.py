@@ -14,9 +14,9 @@ import click
 
 from comity.api.attachments.holds import parse_hold, sign_hold, sign_lift
 from comity.api.attachments.off_ledger import MAX_REASON_CHARS
-from comity.ledger.calendar import DAY, time_text
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.places import KeyPlace
+from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.time_format import DAY, time_text
 from comity.nodes.cli.erasing import is_signed
 from comity.nodes.cli.keys import private_key
 from comity.nodes.cli.participant import command_ledger, gateway_option, open_client, signer_options, stop

@@ -11,7 +11,7 @@ import click
 
 from comity.contracts.identify import KINDS, MAX_TEXT_CHARS, Identification, Kind, Reading, canonical, identify
 from comity.contracts.kernel.identifiers import IdentifierError
-from comity.ledger.by_hand.text import NotUnderstood, filled_lines, text_of
+from comity.ledger.parsing.text import NotUnderstood, filled_lines, text_of
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
 
 # Of what a text is not, so many kinds are explained, if more than so many characters were right; --kind explains any.

@@ -18,12 +18,12 @@ import click
 
 from comity.api.formats.importing import ImportOptions, format_names
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
-from comity.ledger.by_hand.json_text import json_of
-from comity.ledger.by_hand.text import NotUnderstood
-from comity.ledger.by_hand.toml_text import TomlText
-from comity.ledger.keys.places import KeyPlace
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
+from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.parsing.json_text import json_of
+from comity.ledger.parsing.text import NotUnderstood
+from comity.ledger.parsing.toml_text import TomlText
 from comity.ledger.statement import Statement
-from comity.ledger.whole_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
 from comity.nodes.cli import _import_run
 from comity.nodes.cli._code_tables import code_tables, tables_option
 from comity.nodes.cli._import_json import json_bytes

@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 import click
 
 from comity.api.inbound.figures import has_values
-from comity.ledger.keys.places import KeyPlace
+from comity.ledger.keys.loader import KeyPlace
 from comity.nodes.cli._code_tables import code_tables, tables_option
 from comity.nodes.cli._inbound_comparison import compare
 from comity.nodes.cli._inbound_recorder import Recorder, exit_status, read_groups, typed_number, typed_ucr

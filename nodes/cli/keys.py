@@ -20,15 +20,15 @@ from typing import Any, TypeVar
 import click
 
 from comity.ledger.algorithms import EDDSA, ES256, PrivateKey, PublicKey, name_of
-from comity.ledger.by_hand.text import pem_of
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE, write_new_file
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys import places
-from comity.ledger.keys.places import KeyPlace, key_place
+from comity.ledger.keys import loader
+from comity.ledger.keys.loader import KeyPlace, key_place
 from comity.ledger.keys.token import PinRefused, describe_token, make_token_key
 from comity.ledger.keys.token_uri import SCHEME, TokenUri
+from comity.ledger.parsing.text import pem_of
 from comity.ledger.tlog.checkpoint import log_verifier
 from comity.ledger.tlog.note import format_vkey, parse_vkey
-from comity.ledger.whole_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE, write_new_file
 from comity.nodes.cli.offline import read_small_file, stop
 from comity.nodes.cli.payload_files import is_cbor
 from comity.nodes.exit_status import EXIT_MISUSE, EXIT_UNAVAILABLE
@@ -89,7 +89,7 @@ def private_key(place: KeyPlace) -> PrivateKey:
     where nobody waits for the token.
     """
     try:
-        return read_pem(place, places.key_of_file) if isinstance(place, Path) else places.private_key(place)
+        return read_pem(place, loader.key_of_file) if isinstance(place, Path) else loader.private_key(place)
     except (LedgerError, PinRefused) as error:
         stop(str(error), EXIT_MISUSE)
 

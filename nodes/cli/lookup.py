@@ -16,9 +16,9 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity.contracts.catalogue import contract_of
-from comity.ledger.calendar import SHORT, time_text
-from comity.ledger.keys.places import KeyPlace
-from comity.ledger.whole_files import PRIVATE_FILE_MODE
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE
+from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.time_format import SHORT, time_text
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import DAY, stop
 from comity.nodes.cli.participant import gateway_option, open_client, signer_options

@@ -18,9 +18,10 @@ from typing import TYPE_CHECKING, Any, NoReturn
 import click
 
 from comity.api.runtime.proxies import is_loopback
-from comity.ledger.by_hand.text import NotUnderstood, text_of
+from comity.ledger.atomic_files import replace_file, write_new_file
 from comity.ledger.errors import LedgerError, Malformed, Untrue
-from comity.ledger.keys.places import KeyPlace
+from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.parsing.text import NotUnderstood, text_of
 from comity.ledger.tlog.membership import Change, Register, Role, Step, Verb, appointed, parse_step
 from comity.ledger.tlog.policy import format_policy, is_trust_file, parse_policy
 from comity.ledger.tlog.signed_changes import (
@@ -31,7 +32,6 @@ from comity.ledger.tlog.signed_changes import (
     verify_chain,
 )
 from comity.ledger.tlog.trust import TrustFile, TrustPolicy, parse_trust_file, signed_changes_of, trust_policy
-from comity.ledger.whole_files import replace_file, write_new_file
 from comity.nodes.cli._following import authority_of, present_trust
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import read_policy, read_small_file
@@ -461,7 +461,7 @@ def policy(
     With --majority, an authority that lies cannot make two histories final. But if an authority has only two
     validators, nothing becomes final while one of them is away.
     """
-    from comity.ledger.tlog.succession import succeeding_policies
+    from comity.ledger.tlog.policy_succession import succeeding_policies
     from comity.nodes.config import ConfigError
     from comity.nodes.membership.member_policy import policy_of_members
 

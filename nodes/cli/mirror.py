@@ -18,10 +18,10 @@ from typing import TYPE_CHECKING, NoReturn
 
 import click
 
+from comity.ledger.atomic_files import replace_file
 from comity.ledger.errors import LedgerError, Misuse, Untrue
-from comity.ledger.keys.places import KeyPlace
+from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.keys.token import KeyUnavailable
-from comity.ledger.whole_files import replace_file
 from comity.nodes.cli._following import followed, offered_trust
 from comity.nodes.cli.no_answer import is_no_answer, whom_to_believe
 from comity.nodes.cli.offline import genesis_option, led_on, policy_option, progress_bar, read_policy, renewal
@@ -276,7 +276,7 @@ class _Mirror:
     def _is_behind(self, note: bytes) -> bool:
         """Whether the gateway knows less than the archive; then what it knows has to be the archive's beginning."""
         from comity.ledger.archive.export import checkpoint_of
-        from comity.ledger.archive.proving import ArchiveFolder, root_of_archive
+        from comity.ledger.archive.proofs import ArchiveFolder, root_of_archive
         from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
 
         offered = verify_checkpoint(note, parse_policy(self._policy))
@@ -327,9 +327,9 @@ class _Mirror:
         from comity.api.client.http import ClientError
         from comity.ledger.audit.archive_tree import ArchiveTree, ServedTree
         from comity.ledger.errors import Malformed
+        from comity.ledger.evidence.builder import conflicting_heads
         from comity.ledger.evidence.bundle import SignedHead
         from comity.ledger.evidence.check import check_evidence
-        from comity.ledger.evidence.making import conflicting_heads
 
         mine, theirs = SignedHead(present), SignedHead(offered)
         size = theirs.checkpoint.size

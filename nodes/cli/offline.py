@@ -182,8 +182,8 @@ def led_on(policy: bytes, note: bytes, genesis_path: Path | None, changes: bytes
     Without a genesis record nothing is followed. `changes`: the signed ones, from anybody.
     """
     from comity.ledger.tlog.entry import Genesis
+    from comity.ledger.tlog.policy_succession import policy_that_takes
     from comity.ledger.tlog.signed_changes import split_chain
-    from comity.ledger.tlog.succession import policy_that_takes
 
     if genesis_path is None:
         return policy

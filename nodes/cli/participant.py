@@ -19,13 +19,13 @@ import click
 
 from comity.ledger import cbor
 from comity.ledger.algorithms import PrivateKey
-from comity.ledger.by_hand.codes import hash_digits
-from comity.ledger.calendar import DAY, time_text
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE as PRIVATE_FILE_MODE  # it stood here before
+from comity.ledger.atomic_files import PUBLIC_FILE_MODE
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.places import KeyPlace
+from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.parsing.codes import hash_digits
 from comity.ledger.statement import CTI_BYTES, Statement, parse_statement, parse_statement_sequence, sign_statement
-from comity.ledger.whole_files import PRIVATE_FILE_MODE as PRIVATE_FILE_MODE  # it stood here before
-from comity.ledger.whole_files import PUBLIC_FILE_MODE
+from comity.ledger.time_format import DAY, time_text
 from comity.nodes.cli._ledger import command_parameter, held_ledger, ledger_at, ledger_option, signing_ledger
 from comity.nodes.cli.keys import KEY, private_key, read_public_key, write_new, write_together
 from comity.nodes.cli.keys import keys as keys  # these four stood here before
@@ -528,7 +528,7 @@ def proof(
 
 def _prove_from_archive(archive: str, policy: bytes, statement_id: str) -> tuple[bytes, bytes]:
     from comity.api.client.static_archive import ArchiveSite, ArchiveUnreachable
-    from comity.ledger.archive.proving import ArchiveFolder, prove_statement
+    from comity.ledger.archive.proofs import ArchiveFolder, prove_statement
     from comity.ledger.tlog.policy import parse_policy
     from comity.ledger.tlog.proof import Proof, format_proof
 

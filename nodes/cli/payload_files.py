@@ -6,8 +6,8 @@ from pathlib import Path
 from typing import Any
 
 from comity.ledger import cbor
-from comity.ledger.by_hand.json_text import JsonText, json_of
 from comity.ledger.errors import LedgerError
+from comity.ledger.parsing.json_text import JsonText, json_of
 from comity.nodes.cli.offline import read_small_file, stop
 from comity.nodes.exit_status import EXIT_MISUSE
 

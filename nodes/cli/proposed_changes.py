@@ -12,8 +12,8 @@ from typing import Any
 
 from comity.ledger import cbor
 from comity.ledger.algorithms import EDDSA
-from comity.ledger.by_hand.text import NotUnderstood, pem_of, text_of
 from comity.ledger.errors import LedgerError
+from comity.ledger.parsing.text import NotUnderstood, pem_of, text_of
 from comity.nodes.cli.keys import read_public_key
 from comity.nodes.cli.offline import read_small_file, stop
 from comity.nodes.cli.payload_files import json_payload

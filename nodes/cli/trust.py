@@ -11,9 +11,9 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity.ledger.calendar import time_text
+from comity.ledger.atomic_files import replace_file, write_new_file
 from comity.ledger.errors import LedgerError, Malformed, Untrue
-from comity.ledger.whole_files import replace_file, write_new_file
+from comity.ledger.time_format import time_text
 from comity.nodes.cli.offline import read_small_file, stop
 from comity.nodes.commands import command
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
@@ -166,7 +166,7 @@ def _is_url(location: str) -> bool:
 def open_source(location: str) -> TrustSource:
     """Return the log of a gateway or an archive. Use it inside `reading`."""
     from comity.api.client.static_archive import log_at
-    from comity.ledger.archive.proving import ArchiveFolder
+    from comity.ledger.archive.proofs import ArchiveFolder
 
     if _is_url(location):
         return log_at(location)
@@ -179,7 +179,7 @@ def open_source(location: str) -> TrustSource:
 def reading(location: str) -> Iterator[None]:
     """End the command with the right exit status if a source is unavailable, or shows something invalid."""
     from comity.api.client.static_archive import ArchiveUnreachable
-    from comity.ledger.archive.proving import NoTrustFile
+    from comity.ledger.archive.proofs import NoTrustFile
 
     try:
         yield

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from comity.ledger.plain_text import plain
+from comity.ledger.safe_text import plain
 from comity.ledger.tlog.policy import Pin, is_trust_file
 from comity.nodes.cli.offline import (
     STATEMENT_SUFFIX,
@@ -75,7 +75,7 @@ def verify(
 
 def _is_prefix(location: str, tree: Checkpoint, pin: Pin) -> bool:
     """Compare a tree with a pinned one by the tiles of a source; end the command if the source lacks that tree."""
-    from comity.ledger.archive.proving import root_of_archive
+    from comity.ledger.archive.proofs import root_of_archive
     from comity.ledger.archive.trust import is_prefix
     from comity.ledger.tlog.checkpoint import parse_checkpoint
     from comity.ledger.tlog.note import parse_note

@@ -21,7 +21,7 @@ from comity.api.bridge.local_map import LocalMap, ReferencePoint
 from comity.api.bridge.report import Place
 from comity.api.bridge.synthetic import Vehicle
 from comity.ledger.algorithms import PrivateKey
-from comity.ledger.whole_files import PRIVATE_FILE_MODE, replace_file
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 from comity.nodes.demo.broker import mosquitto_program
 from comity.nodes.demo.delivery import NotNow
 from comity.nodes.demo.processes import NodeProcess, NodeProcesses, Port, comity_command, is_listening

@@ -14,7 +14,7 @@ from comity.api.client.grpc import DeviceClient
 from comity.api.client.http import AsyncClient, ClientError, Retry, TokenSigner
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import genesis_sha256_of
-from comity.ledger.keys.places import private_key
+from comity.ledger.keys.loader import private_key
 from comity.nodes.demo._national import NationalDeclarations
 from comity.nodes.demo.attachments import mirror_and_check
 from comity.nodes.demo.context import Run

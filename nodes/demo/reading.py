@@ -9,8 +9,8 @@ from datetime import date, datetime
 from pathlib import Path
 from typing import Any, TypeVar
 
-from comity.ledger.by_hand.text import NotUnderstood
-from comity.ledger.by_hand.toml_text import TomlText
+from comity.ledger.parsing.text import NotUnderstood
+from comity.ledger.parsing.toml_text import TomlText
 
 T = TypeVar("T")
 

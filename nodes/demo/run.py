@@ -22,7 +22,7 @@ from typing import Any, Final
 
 from rich.console import Console
 
-from comity.ledger.whole_files import PRIVATE_FOLDER_MODE
+from comity.ledger.atomic_files import PRIVATE_FOLDER_MODE
 from comity.nodes.demo._summary import next_steps, result_line
 from comity.nodes.demo.afterwards import run_offline
 from comity.nodes.demo.board import Board

@@ -27,7 +27,7 @@ from comity.api.runtime.proxies import httpx_mounts
 from comity.api.tokens import sign_token
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import genesis_sha256_of
-from comity.ledger.keys.places import private_key
+from comity.ledger.keys.loader import private_key
 from comity.nodes.demo.board import Board
 from comity.nodes.demo.pictures import copy_from
 from comity.nodes.demo.running import RunningNetwork

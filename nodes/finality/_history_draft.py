@@ -15,8 +15,8 @@ from comity.contracts.governance.authority_keys import read_authority_keys
 from comity.contracts.governance.key_decisions import key_topics, read_key_decisions
 from comity.contracts.governance.record import now_key
 from comity.ledger.chain.chain import Chain
+from comity.ledger.tlog.key_periods import Tenure, Tenures
 from comity.ledger.tlog.policy import Pin
-from comity.ledger.tlog.tenure import Tenure, Tenures
 from comity.ledger.tlog.trust.history import Decision, KeyHistory, log_key_subject, voter_changes, voters_subject
 from comity.nodes.membership.roster import Roster
 

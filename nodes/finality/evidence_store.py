@@ -24,9 +24,9 @@ import structlog
 
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Malformed, Misuse, Untrue
+from comity.ledger.evidence.builder import conflicting_heads, with_last_record
 from comity.ledger.evidence.bundle import SUFFIX, Evidence, SignedHead, decode_evidence
 from comity.ledger.evidence.check import EvidenceReport, check_evidence
-from comity.ledger.evidence.making import conflicting_heads, with_last_record
 from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.tlog.checkpoint import log_verifier
 from comity.ledger.tlog.entry import Genesis

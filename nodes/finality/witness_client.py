@@ -20,7 +20,7 @@ from comity.api.runtime.proxies import open_url
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import LedgerError, Malformed
 from comity.ledger.tlog.note import Note, NoteSignature, format_note
-from comity.ledger.tlog.witnessing import (
+from comity.ledger.tlog.witness_protocol import (
     MAX_ANSWER_BYTES,
     SIZE_CONTENT_TYPE,
     add_checkpoint_request,

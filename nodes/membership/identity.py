@@ -21,7 +21,7 @@ from pathlib import Path
 from comity.consensus import Membership
 from comity.contracts.governance.authority_keys import AuthorityKeys
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.places import KeyPlace, private_key
+from comity.ledger.keys.loader import KeyPlace, private_key
 from comity.ledger.keys.token import PinRefused, TokenSigner
 from comity.ledger.tlog.cosignature import GostCosigner, MlDsaCosigner, Sm2Cosigner, SubtreeCosigner
 from comity.ledger.tlog.entry import Genesis

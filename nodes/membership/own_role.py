@@ -21,7 +21,7 @@ from comity.ledger.tlog.checkpoint import log_verifier
 from comity.ledger.tlog.membership import Member, Register, Role
 from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.policy import Policy, parse_policy
-from comity.ledger.tlog.succession import policies_over
+from comity.ledger.tlog.policy_succession import policies_over
 from comity.nodes.config import PeerEntry, ValidatorConfig, parse_address
 from comity.nodes.membership.identity import Identity
 from comity.nodes.membership.keys_in_force import KeysInForce

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.ledger.algorithms import EDDSA, PrivateKey
-from comity.ledger.whole_files import replace_file
+from comity.ledger.atomic_files import replace_file
 from comity.nodes.config import ConfigError, load_gateway_config
 from comity.nodes.provisioning.node_folders import Files, toml_text, write_files
 

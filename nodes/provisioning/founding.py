@@ -21,7 +21,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from comity.ledger.errors import LedgerError, Untrue
-from comity.ledger.keys.places import private_key
+from comity.ledger.keys.loader import private_key
 from comity.ledger.tlog.membership import Member, Role
 from comity.nodes.config import Address, ConfigError
 from comity.nodes.provisioning.document_exchange import copier_id, with_copying

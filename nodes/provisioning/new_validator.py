@@ -21,7 +21,7 @@ from pathlib import Path
 
 from comity.api.runtime.proxies import is_loopback
 from comity.ledger.errors import LedgerError
-from comity.ledger.keys.places import private_key
+from comity.ledger.keys.loader import private_key
 from comity.ledger.tlog.entry import Genesis
 from comity.ledger.tlog.membership import Register, Step, ca_credential, newcomer
 from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSigner, format_vkey

@@ -18,9 +18,9 @@ from types import MappingProxyType
 from typing import TypeAlias
 
 from comity.ledger.algorithms import PrivateKey
-from comity.ledger.keys.places import file_of_key
+from comity.ledger.atomic_files import PUBLIC_FILE_MODE, sync, write_new_file
+from comity.ledger.keys.loader import file_of_key
 from comity.ledger.tlog.note import NoteSigner
-from comity.ledger.whole_files import PUBLIC_FILE_MODE, sync, write_new_file
 from comity.nodes.config import Address, ConfigError
 from comity.nodes.transport import certificates
 

@@ -32,8 +32,8 @@ from typing import Any
 from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.contracts.catalogue import CONTRACTS, newest_versions, usual_versions
 from comity.ledger.algorithms import EDDSA, PrivateKey
-from comity.ledger.by_hand.toml_text import TomlText
 from comity.ledger.errors import LedgerError
+from comity.ledger.parsing.toml_text import TomlText
 from comity.ledger.tlog.entry import Genesis, GenesisAuthority, GenesisValidator, GenesisWitness
 from comity.ledger.tlog.membership import Register, Role
 from comity.ledger.tlog.note import NoteSigner

@@ -24,7 +24,7 @@ from comity.contracts.execute import BlockExecution, genesis_state
 from comity.contracts.governance.authority_keys import read_authority_keys
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.archive.entries import read_entries
-from comity.ledger.archive.proving import ArchiveFolder
+from comity.ledger.archive.proofs import ArchiveFolder
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.layout import BLOCK_AT, HEAD, encode_head
 from comity.ledger.errors import Malformed, Misuse, Untrue
@@ -36,8 +36,8 @@ from comity.ledger.tlog.entry import BlockRecord, Genesis, parse_entry
 from comity.ledger.tlog.membership import Role
 from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.policy import Policy, parse_policy, verify_checkpoint
+from comity.ledger.tlog.policy_succession import policy_that_takes
 from comity.ledger.tlog.signed_changes import verify_chain
-from comity.ledger.tlog.succession import policy_that_takes
 from comity.nodes.config import ValidatorConfig
 from comity.nodes.data_files import Files, give_to_owner
 from comity.nodes.execution.log_index import LogIndex

@@ -14,8 +14,8 @@ from __future__ import annotations
 import collections
 from collections.abc import Sequence
 
-from comity.ledger.calendar import SHORT, time_text
 from comity.ledger.errors import LedgerError
+from comity.ledger.time_format import SHORT, time_text
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body
 from comity.ledger.tlog.cosignature import cosignature_timestamp_s, cosigner_verifier, verify_cosignature
 from comity.ledger.tlog.note import NoteSignature, NoteSigner

@@ -15,7 +15,7 @@ import time
 from pathlib import Path
 
 from comity.ledger.archive.export import export_archive
-from comity.ledger.audit.course import audit_archive
+from comity.ledger.audit.run import audit_archive
 from comity.ledger.statement import Statement, verify_statement
 from comity.ledger.store.leveldb import LevelDBStore
 from tests.ledger.toy import World

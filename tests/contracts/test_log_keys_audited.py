@@ -8,10 +8,10 @@ import pytest
 
 from comity.contracts.replay import ContractReplay
 from comity.ledger.archive.export import POLICY, archive_policy, export_archive
-from comity.ledger.audit.course import AuditReport, Check, audit_archive
+from comity.ledger.audit.run import AuditReport, Check, audit_archive
+from comity.ledger.tlog.key_periods import Tenure
 from comity.ledger.tlog.note import NoteSigner
 from comity.ledger.tlog.policy import parse_policy
-from comity.ledger.tlog.tenure import Tenure
 from tests.contracts.rotated import CN, KZ, OVERLAP_S, RotatedWorld
 
 

@@ -25,12 +25,12 @@ from comity.contracts.declaration.commitments import SALT_BYTES, Opening, encode
 from comity.contracts.documents.verifying import Context, verify_file
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container, parse_mrn, parse_ucr, parse_vehicle
 from comity.ledger import cbor
-from comity.ledger.by_hand.json_text import json_of
-from comity.ledger.by_hand.table import table_of
-from comity.ledger.by_hand.text import NotUnderstood
-from comity.ledger.by_hand.toml_text import TomlText
-from comity.ledger.by_hand.xml_text import utf8_of_xml
 from comity.ledger.errors import Malformed, UnknownDurableState, Untrue
+from comity.ledger.parsing.json_text import json_of
+from comity.ledger.parsing.table import table_of
+from comity.ledger.parsing.text import NotUnderstood
+from comity.ledger.parsing.toml_text import TomlText
+from comity.ledger.parsing.xml_text import utf8_of_xml
 from comity.ledger.statement import parse_statement_sequence
 from comity.ledger.tlog.entry import parse_entry
 from comity.ledger.tlog.note import format_note, parse_note

@@ -9,11 +9,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity.ledger.by_hand.codes import code_digits, hash_digits
-from comity.ledger.by_hand.json_text import JsonText, json_lines_of, json_of
-from comity.ledger.by_hand.table import table_of
-from comity.ledger.by_hand.text import NotUnderstood, filled_lines, text_of
-from comity.ledger.by_hand.toml_text import TomlText
+from comity.ledger.parsing.codes import code_digits, hash_digits
+from comity.ledger.parsing.json_text import JsonText, json_lines_of, json_of
+from comity.ledger.parsing.table import table_of
+from comity.ledger.parsing.text import NotUnderstood, filled_lines, text_of
+from comity.ledger.parsing.toml_text import TomlText
 
 LETTER = "Астык Агро\n\n塔城面粉厂\n"
 

@@ -19,10 +19,10 @@ from comity.ledger import cbor, merkle, statement
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.algorithms.eddsa import Signer
 from comity.ledger.archive import export as archive
-from comity.ledger.audit import saved as audit_saved
+from comity.ledger.audit import saved_audit as audit_saved
 from comity.ledger.evidence import bundle as evidence
+from comity.ledger.evidence.builder import conflicting_heads
 from comity.ledger.evidence.check import check_evidence
-from comity.ledger.evidence.making import conflicting_heads
 from comity.ledger.state import stateproof, status_proof
 from comity.ledger.state.statemap import StateMap
 from comity.ledger.store.interface import MemoryStore

@@ -12,7 +12,7 @@ from hashlib import sha256
 
 from comity.ledger import cbor
 from comity.ledger.algorithms import PrivateKey, PublicKey
-from comity.ledger.audit.course import StateReader
+from comity.ledger.audit.run import StateReader
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Untrue
 from comity.ledger.statement import Statement, sign_statement
@@ -20,9 +20,9 @@ from comity.ledger.store.interface import MemoryStore, Store
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signature, log_verifier
 from comity.ledger.tlog.cosignature import cosign, cosigner_verifier
 from comity.ledger.tlog.entry import Genesis, GenesisAuthority, GenesisValidator
+from comity.ledger.tlog.key_periods import Tenure
 from comity.ledger.tlog.note import Note, NoteSigner, format_note
 from comity.ledger.tlog.policy import Group, Log, Policy, Witness, format_policy
-from comity.ledger.tlog.tenure import Tenure
 
 ORIGIN = "log.example/corridor"
 START_MS = 1_795_000_000_000

@@ -13,7 +13,7 @@ from comity.contracts.kernel.parameters import BINDABLE_ROLES, check_parameter
 from comity.contracts.replay import ContractReplay
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.archive.export import export_archive
-from comity.ledger.audit.course import audit_archive
+from comity.ledger.audit.run import audit_archive
 from comity.ledger.binding import MARKER, genesis_sha256_of
 from comity.ledger.errors import Misuse
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body

@@ -16,7 +16,7 @@ from comity.api.problems import of_rejection
 from comity.contracts.replay import ContractReplay
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.archive.export import export_archive
-from comity.ledger.audit.course import audit_archive
+from comity.ledger.audit.run import audit_archive
 from comity.ledger.statement import sign_statement
 from comity.ledger.tlog.entry import Genesis
 from comity.nodes.cli import comity

@@ -12,7 +12,7 @@ from typing import Any
 
 from comity.contracts.escort.record import decode_movement
 from comity.contracts.replay import ContractReplay
-from comity.ledger.audit.course import audit_archive
+from comity.ledger.audit.run import audit_archive
 from comity.nodes.execution.executor import Rejected
 from comity.nodes.provisioning.rehearsal_network import policy_text
 from tests.api import tales

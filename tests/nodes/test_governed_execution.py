@@ -21,7 +21,7 @@ from comity.contracts.releases import missing_ahead
 from comity.contracts.replay import ContractReplay
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.archive.export import export_archive
-from comity.ledger.audit.course import audit_archive
+from comity.ledger.audit.run import audit_archive
 from comity.ledger.statement import Statement, sign_statement
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body
 from comity.ledger.tlog.note import Note, format_note

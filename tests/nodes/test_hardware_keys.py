@@ -12,7 +12,7 @@ import pytest
 
 from comity.contracts.documents.crossing_pass import verify_pass
 from comity.ledger.algorithms import EDDSA
-from comity.ledger.keys.places import private_key
+from comity.ledger.keys.loader import private_key
 from comity.ledger.keys.token_uri import MODULE_VARIABLE
 from comity.ledger.tlog.note import NoteSigner
 from comity.nodes.config import ConfigError, load_validator_config

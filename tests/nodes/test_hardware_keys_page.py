@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from comity.ledger.keys.places import private_key
+from comity.ledger.keys.loader import private_key
 from comity.ledger.statement import parse_statement
 from comity.nodes.config import load_validator_config
 from comity.nodes.membership.identity import load_identity

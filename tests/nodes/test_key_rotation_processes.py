@@ -21,7 +21,7 @@ from comity.api.proto import validator_pb2
 from comity.contracts.replay import ContractReplay
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.archive.export import export_archive
-from comity.ledger.audit.course import AuditReport, Check, audit_archive
+from comity.ledger.audit.run import AuditReport, Check, audit_archive
 from comity.ledger.chain.chain import Chain
 from comity.ledger.statement import Statement, sign_statement
 from comity.ledger.tlog.entry import Genesis

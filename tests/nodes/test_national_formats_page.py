@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from comity.ledger.keys.places import key_place
+from comity.ledger.keys.loader import key_place
 from comity.nodes.cli import comity
 from comity.nodes.cli.participant import connect
 from tests.api.formats.support import EXAMPLE_UCR, GOODS_CSV, NUMBER, ROOT, many_items, wheat

@@ -23,7 +23,7 @@ from comity.contracts.declaration.goods_list import fold
 from comity.contracts.kernel.working import Working
 from comity.contracts.replay import ContractReplay
 from comity.ledger.algorithms import EDDSA, PrivateKey
-from comity.ledger.audit.course import audit_archive
+from comity.ledger.audit.run import audit_archive
 from comity.ledger.statement import sign_statement
 from comity.nodes.cli import comity
 from comity.nodes.provisioning.rehearsal_network import Network, policy_text

@@ -19,8 +19,8 @@ from comity.api.formats.xml import Element
 from comity.contracts.declaration.v3.payloads import MAX_DESCRIPTION_CHARS, MAX_NATIONAL_FIELDS
 from comity.contracts.identify import as_written
 from comity.contracts.kernel.identifiers import IdentifierError, parse_cn_number
-from comity.ledger.by_hand.codes import code_digits, plainly
-from comity.ledger.by_hand.text import NotUnderstood
+from comity.ledger.parsing.codes import code_digits, plainly
+from comity.ledger.parsing.text import NotUnderstood
 
 _KILOGRAMS = {"KGM": Decimal(1), "TNE": Decimal(1000), "DTN": Decimal(100), "GRM": Decimal("0.001")}
 _CERTIFICATES = {

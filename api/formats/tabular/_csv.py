@@ -14,8 +14,8 @@ from comity.api.formats.report import Report
 from comity.api.formats.tabular._grid import Kind, Sheet
 from comity.api.formats.tabular._headings import MAX_ROWS_TO_HEADING, heading_score
 from comity.api.formats.tabular._mapping import ColumnMapping
-from comity.ledger.by_hand.table import SEPARATORS
-from comity.ledger.by_hand.text import CODE_PAGES, NotUnderstood, text_of, utf_of
+from comity.ledger.parsing.table import SEPARATORS
+from comity.ledger.parsing.text import CODE_PAGES, NotUnderstood, text_of, utf_of
 
 MAX_ROWS = 100_000
 MAX_FIELDS = 1_000_000  # empty ones included

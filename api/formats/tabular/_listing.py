@@ -18,7 +18,7 @@ from comity.api.formats.tabular._mapping import SUMMED, ColumnMapping, lookup_ke
 from comity.api.formats.tabular._numbers import decimal_mark, read_code, read_number, require_value
 from comity.api.formats.tabular._rows import Role, Row, sort_rows
 from comity.api.formats.tabular._totals import ColumnSum
-from comity.ledger.by_hand.text import NotUnderstood
+from comity.ledger.parsing.text import NotUnderstood
 
 # The field of `model.Item` that each column goes into. `Declaration` has the same names for the sums.
 FIELDS = {

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, fields
 from typing import Any
 
 from comity.api.formats.errors import FormatError
-from comity.ledger.by_hand.text import CODE_PAGES
+from comity.ledger.parsing.text import CODE_PAGES
 
 # What a column can hold. The first five are added up, and are checked against total rows.
 SUMMED = ("quantity", "net_mass", "gross_mass", "packages", "value")

@@ -8,8 +8,8 @@ from collections.abc import Iterable
 from decimal import Decimal
 
 from comity.api.formats.tabular._grid import Cell, Kind
-from comity.ledger.by_hand.codes import code_digits, plainly
-from comity.ledger.by_hand.text import NotUnderstood
+from comity.ledger.parsing.codes import code_digits, plainly
+from comity.ledger.parsing.text import NotUnderstood
 
 MAX_WHOLE_DIGITS = 15
 # Thirteen digits are China's ten and its CIQ code.

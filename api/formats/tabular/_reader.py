@@ -19,8 +19,8 @@ from comity.api.formats.tabular._mapping import COLUMNS, SUMMED, ColumnMapping, 
 from comity.api.formats.tabular._numbers import CODE_LENGTHS
 from comity.api.formats.tabular._rows import Role, sort_rows
 from comity.api.formats.tabular._vocabulary import multiplier_in
-from comity.ledger.by_hand.codes import code_digits
-from comity.ledger.by_hand.text import NotUnderstood
+from comity.ledger.parsing.codes import code_digits
+from comity.ledger.parsing.text import NotUnderstood
 
 _ZIP = b"PK\x03\x04"
 _OPEN_DOCUMENT = b"opendocument.spreadsheet"

@@ -31,7 +31,7 @@ from comity.ledger.tlog.checkpoint import parse_checkpoint
 from comity.ledger.tlog.entry import MAX_BLOCK_STATEMENTS, Genesis
 from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.policy import parse_policy
-from comity.ledger.tlog.succession import continuing
+from comity.ledger.tlog.policy_succession import continuing
 from comity.ledger.tlog.trust import parse_trust_file
 
 _STATEMENT_START = b"\xd2"

@@ -48,9 +48,9 @@ from comity.contracts.catalogue import read_record
 from comity.contracts.declaration.goods_list import parse_goods_list
 from comity.contracts.declaration.record import Declaration, declaration_key, number_key
 from comity.contracts.declaration.views import declaration_view
-from comity.ledger.by_hand.text import NotUnderstood
-from comity.ledger.by_hand.toml_text import TomlText
 from comity.ledger.cbor import decode
+from comity.ledger.parsing.text import NotUnderstood
+from comity.ledger.parsing.toml_text import TomlText
 
 # A declaration of 999 items has tens of thousands of elements; parsing holds a core for as long as it takes.
 IMPORT_MAX_BYTES = MAX_FILE_BYTES

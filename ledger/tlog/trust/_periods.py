@@ -12,8 +12,8 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from functools import lru_cache
 
-from comity.ledger.calendar import time_text
 from comity.ledger.errors import Malformed, Untrue
+from comity.ledger.time_format import time_text
 from comity.ledger.tlog._policy import Log, Pin, Policy, QuorumResult, Witness, format_policy
 from comity.ledger.tlog.agreed_cosigners import parse_agreed, with_agreed
 from comity.ledger.tlog.checkpoint import Checkpoint, log_verifier, parse_checkpoint

@@ -10,8 +10,8 @@ import pytest
 from comity.contracts.documents.crossing_pass import PassedDeclaration, parse_pass
 from comity.contracts.documents.pass_code import CODE_START, MAX_CODE_CHARS, WrongKeyboard, code_of, pass_of
 from comity.contracts.documents.verifying import Context, kind_of, verify_file
-from comity.ledger.by_hand.codes import RUSSIAN_KEYS
 from comity.ledger.errors import Malformed
+from comity.ledger.parsing.codes import RUSSIAN_KEYS
 from tests.contracts import corridor as c
 from tests.contracts.proving import AT_S, POLICY, signed, started
 

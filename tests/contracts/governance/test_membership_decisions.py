@@ -12,7 +12,7 @@ from comity.contracts.kernel.working import UnreadableRecord
 from comity.contracts.replay import ContractReplay
 from comity.ledger import cbor
 from comity.ledger.archive.export import export_archive
-from comity.ledger.audit.course import AuditReport, audit_archive
+from comity.ledger.audit.run import AuditReport, audit_archive
 from comity.ledger.tlog.membership import Change, Register, newcomer
 from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_vkey
 from comity.ledger.tlog.signed_changes import sign_change

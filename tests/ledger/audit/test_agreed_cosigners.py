@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from comity.ledger.archive.export import archive_policy, export_archive
-from comity.ledger.audit.course import audit_archive
 from comity.ledger.audit.replay import StateReader
+from comity.ledger.audit.run import audit_archive
 from comity.ledger.tlog.agreed_cosigners import Agreed, parse_agreed, with_agreed
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.cosignature import MlDsaCosigner

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.ledger.archive.export import MEMBERSHIP, export_archive
-from comity.ledger.audit.course import AuditReport, Check, audit_archive
+from comity.ledger.audit.run import AuditReport, Check, audit_archive
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.cosignature import cosign, cosigner_verifier
 from comity.ledger.tlog.membership import Register, Step, Verb, newcomer

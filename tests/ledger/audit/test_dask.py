@@ -16,11 +16,11 @@ import pytest
 
 from comity.ledger.archive.export import export_archive
 from comity.ledger.audit import dask as audit_dask
-from comity.ledger.audit import kept_states
+from comity.ledger.audit import saved_states as kept_states
 from comity.ledger.audit.chunks import KnownKeys, Task, process, with_contents
-from comity.ledger.audit.course import AuditReport, audit_archive
 from comity.ledger.audit.dask import Cluster, ClusterUnavailable, check_workers, on_cluster, process_remotely, program
-from comity.ledger.audit.kept_states import KeptStates
+from comity.ledger.audit.run import AuditReport, audit_archive
+from comity.ledger.audit.saved_states import KeptStates
 from comity.ledger.audit.segments import Segment
 from tests.ledger.archives import edit, flip
 from tests.ledger.toy import World

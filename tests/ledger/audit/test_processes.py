@@ -6,8 +6,8 @@ import multiprocessing
 from pathlib import Path
 
 from comity.ledger.archive.export import export_archive
-from comity.ledger.audit.course import audit_archive
 from comity.ledger.audit.processes import MAX_PENDING_BUNDLES_PER_JOB
+from comity.ledger.audit.run import audit_archive
 from comity.ledger.merkle import TILE_WIDTH
 from tests.ledger.toy import World
 

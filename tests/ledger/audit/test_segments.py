@@ -17,16 +17,16 @@ import pytest
 from comity.ledger import cbor
 from comity.ledger.archive.export import export_archive
 from comity.ledger.audit import chunks as audit_chunks
-from comity.ledger.audit import course as audit_course
-from comity.ledger.audit import kept_states
+from comity.ledger.audit import run as audit_course
+from comity.ledger.audit import saved_states as kept_states
 from comity.ledger.audit import segments as audit_segments
 from comity.ledger.audit.chunks import Chunk
-from comity.ledger.audit.course import AuditReport, audit_archive
-from comity.ledger.audit.kept_states import Header, KeptStates
+from comity.ledger.audit.merge import NotTogether, Together
 from comity.ledger.audit.replay import UniqueCheck
 from comity.ledger.audit.report import FaultList
+from comity.ledger.audit.run import AuditReport, audit_archive
+from comity.ledger.audit.saved_states import Header, KeptStates
 from comity.ledger.audit.segments import Executed
-from comity.ledger.audit.side_by_side import NotTogether, Together
 from comity.ledger.audit.tree import TreeCheck
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Malformed, Misuse

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from comity.ledger.evidence.builder import conflicting_heads, with_last_record
 from comity.ledger.evidence.bundle import Claim, Evidence, ShownEntry, SignedHead
-from comity.ledger.evidence.making import conflicting_heads, with_last_record
 from comity.ledger.merkle import consistency_proof, inclusion_proof, leaf_hash
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.checkpoint import Checkpoint
@@ -22,7 +22,7 @@ def grown(blocks: int = 6, seed: str = "toy") -> World:
 
 
 class Forged:
-    """The tree of any list of entries, as `ledger.evidence.making.Tree`."""
+    """The tree of any list of entries, as `ledger.evidence.builder.Tree`."""
 
     def __init__(self, entries: Sequence[bytes]) -> None:
         self.entries = list(entries)

@@ -10,6 +10,7 @@ from hypothesis import strategies as st
 
 from comity.ledger import cbor
 from comity.ledger.errors import Malformed, Misuse
+from comity.ledger.evidence.builder import conflicting_heads
 from comity.ledger.evidence.bundle import (
     MAX_EVIDENCE_BYTES,
     Claim,
@@ -19,7 +20,6 @@ from comity.ledger.evidence.bundle import (
     decode_evidence,
     is_evidence,
 )
-from comity.ledger.evidence.making import conflicting_heads
 from comity.ledger.merkle import EMPTY_ROOT
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.note import MAX_NOTE_BYTES

@@ -9,9 +9,9 @@ import pytest
 
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import Misuse
+from comity.ledger.evidence.builder import conflicting_heads, joined, with_last_record
 from comity.ledger.evidence.bundle import Claim, Evidence, ShownEntry, SignedHead
 from comity.ledger.evidence.check import CHECKS, NOT_CHECKED, EvidenceReport, check_evidence
-from comity.ledger.evidence.making import conflicting_heads, joined, with_last_record
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signature
 from comity.ledger.tlog.cosignature import cosign
 from comity.ledger.tlog.note import Note, format_note, parse_note

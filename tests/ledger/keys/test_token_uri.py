@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.ledger.errors import Malformed
-from comity.ledger.keys.places import key_place
+from comity.ledger.keys.loader import key_place
 from comity.ledger.keys.token_uri import MODULE_VARIABLE, PIN_VARIABLE, TokenUri, parse_token_uri
 
 

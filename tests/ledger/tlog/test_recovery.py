@@ -7,8 +7,8 @@ import pytest
 from comity.ledger.errors import Untrue
 from comity.ledger.tlog.membership import Register, Role, Step, Verb, appointed, parse_change
 from comity.ledger.tlog.policy import parse_policy
+from comity.ledger.tlog.policy_succession import succeeding_policies
 from comity.ledger.tlog.signed_changes import sign_change, split_change, verify_chain, verify_change
-from comity.ledger.tlog.succession import succeeding_policies
 from comity.nodes.membership.member_policy import policy_of_members
 from tests.ledger.tlog.test_membership import Two, refused
 

@@ -17,9 +17,9 @@ from comity.ledger.tlog.cosignature import MlDsaCosigner
 from comity.ledger.tlog.membership import Role, Step, Verb, appointed
 from comity.ledger.tlog.note import NoteSigner, format_note, format_vkey, parse_note
 from comity.ledger.tlog.policy import parse_policy, policy_digest, verify_checkpoint
+from comity.ledger.tlog.policy_succession import continuing
 from comity.ledger.tlog.proof_check import Verdict
 from comity.ledger.tlog.signed_changes import signer_key
-from comity.ledger.tlog.succession import continuing
 from comity.ledger.tlog.trust import TrustFile, TrustPolicy, parse_trust_file
 from comity.nodes.membership.member_policy import policy_of_members
 from tests.ledger import corridor

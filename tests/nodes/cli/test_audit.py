@@ -102,7 +102,7 @@ def test_who_did_not_sign_is_no_fault_where_the_policy_holds_without(tmp_path: P
 def test_segments_side_by_side_print_what_one_go_prints(
     tmp_path: Path, world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("comity.ledger.audit.kept_states.MIN_SEGMENT_ENTRIES", 50)
+    monkeypatch.setattr("comity.ledger.audit.saved_states.MIN_SEGMENT_ENTRIES", 50)
     exported(world, tmp_path)
     states, page, said = tmp_path / "states", tmp_path / "audit.html", []
     for options in ((), ("--json",), ("--html", page), ("--save", tmp_path / "saved")):
@@ -139,9 +139,9 @@ def test_states_that_have_no_room_are_told_beside_the_report(
     def full(path: Path, *_: object) -> None:
         raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC), str(path))
 
-    monkeypatch.setattr("comity.ledger.audit.kept_states.MIN_SEGMENT_ENTRIES", 50)
+    monkeypatch.setattr("comity.ledger.audit.saved_states.MIN_SEGMENT_ENTRIES", 50)
     exported(world, tmp_path)
-    monkeypatch.setattr("comity.ledger.audit.kept_states.replace_file", full)
+    monkeypatch.setattr("comity.ledger.audit.saved_states.replace_file", full)
     result = run(tmp_path, world, "--states", tmp_path / "states")
     assert "archive: holds" in result.output
     assert "No space left on device: no states are kept" in result.output
@@ -338,7 +338,7 @@ def test_a_report_that_has_no_place_is_said_before_the_hours_of_the_audit_and_no
 ) -> None:
     exported(world, tmp_path)
     monkeypatch.setattr(
-        "comity.ledger.audit.course.audit_archive", lambda *_, **__: pytest.fail("it was audited all the same")
+        "comity.ledger.audit.run.audit_archive", lambda *_, **__: pytest.fail("it was audited all the same")
     )
     for option in ("--html", "--save"):
         result = run(tmp_path, world, option, tmp_path / "nowhere/file")
@@ -355,7 +355,7 @@ def test_what_was_found_is_told_though_the_disk_has_no_room_for_the_files_of_it(
 
     exported(world, tmp_path)
     (tmp_path / "policy.txt").write_bytes(world.policy())
-    monkeypatch.setattr("comity.ledger.audit.course.write_saved", full)
+    monkeypatch.setattr("comity.ledger.audit.run.write_saved", full)
     monkeypatch.setattr(Path, "write_bytes", full)
     result = run(tmp_path, world, option, tmp_path / "file")
     assert "archive: holds" in result.output

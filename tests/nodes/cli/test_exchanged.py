@@ -10,7 +10,7 @@ import pytest
 from comity.ledger.archive.export import MEMBERSHIP, POLICY, export_archive
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
-from comity.ledger.tlog.succession import succeeding_policies
+from comity.ledger.tlog.policy_succession import succeeding_policies
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
 from tests.ledger.exchanged import Exchanged
 from tests.ledger.toy import ORIGIN, Replay

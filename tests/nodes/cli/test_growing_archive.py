@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from comity.ledger.archive import entries, proving
+from comity.ledger.archive import entries, proofs
 from comity.ledger.archive.export import export_archive
 from comity.ledger.merkle import leaf_hash
 from comity.nodes.exit_status import EXIT_HOLDS, EXIT_UNAVAILABLE
@@ -42,8 +42,8 @@ def growing_before(read: Callable[..., Any], world: World, archive: Path) -> Cal
 def test_a_proof_is_made_from_the_archive_as_it_is_then(
     world: World, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    tile = growing_before(proving.ArchiveFolder.tile, world, tmp_path / "archive")
-    monkeypatch.setattr(proving.ArchiveFolder, "tile", tile)
+    tile = growing_before(proofs.ArchiveFolder.tile, world, tmp_path / "archive")
+    monkeypatch.setattr(proofs.ArchiveFolder, "tile", tile)
     statement, policy = leaf_hash(world.chain.entry(6)).hex(), ("--policy", tmp_path / "a.policy")
     made = run("proof", statement, "--archive", tmp_path / "archive", *policy, "--out", tmp_path / "a.tlog-proof")
     assert made.exit_code == EXIT_HOLDS, made.output

@@ -17,7 +17,7 @@ import pytest
 from comity.api.problems import type_of
 from comity.contracts.replay import ContractReplay
 from comity.ledger.archive.export import export_archive
-from comity.ledger.audit.course import Check, audit_archive
+from comity.ledger.audit.run import Check, audit_archive
 from comity.ledger.evidence.bundle import decode_evidence
 from comity.ledger.merkle import leaf_hash
 from comity.ledger.tlog.checkpoint import Checkpoint

@@ -12,7 +12,7 @@ import segno
 from click.testing import CliRunner, Result
 
 from comity.contracts.documents.pass_code import code_of
-from comity.ledger.by_hand.codes import RUSSIAN_KEYS
+from comity.ledger.parsing.codes import RUSSIAN_KEYS
 from comity.nodes.cli import comity
 from comity.nodes.cli.crossing_pass import QR_SCALE
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE

@@ -17,9 +17,9 @@ from comity.api.attachments.sealing import envelope_key_of
 from comity.api.certificates.check_summary import not_checked
 from comity.contracts.documents.certificate_check import check_certificate
 from comity.ledger.errors import Untrue
+from comity.ledger.evidence.builder import conflicting_heads
 from comity.ledger.evidence.bundle import SignedHead
 from comity.ledger.evidence.check import check_evidence
-from comity.ledger.evidence.making import conflicting_heads
 from comity.ledger.tlog.trust import TrustFile
 from comity.nodes.cli import comity
 from comity.nodes.cli._following import followed

@@ -23,9 +23,9 @@ from comity.ledger.tlog.note import (
     parse_note,
 )
 from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
+from comity.ledger.tlog.policy_succession import policies_over
 from comity.ledger.tlog.signed_changes import verify_chain
-from comity.ledger.tlog.succession import policies_over
-from comity.ledger.tlog.witnessing import add_checkpoint_request, parse_witness_lines, parse_witness_size
+from comity.ledger.tlog.witness_protocol import add_checkpoint_request, parse_witness_lines, parse_witness_size
 from comity.nodes.finality.extra_cosignatures import MAX_DRAFTS, MIN_ANSWER_S, Draft, Further
 from comity.nodes.finality.witness_client import FIRST_BACKOFF_S, MAX_BACKOFF_S, Answer, Feed, NoAnswer
 from tests.ledger.exchanged import Exchanged

@@ -9,9 +9,9 @@ from typing import Any
 
 from comity.contracts.governance.authority_keys import AuthorityKeys
 from comity.ledger.store.interface import MemoryStore
+from comity.ledger.tlog.key_periods import Tenure
 from comity.ledger.tlog.membership import Change, Step, Verb, ca_credential, newcomer
 from comity.ledger.tlog.note import COSIGNATURE_V1, VerifierKey, format_vkey
-from comity.ledger.tlog.tenure import Tenure
 from comity.nodes.clock import SystemClock
 from comity.nodes.membership.changes import MAX_WAITING, Changes, State
 from comity.nodes.membership.own_role import Participation

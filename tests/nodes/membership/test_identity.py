@@ -8,9 +8,9 @@ import pytest
 
 from comity.contracts.governance.authority_keys import AuthorityKeys
 from comity.ledger.store.interface import MemoryStore
+from comity.ledger.tlog.key_periods import Tenure
 from comity.ledger.tlog.membership import Role, parse_step
 from comity.ledger.tlog.note import NoteSigner
-from comity.ledger.tlog.tenure import Tenure
 from comity.ledger.tlog.trust import TrustFile
 from comity.nodes.config import ConfigError, load_validator_config
 from comity.nodes.membership.identity import check_against_own_data, load_identity

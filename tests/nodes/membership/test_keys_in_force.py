@@ -13,9 +13,9 @@ import pytest
 from comity.contracts.governance.authority_keys import AuthorityKeys, Waiting
 from comity.ledger.tlog.checkpoint import Checkpoint, log_signature
 from comity.ledger.tlog.cosignature import cosign
+from comity.ledger.tlog.key_periods import Tenure
 from comity.ledger.tlog.note import NoteSignature, NoteSigner, parse_note
 from comity.ledger.tlog.policy import Log, Policy
-from comity.ledger.tlog.tenure import Tenure
 from comity.nodes.config import AuthorityEntry, ValidatorConfig
 from comity.nodes.finality.cosigning import Cosigner, Finality
 from comity.nodes.membership.identity import Identity

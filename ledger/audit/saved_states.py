@@ -1,7 +1,7 @@
 """Keeps states of a log at some of its blocks, so that the parts between them can be audited in parallel.
 
     states           which entries are covered, and the whole state after the last of them
-    <entry>.state    what the blocks from this entry on need to be executed (`ledger.audit.state_part`)
+    <entry>.state    what the blocks from this entry on need to be executed (`ledger.audit.partial_state`)
 
 Nothing in this folder is trusted. Before anything is executed on a state, its root is compared with the root that the
 log records at that place. So anybody may supply the folder; a wrong one only costs time.
@@ -23,18 +23,18 @@ from itertools import pairwise
 from pathlib import Path
 
 from comity.ledger import cbor
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, replace_file
 from comity.ledger.audit.chunks import Task
 from comity.ledger.audit.hashed_file import HashedFile, new_file
-from comity.ledger.audit.saved import RECORDS_AT_ONCE
+from comity.ledger.audit.merge import NotTogether
+from comity.ledger.audit.partial_state import RecordingState
+from comity.ledger.audit.saved_audit import RECORDS_AT_ONCE
 from comity.ledger.audit.segments import NO_STATE, Segment, first_bundle, pack_part
-from comity.ledger.audit.side_by_side import NotTogether
 from comity.ledger.audit.state import AuditState
-from comity.ledger.audit.state_part import RecordingState
 from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, leaf_hash
 from comity.ledger.tlog.entry import Genesis
 from comity.ledger.tlog.tiles import tile_width
-from comity.ledger.whole_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE, replace_file
 
 MAGIC = b"comity states 1\n"
 STATES = "states"

@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from comity.ledger.archive.export import export_archive
-from comity.ledger.audit import course
-from comity.ledger.audit.course import AuditReport, Check, Save, audit_archive
-from comity.ledger.audit.saved import MAGIC, NUMBER_BYTES, NUMBERS, Header, SavedAudit
+from comity.ledger.audit import run
+from comity.ledger.audit.run import AuditReport, Check, Save, audit_archive
+from comity.ledger.audit.saved_audit import MAGIC, NUMBER_BYTES, NUMBERS, Header, SavedAudit
 from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.statement import parse_statement
 from comity.ledger.store.interface import StoreUnavailable
@@ -303,13 +303,13 @@ def test_what_an_export_that_is_under_way_has_left_for_a_moment_is_no_fault(tmp_
 def test_an_archive_whose_checkpoint_never_rests_is_not_judged(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     world = world_of(4)
     archive = exported(world, tmp_path / "a")
-    read = course.read_edge
+    read = run.read_edge
 
     def grow(directory: str, size: int) -> dict[str, bytes | str]:
         world.grow(1)
         exported(world, archive)
         return read(directory, size)
 
-    monkeypatch.setattr(course, "read_edge", grow)
+    monkeypatch.setattr(run, "read_edge", grow)
     with pytest.raises(StoreUnavailable, match="when it is at rest"):
         audit(archive, world)

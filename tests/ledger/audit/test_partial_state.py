@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from comity.ledger.audit.state_part import HASH, NOTHING, OTHER_RECORD, PAGE, NotInPart, PartialState, RecordingState
+from comity.ledger.audit.partial_state import HASH, NOTHING, OTHER_RECORD, PAGE, NotInPart, PartialState, RecordingState
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.state.stateproof import leaf_hash
 

@@ -11,8 +11,8 @@ from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.tlog.membership import Register, Role
 from comity.ledger.tlog.note import NoteSigner
 from comity.ledger.tlog.policy import Group, Witness, format_policy, parse_policy, verify_checkpoint
+from comity.ledger.tlog.policy_succession import policy_that_takes, succeeding_policies
 from comity.ledger.tlog.signed_changes import sign_change, split_change
-from comity.ledger.tlog.succession import policy_that_takes, succeeding_policies
 from comity.nodes.membership.member_policy import policy_of_members
 from tests.ledger.exchanged import NEW, OLD, Exchanged
 

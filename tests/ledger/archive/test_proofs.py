@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from comity.ledger.archive.export import archive_paths, export_archive
-from comity.ledger.archive.proving import ArchiveFolder, prove_statement, root_of_archive
+from comity.ledger.archive.proofs import ArchiveFolder, prove_statement, root_of_archive
 from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.merkle import leaf_hash
 from comity.ledger.tlog.policy import parse_policy

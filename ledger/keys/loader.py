@@ -13,9 +13,9 @@ from typing import TYPE_CHECKING
 
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.algorithms.pkcs8 import MAX_PEM_BYTES
-from comity.ledger.by_hand.text import pem_of
 from comity.ledger.errors import Malformed
 from comity.ledger.keys.token_uri import SCHEME, TokenUri, parse_token_uri
+from comity.ledger.parsing.text import pem_of
 
 if TYPE_CHECKING:
     from comity.ledger.tlog.note import NoteSigner

@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from comity.ledger import whole_files
-from comity.ledger.whole_files import replace_file, write_new_file
+from comity.ledger import atomic_files
+from comity.ledger.atomic_files import replace_file, write_new_file
 
 
 def test_a_full_disk_leaves_nothing_and_the_error_names_the_file(
@@ -25,7 +25,7 @@ def test_a_full_disk_leaves_nothing_and_the_error_names_the_file(
 
     (tmp_path / "old").write_bytes(b"as it was")
     with monkeypatch.context() as context:
-        context.setattr(whole_files.os, "fdopen", full)
+        context.setattr(atomic_files.os, "fdopen", full)
         for write, name in ((write_new_file, "a.key"), (replace_file, "old")):
             with pytest.raises(OSError, match=name) as error:
                 write(tmp_path / name, b"a key")
@@ -44,7 +44,7 @@ def test_what_is_there_is_never_overwritten_also_without_links(
         def no_links(*_: object) -> None:
             raise OSError(errno.EPERM, "Operation not permitted")
 
-        monkeypatch.setattr(whole_files.os, "link", no_links)
+        monkeypatch.setattr(atomic_files.os, "link", no_links)
     write_new_file(tmp_path / "a", b"one")
     (tmp_path / "nowhere").symlink_to(tmp_path / "gone")
     for name in ("a", "nowhere"):

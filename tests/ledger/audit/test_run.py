@@ -15,8 +15,8 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.archive.export import archive_policy, export_archive
 from comity.ledger.audit import chunks as audit_chunks
 from comity.ledger.audit import processes as audit_processes
-from comity.ledger.audit.course import AuditReport, Check, audit_archive
 from comity.ledger.audit.report import MAX_FAULTS_PER_CHECK
+from comity.ledger.audit.run import AuditReport, Check, audit_archive
 from comity.ledger.audit.signers import LATE_S, MAX_AHEAD_MS
 from comity.ledger.errors import Misuse
 from comity.ledger.merkle import leaf_hash

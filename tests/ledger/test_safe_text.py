@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity.ledger.plain_text import plain
+from comity.ledger.safe_text import plain
 
 
 @pytest.mark.parametrize(

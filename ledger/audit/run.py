@@ -23,16 +23,16 @@ from comity.ledger.archive.files import read_file
 from comity.ledger.audit.archive_tree import ArchiveTree
 from comity.ledger.audit.chunks import Chunk, Task, harvest_keys
 from comity.ledger.audit.files import Edge, FileCheck, read_edge
-from comity.ledger.audit.kept_states import KeptStates, LastState, StateKeeper, enough_for_segments
+from comity.ledger.audit.merge import NotTogether, Together
+from comity.ledger.audit.partial_state import RecordingState
 from comity.ledger.audit.processes import Processes
 from comity.ledger.audit.replay import BlockReplay, Replay, ReplayCheck, StateReader, UniqueCheck
 from comity.ledger.audit.report import AuditReport, Check, Fault, FaultList
-from comity.ledger.audit.saved import Header, SavedAudit, check_continues, resumed_frontier, write_saved
+from comity.ledger.audit.saved_audit import Header, SavedAudit, check_continues, resumed_frontier, write_saved
+from comity.ledger.audit.saved_states import KeptStates, LastState, StateKeeper, enough_for_segments
 from comity.ledger.audit.segments import Outcome, Segment
-from comity.ledger.audit.side_by_side import NotTogether, Together
 from comity.ledger.audit.signers import SignerCheck
 from comity.ledger.audit.state import AuditState
-from comity.ledger.audit.state_part import RecordingState
 from comity.ledger.audit.tree import TreeCheck
 from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.merkle import TILE_WIDTH, leaf_hash
