@@ -136,7 +136,6 @@ class Copier:
         self._queue.close()
 
     async def run(self) -> None:
-        await self._gateway.pool.finality.beyond(0)
         while self._gateway.pool.best_status() is None:  # noqa: ASYNC110 - the status says which ledger this is
             await asyncio.sleep(_SCAN_PAUSE_S)
         self._sources = [self._connect(*each) for each in zip(self._settings.sources, self._tls, strict=True)]
