@@ -13,20 +13,20 @@ from contextlib import suppress
 from functools import cache
 from typing import Any
 
-from comity.contracts.declaration.contract import DECLARATION
-from comity.contracts.declaration.declaration_2 import DECLARATION_2
+from comity.contracts.declaration.v1.contract import DECLARATION
+from comity.contracts.declaration.v2.contract import DECLARATION_2
 from comity.contracts.declaration.v3.contract import DECLARATION_3
 from comity.contracts.escort.v1_2.contract import ESCORT, ESCORT_2
 from comity.contracts.escort.v3.contract import ESCORT_3
-from comity.contracts.governance.contract import GOVERNANCE, GOVERNANCE_2, GOVERNANCE_3
+from comity.contracts.governance.v1_3.contract import GOVERNANCE, GOVERNANCE_2, GOVERNANCE_3
 from comity.contracts.governance.v4.contract import GOVERNANCE_4
 from comity.contracts.kernel.machine import Contract, RecordType
 from comity.contracts.kernel.well_formed import NotWellFormed, check_contract
 from comity.contracts.kernel.working import UnreadableRecord
-from comity.contracts.phytosanitary import PHYTOSANITARY
-from comity.contracts.phytosanitary_2 import PHYTOSANITARY_2
-from comity.contracts.registry.companies import REGISTRY_3
-from comity.contracts.registry.contract import REGISTRY, REGISTRY_2
+from comity.contracts.phytosanitary.v1 import PHYTOSANITARY
+from comity.contracts.phytosanitary.v2 import PHYTOSANITARY_2
+from comity.contracts.registry.v1_2.contract import REGISTRY, REGISTRY_2
+from comity.contracts.registry.v3.contract import REGISTRY_3
 
 # In the state of every network, with version 1 if the genesis does not say: so it was when there were no others.
 ALWAYS = ("registry", "declaration", "escort")

@@ -20,8 +20,8 @@ from hashlib import sha256
 from typing import Any, TypeVar
 
 from comity.contracts.catalogue import ALWAYS, CONTRACT_NAMES, CONTRACTS
-from comity.contracts.governance.contract import fire_heights
 from comity.contracts.governance.record import ROOT as GOVERNED
+from comity.contracts.governance.v1_3.contract import fire_heights
 from comity.contracts.governance.v4.binding import SINCE_VERSION, genesis_sha256_in, must_bind, other_ledger_detail
 from comity.contracts.kernel.amending import amended
 from comity.contracts.kernel.deadlines import first_due_s, next_deadline_ms, take_due
@@ -41,7 +41,7 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import encode_parameter, genesis_parameters, parameter_key, read_parameters
 from comity.contracts.kernel.schema import PayloadError, Schema
 from comity.contracts.kernel.working import Revocable, StateView, Working, row_of
-from comity.contracts.registry.contract import (
+from comity.contracts.registry.v1_2.contract import (
     ACTIVE,
     AuthorityRecord,
     Key,

@@ -11,7 +11,7 @@ from typing import Any, cast
 from comity.contracts.catalogue import CONTRACT_NAMES, CONTRACTS
 from comity.contracts.governance.authority_keys import CA, LOG_KEY, AuthorityKeys
 from comity.contracts.governance.changes import contract_version
-from comity.contracts.governance.further_cosigners import agreed_keys, read_agreed
+from comity.contracts.governance.extra_cosigners import agreed_keys, read_agreed
 from comity.contracts.governance.legal_basis import tenures_of
 from comity.contracts.governance.record import CONTRACT_LIST, OPEN_LIST, ROOT, SCHEDULE, now_key, pending_key
 from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter, parameter_key, parameter_value

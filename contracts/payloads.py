@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from comity.contracts.catalogue import CONTRACTS, contract_of, kind_parts
-from comity.contracts.declaration.sealed import sealed_fields_fault
+from comity.contracts.declaration.sealed_field_rules import sealed_fields_fault
 from comity.contracts.declaration.v3.content_rules import Fault, consistency_fault, figures_fault
 from comity.contracts.declaration.v3.payloads import MAX_DOCUMENTS
 from comity.contracts.identify import exactly

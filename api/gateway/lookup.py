@@ -20,8 +20,8 @@ from typing import Any, Protocol
 from comity.api.gateway.viewers import RECORDS_AT_ONCE, Principal, Viewers
 from comity.api.problems import Problem
 from comity.contracts.catalogue import contract_of, read_record
-from comity.contracts.declaration.contract import DECLARATION
 from comity.contracts.declaration.record import Declaration
+from comity.contracts.declaration.v1.contract import DECLARATION
 from comity.contracts.escort.record import Movement
 from comity.contracts.identify import KINDS, identify
 from comity.contracts.kernel.machine import RecordType

@@ -18,7 +18,7 @@ from typing import Any, cast
 from comity.contracts.declaration.additions import NO_ADDITIONS, Additions, ImportDeclaration, additions_of
 from comity.contracts.declaration.consignment import Consignment, consignment_of
 from comity.contracts.declaration.list_summary import listed_codes
-from comity.contracts.declaration.payloads_2 import CONTENT_2
+from comity.contracts.declaration.v2.payloads import CONTENT_2
 from comity.contracts.kernel.amending import amender
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.kernel.working import Working, record_fields

@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
-from comity.contracts.governance.further_cosigners import FURTHER, TOPIC, agreed_text, fingerprint
+from comity.contracts.governance.extra_cosigners import FURTHER, TOPIC, agreed_text, fingerprint
 from comity.contracts.governance.legal_basis import (
     MAX_DATES,
     legal_basis_date,
@@ -45,7 +45,7 @@ from comity.contracts.kernel.parameters import (
     parameter_key,
 )
 from comity.contracts.kernel.working import Working
-from comity.contracts.registry.contract import (
+from comity.contracts.registry.v1_2.contract import (
     ACTIVE,
     MAX_KEYS,
     REVOKED,

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from comity.contracts.governance.changes import fields_of, topic_of
-from comity.contracts.governance.further_cosigners import TOPIC as FURTHER_COSIGNERS
+from comity.contracts.governance.extra_cosigners import TOPIC as FURTHER_COSIGNERS
 from comity.contracts.governance.record import load_proposal, now_key
 from comity.contracts.kernel.working import StateView, UnreadableRecord, Working
 

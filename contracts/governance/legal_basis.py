@@ -1,6 +1,6 @@
 """The register of legal bases that a recognition may cite: agreement, article, and the dates from which it applies.
 
-Both authorities add and remove entries (`contracts.governance.contract`).
+Both authorities add and remove entries (`contracts.governance.v1_3.contract`).
 
 Promises: as long as the register has never had an entry, any basis may be cited. After that, a recognition must cite an
 entry with its date, and not before that date. If an entry is removed, earlier recognitions stay valid.

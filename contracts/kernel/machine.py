@@ -27,7 +27,7 @@ from comity.contracts.kernel.working import Record, Working
 
 if TYPE_CHECKING:
     from comity.contracts.kernel.schema import Schema
-    from comity.contracts.registry.contract import Participant
+    from comity.contracts.registry.v1_2.contract import Participant
     from comity.ledger.statement import Statement
 
 # The state of what is not there yet.

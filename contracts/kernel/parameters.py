@@ -2,7 +2,7 @@
 
 Each one is a record `parameter/<name>` with `[format, value]`. The genesis state has those in `FIRST` and those that
 the genesis record names; for all others the default applies. Both sides change them through
-`contracts.governance.contract`.
+`contracts.governance.v1_3.contract`.
 
 Promises: a genesis record or a proposal with an unknown name, or a value outside its limits, is refused.
 

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from comity.contracts.kernel.plain_view import View, hex_view
 
 if TYPE_CHECKING:
-    from comity.contracts.registry.contract import Participant
+    from comity.contracts.registry.v1_2.contract import Participant
 
 
 def participant_view(record: Participant) -> View:

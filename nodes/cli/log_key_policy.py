@@ -12,7 +12,7 @@ from __future__ import annotations
 from typing import Any
 
 from comity.contracts.governance.changes import Fields, change_of, fields_of, topic_of
-from comity.contracts.governance.further_cosigners import TOPIC
+from comity.contracts.governance.extra_cosigners import TOPIC
 from comity.contracts.governance.payloads import SCHEMAS_3
 from comity.contracts.kernel.schema import PayloadError
 from comity.ledger.errors import LedgerError

@@ -176,7 +176,7 @@ def _legal_basis_changes(client: Any, asked: tuple[str, ...]) -> list[dict[str, 
 
 def _further_change(client: Any, path: Path) -> dict[str, Any]:
     """Where the file says nothing else, a checkpoint needs all whom it names."""
-    from comity.contracts.governance.further_cosigners import fingerprint
+    from comity.contracts.governance.extra_cosigners import fingerprint
     from comity.ledger.tlog.agreed_cosigners import agreed_lines, parse_agreed
 
     data = read_small_file(path)

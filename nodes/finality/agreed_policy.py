@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import suppress
 
-from comity.contracts.governance.further_cosigners import read_agreed
+from comity.contracts.governance.extra_cosigners import read_agreed
 from comity.contracts.kernel.working import UnreadableRecord
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import LedgerError

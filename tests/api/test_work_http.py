@@ -18,8 +18,8 @@ from comity.api.gateway.models import (
 )
 from comity.api.gateway.routes import work
 from comity.api.problems import type_of
-from comity.contracts.declaration.contract import DECLARATION
 from comity.contracts.declaration.record import Goods, Recognition
+from comity.contracts.declaration.v1.contract import DECLARATION
 from comity.contracts.escort.record import IncidentReport
 from comity.contracts.execute import contract_key
 from comity.ledger.cbor import encode

@@ -14,7 +14,7 @@ from comity.contracts.escort import record as movement
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.reference.json_schema import payload_schema
-from comity.contracts.registry import contract as registry
+from comity.contracts.registry.v1_2 import contract as registry
 from comity.ledger.evidence.bundle import Claim
 
 WORDS: dict[str, list[str]] = json.loads(

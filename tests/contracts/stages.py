@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from functools import cache
 from typing import Any
 
-from comity.contracts.declaration import contract as d
+from comity.contracts.declaration.v1 import contract as d
 from comity.contracts.escort.v1_2 import contract as e
 from comity.contracts.kernel.machine import ABSENT
 from tests.contracts import corridor as c

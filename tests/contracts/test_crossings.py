@@ -10,7 +10,7 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, precondition, rule
 
-from comity.contracts.declaration import contract as d
+from comity.contracts.declaration.v1 import contract as d
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.escort.record import Movement
 from comity.contracts.escort.v1_2 import contract as e

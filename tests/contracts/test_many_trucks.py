@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from comity.contracts.declaration import contract as d
+from comity.contracts.declaration.v1 import contract as d
 from comity.contracts.declaration.views import declaration_view
 from comity.contracts.kernel.outcome import Outcome
 from tests.contracts import corridor as c

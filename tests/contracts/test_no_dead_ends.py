@@ -7,13 +7,13 @@ from collections.abc import Hashable, Iterator
 import pytest
 
 from comity.contracts.catalogue import CONTRACTS, newest_versions
-from comity.contracts.declaration import contract as d
+from comity.contracts.declaration.v1 import contract as d
 from comity.contracts.kernel.outcome import Outcome
 from tests.contracts import corridor as c
 from tests.contracts import stages as s
 from tests.contracts import today
+from tests.contracts.phytosanitary.test_v1 import CN, KZ, NUMBER, OTHER, REASON, _payload
 from tests.contracts.reaching import Move, Reached, search
-from tests.contracts.test_phytosanitary import CN, KZ, NUMBER, OTHER, REASON, _payload
 from tests.contracts.today import DECLARANT, OFFICER, PARTNER, T, Today
 
 WRONG, RIGHT = c.make_kz_number(1), c.make_kz_number(8)

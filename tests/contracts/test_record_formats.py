@@ -15,13 +15,13 @@ from typing import Any
 import pytest
 
 from comity.contracts import execute
-from comity.contracts import phytosanitary as p
 from comity.contracts.catalogue import CONTRACTS, read_record
 from comity.contracts.execute import contract_key
 from comity.contracts.kernel.machine import ABSENT, Context
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.plain_record import begun, load_plain, plain_contract
 from comity.contracts.kernel.working import RecordMemory, UnreadableRecord, Working
+from comity.contracts.phytosanitary import v1 as p
 from comity.ledger.cbor import decode, encode
 from tests.contracts import corridor as c
 from tests.contracts import stages as s

@@ -14,7 +14,7 @@ import pytest
 
 from comity.contracts.documents import certificate, crossing_pass
 from comity.contracts.payloads import validate_signable
-from comity.contracts.registry.contract import Key, Participant, participant_key
+from comity.contracts.registry.v1_2.contract import Key, Participant, participant_key
 from comity.ledger import cbor, merkle, statement
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.algorithms.eddsa import Signer

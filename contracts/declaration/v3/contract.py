@@ -18,13 +18,13 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import wraps
 
-from comity.contracts.declaration import contract as v1
-from comity.contracts.declaration import declaration_2 as v2
 from comity.contracts.declaration import numbers
 from comity.contracts.declaration.additions import MAX_RECORD_ATTACHMENTS
 from comity.contracts.declaration.private_fields import PRIVATE_FIELD_REFUSALS
 from comity.contracts.declaration.record import Declaration
-from comity.contracts.declaration.sealed import sealed_fields_fault
+from comity.contracts.declaration.sealed_field_rules import sealed_fields_fault
+from comity.contracts.declaration.v1 import contract as v1
+from comity.contracts.declaration.v2 import contract as v2
 from comity.contracts.declaration.v3 import imports
 from comity.contracts.declaration.v3.content_rules import Fault, consistency_fault, mass_fault
 from comity.contracts.declaration.v3.payloads import MAX_DOCUMENTS, SCHEMAS_3

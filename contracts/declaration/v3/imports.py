@@ -13,7 +13,6 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from comity.contracts.declaration import contract as v1
 from comity.contracts.declaration.additions import (
     CANCELLED,
     CLEARED,
@@ -34,7 +33,8 @@ from comity.contracts.declaration.numbers import (
 )
 from comity.contracts.declaration.private_fields import PRIVATE_FIELD_REFUSALS
 from comity.contracts.declaration.record import NONE, Declaration, number_key
-from comity.contracts.declaration.sealed import sealed_sorts
+from comity.contracts.declaration.sealed_field_rules import sealed_sorts
+from comity.contracts.declaration.v1 import contract as v1
 from comity.contracts.declaration.v3.content_rules import figures_fault
 from comity.contracts.kernel.machine import (
     OFFICER,

@@ -19,7 +19,16 @@ from comity.contracts.declaration.field_forms import (
     parse_sealed_name,
     parse_tariff_code,
 )
-from comity.contracts.declaration.payloads import (
+from comity.contracts.declaration.private_fields import parse_currency
+from comity.contracts.declaration.quantities import (
+    DECIMAL_PATTERN,
+    TOTAL_PATTERN,
+    UNIT_PATTERN,
+    parse_decimal,
+    parse_total,
+    parse_unit,
+)
+from comity.contracts.declaration.v1.payloads import (
     COMMITMENT,
     CONTAINER,
     COUNTRY,
@@ -33,16 +42,7 @@ from comity.contracts.declaration.payloads import (
     MAX_VERSION,
     NUMBER,
 )
-from comity.contracts.declaration.payloads_2 import CONTENT_2, GOODS_ITEM_2, GOODS_LIST, MAX_LISTED_ITEMS, SCHEMAS_2
-from comity.contracts.declaration.private_fields import parse_currency
-from comity.contracts.declaration.quantities import (
-    DECIMAL_PATTERN,
-    TOTAL_PATTERN,
-    UNIT_PATTERN,
-    parse_decimal,
-    parse_total,
-    parse_unit,
-)
+from comity.contracts.declaration.v2.payloads import CONTENT_2, GOODS_ITEM_2, GOODS_LIST, MAX_LISTED_ITEMS, SCHEMAS_2
 from comity.contracts.kernel.identifiers import parse_date
 from comity.contracts.kernel.schema import (
     Field,

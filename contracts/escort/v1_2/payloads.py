@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from types import MappingProxyType
 
-from comity.contracts.declaration.payloads import CONTAINER, MASS, PARTICIPANT
+from comity.contracts.declaration.v1.payloads import CONTAINER, MASS, PARTICIPANT
 from comity.contracts.escort.incidents import INCIDENTS_2
 from comity.contracts.kernel.identifiers import (
     MAX_LATITUDE_UDEG,

@@ -25,7 +25,7 @@ from comity.contracts.escort.v3.guards import (
 )
 from comity.contracts.kernel.machine import ESEAL, OFFICER, TRUCK, Context, refuses
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.registry.contract import load_participant
+from comity.contracts.registry.v1_2.contract import load_participant
 
 # On one record; a statement has at most `MAX_FINDINGS`, and the record keeps them twice while a decision can be undone.
 MAX_FINDINGS_IN_ALL = 100

@@ -9,7 +9,7 @@ from comity.contracts.escort.v1_2.late_reports import its_truck_now_or_before
 from comity.contracts.escort.v3.guards import place_of
 from comity.contracts.kernel.machine import ESEAL, OFFICER, SYSTEM, TERMINAL, TRUCK, Context, Who, refuses
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.registry.contract import load_participant
+from comity.contracts.registry.v1_2.contract import load_participant
 
 AT_THE_LINE = (AT_BORDER, OFFERED, DISPUTED)
 _BOTH_SEE = (*AT_THE_LINE, SENT_BACK)

@@ -8,6 +8,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from comity.contracts.governance.contract import GOVERNANCE_3
+from comity.contracts.governance.v1_3.contract import GOVERNANCE_3
 
 GOVERNANCE_4 = replace(GOVERNANCE_3, version=4)

@@ -9,9 +9,9 @@ import pytest
 
 from comity.api.attachments.envelope import EnvelopePrivateKey, open_envelope
 from comity.api.attachments.sealing import seal_content
-from comity.contracts.declaration import contract as d
 from comity.contracts.declaration import goods_list as g
 from comity.contracts.declaration.private_fields import every_private_field, reveal
+from comity.contracts.declaration.v1 import contract as d
 from comity.contracts.declaration.views import declaration_view
 from comity.contracts.documents.disclosure import disclose, parse_disclosure
 from comity.contracts.kernel.outcome import Outcome

@@ -14,8 +14,8 @@ import pytest
 
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.governance.changes import KINDS, contract_version
-from comity.contracts.governance.contract import GOVERNANCE
 from comity.contracts.governance.payloads import CHANGE_FIELDS
+from comity.contracts.governance.v1_3.contract import GOVERNANCE
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter, contradiction
 from comity.contracts.kernel.working import Working

@@ -10,12 +10,12 @@ import pytest
 from comity.contracts.catalogue import newest_versions
 from comity.contracts.governance.authority_keys import read_authority_keys
 from comity.contracts.governance.changes import contract_version
-from comity.contracts.governance.further_cosigners import agreed_text, fingerprint, read_agreed
+from comity.contracts.governance.extra_cosigners import agreed_text, fingerprint, read_agreed
 from comity.contracts.governance.legal_basis import legal_basis_tenures
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter
 from comity.contracts.kernel.working import Working
-from comity.contracts.registry.contract import load_authority
+from comity.contracts.registry.v1_2.contract import load_authority
 from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_vkey
 from tests.contracts import corridor as c
 from tests.contracts.governing import CN_DEPUTY, KZ_DEPUTY, Governed, contract, parameter

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from comity.consensus import ConfigurationChange, Entry, EntryType, encode_change
-from comity.contracts.governance.further_cosigners import fingerprint
+from comity.contracts.governance.extra_cosigners import fingerprint
 from comity.ledger.store.interface import MemoryStore
 from comity.ledger.tlog.cosignature import MlDsaCosigner
 from comity.ledger.tlog.membership import Step, Verb

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from comity.contracts.declaration import contract as d
 from comity.contracts.declaration.record import declaration_key
+from comity.contracts.declaration.v1 import contract as d
 from comity.contracts.escort.incidents import HELD, INCIDENTS_2
 from comity.contracts.escort.v1_2 import contract as e
 from comity.contracts.execute import next_deadline_ms

@@ -12,7 +12,6 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity.contracts import phytosanitary as p
 from comity.contracts.catalogue import ALWAYS, EXAMPLES, newest_versions, usual_versions
 from comity.contracts.execute import contract_key, genesis_state
 from comity.contracts.kernel.machine import ABSENT, DEADLINE
@@ -20,6 +19,7 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.kernel.working import Working
 from comity.contracts.payloads import validate_subject
+from comity.contracts.phytosanitary import v1 as p
 from comity.ledger.cbor import encode
 from tests.contracts import corridor as c
 from tests.contracts import stages as s

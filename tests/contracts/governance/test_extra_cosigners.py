@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from comity.contracts.governance.further_cosigners import fingerprint, read_agreed
+from comity.contracts.governance.extra_cosigners import fingerprint, read_agreed
 from comity.contracts.governance.record import IN_FORCE
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.tlog.agreed_cosigners import Agreed

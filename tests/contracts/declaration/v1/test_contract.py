@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from comity.contracts.declaration import contract as d
+from comity.contracts.declaration.v1 import contract as d
 from comity.contracts.kernel.outcome import Outcome
 from tests.contracts import corridor as c
 from tests.contracts import stages as s

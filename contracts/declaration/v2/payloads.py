@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from comity.contracts.declaration.payloads import CONTENT, GOODS_ITEM, MAX_GOODS_ITEMS, NUMBER, PARTICIPANT, SCHEMAS
+from comity.contracts.declaration.v1.payloads import CONTENT, GOODS_ITEM, MAX_GOODS_ITEMS, NUMBER, PARTICIPANT, SCHEMAS
 from comity.contracts.kernel.dangerous_goods import PACKING_GROUPS, parse_danger_class, parse_un_number
 from comity.contracts.kernel.identifiers import MAX_MASS_G, parse_hs
 from comity.contracts.kernel.schema import Field, Schema, choice, identifier, integer, list_of, map_of, sha256, text

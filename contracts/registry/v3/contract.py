@@ -24,7 +24,8 @@ from comity.contracts.kernel.identifiers import parse_participant_id, parse_plac
 from comity.contracts.kernel.machine import ABSENT, DECLARANT, TERMINAL, Context, Transition, Transitions, refuses
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import Field, Schema, identifier, text
-from comity.contracts.registry.contract import (
+from comity.contracts.registry.succession import successor_key
+from comity.contracts.registry.v1_2.contract import (
     ENROLLED,
     PARTICIPANT_TRANSITIONS_2,
     REGISTRY_2,
@@ -36,7 +37,6 @@ from comity.contracts.registry.contract import (
     load_participant,
     validity_is_not_empty,
 )
-from comity.contracts.registry.succession import successor_key
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.errors import Malformed
 

@@ -11,7 +11,7 @@ import pytest
 from comity.contracts.execute import BlockExecution, genesis_state, next_deadline_ms
 from comity.contracts.governance import record as g
 from comity.contracts.governance.changes import changes_refusal
-from comity.contracts.governance.contract import MAX_OPEN_PROPOSALS
+from comity.contracts.governance.v1_3.contract import MAX_OPEN_PROPOSALS
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import PARAMETERS, encode_parameter, parameter_key
 from comity.contracts.kernel.working import Working

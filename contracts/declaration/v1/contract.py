@@ -26,7 +26,6 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, cast
 
-from comity.contracts.declaration.payloads import SCHEMAS
 from comity.contracts.declaration.private_fields import PRIVATE_FIELD_REFUSALS, private_fields_fault
 from comity.contracts.declaration.record import (
     ACCEPTED,
@@ -52,6 +51,7 @@ from comity.contracts.declaration.record import (
     load_declaration,
     number_key,
 )
+from comity.contracts.declaration.v1.payloads import SCHEMAS
 from comity.contracts.declaration.views import declaration_view
 from comity.contracts.governance.legal_basis import legal_basis_is_registered
 from comity.contracts.kernel.identifiers import IdentifierError, parse_national_number, parse_ucr
@@ -72,7 +72,7 @@ from comity.contracts.kernel.machine import (
     refuses,
 )
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.registry.contract import load_authority, load_participant
+from comity.contracts.registry.v1_2.contract import load_authority, load_participant
 
 # The states are words of the contract, though its record holds them.
 __all__ = [

@@ -1,6 +1,6 @@
 """Version 2 of the contract `declaration`: goods on many trucks, and the correction of mistakes.
 
-It has everything of version 1 (`contracts.declaration.contract`), and also:
+It has everything of version 1 (`contracts.declaration.v1.contract`), and also:
 
 **Goods travel on many trucks.** A declaration is cleared when all goods have left, or when the home authority says why
 the rest will not come (`contracts.declaration.consignment`). Declarations whose movements began before the count
@@ -15,8 +15,8 @@ side that gave it (`contracts.declaration.numbers`). The declarant or the home a
 home authority can reopen a declaration that was rejected, refused, invalidated or cleared, and can take back a release
 as long as no goods are on a vehicle or gone. The log keeps every statement.
 
-**Customs does not reveal what the declarant has sealed** (`contracts.declaration.sealed`). **If a company was taken
-over**, its successor acts for it (`contracts.registry.succession`).
+**Customs does not reveal what the declarant has sealed** (`contracts.declaration.sealed_field_rules`). **If a company
+was taken over**, its successor acts for it (`contracts.registry.succession`).
 """
 
 from __future__ import annotations
@@ -24,7 +24,6 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any, cast
 
-from comity.contracts.declaration import contract as d
 from comity.contracts.declaration.consignment import all_is_gone
 from comity.contracts.declaration.numbers import (
     correct_number,
@@ -33,7 +32,6 @@ from comity.contracts.declaration.numbers import (
     right_number_is_good,
     wrong_number_is_its_own,
 )
-from comity.contracts.declaration.payloads_2 import SCHEMAS_2
 from comity.contracts.declaration.private_fields import PRIVATE_FIELD_REFUSALS
 from comity.contracts.declaration.record import (
     ACCEPTED,
@@ -52,7 +50,9 @@ from comity.contracts.declaration.record import (
     Recognition,
     content_of,
 )
-from comity.contracts.declaration.sealed import sealed_fields_fault, what_was_sealed_stays_sealed
+from comity.contracts.declaration.sealed_field_rules import sealed_fields_fault, what_was_sealed_stays_sealed
+from comity.contracts.declaration.v1 import contract as d
+from comity.contracts.declaration.v2.payloads import SCHEMAS_2
 from comity.contracts.governance.legal_basis import legal_basis_holds_today, legal_basis_is_registered
 from comity.contracts.kernel.machine import (
     ABSENT,

@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from comity.contracts.declaration import contract as d
 from comity.contracts.declaration.consignment import exited, taken
 from comity.contracts.declaration.record import declaration_key
+from comity.contracts.declaration.v1 import contract as d
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.views import declaration_view
 from tests.contracts import corridor as c

@@ -6,14 +6,14 @@ from typing import Any
 
 import pytest
 
-from comity.contracts import phytosanitary_2 as p
 from comity.contracts.kernel.machine import DEADLINE
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.working import Working
+from comity.contracts.phytosanitary import v2 as p
 from tests.contracts import corridor as c
 from tests.contracts import stages as s
+from tests.contracts.phytosanitary.test_v1 import CN, DAY_S, KZ, NUMBER, OTHER, REASON, _payload
 from tests.contracts.test_border_corrections import UCRS, groupage
-from tests.contracts.test_phytosanitary import CN, DAY_S, KZ, NUMBER, OTHER, REASON, _payload
 
 T = 1_000_000
 SECOND, THIRD = c.make_mrn(2), c.make_mrn(3)

@@ -1,6 +1,6 @@
 """Version 2 of `phytosanitary`: one certificate for goods on many trucks, and second decisions.
 
-It has everything of version 1 (`contracts.phytosanitary`), and also:
+It has everything of version 1 (`contracts.phytosanitary.v1`), and also:
 
 The first truck does not use up a certificate for 300 t of grain. Each movement uses its own part, until everything has
 arrived. Goods that return give their part back. A small rest can still come when the certificate counts as used.
@@ -28,7 +28,7 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.plain_record import load_plain, plain_contract
 from comity.contracts.kernel.schema import Field, Schema, integer
 from comity.contracts.kernel.working import UnreadableRecord
-from comity.contracts.phytosanitary import (
+from comity.contracts.phytosanitary.v1 import (
     EXPORTING,
     IMPORTING,
     PHYTOSANITARY,

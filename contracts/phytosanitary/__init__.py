@@ -1,0 +1,1 @@
+"""The contract `phytosanitary`: plant health certificates that the other side recognises."""

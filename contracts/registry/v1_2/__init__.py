@@ -1,0 +1,1 @@
+"""Versions 1 and 2 of the contract `registry`."""
