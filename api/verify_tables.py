@@ -7,7 +7,7 @@ from typing import Any
 
 from comity.api.certificates.translations import EVENTS
 from comity.contracts.catalogue import CONTRACTS
-from comity.contracts.documents.crossing_story import BESIDE, ESCORT, FOR_GOOD
+from comity.contracts.documents.crossing_history import BESIDE, ESCORT, FOR_GOOD
 from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.escort.record import BROKEN, OPENED, progress_names
 from comity.contracts.escort.v3.contract import DEADLINES_3 as DEADLINES

@@ -20,9 +20,9 @@ from comity.contracts.escort.v1_2.contract import ESCORT, ESCORT_2
 from comity.contracts.escort.v3.contract import ESCORT_3
 from comity.contracts.governance.v1_3.contract import GOVERNANCE, GOVERNANCE_2, GOVERNANCE_3
 from comity.contracts.governance.v4.contract import GOVERNANCE_4
+from comity.contracts.kernel.contract_validation import NotWellFormed, check_contract
 from comity.contracts.kernel.machine import Contract, RecordType
-from comity.contracts.kernel.well_formed import NotWellFormed, check_contract
-from comity.contracts.kernel.working import UnreadableRecord
+from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.contracts.phytosanitary.v1 import PHYTOSANITARY
 from comity.contracts.phytosanitary.v2 import PHYTOSANITARY_2
 from comity.contracts.registry.v1_2.contract import REGISTRY, REGISTRY_2

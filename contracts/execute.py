@@ -23,8 +23,8 @@ from comity.contracts.catalogue import ALWAYS, CONTRACT_NAMES, CONTRACTS
 from comity.contracts.governance.record import ROOT as GOVERNED
 from comity.contracts.governance.v1_3.contract import fire_heights
 from comity.contracts.governance.v4.binding import SINCE_VERSION, genesis_sha256_in, must_bind, other_ledger_detail
-from comity.contracts.kernel.amending import amended
 from comity.contracts.kernel.deadlines import first_due_s, next_deadline_ms, take_due
+from comity.contracts.kernel.fast_replace import amended
 from comity.contracts.kernel.identifiers import IdentifierError, parse_participant_id
 from comity.contracts.kernel.machine import (
     ABSENT,
@@ -40,7 +40,7 @@ from comity.contracts.kernel.machine import (
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import encode_parameter, genesis_parameters, parameter_key, read_parameters
 from comity.contracts.kernel.schema import PayloadError, Schema
-from comity.contracts.kernel.working import Revocable, StateView, Working, row_of
+from comity.contracts.kernel.working_set import Revocable, StateView, Working, row_of
 from comity.contracts.registry.v1_2.contract import (
     ACTIVE,
     AuthorityRecord,

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.governance.changes import fields_of
 from comity.contracts.governance.record import CONTRACT_LIST, OPEN_LIST, SCHEDULE, load_proposal
-from comity.contracts.kernel.working import StateView, Working
+from comity.contracts.kernel.working_set import StateView, Working
 
 
 class ReleaseNeeded(Exception):

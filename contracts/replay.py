@@ -8,7 +8,7 @@ from comity.contracts.execute import BlockExecution, genesis_state
 from comity.contracts.governance.authority_keys import read_authority_keys
 from comity.contracts.governance.extra_cosigners import read_agreed
 from comity.contracts.governance.membership_decisions import decided_changes
-from comity.contracts.kernel.working import StateView
+from comity.contracts.kernel.working_set import StateView
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.agreed_cosigners import Agreed

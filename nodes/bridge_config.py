@@ -18,9 +18,9 @@ from comity.api.bridge.local_map import LocalMap, PointsDoNotFit, ReferencePoint
 from comity.api.bridge.mqtt import Broker
 from comity.api.bridge.report import Unreadable
 from comity.api.bridge.truck import Rules
-from comity.contracts.corridor import positions_of
 from comity.contracts.escort.v1_2.payloads import MAX_CORRIDOR_M
 from comity.contracts.kernel.identifiers import IdentifierError, parse_participant_id, parse_seal
+from comity.contracts.queries.route_deviation import positions_of
 from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.keys.loader import KeyPlace, key_place
 from comity.nodes.config import _read, _Table

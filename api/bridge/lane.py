@@ -42,11 +42,11 @@ from comity.api.bridge.readings import Read
 from comity.api.client.exchange import ClientError, Overloaded, RejectedStatement, Unavailable, Unreachable
 from comity.api.client.http import AsyncClient
 from comity.api.client.onboard import Refusal, Sent
-from comity.contracts.documents.verifying import Context
-from comity.contracts.documents.verifying_kinds import check_pass, check_status_proof
+from comity.contracts.documents.file_verifier import Context
+from comity.contracts.documents.proof_verifiers import check_pass, check_status_proof
 from comity.contracts.escort import record as e
 from comity.contracts.kernel.schema import PayloadError
-from comity.contracts.listed import OVER, phase_of
+from comity.contracts.queries.lists import OVER, phase_of
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.tlog.proof_check import Verdict

@@ -12,7 +12,7 @@ import math
 from dataclasses import dataclass
 
 from comity.api.bridge.report import Place, place_of
-from comity.contracts.corridor import EARTH_RADIUS_M
+from comity.contracts.queries.route_deviation import EARTH_RADIUS_M
 
 # On the map and on the ground, the two points are as far from each other, but for so much.
 TOLERANCE = 0.05

@@ -17,8 +17,8 @@ from typing import Any, NamedTuple
 
 from comity.api.bridge.intervals import Stretch, Stretches, around, lasted, put
 from comity.api.bridge.report import Incident, Report
-from comity.contracts.corridor import Position, distance_m
 from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn
+from comity.contracts.queries.route_deviation import Position, distance_m
 
 LEFT_CORRIDOR = "03"
 # After so long without a report nobody knows where it was: what it was doing before counts no more.

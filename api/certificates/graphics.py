@@ -14,7 +14,7 @@ from reportlab.platypus import Flowable
 
 from comity.api.certificates.translations import duration, in_each, say, utc
 from comity.api.certificates.typography import FAINT, FONT, INK, text_in
-from comity.contracts.documents.crossing_story import Story
+from comity.contracts.documents.crossing_history import Story
 
 # One colour a side, told apart without colour too: each bar carries its name.
 SIDES = (HexColor("#1f6f8b"), HexColor("#b5532a"), HexColor("#5b6b2f"), HexColor("#6a4a8c"))

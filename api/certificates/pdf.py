@@ -72,7 +72,7 @@ from comity.contracts.declaration.commitments import Opening, check_opening
 from comity.contracts.declaration.list_summary import listed_codes
 from comity.contracts.documents.certificate import Certificate
 from comity.contracts.documents.certificate_check import CertificateReport, check_certificate
-from comity.contracts.documents.crossing_story import DeclarationTold, SealTold, Story, Told
+from comity.contracts.documents.crossing_history import DeclarationTold, SealTold, Story, Told
 from comity.contracts.documents.disclosure import commitments_in, parse_disclosure
 from comity.contracts.escort.incidents import INCIDENTS, SAME
 from comity.ledger.errors import Misuse, Untrue

@@ -18,7 +18,7 @@ from typing import Any
 
 from comity.api.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity.contracts.documents.certificate_check import CertificateReport
-from comity.contracts.documents.crossing_story import Story, Told, told_in_a_certificate
+from comity.contracts.documents.crossing_history import Story, Told, told_in_a_certificate
 
 # In the order in which an entry of `words.js` has them.
 LANGUAGES = ("en", "ru", "kk", "zh")

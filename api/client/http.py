@@ -5,7 +5,7 @@ It signs tokens with the participant's key, and renews them before they expire. 
 was, and gives each event once. Every problem is an exception of its own type. If an answer is about something else than
 you asked, or contradicts the signed bytes in it, the client raises UntrueAnswer (`api.client.responses`).
 
-Does not: verify proofs; `contracts.documents.verifying` does, offline. Until then, only the gateway says that a
+Does not: verify proofs; `contracts.documents.file_verifier` does, offline. Until then, only the gateway says that a
 statement is final, how a record stands, or that a list is complete. The signed bytes, and what was read from them, are
 what somebody signed.
 

@@ -5,8 +5,8 @@ document is about the subject that was asked for. Otherwise the error is UntrueA
 
 Does not: prove the rest. Only the gateway says that a statement is on the ledger and final, its `index`, `height` and
 times, what a record contains, and that a list is complete. For a statement or a record, fetch the proof (`proof`,
-`status_proof`), and verify it offline with `contracts.documents.verifying`. Signatures are not checked here, because
-only the ledger knows whose key is whose; a proof shows that they were.
+`status_proof`), and verify it offline with `contracts.documents.file_verifier`. Signatures are not checked here,
+because only the ledger knows whose key is whose; a proof shows that they were.
 """
 
 from __future__ import annotations

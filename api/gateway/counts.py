@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from comity.contracts.declaration.record import ACCEPTED, LODGED, REGISTERED, UNDER_CONTROL
 from comity.contracts.escort.v3.contract import ESCORT_3
-from comity.contracts.listed import ALL, DECLARATIONS, MOVEMENTS, OPEN, phase_of
+from comity.contracts.queries.lists import ALL, DECLARATIONS, MOVEMENTS, OPEN, phase_of
 
 if TYPE_CHECKING:
     from comity.api.gateway.validators import ValidatorPool

@@ -1,4 +1,4 @@
-"""Pages of the lists that validators keep of their records (`contracts.listed`), for those who may see them."""
+"""Pages of the lists that validators keep of their records (`contracts.queries.lists`), for those who may see them."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from comity.api.gateway.access import Principal
 from comity.api.gateway.core import Gateway
 from comity.contracts.catalogue import read_record
 from comity.contracts.kernel.machine import DECLARANT, TERMINAL
-from comity.contracts.listed import ALL, all_terminals
+from comity.contracts.queries.lists import ALL, all_terminals
 from comity.contracts.registry.succession import MAX_SUCCESSIONS, successor_in_row, successor_key
 
 # Problems by which a gateway knows that its validators have no lists: being made, or of an older release.

@@ -367,7 +367,9 @@ class ValidatorPool:
         newest_first: bool = False,
         count_to: int = 0,
     ) -> wire.ListedReply:
-        """A page of a list of `contracts.listed`, in its order; `facets`: which values each may have, none for any."""
+        """A page of a list of `contracts.queries.lists`, in its order; `facets`: which values each may have, none for
+        any.
+        """
         query = wire.ListedQuery(
             list=name,
             facets=[wire.Facet(values=values) for values in facets],

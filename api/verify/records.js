@@ -79,7 +79,7 @@ export function readRecord(key, value) {
 // Whether one of a participant's keys is in force at a time.
 export const hasKey = (keys, time_ms) => keys.some(([, , , from, until, state]) => state === "active" && time_ms >= from && (until === null || time_ms < until));
 
-// --- the order of a movement's statements, by the table of its contract (contracts/documents/crossing_story.py)
+// --- the order of a movement's statements, by the table of its contract (contracts/documents/crossing_history.py)
 
 export class Order {
   state = "-";

@@ -19,9 +19,9 @@ from comity.contracts.declaration.additions import NO_ADDITIONS, Additions, Impo
 from comity.contracts.declaration.consignment import Consignment, consignment_of
 from comity.contracts.declaration.list_summary import listed_codes
 from comity.contracts.declaration.v2.payloads import CONTENT_2
-from comity.contracts.kernel.amending import amender
+from comity.contracts.kernel.fast_replace import amender
 from comity.contracts.kernel.schema import PayloadError
-from comity.contracts.kernel.working import Working, record_fields
+from comity.contracts.kernel.working_set import Working, record_fields
 from comity.ledger.cbor import decode, encode, encode_sequence, head
 
 TAG = "declaration.v1"

@@ -31,7 +31,7 @@ from dataclasses import dataclass
 from itertools import pairwise
 
 from comity.contracts.catalogue import kind_parts
-from comity.contracts.documents.crossing_story import DECLARATION, ESCORT, told_in_a_certificate
+from comity.contracts.documents.crossing_history import DECLARATION, ESCORT, told_in_a_certificate
 from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity.ledger.cbor import decode, encode
 from comity.ledger.errors import LedgerError, Malformed, Misuse

@@ -24,9 +24,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from comity.contracts.documents.certificate import Abridgement, Certificate, belongs, parse_certificate
-from comity.contracts.documents.crossing_story import Story, tell
+from comity.contracts.documents.crossing_history import Story, tell
 from comity.contracts.escort.record import Movement, decode_movement, movement_key
-from comity.contracts.kernel.working import UnreadableRecord
+from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.ledger.errors import LedgerError, Malformed, Untrue
 from comity.ledger.state.stateproof import verify_state_proof
 from comity.ledger.statement import Statement

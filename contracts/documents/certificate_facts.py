@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import Any
 
 from comity.contracts.documents.certificate_check import CertificateReport
-from comity.contracts.documents.crossing_story import CustodyTold, DeclarationTold, SealTold, Story, Told
+from comity.contracts.documents.crossing_history import CustodyTold, DeclarationTold, SealTold, Story, Told
 from comity.contracts.escort.incidents import INCIDENTS
 
 Facts = dict[str, Any]

@@ -26,7 +26,7 @@ from comity.contracts.documents.certificate import (
     belongs,
 )
 from comity.contracts.documents.certificate_check import authority_of, differences
-from comity.contracts.documents.crossing_story import Story
+from comity.contracts.documents.crossing_history import Story
 from comity.contracts.escort.record import Movement
 from comity.ledger.errors import Untrue
 from comity.ledger.statement import Statement

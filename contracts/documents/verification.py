@@ -1,4 +1,4 @@
-"""What every check of a file takes and gives, whatever the file is (`contracts.documents.verifying`)."""
+"""What every check of a file takes and gives, whatever the file is (`contracts.documents.file_verifier`)."""
 
 from __future__ import annotations
 

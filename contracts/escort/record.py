@@ -18,8 +18,8 @@ from operator import attrgetter
 from typing import Any, cast
 
 from comity.contracts.escort.record_extension import NOTHING, REPORTED, Particulars, particulars_of
-from comity.contracts.kernel.amending import amender
-from comity.contracts.kernel.working import Working, record_fields
+from comity.contracts.kernel.fast_replace import amender
+from comity.contracts.kernel.working_set import Working, record_fields
 from comity.ledger.cbor import decode, encode, encode_sequence, head
 
 TAG = "movement.v1"

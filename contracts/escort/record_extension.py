@@ -12,7 +12,7 @@ from functools import lru_cache
 from operator import attrgetter
 from typing import Any
 
-from comity.contracts.kernel.amending import amender
+from comity.contracts.kernel.fast_replace import amender
 from comity.ledger.cbor import encode
 
 MAX_KEPT = 16  # of controls, sightings, corrections and gates: the latest

@@ -40,7 +40,7 @@ from comity.contracts.escort.record import (
 )
 from comity.contracts.kernel.machine import ContractBug
 from comity.contracts.kernel.parameters import Parameters
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 
 # How a movement stands with a declaration.
 FREE, UNDER_WAY, GONE = range(3)

@@ -44,7 +44,7 @@ from comity.contracts.kernel.parameters import (
     encode_parameter,
     parameter_key,
 )
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.contracts.registry.v1_2.contract import (
     ACTIVE,
     MAX_KEYS,

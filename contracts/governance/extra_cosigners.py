@@ -9,7 +9,7 @@ from __future__ import annotations
 from hashlib import sha256
 
 from comity.contracts.governance.record import now_key
-from comity.contracts.kernel.working import StateView, UnreadableRecord, Working
+from comity.contracts.kernel.working_set import StateView, UnreadableRecord, Working
 from comity.ledger.tlog.agreed_cosigners import Agreed
 
 FURTHER = "governed/further"

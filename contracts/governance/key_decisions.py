@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from comity.contracts.governance.changes import fields_of, topic_of
 from comity.contracts.governance.extra_cosigners import TOPIC as FURTHER_COSIGNERS
 from comity.contracts.governance.record import load_proposal, now_key
-from comity.contracts.kernel.working import StateView, UnreadableRecord, Working
+from comity.contracts.kernel.working_set import StateView, UnreadableRecord, Working
 
 
 @dataclass(frozen=True, slots=True)

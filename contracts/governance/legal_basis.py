@@ -15,11 +15,11 @@ from __future__ import annotations
 
 from hashlib import sha256
 
+from comity.contracts.kernel.canonical import one_spelling
 from comity.contracts.kernel.machine import Context, refuses
 from comity.contracts.kernel.official_time import date_of, day_in
-from comity.contracts.kernel.one_spelling import one_spelling
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working import Row, Working
+from comity.contracts.kernel.working_set import Row, Working
 from comity.ledger.cbor import encode
 
 # There once the register has ever had an entry.

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from comity.contracts.governance.changes import membership_text
 from comity.contracts.governance.record import IN_FORCE, load_proposal, now_key
-from comity.contracts.kernel.working import StateView, UnreadableRecord, Working
+from comity.contracts.kernel.working_set import StateView, UnreadableRecord, Working
 
 TOPIC = "membership"
 

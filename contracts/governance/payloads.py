@@ -6,8 +6,8 @@ import re
 from dataclasses import replace
 from typing import Any
 
+from comity.contracts.kernel.canonical import one_spelling
 from comity.contracts.kernel.identifiers import IdentifierError, parse_date, parse_participant_id
-from comity.contracts.kernel.one_spelling import one_spelling
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import (
     Field,

@@ -21,7 +21,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any, cast
 
-from comity.contracts.kernel.working import Row, Working, encode_record, record_fields
+from comity.contracts.kernel.working_set import Row, Working, encode_record, record_fields
 from comity.ledger.cbor import Encodable
 
 TAG = "proposal.v1"

@@ -16,7 +16,7 @@ from bisect import insort
 from collections.abc import Iterator
 from typing import Any, cast
 
-from comity.contracts.kernel.working import Row, StateView, Working
+from comity.contracts.kernel.working_set import Row, StateView, Working
 from comity.ledger.state.statemap import MAX_STATE_KEY_BYTES, MAX_STATE_VALUE_BYTES
 
 ROOT = "due"

@@ -11,8 +11,8 @@ effect, and the states that may follow. A guard answers with an outcome or None,
 are possible (`refuses`). An effect cannot refuse.
 
 The texts for people are beside the thing itself: the first sentence of the docstring of a guard or a side,
-`Schema.meaning` of an event, `Machine.states` of a state. `contracts.kernel.well_formed` refuses a contract in which
-one of them is missing.
+`Schema.meaning` of an event, `Machine.states` of a state. `contracts.kernel.contract_validation` refuses a contract in
+which one of them is missing.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import Parameters
-from comity.contracts.kernel.working import Record, Working
+from comity.contracts.kernel.working_set import Record, Working
 
 if TYPE_CHECKING:
     from comity.contracts.kernel.schema import Schema

@@ -20,7 +20,7 @@ from functools import lru_cache
 
 from comity.contracts.kernel.identifiers import IdentifierError, parse_place
 from comity.contracts.kernel.official_time import Zones, check_zones, zones_of
-from comity.contracts.kernel.working import UnreadableRecord
+from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.ledger.cbor import decode, encode
 from comity.ledger.errors import Misuse
 

@@ -17,6 +17,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, fields, replace
 from typing import Any, ClassVar, TypeVar
 
+from comity.contracts.kernel.contract_validation import NotWellFormed
 from comity.contracts.kernel.deadlines import lift_deadline, set_deadline
 from comity.contracts.kernel.machine import (
     DEADLINE,
@@ -38,8 +39,7 @@ from comity.contracts.kernel.machine import (
 )
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import Schema
-from comity.contracts.kernel.well_formed import NotWellFormed
-from comity.contracts.kernel.working import Working, encode_record, record_fields
+from comity.contracts.kernel.working_set import Working, encode_record, record_fields
 
 
 @dataclass(frozen=True, kw_only=True)

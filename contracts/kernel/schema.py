@@ -22,8 +22,8 @@ from typing import Any
 
 from comity.contracts.kernel.identifier_forms import FORMS
 from comity.contracts.kernel.identifiers import IdentifierError
-from comity.contracts.kernel.lasting import LASTING
 from comity.contracts.kernel.outcome import Outcome
+from comity.contracts.kernel.retention_warnings import LASTING
 
 Check = Callable[[str, object], None]
 # May be False for a value that the check lets through, never True for one that it refuses.
@@ -60,7 +60,8 @@ def _unknown_fit(value: object) -> bool:
 class Type:
     """How one value is checked, how the reference describes it, and what JSON Schema can say of it.
 
-    `parse` of an identifier, `element` of a list, `schema` of a map: for who walks payloads (`contracts.mentions`).
+    `parse` of an identifier, `element` of a list, `schema` of a map: for who walks payloads
+    (`contracts.queries.mentions`).
     """
 
     check: Check

@@ -27,7 +27,7 @@ from comity.contracts.kernel.machine import Context, Effect, Transition, Transit
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.plain_record import load_plain, plain_contract
 from comity.contracts.kernel.schema import Field, Schema, integer
-from comity.contracts.kernel.working import UnreadableRecord
+from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.contracts.phytosanitary.v1 import (
     EXPORTING,
     IMPORTING,

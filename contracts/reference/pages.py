@@ -13,10 +13,10 @@ from collections.abc import Callable, Iterable, Iterator
 
 from comity.contracts.catalogue import CONTRACTS, newest_versions
 from comity.contracts.escort.incidents import INCIDENTS
-from comity.contracts.kernel.lasting import LASTING
 from comity.contracts.kernel.machine import ABSENT, ROLES, Contract, Guard, Machine, Transition, refusals
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter
+from comity.contracts.kernel.retention_warnings import LASTING
 from comity.contracts.kernel.schema import Schema
 from comity.contracts.reference.advice import STATEMENT_OUTCOMES, advice_of, kinds_by_outcome
 

@@ -6,7 +6,7 @@ Records keep the id under which they were made.
 
 from __future__ import annotations
 
-from comity.contracts.kernel.working import UnreadableRecord, Working
+from comity.contracts.kernel.working_set import UnreadableRecord, Working
 from comity.ledger.cbor import decode
 
 # A successor may have one of its own; beyond this many nobody acts for the first.

@@ -18,7 +18,7 @@ from comity.api.gateway.lookup import Position, look_up, questions_of
 from comity.api.gateway.viewers import Principal, Viewers
 from comity.api.problems import Problem
 from comity.contracts.archived_state import ArchivedState
-from comity.contracts.mentions import Mention, mentions
+from comity.contracts.queries.mentions import Mention, mentions
 from comity.ledger.audit.state import Held, Scratch
 from comity.ledger.statement import Statement, parse_statement
 from comity.nodes.cli.offline import read_archive, read_policy, stop

@@ -363,9 +363,9 @@ def telemetry_verify(
 
 def _corridor(batch: bytes, mrn: str, plan_path: Path, places: tuple[str, ...]) -> dict[str, Any]:
     """How the fixes of a batch lie to the corridor of the movement's plan."""
-    from comity.contracts.corridor import deviation, positions_of
     from comity.contracts.escort.v1_2.payloads import SCHEMAS
     from comity.contracts.kernel.schema import PayloadError
+    from comity.contracts.queries.route_deviation import deviation, positions_of
     from comity.contracts.telemetry import parse_telemetry
     from comity.ledger.errors import Misuse
 

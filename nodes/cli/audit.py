@@ -79,7 +79,7 @@ def audit(
 
     Exit status: 0 everything holds, 1 it does not, 2 misuse, 3 a file cannot be read or written.
     """
-    from comity.contracts.audit_figures import Figures
+    from comity.contracts.queries.audit_figures import Figures
     from comity.contracts.replay import ContractReplay
     from comity.ledger.archive.export import is_archive
     from comity.ledger.audit.run import NotSaved, Save, audit_archive

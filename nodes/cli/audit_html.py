@@ -14,8 +14,8 @@ from dataclasses import dataclass
 from datetime import timedelta
 from xml.etree.ElementTree import Element, SubElement, tostring
 
-from comity.contracts.audit_figures import Figures
-from comity.contracts.dwell import EPOCH, INTERVALS
+from comity.contracts.queries.audit_figures import Figures
+from comity.contracts.queries.dwell import EPOCH, INTERVALS
 from comity.ledger.audit.report import AuditReport, Check
 from comity.ledger.safe_text import plain
 from comity.ledger.time_format import SHORT, time_text

@@ -91,7 +91,7 @@ def show(file: Path, qr: Path | None, as_json: bool) -> None:
     """
     from comity.contracts.documents.crossing_pass import parse_pass
     from comity.contracts.documents.pass_code import pass_of
-    from comity.contracts.documents.verifying_kinds import dangers_text, pass_view, time_text
+    from comity.contracts.documents.proof_verifiers import dangers_text, pass_view, time_text
     from comity.ledger.errors import Malformed
 
     if qr is not None:
@@ -150,8 +150,8 @@ def verify(
     Name everything that you see on the truck. The command compares only that, and lists what it did not check. Exit
     status: 0 it may pass, 1 it may not, with the reason, 2 misuse, 3 a file cannot be read.
     """
-    from comity.contracts.documents.verifying import Context
-    from comity.contracts.documents.verifying_kinds import check_pass
+    from comity.contracts.documents.file_verifier import Context
+    from comity.contracts.documents.proof_verifiers import check_pass
     from comity.contracts.kernel.identifiers import parse_container, parse_seal, parse_vehicle
 
     if (containers and no_containers) or (seals and no_seals):

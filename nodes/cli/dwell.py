@@ -43,8 +43,8 @@ def dwell_command(
 
     Exit status: 0 shown, 1 the archive does not hold, 2 misuse, 3 a file cannot be read.
     """
-    from comity.contracts import dwell
     from comity.contracts.kernel.identifiers import IdentifierError
+    from comity.contracts.queries import dwell
 
     try:
         code = dwell.parse_post(post) if post else ""
@@ -69,7 +69,7 @@ def dwell_command(
 def _days(
     first: datetime.datetime | None, last: datetime.datetime | None, last_time_ms: int, utc_offset_min: int
 ) -> tuple[int, int]:
-    from comity.contracts import dwell
+    from comity.contracts.queries import dwell
 
     if first is None and last is None:
         return dwell.days_before(last_time_ms, utc_offset_min)

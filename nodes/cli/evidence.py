@@ -152,7 +152,7 @@ def verify_(files: tuple[Path, ...], policy_paths: tuple[Path, ...], as_json: bo
 
     Exit status: 0 every bundle proves that somebody signed a contradiction or something impossible, 1 one does not.
     """
-    from comity.contracts.documents.verifying_evidence import evidence_verification
+    from comity.contracts.documents.evidence_verifier import evidence_verification
     from comity.nodes.cli.verify import report
 
     policies = [read_policy(path) for path in policy_paths]
@@ -201,7 +201,7 @@ def make(files: tuple[Path, Path], policy_paths: tuple[Path, ...], archive: Path
 def _checkpoint_in(data: bytes) -> bytes:
     """The checkpoint note that a proof carries; what is no proof is taken for the note itself."""
     from comity.contracts.documents.certificate import parse_certificate
-    from comity.contracts.documents.verifying import kind_of
+    from comity.contracts.documents.file_verifier import kind_of
     from comity.ledger.state.status_proof import parse_status_proof
     from comity.ledger.tlog.proof import parse_proof
 

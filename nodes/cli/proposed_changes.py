@@ -155,7 +155,7 @@ def _ca_sha256(path: Path) -> bytes:
 def _legal_basis_changes(client: Any, asked: tuple[str, ...]) -> list[dict[str, Any]]:
     if not asked:
         return []
-    from comity.contracts.kernel.one_spelling import one_spelling
+    from comity.contracts.kernel.canonical import one_spelling
 
     present = {(each["agreement"], each["article"]): each["effective"] for each in client.governance()["legal_basis"]}
     changes = []

@@ -54,9 +54,9 @@ def trade_command(
 
     Exit status: 0 shown, 1 the archive does not hold, 2 misuse, 3 a file cannot be read.
     """
-    from comity.contracts import trade
     from comity.contracts.archived_state import ArchivedState
-    from comity.contracts.dwell import encoded
+    from comity.contracts.queries import trade
+    from comity.contracts.queries.dwell import encoded
 
     months = _months(first, last)
     with ArchivedState() as state:
@@ -73,7 +73,7 @@ def trade_command(
 
 
 def _months(first: datetime.datetime | None, last: datetime.datetime | None) -> tuple[str, str] | None:
-    from comity.contracts import trade
+    from comity.contracts.queries import trade
 
     if first is None and last is None:
         return None

@@ -28,7 +28,7 @@ from comity.nodes.cli.offline import (
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:
-    from comity.contracts.documents.verifying import Kind, Verification
+    from comity.contracts.documents.file_verifier import Kind, Verification
     from comity.ledger.tlog.checkpoint import Checkpoint
     from comity.ledger.tlog.proof_check import Check
 
@@ -56,7 +56,7 @@ def verify(
     The command finds out what each FILE is. It says what it checked, whether it holds, and what such a file cannot
     prove. Exit status: 0 every check of every FILE holds, 1 some check does not, 2 misuse, 3 a file cannot be read.
     """
-    from comity.contracts.documents.verifying import Context, kind_of, verify_file
+    from comity.contracts.documents.file_verifier import Context, kind_of, verify_file
 
     if statement_path is not None and len(files) > 1:
         stop("--statement goes with one FILE", EXIT_MISUSE)
@@ -91,7 +91,7 @@ def _is_prefix(location: str, tree: Checkpoint, pin: Pin) -> bool:
 
 def report(found: list[tuple[Path, Verification]], as_json: bool) -> None:
     """Say what was found, and end with the exit status that it comes to."""
-    from comity.contracts.documents.verifying import all_not_checked
+    from comity.contracts.documents.file_verifier import all_not_checked
 
     not_checked = all_not_checked([each for _, each in found])
     if as_json:

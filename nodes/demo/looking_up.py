@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from comity.api.client.http import AsyncClient
-from comity.contracts import dwell
+from comity.contracts.queries import dwell
 from comity.nodes.demo.context import Run
 from comity.nodes.demo.offline import archive_size, run_comity
 from comity.nodes.demo.running import RunningNetwork

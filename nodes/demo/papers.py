@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Final
 
 from comity.api.client.http import AsyncClient, ClientError
-from comity.contracts.documents.verifying import Context, Verification, verify_file
+from comity.contracts.documents.file_verifier import Context, Verification, verify_file
 from comity.nodes.demo.context import Run
 from comity.nodes.demo.delivery import Delivery
 from comity.nodes.demo.offline import run_comity

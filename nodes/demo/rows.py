@@ -14,7 +14,7 @@ from comity.contracts.catalogue import CONTRACTS, usual_versions
 from comity.contracts.execute import BlockExecution, genesis_state
 from comity.contracts.kernel.deadlines import due_at, first_deadline_s
 from comity.contracts.kernel.machine import ABSENT, Contract, Machine
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.entry import BlockRecord, Genesis

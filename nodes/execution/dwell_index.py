@@ -1,13 +1,13 @@
 """What the index of the log keeps for dwell times: the course of each passage, and each interval that ended.
 
-Derived from the entries in order, by `contracts.dwell`; `nodes.execution.log_index` says when, and keeps it in step
-with the log.
+Derived from the entries in order, by `contracts.queries.dwell`; `nodes.execution.log_index` says when, and keeps it in
+step with the log.
 
     index/p/ MRN                                                       -> its course
     index/d/ post NUL end of the interval in ms, entry, number         -> interval, side, ms that it took
 
-The entry is the one that showed the interval to have ended: with only those below a size, the figures are of the log
-as it was at that size. So an interval that ended with a decision that was taken back stays, and gets a second row: with
+The entry is the one that showed the interval to have ended: with only those below a size, the figures are of the log as
+it was at that size. So an interval that ended with a decision that was taken back stays, and gets a second row: with
 the entry that took it back, and behind the ms the entry that it takes back.
 """
 
@@ -16,7 +16,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from comity.contracts.dwell import FOLLOWED, INTERVALS, Course, Measured, begin_of, go_on
+from comity.contracts.queries.dwell import FOLLOWED, INTERVALS, Course, Measured, begin_of, go_on
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import LedgerError, UnknownDurableState
 from comity.ledger.statement import Statement

@@ -23,8 +23,8 @@ from typing import Protocol
 
 import structlog
 
-from comity.contracts.dwell import Measured
-from comity.contracts.mentions import BATCH, mentions
+from comity.contracts.queries.dwell import Measured
+from comity.contracts.queries.mentions import BATCH, mentions
 from comity.ledger import cbor
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import LedgerError, Malformed, UnknownDurableState

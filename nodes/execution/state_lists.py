@@ -1,6 +1,6 @@
 """Lists of the records of the state: by status, by who may see them, and by who must act next.
 
-`contracts.listed` says which record is in which list. The lists are made from the state alone, and never hashed
+`contracts.queries.lists` says which record is in which list. The lists are made from the state alone, and never hashed
 (docs/design.md#lists-of-records).
 
 Promises: the time for a page depends on the page, not on the number of records. The write that changes a record also
@@ -31,9 +31,9 @@ from itertools import islice
 from typing import Any, cast
 
 from comity.contracts.catalogue import read_record
-from comity.contracts.kernel.working import remembered
-from comity.contracts.listed import FACETS, NUMBER_BYTES, NUMBERED, Row, Share, deciding, rows_of, shares_of
-from comity.contracts.trade import Trade, counts_of, group_of
+from comity.contracts.kernel.working_set import remembered
+from comity.contracts.queries.lists import FACETS, NUMBER_BYTES, NUMBERED, Row, Share, deciding, rows_of, shares_of
+from comity.contracts.queries.trade import Trade, counts_of, group_of
 from comity.ledger import cbor
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Malformed, Misuse
@@ -41,7 +41,7 @@ from comity.ledger.store.interface import Store
 from comity.nodes.execution.log_index import Incomplete
 from comity.nodes.execution.record_index import RecordIndex
 
-# Raised when `contracts.listed` puts a record elsewhere, or the keys above change: all lists are made again.
+# Raised when `contracts.queries.lists` puts a record elsewhere, or the keys above change: all lists are made again.
 VERSION = 7
 PREFIX = b"listed/"
 AT = PREFIX + b"at"

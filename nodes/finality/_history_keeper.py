@@ -18,7 +18,7 @@ from pathlib import Path
 
 import structlog
 
-from comity.contracts.kernel.working import UnreadableRecord
+from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.ledger.errors import LedgerError, Untrue
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.tlog.entry import Genesis

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from comity.contracts.governance.extra_cosigners import read_agreed
-from comity.contracts.kernel.working import UnreadableRecord
+from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import LedgerError
 from comity.ledger.tlog.agreed_cosigners import Agreed, parse_agreed, with_agreed

@@ -19,8 +19,8 @@ import structlog
 
 from comity.api.gateway.answers import MAX_PROOFS, NOT_CONFIRMED
 from comity.api.proto import validator_pb2, validator_pb2_grpc
-from comity.contracts import dwell
-from comity.contracts.mentions import LOOKUP_KINDS
+from comity.contracts.queries import dwell
+from comity.contracts.queries.mentions import LOOKUP_KINDS
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.statement import parse_statement

@@ -15,7 +15,7 @@ from comity.consensus.messages import Snapshot, SnapshotMetadata
 from comity.consensus.quorum import Membership
 from comity.contracts.execute import genesis_state
 from comity.contracts.governance.authority_keys import read_authority_keys
-from comity.contracts.kernel.working import UnreadableRecord
+from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.increment_builder import IncrementBuilder
 from comity.ledger.chain.layout import STATE

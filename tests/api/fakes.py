@@ -19,8 +19,8 @@ from comity.api.gateway.config import ValidatorEndpoint
 from comity.api.proto import validator_pb2 as wire
 from comity.api.proto import validator_pb2_grpc as service
 from comity.contracts.catalogue import read_record
-from comity.contracts.listed import rows_of
-from comity.contracts.mentions import BATCH, mentions
+from comity.contracts.queries.lists import rows_of
+from comity.contracts.queries.mentions import BATCH, mentions
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.merkle import leaf_hash
 from comity.ledger.statement import Statement, parse_statement, sign_statement

@@ -9,7 +9,7 @@ from comity.api.gateway.models import ProblemDocument, RecordDocument
 from comity.api.problems import of_rejection, type_of
 from comity.contracts.catalogue import CONTRACTS, read_record
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working import UnreadableRecord
+from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.contracts.phytosanitary.v1 import Certificate
 from tests.api.conftest import Running
 from tests.api.fakes import signed_statement

@@ -7,7 +7,7 @@ from typing import Any
 from comity.api.gateway.models import DwellTimes, PassageTimes
 from comity.api.problems import type_of
 from comity.api.proto import validator_pb2 as wire
-from comity.contracts import dwell
+from comity.contracts.queries import dwell
 from tests.api.conftest import Running, until
 from tests.api.fakes import ORIGIN, signed_statement
 

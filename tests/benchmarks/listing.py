@@ -24,7 +24,7 @@ from comity.contracts.catalogue import read_record
 from comity.contracts.declaration.record import Recognition
 from comity.contracts.execute import genesis_state
 from comity.contracts.kernel.identifiers import iso6346_check_digit
-from comity.contracts.listed import ALL, DECLARATIONS, DUE, MOVEMENTS, PARTICIPANTS, WORK
+from comity.contracts.queries.lists import ALL, DECLARATIONS, DUE, MOVEMENTS, PARTICIPANTS, WORK
 from comity.ledger.chain.chain import Chain
 from comity.nodes.environment import Environment
 from comity.nodes.execution.record_index import RecordIndex

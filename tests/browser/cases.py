@@ -10,10 +10,10 @@ from functools import cache
 from hashlib import sha256, sha512
 from typing import Any
 
+from comity.contracts.documents.crossing_history import told_in_a_certificate
 from comity.contracts.documents.crossing_pass import CrossingPass
-from comity.contracts.documents.crossing_story import told_in_a_certificate
+from comity.contracts.documents.file_verifier import Context, Verification, verify_file
 from comity.contracts.documents.pass_code import code_of
-from comity.contracts.documents.verifying import Context, Verification, verify_file
 from comity.ledger.tlog.checkpoint import checkpoint_body
 from comity.ledger.tlog.cosignature import cosign
 from comity.ledger.tlog.note import Note, NoteSigner, format_note, parse_note

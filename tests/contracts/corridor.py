@@ -17,7 +17,7 @@ from comity.contracts.escort.record import Movement, load_movement
 from comity.contracts.execute import BlockExecution, execute_block, genesis_state
 from comity.contracts.kernel.identifiers import iso6346_check_digit
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.contracts.reference.advice import kinds_by_outcome
 from comity.contracts.registry.v1_2.contract import Participant, load_participant
 from comity.ledger.algorithms import EDDSA, PrivateKey, PublicKey

@@ -9,7 +9,7 @@ from comity.contracts.execute import BlockExecution, genesis_state
 from comity.contracts.governance.record import Proposal, load_proposal
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import PARAMETERS, parameter_value
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.tlog.entry import Genesis
 from tests.contracts import corridor as c

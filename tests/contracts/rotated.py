@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from comity.contracts.governance.record import load_proposal
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.contracts.replay import ContractReplay
 from comity.ledger import cbor
 from comity.ledger.algorithms import PrivateKey

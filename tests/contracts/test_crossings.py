@@ -18,7 +18,7 @@ from comity.contracts.execute import BlockExecution, next_deadline_ms
 from comity.contracts.kernel.deadlines import due_at
 from comity.contracts.kernel.machine import ABSENT
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.ledger.statement import Statement
 from tests.contracts import corridor as c
 from tests.contracts import stages as s

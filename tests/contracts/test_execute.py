@@ -11,7 +11,7 @@ from comity.contracts.escort.v1_2 import contract as e
 from comity.contracts.execute import BlockExecution, genesis_state, next_deadline_ms
 from comity.contracts.kernel.machine import ContractBug
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working import UnreadableRecord
+from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.ledger.algorithms import ES256, PrivateKey, PublicKey
 from comity.ledger.errors import Misuse
 from comity.ledger.statement import Statement, sign_statement, verify_statement

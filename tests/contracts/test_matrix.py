@@ -16,7 +16,7 @@ from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.execute import BlockExecution, genesis_state
 from comity.contracts.governance.record import load_proposal
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.contracts.phytosanitary.v1 import PHYTOSANITARY as PHYTOSANITARY_CONTRACT
 from comity.ledger.algorithms import PublicKey
 from tests.contracts import corridor as c

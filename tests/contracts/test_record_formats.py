@@ -20,7 +20,7 @@ from comity.contracts.execute import contract_key
 from comity.contracts.kernel.machine import ABSENT, Context
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.plain_record import begun, load_plain, plain_contract
-from comity.contracts.kernel.working import RecordMemory, UnreadableRecord, Working
+from comity.contracts.kernel.working_set import RecordMemory, UnreadableRecord, Working
 from comity.contracts.phytosanitary import v1 as p
 from comity.ledger.cbor import decode, encode
 from tests.contracts import corridor as c

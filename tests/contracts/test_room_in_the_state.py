@@ -6,7 +6,7 @@ import pytest
 
 from comity.contracts.execute import BlockExecution, execute_block
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working import ROOM_FOR_DEADLINES_BYTES, Working
+from comity.contracts.kernel.working_set import ROOM_FOR_DEADLINES_BYTES, Working
 from comity.ledger.cbor import MAX_CBOR_ITEMS, encode
 from comity.ledger.state.statemap import MAX_STATE_KEY_BYTES, MAX_STATE_VALUE_BYTES, check_sizes
 from tests.contracts import border as b

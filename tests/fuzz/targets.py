@@ -22,7 +22,7 @@ from comity.api.tokens import parse_token
 from comity.api.wco.importer import Given, import_declaration
 from comity.api.wco.xml_reader import XmlRefused
 from comity.contracts.declaration.commitments import SALT_BYTES, Opening, encode_openings, parse_openings
-from comity.contracts.documents.verifying import Context, verify_file
+from comity.contracts.documents.file_verifier import Context, verify_file
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container, parse_mrn, parse_ucr, parse_vehicle
 from comity.ledger import cbor
 from comity.ledger.errors import Malformed, UnknownDurableState, Untrue

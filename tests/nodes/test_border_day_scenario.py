@@ -7,7 +7,7 @@ import pytest
 from comity.contracts.catalogue import CONTRACTS, newest_versions
 from comity.contracts.declaration.record import load_declaration
 from comity.contracts.escort.record import load_movement
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.nodes.demo.scenario import shipped_scenario
 from comity.nodes.demo.scenario_file import load_scenario
 from comity.nodes.demo.script import Script, write_script

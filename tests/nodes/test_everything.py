@@ -16,7 +16,7 @@ from comity.contracts.escort.record import load_movement
 from comity.contracts.execute import BlockExecution
 from comity.contracts.kernel.deadlines import next_deadline_ms
 from comity.contracts.kernel.parameters import encode_parameter, parameter_key
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.contracts.telemetry import Fix, batch_payload, encode_telemetry
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import genesis_sha256_of

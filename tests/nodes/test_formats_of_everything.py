@@ -15,7 +15,7 @@ from comity.api.history import Authority, History, Recorded
 from comity.api.wco.notifications import ROWS, NothingToNotify, notifications_document
 from comity.contracts.declaration.record import load_declaration
 from comity.contracts.escort.record import Movement, load_movement
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.nodes.demo.scenario import shipped_scenario
 from comity.nodes.demo.scenario_file import load_scenario
 from comity.nodes.demo.script import write_script

@@ -13,7 +13,7 @@ import grpc
 import pytest
 
 from comity.api.proto import validator_pb2
-from comity.contracts.listed import ALL, PARTICIPANTS
+from comity.contracts.queries.lists import ALL, PARTICIPANTS
 from comity.ledger.merkle import leaf_hash
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.policy import parse_policy

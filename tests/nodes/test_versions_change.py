@@ -20,7 +20,7 @@ from click.testing import CliRunner
 from comity.api.client.http import AsyncClient, TokenSigner
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.declaration.goods_list import fold
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.contracts.replay import ContractReplay
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.audit.run import audit_archive

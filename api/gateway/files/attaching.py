@@ -37,7 +37,7 @@ from comity.contracts.declaration.goods_list import unfold
 from comity.contracts.declaration.record import declaration_key
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import parameter_key, parameter_value
-from comity.contracts.mentions import BATCH
+from comity.contracts.queries.mentions import BATCH
 from comity.contracts.registry.envelope_keys import EnvelopeKeys, decode_envelope_keys, envelope_keys_key
 from comity.ledger.errors import LedgerError, Malformed, Untrue
 from comity.ledger.statement import Statement, parse_statement, verify_statement

@@ -43,11 +43,11 @@ from comity.api.gateway.routes.subjects import MrnInPath, UcrInPath, check_sees_
 from comity.api.history import MAX_HISTORY_ENTRIES, Authority, History, Recorded
 from comity.api.problems import Problem
 from comity.api.wco import notifications as wco
-from comity.contracts import governed
 from comity.contracts.catalogue import read_record
 from comity.contracts.declaration.goods_list import parse_goods_list
 from comity.contracts.declaration.record import Declaration, declaration_key, number_key
 from comity.contracts.declaration.views import declaration_view
+from comity.contracts.queries import governed_settings
 from comity.ledger.cbor import decode
 from comity.ledger.parsing.text import NotUnderstood
 from comity.ledger.parsing.toml_text import TomlText
@@ -406,7 +406,7 @@ async def _lodged_before_registration(gateway: Gateway, caller: Principal, subje
 
 
 async def _contract_version(gateway: Gateway) -> int | None:
-    contracts = governed.contracts_view(await gateway.pool.records(governed.contract_keys()))
+    contracts = governed_settings.contracts_view(await gateway.pool.records(governed_settings.contract_keys()))
     return next((each["version"] for each in contracts if each["name"] == "declaration"), None)
 
 

@@ -24,13 +24,13 @@ from comity.api.gateway.routes.common import (
     problems,
 )
 from comity.api.problems import Problem
-from comity.contracts import governed
 from comity.contracts.governance.authority_keys import AuthorityKeys, read_authority_keys
 from comity.contracts.governance.payloads import parse_proposal_id
 from comity.contracts.governance.record import OPEN_LIST, ROOT, SCHEDULE, decode_proposal, pairs, proposal_key
 from comity.contracts.governance.views import proposal_view
 from comity.contracts.kernel.identifiers import IdentifierError
-from comity.contracts.kernel.working import UnreadableRecord, Working
+from comity.contracts.kernel.working_set import UnreadableRecord, Working
+from comity.contracts.queries import governed_settings
 from comity.contracts.releases import missing_ahead
 
 LEGAL_BASIS_PREFIX = "legal_basis/"
@@ -107,8 +107,8 @@ _EXAMPLE_GOVERNANCE: dict[str, Any] = {
     },
 )
 async def get_parameters(gateway: GatewayDep, consistency: Consistency = "local") -> Response:
-    records, size = await _records(gateway, governed.parameter_keys(), consistency)
-    return json_response({"size": size, "parameters": governed.parameters_view(records)}, 200, NO_STORE)
+    records, size = await _records(gateway, governed_settings.parameter_keys(), consistency)
+    return json_response({"size": size, "parameters": governed_settings.parameters_view(records)}, 200, NO_STORE)
 
 
 @router.get(
@@ -129,7 +129,7 @@ async def get_parameters(gateway: GatewayDep, consistency: Consistency = "local"
     },
 )
 async def get_governance(gateway: GatewayDep, consistency: Consistency = "local") -> Response:
-    records, size = await _records(gateway, governed.contract_keys(), consistency)
+    records, size = await _records(gateway, governed_settings.contract_keys(), consistency)
     working = Working(records)
     opened = [str(name) for name in working.row(OPEN_LIST) or ()]
     approved = [name for _, name in pairs(working.row(SCHEDULE) or ())]
@@ -143,10 +143,10 @@ async def get_governance(gateway: GatewayDep, consistency: Consistency = "local"
         "authorities": [str(name) for name in (working.row(ROOT) or ())[1:]],
         "open": [shown[proposal_key(name)] for name in opened if proposal_key(name) in shown],
         "approved": [shown[proposal_key(name)] for name in approved if proposal_key(name) in shown],
-        "contracts": governed.contracts_view(records),
-        "legal_basis": [governed.legal_basis_view(record.value) for record in bases.records],
-        "keys": governed.authority_keys_view(keys),
-        "further_cosigners": governed.further_cosigners_view(records),
+        "contracts": governed_settings.contracts_view(records),
+        "legal_basis": [governed_settings.legal_basis_view(record.value) for record in bases.records],
+        "keys": governed_settings.authority_keys_view(keys),
+        "further_cosigners": governed_settings.further_cosigners_view(records),
         "missing": [str(each) for each in missing_ahead({**records, **proposals})],
     }
     return json_response(document, 200, NO_STORE)

@@ -49,7 +49,7 @@ from comity.api.gateway.viewers import parted
 from comity.api.problems import Problem
 from comity.contracts.catalogue import read_record
 from comity.contracts.escort.record import Movement, movement_speakers
-from comity.contracts.listed import ALL, DUE, FLAGGED, MOVEMENTS, OPEN, PARTICIPANTS, phase_of
+from comity.contracts.queries.lists import ALL, DUE, FLAGGED, MOVEMENTS, OPEN, PARTICIPANTS, phase_of
 from comity.contracts.registry.v1_2.contract import Participant
 
 SCAN_PAGE_RECORDS = 200

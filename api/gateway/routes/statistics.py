@@ -26,9 +26,9 @@ from comity.api.gateway.routes.common import (
 from comity.api.gateway.routes.paging import Limit, page_items
 from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire
-from comity.contracts import dwell, trade
 from comity.contracts.kernel.identifiers import IdentifierError
-from comity.contracts.trade import MAX_MONTHS, MONTH
+from comity.contracts.queries import dwell, trade
+from comity.contracts.queries.trade import MAX_MONTHS, MONTH
 
 router = APIRouter(tags=["statistics"])
 

@@ -34,9 +34,9 @@ from comity.contracts.catalogue import CONTRACT_NAMES, contract_of, read_record
 from comity.contracts.execute import contract_key
 from comity.contracts.kernel.identifiers import IdentifierError
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.listed import DECLARATIONS, RECOGNISED, TRADE, WORK
-from comity.contracts.possible import Possible, possible
-from comity.contracts.trade import MONTH
+from comity.contracts.queries.allowed_actions import Possible, possible
+from comity.contracts.queries.lists import DECLARATIONS, RECOGNISED, TRADE, WORK
+from comity.contracts.queries.trade import MONTH
 from comity.ledger.cbor import decode
 
 Status = Literal[

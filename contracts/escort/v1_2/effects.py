@@ -50,7 +50,7 @@ from comity.contracts.escort.record import (
 from comity.contracts.escort.v1_2 import guards as guard
 from comity.contracts.kernel.deadlines import ceil_s, lift_deadline, set_deadline
 from comity.contracts.kernel.machine import Context, ContractBug
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 
 MAX_INCIDENTS_KEPT = 16
 

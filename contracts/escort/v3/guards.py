@@ -15,7 +15,7 @@ from comity.contracts.kernel.container_types import usual_tare_g
 from comity.contracts.kernel.identifiers import parse_place
 from comity.contracts.kernel.machine import CARRIER, DECLARANT, ESEAL, TRUCK, Context, refuses
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.contracts.registry.v1_2.contract import load_authority, load_participant
 
 MAX_REMEMBERED_PLACES = 1024

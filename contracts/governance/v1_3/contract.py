@@ -78,7 +78,7 @@ from comity.contracts.kernel.machine import (
 )
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import PARAMETERS
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.ledger.algorithms import EDDSA, PublicKey
 from comity.ledger.errors import Untrue
 

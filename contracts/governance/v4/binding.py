@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable
 
 from comity.contracts.governance.record import ROOT
 from comity.contracts.kernel.parameters import ALL_ROLES, NO_ROLES, decode_parameter, parameter_key
-from comity.contracts.kernel.working import UnreadableRecord, row_of
+from comity.contracts.kernel.working_set import UnreadableRecord, row_of
 
 SINCE_VERSION = 4
 _VERSION_KEY = "contract/governance"

@@ -21,7 +21,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, cast
 
-from comity.contracts.kernel.amending import amender
+from comity.contracts.kernel.fast_replace import amender
 from comity.contracts.kernel.identifiers import ParticipantId, parse_participant_id
 from comity.contracts.kernel.machine import (
     ABSENT,
@@ -37,7 +37,7 @@ from comity.contracts.kernel.machine import (
     refuses,
 )
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working import StateView, Working, encode_record, record_fields
+from comity.contracts.kernel.working_set import StateView, Working, encode_record, record_fields
 from comity.contracts.registry.envelope_keys import EnvelopeKeys, envelope_keys_key, load_envelope_keys
 from comity.contracts.registry.payloads import SCHEMAS
 from comity.contracts.registry.views import participant_view

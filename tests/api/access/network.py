@@ -25,7 +25,7 @@ from comity.api.gateway.http import create_app
 from comity.api.gateway.reference_tables import read_tables
 from comity.api.gateway.validators import ValidatorPool
 from comity.api.proto import validator_pb2 as wire
-from comity.contracts.mentions import mentions
+from comity.contracts.queries.mentions import mentions
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import parse_statement
 from tests.api import tales

@@ -19,7 +19,7 @@ from comity.contracts.declaration.goods_list import fold
 from comity.contracts.declaration.private_fields import conceal
 from comity.contracts.documents.certificate import parse_certificate
 from comity.contracts.documents.certificate_check import check_certificate
-from comity.contracts.documents.crossing_story import told_in_a_certificate
+from comity.contracts.documents.crossing_history import told_in_a_certificate
 from comity.contracts.documents.disclosure import disclose
 from comity.contracts.kernel.identifiers import MAX_PARTICIPANT_ID_CHARS
 from comity.ledger.errors import LedgerError, Misuse, Untrue

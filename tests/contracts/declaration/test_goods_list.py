@@ -15,8 +15,8 @@ from comity.contracts.declaration.v1 import contract as d
 from comity.contracts.declaration.views import declaration_view
 from comity.contracts.documents.disclosure import disclose, parse_disclosure
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.listed import shares_of
 from comity.contracts.payloads import validate_size
+from comity.contracts.queries.lists import shares_of
 from comity.ledger import cbor
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.errors import Malformed, Misuse, Untrue

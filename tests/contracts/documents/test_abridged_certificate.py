@@ -9,7 +9,8 @@ from pypdfium2 import PdfDocument
 from comity.api.certificates.builder import certificate_of_archive
 from comity.api.certificates.pdf import certificate_pdf
 from comity.contracts.documents import certificate as format_
-from comity.contracts.documents import crossing_story, verifying
+from comity.contracts.documents import crossing_history as crossing_story
+from comity.contracts.documents import file_verifier as verifying
 from comity.contracts.documents.certificate import belongs, parse_certificate
 from comity.contracts.documents.certificate_check import check_certificate
 from comity.contracts.documents.certificate_facts import certificate_facts

@@ -12,7 +12,7 @@ from pypdfium2 import PdfDocument
 
 from comity.api.certificates.pdf import certificate_pdf
 from comity.contracts.documents import certificate as format_
-from comity.contracts.documents import verifying
+from comity.contracts.documents import file_verifier as verifying
 from comity.contracts.documents.certificate import Certificate, make_certificate, parse_certificate
 from comity.contracts.documents.certificate_check import CertificateReport, check_certificate
 from comity.contracts.documents.certificate_facts import certificate_facts

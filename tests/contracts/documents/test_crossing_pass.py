@@ -24,9 +24,9 @@ from comity.contracts.documents.crossing_pass import (
     verify_pass,
     verify_signatures,
 )
+from comity.contracts.documents.file_verifier import Context
 from comity.contracts.documents.pass_facts import pass_facts
-from comity.contracts.documents.verifying import Context
-from comity.contracts.documents.verifying_kinds import check_pass
+from comity.contracts.documents.proof_verifiers import check_pass
 from comity.contracts.escort import record as mv
 from comity.contracts.escort.v1_2 import payloads as escort_payloads
 from comity.contracts.kernel.machine import ABSENT

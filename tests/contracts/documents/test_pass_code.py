@@ -8,8 +8,8 @@ from dataclasses import replace
 import pytest
 
 from comity.contracts.documents.crossing_pass import PassedDeclaration, parse_pass
+from comity.contracts.documents.file_verifier import Context, kind_of, verify_file
 from comity.contracts.documents.pass_code import CODE_START, MAX_CODE_CHARS, WrongKeyboard, code_of, pass_of
-from comity.contracts.documents.verifying import Context, kind_of, verify_file
 from comity.ledger.errors import Malformed
 from comity.ledger.parsing.codes import RUSSIAN_KEYS
 from tests.contracts import corridor as c

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from comity.contracts.governance.authority_keys import CHANGES_WITH, Waiting, read_authority_keys
 from comity.contracts.governance.record import now_key, proposal_key
-from comity.contracts.kernel.working import UnreadableRecord
+from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.ledger.tlog.key_periods import Tenure, counting
 from tests.contracts import corridor as c
 from tests.contracts.governing import Governed

@@ -16,7 +16,7 @@ from comity.contracts.governance import record as g
 from comity.contracts.kernel.deadlines import next_deadline_ms
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import PARAMETERS
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from tests.contracts.governing import CN, CN_DEPUTY, KZ, KZ_DEPUTY, LEAD, Governed, parameter
 
 LAPSE_S = 3_600

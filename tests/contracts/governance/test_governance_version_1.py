@@ -18,7 +18,7 @@ from comity.contracts.governance.payloads import CHANGE_FIELDS
 from comity.contracts.governance.v1_3.contract import GOVERNANCE
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter, contradiction
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.ledger.errors import Malformed
 from comity.ledger.tlog.membership import MAX_CHANGE_BYTES, MAX_STEPS, parse_change
 from tests.contracts.governing import Governed, contract, parameter

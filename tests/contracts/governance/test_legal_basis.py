@@ -15,10 +15,10 @@ from comity.contracts.governance.legal_basis import (
     put_legal_basis,
     put_legal_basis_tenures,
 )
-from comity.contracts.governed import legal_basis_view
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import check_parameter
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
+from comity.contracts.queries.governed_settings import legal_basis_view
 from comity.ledger.errors import Misuse
 from tests.contracts import corridor as c
 from tests.contracts.governing import CN, KZ, Governed

@@ -8,7 +8,7 @@ import pytest
 
 from comity.contracts.governance.membership_decisions import decided_changes
 from comity.contracts.governance.record import proposal_key
-from comity.contracts.kernel.working import UnreadableRecord
+from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.contracts.replay import ContractReplay
 from comity.ledger import cbor
 from comity.ledger.archive.export import export_archive

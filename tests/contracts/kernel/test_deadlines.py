@@ -6,7 +6,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.contracts.kernel import deadlines
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.ledger.cbor import encode
 from comity.ledger.state.statemap import check_sizes
 from tests.contracts.corridor import DictState

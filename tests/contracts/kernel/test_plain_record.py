@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
+from comity.contracts.kernel.contract_validation import NotWellFormed
 from comity.contracts.kernel.machine import ABSENT, Context, Contract, Subject, Transition
 from comity.contracts.kernel.plain_record import PlainRecord, begun, customs_of, end, plain_contract, step
-from comity.contracts.kernel.well_formed import NotWellFormed
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from tests.contracts import corridor as c
 
 FORGED: dict[str, Any] = {

@@ -17,7 +17,7 @@ from comity.contracts.execute import contract_key, genesis_state
 from comity.contracts.kernel.machine import ABSENT, DEADLINE
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import PayloadError
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.contracts.payloads import validate_subject
 from comity.contracts.phytosanitary import v1 as p
 from comity.ledger.cbor import encode

@@ -8,7 +8,7 @@ import pytest
 
 from comity.contracts.kernel.machine import DEADLINE
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.contracts.phytosanitary import v2 as p
 from tests.contracts import corridor as c
 from tests.contracts import stages as s

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.contracts.registry.envelope_keys import (
     MAX_KEPT_KEYS,
     EnvelopeKeys,

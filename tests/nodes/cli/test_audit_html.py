@@ -7,8 +7,8 @@ from html.parser import HTMLParser
 
 import pytest
 
-from comity.contracts.audit_figures import Figures, Times
-from comity.contracts.dwell import INTERVALS
+from comity.contracts.queries.audit_figures import Figures, Times
+from comity.contracts.queries.dwell import INTERVALS
 from comity.ledger.audit.report import AuditReport, Check, Fault
 from comity.nodes.cli.audit_html import MAX_BARS, Heading, audit_page
 

@@ -172,7 +172,7 @@ def test_who_is_interrupted_has_not_found_that_something_does_not_hold(
     def interrupted(*_: object) -> None:
         raise KeyboardInterrupt
 
-    monkeypatch.setattr("comity.contracts.documents.verifying.verify_file", interrupted)
+    monkeypatch.setattr("comity.contracts.documents.file_verifier.verify_file", interrupted)
     (tmp_path / "a.pass").write_bytes(b"")
     result = run("verify", tmp_path / "a.pass", "--policy", policy)
     assert result.exit_code == EXIT_UNAVAILABLE

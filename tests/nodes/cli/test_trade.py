@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from comity.api.gateway.models import TradeFigure
-from comity.contracts.trade import Trade, document
+from comity.contracts.queries.trade import Trade, document
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 from tests.contracts import corridor as c
 from tests.contracts.crossings import CROSSED, DECLARED, POLICY, RealLedger, Step

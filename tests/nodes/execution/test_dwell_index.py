@@ -11,7 +11,7 @@ from click.testing import CliRunner
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from comity.contracts import dwell
+from comity.contracts.queries import dwell
 from comity.ledger.archive.export import export_archive
 from comity.ledger.chain.chain import Chain
 from comity.ledger.statement import parse_statement

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from comity.contracts.execute import BlockExecution
-from comity.contracts.kernel import working
+from comity.contracts.kernel import working_set
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger import cbor
 from comity.ledger.chain.layout import CTI
@@ -271,9 +271,9 @@ def test_a_statement_that_the_state_has_no_room_for_is_refused_and_stops_nobody(
     small, large = WORLD.enrol(), WORLD.enrol(description="x" * 500)
     reference, node = WORLD.node(), WORLD.node()
     run(reference, block(small))
-    monkeypatch.setattr(working, "ANY_VALUE_BYTES", 0)
-    monkeypatch.setattr(working, "MAX_STATE_VALUE_BYTES", 600)
-    monkeypatch.setattr(working, "ROOM_FOR_DEADLINES_BYTES", 0)
+    monkeypatch.setattr(working_set, "ANY_VALUE_BYTES", 0)
+    monkeypatch.setattr(working_set, "MAX_STATE_VALUE_BYTES", 600)
+    monkeypatch.setattr(working_set, "ROOM_FOR_DEADLINES_BYTES", 0)
     (executed,) = run(node, block(large, small))
     assert [result for _, result in executed.results] == [
         Rejected(Outcome.STATE_LIMIT_REACHED, None),

@@ -10,7 +10,7 @@ import pytest
 from comity.contracts.catalogue import read_record
 from comity.contracts.execute import BlockExecution
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.listed import (
+from comity.contracts.queries.lists import (
     ALL,
     DECLARATIONS,
     DUE,

@@ -13,7 +13,7 @@ from click.testing import CliRunner
 
 from comity.api.client.http import AsyncClient, ProblemError, Retry, TokenSigner
 from comity.contracts.documents.crossing_pass import parse_pass
-from comity.contracts.documents.verifying import Context, Verification, verify_file
+from comity.contracts.documents.file_verifier import Context, Verification, verify_file
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import Statement, sign_statement
 from comity.ledger.tlog.proof_check import Verdict

@@ -11,8 +11,8 @@ from comity.contracts.declaration.views import declaration_view
 from comity.contracts.execute import genesis_state
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import PayloadError
-from comity.contracts.listed import shares_of
 from comity.contracts.payloads import validate_signable
+from comity.contracts.queries.lists import shares_of
 from comity.ledger.errors import Misuse
 from tests.contracts import corridor as c
 from tests.contracts import governing, large, today

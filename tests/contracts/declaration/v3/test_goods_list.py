@@ -8,8 +8,8 @@ from comity.contracts.declaration.goods_list import check_whole, fold, fold_if_l
 from comity.contracts.declaration.private_fields import conceal, default_sealed_fields, every_private_field, reveal
 from comity.contracts.declaration.views import declaration_view
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.listed import shares_of
 from comity.contracts.payloads import validate_signable
+from comity.contracts.queries.lists import shares_of
 from comity.ledger.errors import Malformed, Untrue
 from tests.contracts import corridor as c
 from tests.contracts import large, today

@@ -15,8 +15,8 @@ from comity.contracts.declaration.record import declaration_key, decode_declarat
 from comity.contracts.declaration.views import declaration_view
 from comity.contracts.kernel.identifiers import IdentifierError
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.mentions import mentions
-from comity.contracts.possible import possible
+from comity.contracts.queries.allowed_actions import possible
+from comity.contracts.queries.mentions import mentions
 from tests.contracts import corridor as c
 from tests.contracts import today
 from tests.contracts.declaration.v3.samples import import_figures, lodged, sealed, usd, wheat

@@ -15,7 +15,7 @@ from comity.contracts.escort.v1_2 import contract as e
 from comity.contracts.execute import next_deadline_ms
 from comity.contracts.kernel.machine import ABSENT
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from tests.contracts import corridor as c
 from tests.contracts import stages as s
 

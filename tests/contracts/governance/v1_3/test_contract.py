@@ -14,7 +14,7 @@ from comity.contracts.governance.changes import changes_refusal
 from comity.contracts.governance.v1_3.contract import MAX_OPEN_PROPOSALS
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import PARAMETERS, encode_parameter, parameter_key
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.contracts.releases import ReleaseNeeded, missing_ahead
 from comity.ledger.cbor import encode
 from comity.ledger.tlog.membership import MAX_NUMBER, Register, newcomer

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.contracts.registry.succession import MAX_SUCCESSIONS, acts_for, successor_key
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.cbor import encode

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 import pytest
 
-from comity.contracts.documents.verifying import Context, Verification, kind_of, verify_file
+from comity.contracts.documents.file_verifier import Context, Verification, kind_of, verify_file
 from comity.contracts.registry.v1_2.contract import decode_participant, participant_key
 from comity.ledger import cbor
 from comity.ledger.errors import Untrue

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from comity.contracts.catalogue import CONTRACTS
-from comity.contracts.kernel.lasting import LASTING
+from comity.contracts.kernel.retention_warnings import LASTING
 from comity.contracts.kernel.schema import Schema
 
 PAGE = Path(__file__).resolve().parents[3] / "docs" / "privacy.md"

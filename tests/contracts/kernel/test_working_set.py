@@ -10,7 +10,7 @@ import pytest
 from comity.contracts.declaration.record import decode_declaration
 from comity.contracts.escort.record import Movement, decode_movement
 from comity.contracts.escort.v1_2.effects import MAX_INCIDENTS_KEPT
-from comity.contracts.kernel.working import Record, RecordMemory, UnreadableRecord, Working
+from comity.contracts.kernel.working_set import Record, RecordMemory, UnreadableRecord, Working
 from comity.contracts.registry.v1_2.contract import (
     AuthorityRecord,
     decode_authority,

@@ -9,8 +9,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity.contracts.kernel.amending import amended, amender
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.fast_replace import amended, amender
+from comity.contracts.kernel.working_set import Working
 from comity.contracts.registry.v1_2.contract import load_participant
 from tests.contracts import corridor as c
 

@@ -15,7 +15,7 @@ from comity.contracts.governance.extra_cosigners import agreed_keys, read_agreed
 from comity.contracts.governance.legal_basis import tenures_of
 from comity.contracts.governance.record import CONTRACT_LIST, OPEN_LIST, ROOT, SCHEDULE, now_key, pending_key
 from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter, parameter_key, parameter_value
-from comity.contracts.kernel.working import Working
+from comity.contracts.kernel.working_set import Working
 from comity.ledger.cbor import decode
 from comity.ledger.tlog.agreed_cosigners import parse_agreed
 

@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 
 from comity.contracts.catalogue import CONTRACTS, _catalogue
+from comity.contracts.kernel.contract_validation import TAKEN, NotWellFormed, check_contract, complaints
 from comity.contracts.kernel.machine import ABSENT, Context, Contract, DeadlineRule, Deadlines, Transition, Who
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import Schema
-from comity.contracts.kernel.well_formed import TAKEN, NotWellFormed, check_contract, complaints
 from tests.contracts import stages as s
 from tests.contracts.governing import Governed, parameter
 

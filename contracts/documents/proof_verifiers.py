@@ -319,7 +319,7 @@ def _view(checks: Checks, proof: StatusProof) -> dict[str, Any] | None:
     # A record that nobody vouches for could be anything: it is not even read.
     if proof.value is None or prefix not in _SORTS or any(each.verdict is not Verdict.HOLDS for each in checks.made):
         return None
-    from comity.contracts.kernel.working import UnreadableRecord
+    from comity.contracts.kernel.working_set import UnreadableRecord
 
     try:
         return _read(prefix, proof.value)

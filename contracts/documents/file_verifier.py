@@ -134,19 +134,19 @@ def _open_header(data: bytes) -> bytes:
 
 
 def _check_transparent(data: bytes, context: Context) -> Verification:
-    from comity.contracts.documents.verifying_kinds import check_transparent
+    from comity.contracts.documents.proof_verifiers import check_transparent
 
     return check_transparent(data, context)
 
 
 def _check_receipt(data: bytes, context: Context) -> Verification:
-    from comity.contracts.documents.verifying_kinds import check_receipt
+    from comity.contracts.documents.proof_verifiers import check_receipt
 
     return check_receipt(data, context)
 
 
 def _check_status_proof(data: bytes, context: Context) -> Verification:
-    from comity.contracts.documents.verifying_kinds import check_status_proof
+    from comity.contracts.documents.proof_verifiers import check_status_proof
 
     return check_status_proof(data, context)
 
@@ -160,13 +160,13 @@ def _is_pass(data: bytes) -> bool:
 
 
 def _check_pass(data: bytes, context: Context) -> Verification:
-    from comity.contracts.documents.verifying_kinds import check_pass
+    from comity.contracts.documents.proof_verifiers import check_pass
 
     return check_pass(data, context)
 
 
 def _check_evidence(data: bytes, context: Context) -> Verification:
-    from comity.contracts.documents.verifying_evidence import evidence_verification
+    from comity.contracts.documents.evidence_verifier import evidence_verification
 
     return evidence_verification([context.policy], data)
 

@@ -10,7 +10,7 @@ from collections.abc import Callable
 import pytest
 
 from comity.contracts.documents import crossing_pass
-from comity.contracts.documents.verifying import (
+from comity.contracts.documents.file_verifier import (
     KINDS,
     Checks,
     Context,

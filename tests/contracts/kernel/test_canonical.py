@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity.contracts.kernel.one_spelling import one_spelling
+from comity.contracts.kernel.canonical import one_spelling
 
 
 @pytest.mark.parametrize(

@@ -9,9 +9,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity.contracts import audit_figures
-from comity.contracts.audit_figures import OTHERS, Figures, Times, bin_ms, bin_of
-from comity.contracts.dwell import DAY_MS, nearest_rank
+from comity.contracts.queries import audit_figures
+from comity.contracts.queries.audit_figures import OTHERS, Figures, Times, bin_ms, bin_of
+from comity.contracts.queries.dwell import DAY_MS, nearest_rank
 from comity.ledger.audit.chunks import SIGNATURE_VALID, Chunk, Parsed
 from comity.ledger.tlog.entry import BlockRecord
 from tests.ledger.toy import World

@@ -13,10 +13,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity.contracts import dwell
-from comity.contracts.dwell import INTERVALS, Figure, Measured, Passage, figures, follow, nearest_rank
 from comity.contracts.escort.v3.contract import ESCORT_3
 from comity.contracts.kernel.identifiers import IdentifierError
+from comity.contracts.queries import dwell
+from comity.contracts.queries.dwell import INTERVALS, Figure, Measured, Passage, figures, follow, nearest_rank
 from comity.ledger.errors import Malformed
 
 EXIT, ENTRY = "KZ/BAKHTY", "CNBKT"
@@ -352,6 +352,6 @@ def test_days_are_counted_from_1970_and_a_week_is_shown_where_nobody_says() -> N
 
 
 def test_the_page_says_of_every_interval_what_the_program_does() -> None:
-    page = (Path(__file__).parents[2] / "docs" / "dwell-times.md").read_text()
+    page = (Path(__file__).parents[3] / "docs" / "dwell-times.md").read_text()
     rows = [f"| `{name}` | {', '.join(each.sides)} | {each.begins} | {each.ends} |" for name, each in INTERVALS.items()]
     assert [line for line in page.splitlines() if line.startswith("| `")] == rows

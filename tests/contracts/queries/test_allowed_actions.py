@@ -6,7 +6,7 @@ import pytest
 
 from comity.contracts.catalogue import contract_of, read_record
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.possible import Possible, possible
+from comity.contracts.queries.allowed_actions import Possible, possible
 from comity.contracts.reference.json_schema import payload_schemas
 from tests.contracts import corridor as c
 from tests.contracts.crossings import CROSSED, DECLARED, RealLedger, crossed

@@ -11,7 +11,7 @@ import pytest
 
 from comity.contracts.documents import certificate_selection
 from comity.contracts.documents.certificate_check import differences
-from comity.contracts.documents.crossing_story import Story, tell, told_in_a_certificate
+from comity.contracts.documents.crossing_history import Story, tell, told_in_a_certificate
 from comity.contracts.escort import record as m
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.errors import Untrue

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from comity.contracts.corridor import EARTH_RADIUS_M, Position, deviation, distance_m, positions_of
+from comity.contracts.queries.route_deviation import EARTH_RADIUS_M, Position, deviation, distance_m, positions_of
 from comity.contracts.telemetry import Fix
 from comity.ledger.errors import Misuse
 

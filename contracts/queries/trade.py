@@ -1,7 +1,7 @@
 """Sums up what was declared and recognised, by month, heading and direction.
 
 Promises: the result depends on the records alone, in integers only. So validators and auditors with the same records
-get the same document. `contracts.listed.shares_of` says what each declaration adds.
+get the same document. `contracts.queries.lists.shares_of` says what each declaration adds.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 
 from comity.contracts.declaration.record import Content
 from comity.contracts.declaration.v3.net_mass import net_masses
-from comity.contracts.listed import SEVERAL, Share, shares_of
+from comity.contracts.queries.lists import SEVERAL, Share, shares_of
 
 MAX_MONTHS = 24
 _CODE_DIGITS = 10

@@ -13,7 +13,7 @@ from collections import OrderedDict
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from comity.contracts.dwell import DAY_MS, FOLLOWED, INTERVALS, Course, Measured, go_on
+from comity.contracts.queries.dwell import DAY_MS, FOLLOWED, INTERVALS, Course, Measured, go_on
 from comity.ledger.audit.chunks import Chunk
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.entry import MAX_BLOCK_STATEMENTS, BlockRecord, Genesis

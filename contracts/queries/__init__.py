@@ -1,0 +1,1 @@
+"""Read-only figures, lists and look-ups that are derived from the ledger."""
