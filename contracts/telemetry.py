@@ -4,7 +4,7 @@
 
 A batch is deterministic CBOR with integers only. `speed_mm_s` is null if the device does not know it. `at_ms`, the
 device's clock, always rises. The statement `escort.position` has the SHA-256 of these bytes, the number of positions,
-and the first and the last time. The bytes are kept beside the ledger (`api.gateway.files.attachments`).
+and the first and the last time. The bytes are kept beside the ledger (`api.gateway.files.store`).
 
 Promises: each list of positions has exactly one form. `check_batch` compares everything that the statement says about
 the batch; `summary_of` computes the same again. For bytes from outside, only `Malformed` and `Untrue` are raised.

@@ -9,7 +9,7 @@ from contextlib import suppress
 
 from comity.api.gateway.capacity import Places, client_of
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.frequent import Message, Receive, Scope
+from comity.api.gateway.fast_path import Message, Receive, Scope
 from comity.ledger.statement import MAX_STATEMENT_BYTES
 
 # How long a request without a place may take to prove that it is from customs.

@@ -20,26 +20,26 @@ from nacl.secret import SecretBox
 from comity.api.attachments.kinds import ENVELOPE, GOODS, references_of
 from comity.api.formats.codes import CodeTables
 from comity.api.gateway.access import REMEMBERED_S, Access, Principal
-from comity.api.gateway.asking import Asking
-from comity.api.gateway.attended import Attended
+from comity.api.gateway.cache.proofs import GivenProofs
+from comity.api.gateway.cache.tiles import GivenTiles
 from comity.api.gateway.capacity import RESERVE_DIVISOR, CustomsCheck, Places, is_customs
 from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.counts import Counts
+from comity.api.gateway.enrolments import Asking
 from comity.api.gateway.expiry import Ending, file_endings
-from comity.api.gateway.feed import EntryFeed
-from comity.api.gateway.files.attaching import Attaching
 from comity.api.gateway.files.copying import Copier
-from comity.api.gateway.files.erasing import Erasing
-from comity.api.gateway.files.holding import Holding
+from comity.api.gateway.files.erasures import Erasing
+from comity.api.gateway.files.legal_holds import Holding
 from comity.api.gateway.files.notices import Notices
 from comity.api.gateway.files.opening import Opener
-from comity.api.gateway.given_proofs import GivenProofs
-from comity.api.gateway.given_tiles import GivenTiles
-from comity.api.gateway.listing import Listing
+from comity.api.gateway.files.service import Attaching
+from comity.api.gateway.gate_alerts import Attended
 from comity.api.gateway.metrics import GatewayMetrics
+from comity.api.gateway.reference_check import Listing
 from comity.api.gateway.refusals import Refusals
-from comity.api.gateway.submission import Signed
-from comity.api.gateway.validators import ValidatorPool
+from comity.api.gateway.upstream.feed import EntryFeed
+from comity.api.gateway.upstream.pool import ValidatorPool
+from comity.api.gateway.upstream.submission import Signed
 from comity.api.problems import Problem, of_malformed, of_rejection
 from comity.api.proto import validator_pb2 as wire
 from comity.contracts.attachment_references import document_references

@@ -14,7 +14,7 @@ from comity.contracts.escort.v3.contract import ESCORT_3
 from comity.contracts.queries.lists import ALL, DECLARATIONS, MOVEMENTS, OPEN, phase_of
 
 if TYPE_CHECKING:
-    from comity.api.gateway.validators import ValidatorPool
+    from comity.api.gateway.upstream.pool import ValidatorPool
 
 COUNTED_TO = 1_000
 KEPT_S = 2.0

@@ -24,7 +24,7 @@ from starlette.routing import Match, Route
 
 from comity.api.gateway._admission import RequestAdmission, needs_place
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.frequent import App, Frequent, Message, Receive, Scope, Send
+from comity.api.gateway.fast_path import App, Frequent, Message, Receive, Scope, Send
 from comity.api.gateway.models import ProblemDocument
 from comity.api.gateway.routes import (
     attachments,

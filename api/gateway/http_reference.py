@@ -17,7 +17,7 @@ from typing import Any
 from comity.api.gateway.config import GatewayConfig, RequestLimits
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.http import create_app
-from comity.api.gateway.validators import ValidatorPool
+from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import CONTENT_TYPE, PROBLEMS, TYPE_PREFIX, type_of
 
 PAGE = "docs/http.md"

@@ -8,10 +8,10 @@ from contextlib import contextmanager
 
 from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, generate_latest
 
-from comity.api.gateway.answers import Accepted, Answer, Refused, Rejected
 from comity.api.gateway.expiry import Ending, EndingGauges
-from comity.api.gateway.files.attachments import AttachmentStore
-from comity.api.gateway.validators import ValidatorPool
+from comity.api.gateway.files.store import AttachmentStore
+from comity.api.gateway.upstream.pool import ValidatorPool
+from comity.api.gateway.upstream.submit_results import Accepted, Answer, Refused, Rejected
 from comity.api.runtime.logs import dropped_lines
 
 LATENCY_BUCKETS_S = (0.002, 0.005, 0.01, 0.02, 0.04, 0.06, 0.1, 0.2, 0.3, 0.5, 1.0, 2.0, 5.0, 10.0, 30.0)

@@ -7,8 +7,8 @@ Promises: a table that cannot be read is refused, with the file, and the line if
 
 Does not: check codes about which a table says nothing: places of a country without any row, local posts, which have no
 UN/LOCODE, and chapters 98 and 99 without rows, because each country fills these itself. Without tables, nothing is
-checked. Whether a code that is not listed is refused or only reported, `api.gateway.listing` decides; it also reads
-changed files again.
+checked. Whether a code that is not listed is refused or only reported, `api.gateway.reference_check` decides; it also
+reads changed files again.
 
 A table may go to any depth: six digits, China's tariff lines of eight, ten, or thirteen with the CIQ code. A goods code
 is listed if it is a line of the table or the beginning of one, or if it extends a line of six or more digits that the

@@ -11,8 +11,8 @@ import asyncio
 from functools import partial
 from typing import TYPE_CHECKING
 
-from comity.api.gateway.answers import Answer, Rejected
-from comity.api.gateway.lanes import Callback
+from comity.api.gateway.upstream.channel import Callback
+from comity.api.gateway.upstream.submit_results import Answer, Rejected
 from comity.api.problems import Problem
 from comity.contracts.catalogue import CONTRACT_NAMES, contract_of, kind_parts
 from comity.contracts.kernel.outcome import Outcome

@@ -24,11 +24,11 @@ import uvloop
 from comity.api.gateway.config import GatewayConfig, PublicTlsPaths, RequestLimits, TlsPaths, ValidatorEndpoint
 from comity.api.gateway.connections import ConnectionTable
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.device import MESSAGE_MAX_BYTES, DeviceService
-from comity.api.gateway.frequent import App
+from comity.api.gateway.fast_path import App
+from comity.api.gateway.grpc_service import MESSAGE_MAX_BYTES, DeviceService
 from comity.api.gateway.http import create_app, create_metrics_app
-from comity.api.gateway.parts import keep_running
-from comity.api.gateway.validators import ValidatorPool
+from comity.api.gateway.supervisor import keep_running
+from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import Problem
 from comity.api.proto.gateway_pb2_grpc import add_GatewayServicer_to_server
 from comity.api.runtime.gc import leave_out_what_is_loaded

@@ -5,8 +5,8 @@ from __future__ import annotations
 import time
 from functools import partial
 
-from comity.api.gateway.answers import Accepted, Answer, Refused, Rejected
-from comity.api.gateway.finality import Finality
+from comity.api.gateway.upstream.finality import Finality
+from comity.api.gateway.upstream.submit_results import Accepted, Answer, Refused, Rejected
 from comity.api.runtime.spans import Facts, Tracer
 
 

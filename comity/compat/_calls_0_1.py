@@ -53,14 +53,14 @@ def _movement_identifiers(current: _Current, record: Any, caller: Any, declarati
     return current(record, visible)
 
 
-@adapts("comity.api.gateway.validators:ValidatorPool.dwell")
+@adapts("comity.api.gateway.upstream.pool:ValidatorPool.dwell")
 def _pool_dwell(current: _Current, self: Any, post: str, first_day: int, last_day: int, size: int) -> Any:
     from comity.api.proto.validator_pb2 import DwellQuery
 
     return current(self, DwellQuery(post=post, first_day=first_day, last_day=last_day, size=size))
 
 
-@adapts("comity.api.gateway.submission:Batch.__init__")
+@adapts("comity.api.gateway.upstream.submission:Batch.__init__")
 def _batch(current: _Current, self: Any, pool: Any, statements: Any, *, until_final: bool) -> None:
     current(self, pool, statements, pool.streams.submit, until_final=until_final)
 

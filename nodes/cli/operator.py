@@ -320,7 +320,7 @@ def gateway_run(path: Path) -> None:
     from comity.api.runtime.logs import configure_logs, everything_logged, silence_grpc
 
     silence_grpc()
-    from comity.api.gateway.files.attachments import DirectoryTaken
+    from comity.api.gateway.files.store import DirectoryTaken
     from comity.api.gateway.reference_tables import TableError
     from comity.api.gateway.serve import run_gateway
     from comity.nodes.config import ConfigError, load_gateway_config

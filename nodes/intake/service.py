@@ -17,7 +17,7 @@ from typing import Any, Protocol, TypeVar
 import grpc
 import structlog
 
-from comity.api.gateway.answers import MAX_PROOFS, NOT_CONFIRMED
+from comity.api.gateway.upstream.submit_results import MAX_PROOFS, NOT_CONFIRMED
 from comity.api.proto import validator_pb2, validator_pb2_grpc
 from comity.contracts.queries import dwell
 from comity.contracts.queries.mentions import LOOKUP_KINDS

@@ -10,9 +10,9 @@ from typing import cast
 
 from prometheus_client import CollectorRegistry
 
-from comity.api.gateway.listing import Listing
 from comity.api.gateway.metrics import GatewayMetrics
-from comity.api.gateway.validators import ValidatorPool
+from comity.api.gateway.reference_check import Listing
+from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.nodes.metrics import Metrics
 from comity.nodes.monitoring.status import GAUGES
 

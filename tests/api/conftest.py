@@ -14,13 +14,14 @@ import jwt
 import pytest
 from fastapi import FastAPI
 
-from comity.api.gateway import lanes, serve, streams
-from comity.api.gateway import validators as validators_module
+from comity.api.gateway import serve
 from comity.api.gateway.config import AttachmentLimits, GatewayConfig, RequestLimits, ValidatorEndpoint
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.http import create_app
 from comity.api.gateway.serve import Listening, serve_gateway
-from comity.api.gateway.validators import ValidatorPool
+from comity.api.gateway.upstream import channel, streams
+from comity.api.gateway.upstream import pool as validators_module
+from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.runtime.logs import configure_logs
 from comity.ledger.algorithms import PrivateKey
 from tests.api.fakes import ORIGIN, FakeLedger, FakeValidator
@@ -34,7 +35,7 @@ def short_times(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(serve, "GRACE_S", 2.0)
     monkeypatch.setattr(validators_module, "HEALTH_INTERVAL_S", 0.1)
     monkeypatch.setattr(validators_module, "HEALTH_TIMEOUT_S", 0.8)
-    monkeypatch.setattr(lanes, "BACKOFF_MAX_S", 0.3)
+    monkeypatch.setattr(channel, "BACKOFF_MAX_S", 0.3)
     monkeypatch.setattr(streams, "STREAMS_DOWN_PATIENCE_S", 0.6)
 
 

@@ -7,8 +7,8 @@ from dataclasses import replace
 
 import pytest
 
-from comity.api.gateway import asking
-from comity.api.gateway.asking import Asking
+from comity.api.gateway import enrolments
+from comity.api.gateway.enrolments import Asking
 from comity.api.gateway.models import EnrolmentRequests
 from comity.api.gateway.routes.pages import pages_of
 from comity.api.problems import Problem, type_of
@@ -113,7 +113,7 @@ async def test_what_is_no_request_is_refused(running: Running) -> None:
 
 
 def test_one_who_floods_takes_no_places_but_his_own_and_all_are_forgotten(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(asking, "MAX_OF_ADDRESS", 2)
+    monkeypatch.setattr(enrolments, "MAX_OF_ADDRESS", 2)
     now_s = 1000.0
     waiting = Asking(lambda: now_s)
     keys = [PrivateKey.generate(ES256).public for _ in range(4)]
@@ -124,5 +124,5 @@ def test_one_who_floods_takes_no_places_but_his_own_and_all_are_forgotten(monkey
         waiting.ask(PERSON, keys[2], ("auditor",), None, "a")
     waiting.ask(PERSON, keys[3], ("auditor",), None, "b")
     assert len(waiting.waiting()) == 3
-    now_s += asking.KEPT_S
+    now_s += enrolments.KEPT_S
     assert waiting.waiting() == []

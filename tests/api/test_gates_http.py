@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from comity.api.client.http import AsyncClient, TokenSigner
-from comity.api.gateway.attended import KEPT_S, MAX_LANES_OF_TERMINAL, Attended
+from comity.api.gateway.gate_alerts import KEPT_S, MAX_LANES_OF_TERMINAL, Attended
 from comity.api.problems import Problem
 from tests.api.conftest import Running
 from tests.api.fakes import ORIGIN

@@ -14,7 +14,7 @@ from comity.api.gateway.core import Gateway
 from comity.api.gateway.http import create_app
 from comity.api.gateway.network_models import Health, NetworkStatus
 from comity.api.gateway.routes.status import for_everybody
-from comity.api.gateway.validators import ValidatorPool
+from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import CONTENT_TYPE, OUTCOME_PROBLEMS, PROBLEMS, Problem, code_of, of_malformed, type_of
 from comity.contracts.kernel.outcome import Outcome
 from tests.api.conftest import Running, until

@@ -33,10 +33,10 @@ from comity.api.client.errors import ClientError, NotFound, ProblemError, Unexpe
 from comity.api.client.exchange import Retry
 from comity.api.client.request_driver import TokenSigner
 from comity.api.gateway.config import CopySettings, CopySource
-from comity.api.gateway.feed import PAGE_MAX_ENTRIES
 from comity.api.gateway.files._copy_queue import CopyQueue, PartialFiles, WantedFile
-from comity.api.gateway.files.attachments import Deleted, QuotaExceeded
-from comity.api.gateway.parts import keep_running
+from comity.api.gateway.files.store import Deleted, QuotaExceeded
+from comity.api.gateway.supervisor import keep_running
+from comity.api.gateway.upstream.feed import PAGE_MAX_ENTRIES
 from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire
 from comity.ledger.errors import Malformed

@@ -8,7 +8,7 @@ Promises: a notice that was taken is there after a restart, until its time is ov
 for all notices of a kind and for those of one sender, whichever gateway takes them. Gateways of two authorities never
 see each other's, even if their folders are one by mistake.
 
-Does not: know what a notice says; `api.gateway.asking` and `api.gateway.attended` do.
+Does not: know what a notice says; `api.gateway.enrolments` and `api.gateway.gate_alerts` do.
 """
 
 from __future__ import annotations

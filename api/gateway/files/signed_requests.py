@@ -3,7 +3,7 @@
 Promises: takes a request only from the person who signed it, with a key in force, and none that was signed for
 another ledger.
 
-Does not: know what a request asks for; `api.gateway.files.holding` and `api.gateway.files.erasing` do.
+Does not: know what a request asks for; `api.gateway.files.legal_holds` and `api.gateway.files.erasures` do.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Attachments over HTTP: upload, read, list and delete files that statements name by hash; and the envelope keys.
 
-`api.gateway.files.attaching` decides who may do what.
+`api.gateway.files.service` decides who may do what.
 """
 
 from __future__ import annotations
@@ -14,8 +14,8 @@ from fastapi.responses import Response
 
 from comity.api.attachments.kinds import DOCUMENT, KIND_OF_MEDIA_TYPE, PHOTO, kind_of
 from comity.api.gateway.examples import EXAMPLE_ID, EXAMPLE_UCR
-from comity.api.gateway.files.attachments import Entry
 from comity.api.gateway.files.models import AttachmentResult, AttachmentsAbout, DeletedAttachment, EnvelopeKeysDocument
+from comity.api.gateway.files.store import Entry
 from comity.api.gateway.routes._downloads import Download, download_headers, requested_range
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,

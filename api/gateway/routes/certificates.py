@@ -17,10 +17,10 @@ from fastapi.responses import Response
 from comity.api.certificates.builder import NoSuchMovement, certificate_of_entries, declarations_of
 from comity.api.gateway.access import Principal
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.feed import PAGE_MAX_ENTRIES, FeedEntry
 from comity.api.gateway.routes.common import AUTHENTICATION, NO_STORE, CallerDep, GatewayDep, problems
 from comity.api.gateway.routes.formats import preferred
 from comity.api.gateway.routes.subjects import MrnInPath, check_sees_movement
+from comity.api.gateway.upstream.feed import PAGE_MAX_ENTRIES, FeedEntry
 from comity.api.problems import Problem
 from comity.contracts.documents.certificate import MAX_CERTIFICATE_RECORD_BYTES, MEDIA_TYPE, SUFFIX, parse_certificate
 from comity.contracts.documents.certificate_selection import StatementSelector

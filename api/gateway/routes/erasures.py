@@ -8,7 +8,7 @@ from fastapi import APIRouter, Query, Request
 from fastapi.responses import Response
 
 from comity.api.gateway.examples import EXAMPLE_ID, EXAMPLE_UCR
-from comity.api.gateway.files.erasing import erasure_view
+from comity.api.gateway.files.erasures import erasure_view
 from comity.api.gateway.files.models import ErasurePage, ErasureTaken
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,

@@ -26,7 +26,6 @@ from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions,
 from comity.api.gateway.access import Principal
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.examples import EXAMPLE_UCR
-from comity.api.gateway.feed import FeedPage
 from comity.api.gateway.files import opening
 from comity.api.gateway.models import GoodsItems, ImportReport, NationalDraft
 from comity.api.gateway.routes.common import (
@@ -40,6 +39,7 @@ from comity.api.gateway.routes.common import (
     problems,
 )
 from comity.api.gateway.routes.subjects import MrnInPath, UcrInPath, check_sees_declaration, check_sees_movement
+from comity.api.gateway.upstream.feed import FeedPage
 from comity.api.history import MAX_HISTORY_ENTRIES, Authority, History, Recorded
 from comity.api.problems import Problem
 from comity.api.wco import notifications as wco

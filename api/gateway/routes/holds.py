@@ -8,7 +8,7 @@ from fastapi import APIRouter, Query, Request
 from fastapi.responses import Response
 
 from comity.api.gateway.examples import EXAMPLE_ID, EXAMPLE_MRN
-from comity.api.gateway.files.holding import hold_view
+from comity.api.gateway.files.legal_holds import hold_view
 from comity.api.gateway.files.models import HoldPage, HoldTaken
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,

@@ -20,7 +20,7 @@ from comity.api.gateway.access import Principal
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.counts import UNDER_WAY
 from comity.api.gateway.examples import EXAMPLE_MRN, EXAMPLE_UCR
-from comity.api.gateway.listed import NO_LISTS, ListedPage, listed_page, listed_records, viewers_of
+from comity.api.gateway.lists import NO_LISTS, ListedPage, listed_page, listed_records, viewers_of
 from comity.api.gateway.models import MovementPage, ParticipantPage, RecordDocument
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,

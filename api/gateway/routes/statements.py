@@ -14,7 +14,6 @@ from typing import Annotated, Any, Literal
 from fastapi import APIRouter, Path, Query, Request
 from fastapi.responses import PlainTextResponse, Response
 
-from comity.api.gateway.answers import DEFAULT_RETRY_AFTER_MS, Accepted, Rejected, Unavailable, problem_of
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.examples import EXAMPLE_ID, EXAMPLE_RECORD, EXAMPLE_RESULT
 from comity.api.gateway.models import SequenceResult, StatementRecord, StatementResult
@@ -31,7 +30,14 @@ from comity.api.gateway.routes.common import (
     json_response,
     problems,
 )
-from comity.api.gateway.submission import Batch, Signed, Submitted
+from comity.api.gateway.upstream.submission import Batch, Signed, Submitted
+from comity.api.gateway.upstream.submit_results import (
+    DEFAULT_RETRY_AFTER_MS,
+    Accepted,
+    Rejected,
+    Unavailable,
+    problem_of,
+)
 from comity.api.problems import Problem, of_malformed, retry_after_s
 from comity.ledger.errors import Malformed
 from comity.ledger.statement import MAX_STATEMENT_BYTES, parse_statement, parse_statement_sequence

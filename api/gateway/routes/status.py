@@ -12,9 +12,9 @@ from fastapi.responses import Response
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.examples import EXAMPLE_STATUS
 from comity.api.gateway.expiry import Ending, nearing
-from comity.api.gateway.lanes import HEALTH_MISSES_MAX
 from comity.api.gateway.network_models import Health, NetworkStatus
 from comity.api.gateway.routes.common import NO_STORE, GatewayDep, example, json_response
+from comity.api.gateway.upstream.channel import HEALTH_MISSES_MAX
 from comity.api.tokens import audience_of
 
 router = APIRouter(tags=["status"])

@@ -16,7 +16,7 @@ from comity.api.gateway.access import Principal
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.counts import COUNTED_TO
 from comity.api.gateway.examples import EXAMPLE_MRN, EXAMPLE_UCR
-from comity.api.gateway.listed import listed_page, listed_records, viewers_of
+from comity.api.gateway.lists import listed_page, listed_records, viewers_of
 from comity.api.gateway.models import BeginningsDocument, CountsDocument, DeclarationPage, PossibleDocument, WorkPage
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,

@@ -20,10 +20,10 @@ from fastapi import FastAPI
 from comity.api.gateway.access import Access, Principal
 from comity.api.gateway.config import AttachmentLimits, GatewayConfig, ValidatorEndpoint
 from comity.api.gateway.core import Event, Gateway
-from comity.api.gateway.device import DeviceService
+from comity.api.gateway.grpc_service import DeviceService
 from comity.api.gateway.http import create_app
 from comity.api.gateway.reference_tables import read_tables
-from comity.api.gateway.validators import ValidatorPool
+from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.proto import validator_pb2 as wire
 from comity.contracts.queries.mentions import mentions
 from comity.ledger.algorithms import PrivateKey

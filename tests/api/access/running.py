@@ -18,7 +18,7 @@ import httpx
 
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.http import create_app
-from comity.api.gateway.validators import ValidatorPool
+from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.proto.gateway_pb2_grpc import GatewayStub
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import Statement, sign_statement

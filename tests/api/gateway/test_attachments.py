@@ -18,8 +18,8 @@ from hypothesis import strategies as st
 from comity.api.attachments.envelope import EnvelopePrivateKey, seal_envelope
 from comity.api.attachments.kinds import ENVELOPE, PHOTO, TELEMETRY, references_of
 from comity.api.gateway.config import AttachmentLimits
-from comity.api.gateway.files import attachments
-from comity.api.gateway.files.attachments import (
+from comity.api.gateway.files import store as attachments
+from comity.api.gateway.files.store import (
     BLOCK_BYTES,
     DAMAGED,
     DAY_S,

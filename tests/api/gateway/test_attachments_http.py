@@ -552,7 +552,7 @@ async def test_whose_a_track_is_that_others_left_says_the_statement_that_named_i
 
 
 async def test_strangers_learn_nothing_of_envelopes(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("comity.api.gateway.files.attaching.KEY_LOOK_S", 0.01)
+    monkeypatch.setattr("comity.api.gateway.files.service.KEY_LOOK_S", 0.01)
     publish_keys(running)
     envelope = seal_envelope("24KZKGDASTYK000000001", OPENINGS, KEYS).encode()
     await put(running, DECLARANT, envelope, ENVELOPE.media_type)

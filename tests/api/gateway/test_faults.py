@@ -15,9 +15,9 @@ from structlog.testing import capture_logs
 import comity
 from comity.api.gateway.config import GatewayConfig, ValidatorEndpoint
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.device import SubmitSession
+from comity.api.gateway.grpc_service import SubmitSession
 from comity.api.gateway.http import create_app
-from comity.api.gateway.validators import ValidatorPool
+from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import type_of
 from comity.api.proto import gateway_pb2 as wire
 from tests.api.fakes import ORIGIN, signed_statement

@@ -11,7 +11,7 @@ import pytest
 
 from comity.api.attachments.holds import parse_hold, sign_hold, sign_lift
 from comity.api.attachments.kinds import ENVELOPE, PHOTO
-from comity.api.gateway.files.holding import Holding
+from comity.api.gateway.files.legal_holds import Holding
 from comity.api.gateway.files.models import HoldPage
 from comity.api.problems import Problem, code_of
 from comity.contracts.telemetry import Fix, batch_payload, encode_telemetry
@@ -71,7 +71,7 @@ async def delete(running: Running, data: bytes) -> tuple[int, str]:
 def later(people: Running, monkeypatch: pytest.MonkeyPatch) -> Running:
     """Ten years on, as this machine and all cosigners say."""
     at_s = int(time.time()) + YEARS_S
-    monkeypatch.setattr("comity.api.gateway.files.attaching._cosigned_at_s", lambda _: at_s)
+    monkeypatch.setattr("comity.api.gateway.files.service._cosigned_at_s", lambda _: at_s)
     return people
 
 

@@ -9,14 +9,14 @@ from pathlib import Path
 import httpx
 import pytest
 
-from comity.api.gateway import asking
-from comity.api.gateway.asking import Asking
-from comity.api.gateway.attended import Attended
+from comity.api.gateway import enrolments
 from comity.api.gateway.config import AttachmentLimits, GatewayConfig
 from comity.api.gateway.core import Gateway
+from comity.api.gateway.enrolments import Asking
 from comity.api.gateway.files.notices import SHARED, Notices
+from comity.api.gateway.gate_alerts import Attended
 from comity.api.gateway.http import create_app
-from comity.api.gateway.validators import ValidatorPool
+from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import Problem
 from comity.ledger.algorithms import ES256, PrivateKey
 from tests.api.fakes import ORIGIN
@@ -92,7 +92,7 @@ def test_an_authority_does_not_see_who_asks_the_other(tmp_path: Path) -> None:
 
 
 def test_the_limits_hold_for_all_gateways_together(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(asking, "MAX_OF_ADDRESS", 2)
+    monkeypatch.setattr(enrolments, "MAX_OF_ADDRESS", 2)
     one, two = (Asking(notices=Notices(tmp_path, "kz-kgd")) for _ in range(2))
     one.ask(PERSON, KEYS[0], ("auditor",), None, "a")
     two.ask(PERSON, KEYS[1], ("auditor",), None, "a")
@@ -128,7 +128,7 @@ def test_of_a_request_whose_time_is_over_nothing_stays_on_the_disk(tmp_path: Pat
     assert b"Omarova" in file.read_bytes()
     waiting.sweep()
     assert len(waiting.waiting()) == 1
-    now_s += asking.KEPT_S
+    now_s += enrolments.KEPT_S
     waiting.sweep()
     assert b"Omarova" not in file.read_bytes()
 

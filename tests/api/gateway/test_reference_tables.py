@@ -13,9 +13,9 @@ from prometheus_client import CollectorRegistry
 
 from comity.api.gateway import reference_tables as reference
 from comity.api.gateway.config import ReferenceFiles
-from comity.api.gateway.listing import Listing
+from comity.api.gateway.reference_check import Listing
 from comity.api.gateway.reference_tables import TableError, Tables, Unlisted, read_goods, read_locodes, read_tables
-from comity.api.gateway.submission import Signed
+from comity.api.gateway.upstream.submission import Signed
 from comity.api.problems import Problem
 
 DATA = Path(os.environ.get("COMITY_SHARED_DATA", Path(__file__).parents[3] / "../shared/data"))

@@ -12,7 +12,7 @@ import pytest
 from comity.api.client.grpc import DeviceClient
 from comity.api.client.http import AsyncClient, Client, Retry, Unreachable
 from comity.api.gateway.config import ValidatorEndpoint
-from comity.api.gateway.lanes import channel_to
+from comity.api.gateway.upstream.channel import channel_to
 from comity.api.proto import validator_pb2 as wire
 from comity.api.proto import validator_pb2_grpc as service
 from comity.api.runtime.proxies import is_loopback, open_url

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from comity.api.gateway.asking import Asking
+from comity.api.gateway.enrolments import Asking
 from comity.api.gateway.files.notices import Notices
 from comity.ledger.algorithms import ES256, PrivateKey
 from comity.nodes.config import load_gateway_config

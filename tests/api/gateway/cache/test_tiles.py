@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given as having
 from hypothesis import strategies as st
 
-from comity.api.gateway.given_tiles import OVERHEAD_BYTES, GivenTiles
+from comity.api.gateway.cache.tiles import OVERHEAD_BYTES, GivenTiles
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH
 from comity.ledger.tlog.tiles import tile_path
 from tests.api.conftest import Running

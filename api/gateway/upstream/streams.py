@@ -20,8 +20,8 @@ from typing import TYPE_CHECKING, Any
 import grpc.aio
 import structlog
 
-from comity.api.gateway.answers import DEFAULT_RETRY_AFTER_MS, Answer, Unavailable, answer_of
-from comity.api.gateway.lanes import Backoff, Callback, InFlight, Lane, task_is_cancelled
+from comity.api.gateway.upstream.channel import Backoff, Callback, InFlight, Lane, task_is_cancelled
+from comity.api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, Answer, Unavailable, answer_of
 from comity.api.proto import validator_pb2 as wire
 
 if TYPE_CHECKING:
@@ -38,7 +38,7 @@ SWEEP_INTERVAL_S = 0.1
 # grpc's ways of saying that a call ended while it was being used.
 BROKEN_CALL = (grpc.aio.UsageError, asyncio.InvalidStateError)
 
-log = structlog.get_logger("comity.api.gateway.validators")
+log = structlog.get_logger("comity.api.gateway.upstream.pool")
 
 
 class SubmitStreams:

@@ -8,15 +8,15 @@ from contextlib import suppress
 
 import pytest
 
-from comity.api.gateway import validators as validators_module
-from comity.api.gateway.answers import MAX_PROOFS, Accepted
-from comity.api.gateway.proof_questions import ProofQuestions
-from comity.api.gateway.validators import ValidatorPool
+from comity.api.gateway.upstream import pool as validators_module
+from comity.api.gateway.upstream.pool import ValidatorPool
+from comity.api.gateway.upstream.proof_batcher import ProofQuestions
+from comity.api.gateway.upstream.submit_results import MAX_PROOFS, Accepted
 from comity.api.proto import validator_pb2 as wire
 from comity.ledger.merkle import leaf_hash
 from tests.api.conftest import until
 from tests.api.fakes import FakeLedger, FakeValidator, signed_statement
-from tests.api.gateway.test_validators import submit
+from tests.api.gateway.upstream.test_pool import submit
 
 
 async def _final(pool: ValidatorPool, count: int) -> list[bytes]:

@@ -4,7 +4,7 @@ A question costs both ends several times what making a proof does, and at a busy
 one waits for nobody.
 
 Promises: only a proof is an answer here. Whatever else a validator says, or if it says nothing for a moment, is None:
-then the statement is asked for by itself (`api.gateway.validators`), with all that belongs to that. Does not: choose
+then the statement is asked for by itself (`api.gateway.upstream.pool`), with all that belongs to that. Does not: choose
 the validator, or remember proofs.
 """
 
@@ -14,7 +14,7 @@ import asyncio
 from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
 
-from comity.api.gateway.answers import MAX_PROOFS
+from comity.api.gateway.upstream.submit_results import MAX_PROOFS
 from comity.api.proto import validator_pb2 as wire
 
 # Given ids of statements: what a validator says of each, in their order, or of none.

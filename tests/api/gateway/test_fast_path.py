@@ -7,8 +7,8 @@ from typing import Any
 import httpx
 import pytest
 
-from comity.api.gateway import frequent
-from comity.api.gateway.frequent import operation_of
+from comity.api.gateway import fast_path
+from comity.api.gateway.fast_path import operation_of
 from tests.api.conftest import Running
 from tests.api.fakes import signed_statement
 from tests.api.test_log_http import grow
@@ -97,7 +97,7 @@ async def test_both_ways_answer_alike_in_every_case(running: Running, monkeypatc
     answered = []
     for past in (True, False):
         if not past:
-            monkeypatch.setattr(frequent, "operation_of", lambda scope: None)
+            monkeypatch.setattr(fast_path, "operation_of", lambda scope: None)
         answered.append([shown(await running.http.get(path, headers=headers)) for path, headers in questions])
     assert answered[0] == answered[1]
     assert {status for status, _, _ in answered[0]} == {200, 304, 400, 401, 404, 409}

@@ -10,7 +10,7 @@ is on the ledger already, or an earlier final statement about the same subject n
 since. If somebody may not read a file, the answer is the same as if there were none. A file belongs to one
 subject (`owner`), whoever else signs its hash.
 
-Does not: delete what a legal hold covers (`api.gateway.files.holding`).
+Does not: delete what a legal hold covers (`api.gateway.files.legal_holds`).
 """
 
 from __future__ import annotations
@@ -27,10 +27,10 @@ from comity.api.attachments.envelope import Box, parse_envelope
 from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, TELEMETRY, Kind, references_of
 from comity.api.gateway.access import Principal
 from comity.api.gateway.config import AttachmentLimits
-from comity.api.gateway.feed import PAGE_MAX_ENTRIES
-from comity.api.gateway.files.attachments import AttachmentStore, Deleted, Entry, QuotaExceeded
 from comity.api.gateway.files.notices import of_disk
-from comity.api.gateway.submission import Signed
+from comity.api.gateway.files.store import AttachmentStore, Deleted, Entry, QuotaExceeded
+from comity.api.gateway.upstream.feed import PAGE_MAX_ENTRIES
+from comity.api.gateway.upstream.submission import Signed
 from comity.api.problems import Problem, of_rejection
 from comity.contracts.catalogue import read_record
 from comity.contracts.declaration.goods_list import unfold

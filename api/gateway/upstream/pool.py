@@ -5,7 +5,7 @@ Promises: a question is answered only by a validator that has everything that th
 there is no answer.
 
 Does not: check signatures, decide about access, remember anything over a restart, or carry statements
-(`api.gateway.streams`).
+(`api.gateway.upstream.streams`).
 
 It keeps one stream open to each validator. To find a validator that keeps its connection but no longer answers, it asks
 each for its status every second.
@@ -24,13 +24,13 @@ import grpc
 import grpc.aio
 import structlog
 
-from comity.api.gateway.answers import DEFAULT_RETRY_AFTER_MS, NOT_CONFIRMED
 from comity.api.gateway.config import ValidatorEndpoint
-from comity.api.gateway.finality import Finality
-from comity.api.gateway.lanes import HEALTH_MISSES_MAX, Backoff, Lane, channel_to, task_is_cancelled
-from comity.api.gateway.parts import keep_running
-from comity.api.gateway.proof_questions import ProofQuestions
-from comity.api.gateway.streams import SubmitStreams
+from comity.api.gateway.supervisor import keep_running
+from comity.api.gateway.upstream.channel import HEALTH_MISSES_MAX, Backoff, Lane, channel_to, task_is_cancelled
+from comity.api.gateway.upstream.finality import Finality
+from comity.api.gateway.upstream.proof_batcher import ProofQuestions
+from comity.api.gateway.upstream.streams import SubmitStreams
+from comity.api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, NOT_CONFIRMED
 from comity.api.gateway.viewers import RECORDS_AT_ONCE
 from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire
@@ -52,7 +52,7 @@ REFUSED_BY_STATE = frozenset({"not_found", "may_not_pass"})
 # From one validator; what is beyond is told by its status and lies in its folder.
 MAX_EVIDENCE_MESSAGES = 16
 
-log = structlog.get_logger("comity.api.gateway.validators")
+log = structlog.get_logger("comity.api.gateway.upstream.pool")
 
 Indexed = TypeVar("Indexed", wire.FindReply, wire.DwellReply, wire.PassagesReply, wire.ListedReply, wire.TradeReply)
 Reply = TypeVar("Reply")

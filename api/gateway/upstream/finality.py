@@ -12,7 +12,7 @@ from itertools import count
 
 import structlog
 
-log = structlog.get_logger("comity.api.gateway.finality")
+log = structlog.get_logger("comity.api.gateway.upstream.finality")
 
 
 class Waiting:

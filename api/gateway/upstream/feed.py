@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import NamedTuple
 
-from comity.api.gateway.validators import ValidatorPool
+from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.ledger.errors import Malformed
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.entry import parse_entry

@@ -1,4 +1,4 @@
-"""api/gateway/validators.py against validators that fail in every way they may."""
+"""api/gateway/upstream/pool.py against validators that fail in every way they may."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from functools import partial
 
 import pytest
 
-from comity.api.gateway import streams
-from comity.api.gateway.answers import Accepted, Answer, Refused, Rejected, Unavailable
 from comity.api.gateway.config import ValidatorEndpoint
-from comity.api.gateway.lanes import HEALTH_MISSES_MAX
-from comity.api.gateway.validators import ValidatorPool
+from comity.api.gateway.upstream import streams
+from comity.api.gateway.upstream.channel import HEALTH_MISSES_MAX
+from comity.api.gateway.upstream.pool import ValidatorPool
+from comity.api.gateway.upstream.submit_results import Accepted, Answer, Refused, Rejected, Unavailable
 from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire
 from comity.ledger.merkle import leaf_hash
@@ -100,8 +100,8 @@ async def test_a_gateway_that_cannot_tell_of_a_lost_validator_finds_it_again(
     pool: ValidatorPool, validators: list[FakeValidator], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with monkeypatch.context() as full:
-        full.setattr("comity.api.gateway.validators.log", _FullDisk())
-        full.setattr("comity.api.gateway.streams.log", _FullDisk())
+        full.setattr("comity.api.gateway.upstream.pool.log", _FullDisk())
+        full.setattr("comity.api.gateway.upstream.streams.log", _FullDisk())
         full.setattr(pool.unreachable, "_log", _FullDisk())
         for validator in validators:
             await validator.stop()
@@ -484,7 +484,7 @@ async def test_finality_is_heard_from_the_validator_that_statements_go_to_and_fr
 async def test_another_validator_is_followed_too_while_the_best_one_does_not_say_what_is_final(
     pool: ValidatorPool, validators: list[FakeValidator], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("comity.api.gateway.validators.FOLLOW_AHEAD_S", 1.0)
+    monkeypatch.setattr("comity.api.gateway.upstream.pool.FOLLOW_AHEAD_S", 1.0)
     best, other = validators[:2]
     await until(lambda: (best.followers, other.followers) == (1, 0))
     best.keeps_finality_to_itself = True

@@ -6,7 +6,7 @@ import asyncio
 
 import pytest
 
-from comity.api.gateway.given_proofs import OVERHEAD_BYTES, GivenProofs
+from comity.api.gateway.cache.proofs import OVERHEAD_BYTES, GivenProofs
 from comity.api.proto import validator_pb2 as wire
 from comity.ledger.tlog.note import NoteSigner
 from tests.api.conftest import Running

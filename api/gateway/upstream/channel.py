@@ -2,7 +2,7 @@
 
 Promises: who of several lanes is best to use follows from what is known here alone (`Lane.rank`), and whoever lost a
 validator comes back to it at a time of its own (`Backoff`). Does not: open streams or answer anybody;
-`api.gateway.streams` does.
+`api.gateway.upstream.streams` does.
 """
 
 from __future__ import annotations
@@ -17,8 +17,8 @@ from typing import Any
 import grpc
 import grpc.aio
 
-from comity.api.gateway.answers import Answer
 from comity.api.gateway.config import ValidatorEndpoint
+from comity.api.gateway.upstream.submit_results import Answer
 from comity.api.proto import validator_pb2 as wire
 from comity.api.proto import validator_pb2_grpc as service
 from comity.api.runtime.proxies import WITHOUT_PROXY

@@ -39,7 +39,7 @@ from comity.contracts.declaration.goods_list import parse_goods_list
 from comity.ledger.cbor import decode, encode
 from comity.ledger.errors import LedgerError, Malformed, Untrue
 
-log = structlog.get_logger("comity.api.gateway.files.attachments")
+log = structlog.get_logger("comity.api.gateway.files.store")
 
 MAGIC = b"comity attachment 1\n"
 HEADER_LENGTH_BYTES = 2

@@ -15,13 +15,13 @@ from prometheus_client import CollectorRegistry, Counter, Gauge
 
 from comity.api.gateway.config import ReferenceFiles
 from comity.api.gateway.reference_tables import TableError, Tables, read_tables
-from comity.api.gateway.submission import Signed
+from comity.api.gateway.upstream.submission import Signed
 from comity.api.problems import Problem
 
 CHECK_FILES_S = 5.0
 MAX_NAMED = 10
 
-log = structlog.get_logger("comity.api.gateway.listing")
+log = structlog.get_logger("comity.api.gateway.reference_check")
 
 
 class Listing:

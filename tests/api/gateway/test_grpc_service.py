@@ -19,7 +19,7 @@ from comity.api.client.exchange import (
 )
 from comity.api.client.grpc import DeviceClient
 from comity.api.client.http import TokenSigner
-from comity.api.gateway.device import (
+from comity.api.gateway.grpc_service import (
     REQUEST_MAX_STATEMENTS,
     STATUS_CODES,
     TAKE_AT_ONCE_STATEMENTS,
@@ -190,7 +190,7 @@ async def test_a_caller_without_a_name_costs_little_memory_however_much_it_sends
 async def test_a_stream_that_nobody_reads_from_gives_up_its_place(
     running: Running, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("comity.api.gateway.device.UNFETCHED_PATIENCE_S", 0.3)
+    monkeypatch.setattr("comity.api.gateway.grpc_service.UNFETCHED_PATIENCE_S", 0.3)
 
     def is_open() -> bool:
         return b'comity_gateway_streams{kind="submit"} 1.0' in running.gateway.metrics.exposition()

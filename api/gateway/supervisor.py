@@ -12,11 +12,11 @@ from typing import Final
 
 import structlog
 
-from comity.api.gateway.lanes import task_is_cancelled
+from comity.api.gateway.upstream.channel import task_is_cancelled
 
 PAUSE_S: Final = 1.0
 
-log = structlog.get_logger("comity.api.gateway.parts")
+log = structlog.get_logger("comity.api.gateway.supervisor")
 
 
 async def keep_running(run: Callable[[], Awaitable[None]], part: str) -> None:

@@ -1,4 +1,4 @@
-"""api/gateway/finality.py against a list that is searched from one end to the other."""
+"""api/gateway/upstream/finality.py against a list that is searched from one end to the other."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from functools import partial
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity.api.gateway.finality import Finality, Waiting
+from comity.api.gateway.upstream.finality import Finality, Waiting
 
 STEPS = st.lists(
     st.one_of(

@@ -12,10 +12,10 @@ from contextlib import suppress
 from functools import partial
 from typing import NamedTuple, TypeAlias
 
-from comity.api.gateway.answers import DEFAULT_RETRY_AFTER_MS, Accepted, Answer, Unavailable
-from comity.api.gateway.finality import Waiting
 from comity.api.gateway.reference_tables import Unlisted
-from comity.api.gateway.validators import ValidatorPool
+from comity.api.gateway.upstream.finality import Waiting
+from comity.api.gateway.upstream.pool import ValidatorPool
+from comity.api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, Accepted, Answer, Unavailable
 
 # Takes the id and the bytes of a statement, and what to call with the answer.
 Submit: TypeAlias = Callable[[bytes, bytes, Callable[[Answer], None]], None]

@@ -21,10 +21,10 @@ import grpc
 import grpc.aio
 import structlog
 
-from comity.api.gateway.answers import Accepted, Answer, Refused, Rejected, Unavailable, problem_of
 from comity.api.gateway.capacity import address_group
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.finality import Waiting
+from comity.api.gateway.upstream.finality import Waiting
+from comity.api.gateway.upstream.submit_results import Accepted, Answer, Refused, Rejected, Unavailable, problem_of
 from comity.api.problems import Problem
 from comity.api.proto import gateway_pb2 as wire
 from comity.api.proto import gateway_pb2_grpc as service
@@ -40,7 +40,7 @@ UNFETCHED_PATIENCE_S = 120.0
 UNFETCHED_MAX_STATUSES = 1_024
 FAULT_RETRY_AFTER_MS = 5_000
 
-log = structlog.get_logger("comity.api.gateway.device")
+log = structlog.get_logger("comity.api.gateway.grpc_service")
 
 STATUS_CODES = {
     400: grpc.StatusCode.INVALID_ARGUMENT,

@@ -1,0 +1,1 @@
+"""Caches of responses that never change."""
