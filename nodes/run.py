@@ -24,11 +24,11 @@ from comity.api.runtime.stop_signals import stop_signals
 from comity.ledger.errors import LedgerError, UnknownDurableState, WriteFailed
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.store.interface import StoreUnavailable
-from comity.nodes.commands import command
 from comity.nodes.config import ConfigError, ValidatorConfig
 from comity.nodes.membership.identity import load_identity
 from comity.nodes.monitoring.health_server import HealthServer
 from comity.nodes.monitoring.status import GAUGES
+from comity.nodes.shell_commands import command
 from comity.nodes.validator import EXIT_CONFIG, EXIT_DURABLE_STATE, EXIT_STOPPED, EXIT_UNAVAILABLE, REOPEN, Validator
 
 SIGNAL_ON_ITS_WAY_S = 0.01

@@ -27,7 +27,6 @@ from comity.consensus import Config, Entry
 from comity.ledger.errors import Malformed, UnknownDurableState, WriteFailed
 from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.tlog.checkpoint import Checkpoint
-from comity.nodes.commands import command
 from comity.nodes.config import ValidatorConfig
 from comity.nodes.environment import Environment
 from comity.nodes.execution.apply_loop import Applying
@@ -49,9 +48,9 @@ from comity.nodes.intake.pending import Proposals
 from comity.nodes.intake.rejection_limits import RejectionLimits
 from comity.nodes.intake.service import Following, ValidatorService
 from comity.nodes.intake.submissions import Submissions
+from comity.nodes.membership.active_keys import read_keys_in_force
 from comity.nodes.membership.changes import Changes
 from comity.nodes.membership.identity import Identity, check_against_own_data
-from comity.nodes.membership.keys_in_force import read_keys_in_force
 from comity.nodes.membership.own_role import Participation
 from comity.nodes.metrics import Metrics
 from comity.nodes.monitoring.expiry import Expiry
@@ -65,6 +64,7 @@ from comity.nodes.ordering.raft_ordering import RaftOrdering
 from comity.nodes.ordering.read_index import FreshReads
 from comity.nodes.peer_messages import PeerMessages
 from comity.nodes.protocol_versions import SINCE, SPOKEN, Feature, VersionRange, Versions
+from comity.nodes.shell_commands import command
 from comity.nodes.statesync.snapshots import Snapshots
 from comity.nodes.storage.open_stores import open_stores
 from comity.nodes.storage.rollback_detector import Recollection

@@ -27,7 +27,7 @@ def _protocol_code() -> dict[str, bytes]:
 
 
 def _contract_reference() -> dict[str, bytes]:
-    from comity.contracts.reference.pages import outcomes_text, text
+    from comity.nodes.docgen.pages import outcomes_text, text
 
     return {"docs/contracts.md": text().encode(), "docs/outcomes.md": outcomes_text().encode()}
 
@@ -43,8 +43,8 @@ def _payload_schemas() -> dict[str, bytes]:
 
 def _diagrams() -> dict[str, bytes]:
     from comity.contracts.catalogue import CONTRACTS
-    from comity.contracts.reference.diagram import diagram
-    from comity.contracts.reference.pages import diagram_name
+    from comity.nodes.docgen.diagram import diagram
+    from comity.nodes.docgen.pages import diagram_name
 
     return {
         f"docs/diagrams/{diagram_name(contract, machine)}.svg": diagram(contract, machine).encode()
@@ -54,25 +54,25 @@ def _diagrams() -> dict[str, bytes]:
 
 
 def _command_reference() -> dict[str, bytes]:
-    from comity.nodes.cli.reference import render
+    from comity.nodes.docgen.commands import render
 
     return {"docs/commands.md": render().encode()}
 
 
 def _metrics_reference() -> dict[str, bytes]:
-    from comity.nodes.monitoring.metrics_reference import PAGE, text
+    from comity.nodes.docgen.metrics_reference import PAGE, text
 
     return {PAGE: text().encode()}
 
 
 def _http_reference() -> dict[str, bytes]:
-    from comity.api.gateway.http_reference import PAGE, text
+    from comity.nodes.docgen.http_reference import PAGE, text
 
     return {PAGE: text().encode()}
 
 
 def _format_tables() -> dict[str, bytes]:
-    from comity.api.wco.reference import PAGES, fill
+    from comity.nodes.docgen.tables import PAGES, fill
 
     pages = {}
     for name, tables in PAGES.items():
@@ -84,7 +84,7 @@ def _format_tables() -> dict[str, bytes]:
 
 
 def _verify_page_tables() -> dict[str, bytes]:
-    from comity.api.verify_tables import tables_js
+    from comity.nodes.docgen.verify_tables import tables_js
 
     return {"api/verify/tables.js": tables_js().encode()}
 
@@ -99,7 +99,7 @@ def _access_table() -> dict[str, bytes]:
     import asyncio
 
     from comity.api.runtime.logs import configure_logs
-    from comity.api.wco.reference import fill
+    from comity.nodes.docgen.tables import fill
     from tests.api.access.table import NAME, PAGE, make_table, rendered
 
     configure_logs("error")

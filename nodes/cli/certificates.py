@@ -93,7 +93,7 @@ def certificate_node(directory: Path, name: str, ca_directory: Path, addresses: 
     """
     from comity.nodes.cli.offline import read_small_file
     from comity.nodes.config import ConfigError
-    from comity.nodes.provisioning.further_gateway import check_host
+    from comity.nodes.provisioning.additional_gateway import check_host
     from comity.nodes.provisioning.rehearsal_network import check_node_name
     from comity.nodes.transport import certificates
 

@@ -17,8 +17,8 @@ from comity.nodes.cli._ledger import ledger_option
 from comity.nodes.cli.keys import KEY
 from comity.nodes.cli.offline import policy_option, read_policy, read_scanned, stop, typed
 from comity.nodes.cli.verify import report
-from comity.nodes.commands import command
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE
+from comity.nodes.shell_commands import command
 
 QR_SCALE = 6
 

@@ -30,8 +30,8 @@ from comity.nodes.cli.participant import (
     stop,
 )
 from comity.nodes.cli.payload_files import payload_of_file
-from comity.nodes.commands import command
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
+from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
     from comity.api.attachments.envelope import EnvelopePrivateKey

@@ -17,8 +17,8 @@ from comity.ledger.keys.loader import KeyPlace
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
 from comity.nodes.cli.participant import gateway_option, open_client, signer_options
-from comity.nodes.commands import command
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
     from comity.ledger.evidence.bundle import Evidence, SignedHead

@@ -26,8 +26,8 @@ from comity.nodes.cli.keys import KEY, private_key, read_public_key, write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
 from comity.nodes.cli.participant import gateway_option, open_client, show_receipt, signed_statement, signer_options
 from comity.nodes.cli.proposed_changes import membership_signature, proposed_changes
-from comity.nodes.commands import command
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE
+from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
     from comity.api.client.http import Client

@@ -36,8 +36,8 @@ from comity.nodes.cli._following import authority_of, present_trust
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import read_policy, read_small_file
 from comity.nodes.cli.participant import gateway_option, open_client
-from comity.nodes.commands import command
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
     from comity.ledger.tlog.entry import Genesis

@@ -32,8 +32,8 @@ from comity.nodes.cli.participant import (
     signer_options,
     stop,
 )
-from comity.nodes.commands import command
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
     from comity.api.client.http import Client

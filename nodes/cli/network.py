@@ -19,8 +19,8 @@ import click
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import LedgerError
 from comity.nodes.cli.keys import token_option
-from comity.nodes.commands import command
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE
+from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
     from comity.nodes.provisioning.founding_documents import Agreement, Part, Terms
@@ -119,7 +119,7 @@ def network_init(
     their own part at home: `comity network part`.
     """
     from comity.nodes.config import ConfigError
-    from comity.nodes.provisioning.further_gateway import check_host
+    from comity.nodes.provisioning.additional_gateway import check_host
     from comity.nodes.provisioning.rehearsal_network import contracts_of, init_network
 
     try:

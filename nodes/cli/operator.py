@@ -12,8 +12,8 @@ import click
 
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.cli.keys import token_option
-from comity.nodes.commands import command
 from comity.nodes.exit_status import EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
     from comity.ledger.tlog.cosignature import SubtreeCosigner
@@ -289,7 +289,7 @@ def gateway_init(
     Then add its name to `gateways` in the validator.toml of each validator of the authority, and restart them.
     """
     from comity.nodes.config import Address, ConfigError, load_gateway_config
-    from comity.nodes.provisioning.further_gateway import make_gateway
+    from comity.nodes.provisioning.additional_gateway import make_gateway
     from comity.nodes.provisioning.rehearsal_network import free_ports
 
     try:

@@ -39,8 +39,8 @@ from comity.nodes.cli.payload_files import HEX_FIELD as HEX_FIELD  # these four 
 from comity.nodes.cli.payload_files import json_payload as json_payload
 from comity.nodes.cli.payload_files import payload_from_json as payload_from_json
 from comity.nodes.cli.payload_files import payload_of_file, place_in
-from comity.nodes.commands import command
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.shell_commands import command
 from comity.nodes.terminal import unfiltered
 
 if TYPE_CHECKING:

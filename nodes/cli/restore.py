@@ -9,8 +9,8 @@ from pathlib import Path
 import click
 
 from comity.nodes.cli.offline import policy_option, progress_bar, read_policy, stop
-from comity.nodes.commands import command
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.shell_commands import command
 
 _HINTS = {
     "log_signature_missing": ". If a log key was replaced after the policy file was written, make a new one with "

@@ -12,7 +12,7 @@ from comity.ledger.keys.loader import KeyPlace
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import typed
 from comity.nodes.cli.participant import gateway_option, open_client, signer_options
-from comity.nodes.commands import command
+from comity.nodes.shell_commands import command
 
 COLLECTIONS = {"declaration": "declarations", "movement": "movements", "participant": "participants"}
 PARSERS = {"declaration": parse_ucr, "movement": parse_mrn, "participant": parse_participant_id}

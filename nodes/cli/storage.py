@@ -16,8 +16,8 @@ from typing import TYPE_CHECKING, Any, NoReturn
 import click
 
 from comity.nodes.cli.offline import PROGRESS_S, progress_count
-from comity.nodes.commands import command
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
     from comity.nodes.storage.repair import Report

@@ -15,8 +15,8 @@ from comity.ledger.atomic_files import replace_file, write_new_file
 from comity.ledger.errors import LedgerError, Malformed, Untrue
 from comity.ledger.time_format import time_text
 from comity.nodes.cli.offline import read_small_file, stop
-from comity.nodes.commands import command
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
     from comity.ledger.archive.trust import TrustSource, TrustUpdate

@@ -3,7 +3,7 @@
 Promises: each statement gets one answer on its stream: at once, if its form or signature is bad or the ledger has it
 already; otherwise when it is executed here, or after a limited time if it cannot be ordered. If no key is known for it,
 its enrolment may be on the way: the statement is checked again for a moment, and then refused. Whatever is refused for
-good because of the state of the ledger here is refused once that state is confirmed (`nodes.intake.confirmed`).
+good because of the state of the ledger here is refused once that state is confirmed (`nodes.intake.freshness_check`).
 
 Does not: check signatures (`nodes.execution.signature_checks`), propose (`nodes.intake.pending`), or check who asks
 (`nodes.intake.service`).
@@ -28,11 +28,11 @@ from comity.nodes.execution.executor import Accepted, Rejected
 from comity.nodes.execution.signature_checks import Checked, SignatureChecks
 from comity.nodes.intake._binding import BindingCheck
 from comity.nodes.intake.budgets import Budgets
-from comity.nodes.intake.confirmed import Confirming
+from comity.nodes.intake.freshness_check import Confirming
 from comity.nodes.intake.pending import Proposals, Unordered
+from comity.nodes.intake.precheck import wrong_in_itself
 from comity.nodes.intake.rejection_limits import RejectionLimits
 from comity.nodes.intake.submit_replies import REASON, Replies, malformed, to_result
-from comity.nodes.intake.wrong_in_itself import wrong_in_itself
 from comity.nodes.metrics import Metrics
 from comity.nodes.monitoring.traces import StatementTraces
 

@@ -23,8 +23,8 @@ from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.policy import Policy, parse_policy
 from comity.ledger.tlog.policy_succession import policies_over
 from comity.nodes.config import PeerEntry, ValidatorConfig, parse_address
+from comity.nodes.membership.active_keys import KeysInForce
 from comity.nodes.membership.identity import Identity
-from comity.nodes.membership.keys_in_force import KeysInForce
 from comity.nodes.membership.member_policy import policy_of_members, wants_several
 from comity.nodes.membership.roster import Roster
 from comity.nodes.transport.certificates import certificate_pem

@@ -24,9 +24,9 @@ from comity.ledger.errors import LedgerError, Untrue
 from comity.ledger.keys.loader import private_key
 from comity.ledger.tlog.membership import Member, Role
 from comity.nodes.config import Address, ConfigError
+from comity.nodes.provisioning.additional_gateway import check_host
 from comity.nodes.provisioning.document_exchange import copier_id, with_copying
 from comity.nodes.provisioning.founding_documents import Agreement, Part, Terms, parse_part, sign_part
-from comity.nodes.provisioning.further_gateway import check_host
 from comity.nodes.provisioning.new_validator import EVERYWHERE
 from comity.nodes.provisioning.node_folders import Party, Peer, write_files
 from comity.nodes.provisioning.rehearsal_network import (

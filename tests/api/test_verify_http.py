@@ -6,7 +6,7 @@ import re
 
 from comity.api.gateway.routes.verify import MEDIA_TYPES, pages
 from comity.api.problems import type_of
-from comity.api.verify_tables import tables_js
+from comity.nodes.docgen.verify_tables import tables_js
 from tests.api.conftest import Running
 
 

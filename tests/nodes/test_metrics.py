@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 from prometheus_client import generate_latest
 
+from comity.nodes.docgen.metrics_reference import registries, text
 from comity.nodes.finality.extra_cosignatures import Cosigner, Health
 from comity.nodes.metrics import Metrics
-from comity.nodes.monitoring.metrics_reference import registries, text
 
 DOCS = Path(__file__).parents[2] / "docs"
 # Part of a longer name in a sentence about several.

@@ -22,8 +22,8 @@ from prometheus_client.parser import text_string_to_metric_families
 from comity.ledger.keys.token import KeyUnavailable
 from comity.nodes import run
 from comity.nodes.config import load_validator_config
+from comity.nodes.docgen.metrics_reference import registries
 from comity.nodes.monitoring.health_server import HealthServer
-from comity.nodes.monitoring.metrics_reference import registries
 from tests.nodes.network import make_network
 from tests.test_documents import anchors
 

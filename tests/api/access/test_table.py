@@ -9,7 +9,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from comity.api.gateway.http import ALL_ROUTES
-from comity.api.wco.reference import fill
+from comity.nodes.docgen.tables import fill
 from tests.api.access import story
 from tests.api.access.questions import calls, questions, unasked
 from tests.api.access.table import NAME, PAGE, make_table, rendered

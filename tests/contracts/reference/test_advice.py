@@ -8,7 +8,7 @@ import pytest
 
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.reference.advice import ADVICE, STATEMENT_OUTCOMES, advice_of, kinds_by_outcome
-from comity.contracts.reference.pages import anchor, outcomes_text
+from comity.nodes.docgen.pages import anchor, outcomes_text
 from tests.contracts import corridor as c
 from tests.contracts import stages as s
 

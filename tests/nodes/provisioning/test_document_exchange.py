@@ -7,7 +7,7 @@ from click.testing import CliRunner
 
 from comity.nodes.cli import comity
 from comity.nodes.config import Address, ConfigError, load_gateway_config
-from comity.nodes.provisioning.further_gateway import make_gateway
+from comity.nodes.provisioning.additional_gateway import make_gateway
 from comity.nodes.provisioning.rehearsal_network import document_statements, init_network
 
 SOURCE = "cn-gacc=https://gateway.example:8443"

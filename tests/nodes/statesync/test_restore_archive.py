@@ -30,8 +30,8 @@ from comity.nodes.data_files import Files
 from comity.nodes.environment import Environment
 from comity.nodes.execution.log_index import LogIndex
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
+from comity.nodes.membership.active_keys import read_keys_in_force
 from comity.nodes.membership.identity import load_identity
-from comity.nodes.membership.keys_in_force import read_keys_in_force
 from comity.nodes.membership.member_policy import policy_of_members
 from comity.nodes.membership.own_role import Participation
 from comity.nodes.provisioning.new_validator import Addresses, make_newcomer

@@ -11,8 +11,8 @@ import pytest
 
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.kernel.machine import ABSENT, Contract, Machine
-from comity.contracts.reference.diagram import AMBER, SOFT, diagram
-from comity.contracts.reference.pages import diagram_name
+from comity.nodes.docgen.diagram import AMBER, SOFT, diagram
+from comity.nodes.docgen.pages import diagram_name
 
 SVG = "{http://www.w3.org/2000/svg}"
 DOCS = Path(__file__).parents[3] / "docs"

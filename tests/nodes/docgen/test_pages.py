@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from comity.contracts.reference.pages import text
+from comity.nodes.docgen.pages import text
 
 
 def test_the_reference_in_docs_is_up_to_date() -> None:
     path = Path(__file__).parents[3] / "docs" / "contracts.md"
     assert path.read_text(encoding="utf-8") == text(), (
-        "write it again: python -m comity.contracts.reference.pages > docs/contracts.md"
+        "write it again: python -m comity.nodes.docgen.pages > docs/contracts.md"
     )

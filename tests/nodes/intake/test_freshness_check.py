@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from comity.nodes.intake.confirmed import Confirming
+from comity.nodes.intake.freshness_check import Confirming
 from comity.nodes.ordering.read_index import NotConfirmed
 
 

@@ -13,7 +13,7 @@ from comity.contracts.escort.record import BROKEN, OPENED, progress_names
 from comity.contracts.escort.v3.contract import DEADLINES_3 as DEADLINES
 
 _HEAD = """\
-// Generated from the contracts (api/verify_tables.py): `make generate` writes this file.
+// Generated from the contracts (nodes/docgen/verify_tables.py): `make generate` writes this file.
 """
 
 

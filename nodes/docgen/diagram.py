@@ -17,7 +17,7 @@ from html import escape
 from itertools import pairwise
 
 from comity.contracts.kernel.machine import ABSENT, Contract, Machine, Side, Transition, Who
-from comity.contracts.reference.diagram_layout import Box, Layout, lay_out
+from comity.nodes.docgen.diagram_layout import Box, Layout, lay_out
 
 MARGIN = 28.0
 TITLE_HEIGHT = 58.0

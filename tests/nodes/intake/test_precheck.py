@@ -16,8 +16,8 @@ from comity.ledger import cbor
 from comity.ledger.statement import Statement
 from comity.nodes.execution.executor import Rejected
 from comity.nodes.execution.signature_checks import SignatureChecks
+from comity.nodes.intake.precheck import wrong_in_itself
 from comity.nodes.intake.rejection_limits import REJECTIONS_MAX, RejectionLimits
-from comity.nodes.intake.wrong_in_itself import wrong_in_itself
 from comity.nodes.metrics import Metrics
 from comity.nodes.ordering.read_index import NotConfirmed
 from tests.api.access import story as s

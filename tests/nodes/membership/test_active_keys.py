@@ -18,8 +18,8 @@ from comity.ledger.tlog.note import NoteSignature, NoteSigner, parse_note
 from comity.ledger.tlog.policy import Log, Policy
 from comity.nodes.config import AuthorityEntry, ValidatorConfig
 from comity.nodes.finality.cosigning import Cosigner, Finality
+from comity.nodes.membership.active_keys import KeysInForce
 from comity.nodes.membership.identity import Identity
-from comity.nodes.membership.keys_in_force import KeysInForce
 from comity.nodes.transport import certificates
 from comity.nodes.transport.certificates import NotThePeer, PeerDirectory, certificate_sha256
 from tests.nodes.world import ORIGIN, World

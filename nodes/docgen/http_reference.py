@@ -3,8 +3,8 @@
 `make generate` writes the page, and `python -m tests.generated` checks it.
 
 Promises: what the page says of an operation comes from the OpenAPI description that the gateway serves: who may use it,
-parameters, bodies, answers with an example, problems. `tests/api/gateway/test_http_reference.py` compares the page with
-the routes.
+parameters, bodies, answers with an example, problems. `tests/nodes/docgen/test_http_reference.py` compares the page
+with the routes.
 """
 
 from __future__ import annotations
