@@ -86,7 +86,7 @@ print(audit_archive("archive", world.policy(), Replay(), jobs=1).holds)
 def test_the_mirror_waits_for_a_stop_signal(tmp_path):
     program = """
 import signal
-from comity.nodes.cli.mirror import _StopRequest
+from comity.nodes.cli.archives.mirror import _StopRequest
 request = _StopRequest()
 print(request.wait(0.01))
 signal.raise_signal(signal.SIGINT)

@@ -27,12 +27,12 @@ from comity.ledger.parsing.codes import hash_digits
 from comity.ledger.statement import CTI_BYTES, Statement, parse_statement, parse_statement_sequence, sign_statement
 from comity.ledger.time_format import DAY, time_text
 from comity.nodes.cli._ledger import command_parameter, held_ledger, ledger_at, ledger_option, signing_ledger
+from comity.nodes.cli.gateway_errors import is_of_a_proxy, whom_to_believe
 from comity.nodes.cli.keys import KEY, private_key, read_public_key, write_new, write_together
 from comity.nodes.cli.keys import keys as keys  # these four stood here before
 from comity.nodes.cli.keys import keys_new as keys_new
 from comity.nodes.cli.keys import keys_show as keys_show
 from comity.nodes.cli.keys import read_pem as read_pem
-from comity.nodes.cli.no_answer import is_of_a_proxy, whom_to_believe
 from comity.nodes.cli.offline import STATEMENT_SUFFIX, other_unit, progress_bar, read_policy
 from comity.nodes.cli.offline import stop as stop
 from comity.nodes.cli.payload_files import HEX_FIELD as HEX_FIELD  # these four stood here before

@@ -18,7 +18,7 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.tlog.entry import Genesis
 from comity.ledger.tlog.membership import Register, Step
 from comity.ledger.tlog.signed_changes import sign_change
-from comity.nodes.cli.membership import PASSING
+from comity.nodes.cli.registrar.membership import PASSING
 from comity.nodes.config import load_validator_config
 from comity.nodes.provisioning.new_validator import Addresses, Newcomer, make_newcomer
 from tests.chaos.cluster import BASE_PORT, TUNING, Cluster

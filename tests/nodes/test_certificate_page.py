@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from comity.nodes.cli import crossing as command
+from comity.nodes.cli.proofs import crossing as command
 from comity.nodes.exit_status import EXIT_HOLDS
 from tests.contracts.crossings import POLICY, crossed
 from tests.nodes.test_cli import run

@@ -14,7 +14,7 @@ from click.testing import CliRunner
 from comity.api.client.http import Client, TokenSigner
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.cli import comity
-from comity.nodes.cli.envelope import json_view
+from comity.nodes.cli.files.envelope import json_view
 from tests.contracts.declaration.v3.samples import wheat
 from tests.nodes.network import gateway_of, running
 

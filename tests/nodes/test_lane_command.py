@@ -16,7 +16,7 @@ import pytest
 from comity.api.bridge.config import LaneConfig
 from comity.api.client import http
 from comity.ledger.algorithms import PrivateKey
-from comity.nodes.cli.bridge_lane import run_lane
+from comity.nodes.cli.bridges.lane import run_lane
 from comity.nodes.lane_config import load_lane_config
 from tests.api.bridge.test_lane import GATE, JPEG, VEHICLE, Link
 from tests.contracts import corridor as c

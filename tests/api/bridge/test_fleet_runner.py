@@ -24,7 +24,7 @@ from paho.mqtt.enums import CallbackAPIVersion
 from comity.contracts.telemetry import check_batch, parse_telemetry
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli import comity
-from comity.nodes.cli.bridge import _Said, low_numbers_kept_free
+from comity.nodes.cli.bridges.bridge import _Said, low_numbers_kept_free
 from tests.api.bridge.fleets import MRN, START_MS, Mosquitto, mosquitto, vehicle
 from tests.api.conftest import Running
 from tests.api.fakes import ORIGIN

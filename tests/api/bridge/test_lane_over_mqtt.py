@@ -21,7 +21,7 @@ from comity.api.bridge.barrier import BarrierFailed, ByMessage
 from comity.api.client import http
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.cli import comity
-from comity.nodes.cli.bridge_lane import run_lane
+from comity.nodes.cli.bridges.lane import run_lane
 from comity.nodes.lane_config import load_lane_config
 from tests.api.bridge.fleets import Mosquitto, held_port, mosquitto
 from tests.api.bridge.test_lane import GATE, JPEG, VEHICLE, Link

@@ -19,7 +19,7 @@ from comity.api.problems import type_of
 from comity.contracts.declaration.record import Content, Recognition
 from comity.contracts.escort.record import Seal
 from comity.nodes.cli import comity
-from comity.nodes.cli.lookup import KINDS
+from comity.nodes.cli.archives.lookup import KINDS
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
 from tests.api.client.test_http import signer
 from tests.api.conftest import Running

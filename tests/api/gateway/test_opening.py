@@ -19,7 +19,7 @@ from comity.api.gateway.files._opening_log import OpeningLog
 from comity.api.gateway.files.models import DeclarationFiles, OpeningPage
 from comity.api.problems import Problem
 from comity.contracts.declaration.commitments import Opening
-from comity.nodes.cli.envelope import json_view
+from comity.nodes.cli.files.envelope import json_view
 from tests.api.fakes import ORIGIN
 from tests.api.gateway.document_support import (
     CARRIER,

@@ -187,7 +187,7 @@ def test_a_process_whose_log_nobody_takes_works_and_stops_when_told(reader: str,
 IMPORTS_GRPC = """
 import builtins, os, sys
 from pathlib import Path
-import comity.nodes.cli.operator as operator
+import comity.nodes.cli.servers.operator as operator
 
 assert "grpc" not in sys.modules
 imported, seen = builtins.__import__, []

@@ -120,7 +120,7 @@ def test_an_identifier_is_accepted_as_people_write_it(kind: str, typed: str, spe
 
 
 def test_no_line_of_a_long_list_is_left_out(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("comity.nodes.cli.identify.MAX_PIPED_BYTES", 12)
+    monkeypatch.setattr("comity.nodes.cli.declarations.identify.MAX_PIPED_BYTES", 12)
     result = CliRunner().invoke(comity, ["identify", "-"], input="CSQU3054383\nnone\n")
     assert (result.exit_code, "expected at most 12 bytes" in result.output) == (EXIT_MISUSE, True)
 

@@ -12,7 +12,7 @@ import pytest
 
 from comity.api.gateway.access import Access, Principal
 from comity.api.gateway.lookup import Position, look_up, questions_of
-from comity.nodes.cli import archive_lookup
+from comity.nodes.cli.archives import archive_lookup
 from comity.nodes.execution.log_index import LogIndex
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 from tests.contracts import corridor as c

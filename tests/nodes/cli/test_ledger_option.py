@@ -6,7 +6,7 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import genesis_sha256_of, is_bound, is_bound_elsewhere
 from comity.ledger.statement import parse_statement
 from comity.ledger.tlog.trust import TrustFile
-from comity.nodes.cli._require_binding import extended_roles
+from comity.nodes.cli.registrar._require_binding import extended_roles
 from comity.nodes.provisioning.rehearsal_network import policy_text
 from tests.contracts.governing import parameter
 from tests.nodes.test_cli import run

@@ -10,8 +10,8 @@ import pytest
 
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import Statement, parse_statement
-from comity.nodes.cli import governance as governance_commands
 from comity.nodes.cli import participant as participant_commands
+from comity.nodes.cli.registrar import governance as governance_commands
 from comity.nodes.config import Address, load_validator_config
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
 from tests.api.wco.documents import lodged

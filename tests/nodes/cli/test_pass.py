@@ -14,7 +14,7 @@ from click.testing import CliRunner, Result
 from comity.contracts.documents.pass_code import code_of
 from comity.ledger.parsing.codes import RUSSIAN_KEYS
 from comity.nodes.cli import comity
-from comity.nodes.cli.crossing_pass import QR_SCALE
+from comity.nodes.cli.proofs.crossing_pass import QR_SCALE
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 from tests.contracts.proving import AT_S, POLICY, signed, started
 from tests.nodes.test_cli import run_light

@@ -1,0 +1,1 @@
+"""Commands that audit, mirror, search and summarise an archive."""

@@ -1,0 +1,324 @@
+"""The command `comity audit`: checks a whole archive offline, and shows or writes the report.
+
+Does not: contain the checks. They are in `ledger.audit`. The light install is enough.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from hashlib import sha256
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from comity.ledger.safe_text import plain
+from comity.nodes.cli.offline import genesis_option, progress_bar, read_policy, read_small_file, renewal, stop
+from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+
+if TYPE_CHECKING:
+    from comity.ledger.audit.run import AuditReport, Spread
+    from comity.ledger.audit.saved_audit import SavedAudit
+    from comity.ledger.audit.saved_states import KeptStates
+
+_file = click.Path(path_type=Path, dir_okay=False)
+_folder = click.Path(path_type=Path, file_okay=False)
+
+
+@click.command()
+@click.argument("directory", metavar="ARCHIVE", type=_folder)
+@click.option("--policy", "policy_path", required=True, type=_file, help="Policy file: the keys that you trust.")
+@genesis_option
+@click.option(
+    "--jobs",
+    type=click.IntRange(1, 64),
+    default=lambda: os.cpu_count() or 1,
+    show_default="one a core",
+    help="Processes that check signatures and hashes; with --states they execute as well.",
+)
+@click.option("--dask", "dask", metavar="ADDRESS", help="Check signatures and hashes on this Dask cluster instead.")
+@click.option(
+    "--since", "since_path", type=_file, help="Continue from an earlier audit: the file that it wrote with --save."
+)
+@click.option("--save", "save_path", type=_file, help="If there is no fault, write this file for the next audit.")
+@click.option(
+    "--states",
+    "states_path",
+    metavar="FOLDER",
+    type=_folder,
+    help="Execute parts of the log in parallel, from the states in this folder. The first audit writes them.",
+)
+@click.option("--html", "html_path", type=_file, help="Write the report as an HTML page, to read or print.")
+@click.option(
+    "--evidence",
+    "evidence_path",
+    type=_folder,
+    help="Write a bundle of evidence for each fault that proves something against a signer.",
+)
+@click.option("--json", "as_json", is_flag=True, help="Print the report as JSON.")
+def audit(
+    directory: Path,
+    policy_path: Path,
+    genesis_path: Path | None,
+    jobs: int,
+    dask: str | None,
+    since_path: Path | None,
+    save_path: Path | None,
+    states_path: Path | None,
+    html_path: Path | None,
+    evidence_path: Path | None,
+    as_json: bool,
+) -> None:
+    """Audit a whole archive offline: every hash, signature and block record, and every block executed again.
+
+    It reports all faults, each with its entry or file. Keep the file that --save writes as safe as the policy file:
+    an audit with --since does not read the earlier entries again, because that file says that they had no fault.
+
+    Exit status: 0 everything holds, 1 it does not, 2 misuse, 3 a file cannot be read or written.
+    """
+    from comity.contracts.queries.audit_figures import Figures
+    from comity.contracts.replay import ContractReplay
+    from comity.ledger.archive.export import is_archive
+    from comity.ledger.audit.run import NotSaved, Save, audit_archive
+    from comity.ledger.errors import Misuse
+    from comity.ledger.store.interface import StoreUnavailable
+
+    policy = read_policy(policy_path)
+    if not directory.is_dir():
+        stop(f"{directory}: there is no such directory", EXIT_UNAVAILABLE)
+    if not is_archive(directory):
+        stop(f"{directory}: is not an archive: expected `checkpoint`, `policy` and `tile` in it", EXIT_UNAVAILABLE)
+    program = this_program()
+    policy, *earlier = _policies(policy, directory, genesis_path)
+    since = None if since_path is None else _since(since_path, program, [policy, *earlier])
+    if since_path is not None and states_path is not None:
+        stop("--since continues an earlier audit, --states executes everything again: give only one", EXIT_MISUSE)
+    for path in (save_path, html_path):
+        if path is not None and not path.parent.is_dir():  # known now, not after the hours that it may take
+            stop(f"{path}: there is no folder {path.parent}", EXIT_UNAVAILABLE)
+    kept = None if states_path is None else _kept_states(states_path, directory)
+    unwritten: list[str] = []
+    saved = True
+    figures = None if html_path is None else Figures()
+    try:
+        with _spread(dask) as spread, progress_bar("entries") as progress:
+            report = audit_archive(
+                directory,
+                policy,
+                ContractReplay(),
+                jobs,
+                progress,
+                since=since,
+                save=None if save_path is None else Save(save_path, program),
+                spread=spread,
+                observe=None if figures is None else figures.observe,
+                kept=kept,
+            )
+    except Misuse as error:
+        stop(str(error), EXIT_MISUSE)
+    except StoreUnavailable as error:
+        stop(str(error), EXIT_UNAVAILABLE)
+    except NotSaved as error:
+        report, saved = error.report, False
+        unwritten.append(f"{save_path}: {error.strerror}")
+    if kept is not None and kept.unwritten is not None:
+        unwritten.append(f"{kept.unwritten.filename or states_path}: {kept.unwritten.strerror}: no states are kept")
+    if kept is not None and kept.written:
+        # Not with the report, which is the same with and without states.
+        click.echo(f"{states_path}: states for the next audit", err=True)
+    bundles = []
+    if evidence_path is not None:
+        bundles = _write_evidence(evidence_path, directory, policy, report, since, unwritten)
+    if html_path is not None and figures is not None:
+        from comity.nodes.cli.archives.audit_html import Heading, audit_page
+
+        heading = Heading(str(directory), str(policy_path), sha256(policy).hexdigest(), program)
+        _write(html_path, audit_page(report, figures, heading), unwritten)
+    if as_json:
+        shown = report.as_dict()
+        if evidence_path is not None:
+            shown["evidence"] = bundles
+        click.echo(json.dumps(shown, indent=2))
+    else:
+        _print(directory, report)
+        for line in bundles:
+            click.echo(f"evidence: {line}")
+        if save_path is not None and saved:
+            said = "what the next audit needs" if report.holds else "nothing was saved, as there are faults"
+            click.echo(f"{save_path}: {said}")
+    for line in unwritten:
+        click.echo(f"error: {line}", err=True)
+    held = EXIT_UNAVAILABLE if unwritten else EXIT_HOLDS
+    raise SystemExit(held if report.holds else EXIT_DOES_NOT_HOLD)
+
+
+def _policies(policy: bytes, directory: Path, genesis_path: Path | None) -> list[bytes]:
+    """The one to audit under, then those that an earlier audit may have had.
+
+    With a genesis record the first is of who cosigned the archive, by the changes that it brings. Where those lead
+    nowhere, the audit says what does not hold.
+    """
+    from comity.ledger.archive.export import CHECKPOINT, MEMBERSHIP
+    from comity.ledger.errors import LedgerError
+    from comity.ledger.tlog.entry import Genesis
+    from comity.ledger.tlog.policy_succession import policy_that_takes, succeeding_policies
+    from comity.ledger.tlog.signed_changes import split_chain
+
+    if genesis_path is None:
+        return [policy]
+    try:
+        genesis = Genesis.decode(read_small_file(genesis_path))
+    except LedgerError as error:
+        stop(f"{genesis_path}: is no genesis record: {error}", EXIT_MISUSE)
+    try:
+        changes = split_chain(read_small_file(directory / MEMBERSHIP)) if (directory / MEMBERSHIP).exists() else []
+        known = succeeding_policies(policy, genesis, changes)
+        return [policy_that_takes(read_small_file(directory / CHECKPOINT), policy, genesis, changes), *known]
+    except LedgerError as error:
+        click.echo(f"{directory}: the policy file could not be brought up to date: {error}", err=True)
+        return [policy]
+
+
+def this_program() -> str:
+    """The release, and what its rules really are: a digest of the modules that read, check and execute."""
+    from importlib.metadata import version
+
+    from comity import contracts, ledger
+
+    digest = sha256()
+    for package in (ledger, contracts):
+        for folder in sorted(package.__path__):
+            for path in sorted(Path(folder).rglob("*.py")):
+                digest.update(f"{path.relative_to(folder)}\n".encode() + sha256(path.read_bytes()).digest())
+    return f"comity {version('comity')} {digest.hexdigest()[:32]}"
+
+
+def _since(path: Path, program: str, policies: Sequence[bytes]) -> SavedAudit:
+    """What an earlier audit left, under one of these policies."""
+    from comity.ledger.audit.saved_audit import SavedAudit
+    from comity.ledger.errors import Malformed, Misuse
+    from comity.ledger.tlog.policy import policy_digest
+
+    try:
+        since = SavedAudit(path)
+        saved_under = (each for each in policies if policy_digest(each) == since.header.policy_sha256)
+        since.check_goes_with(program, next(saved_under, policies[0]))
+    except (Malformed, Misuse) as error:
+        stop(str(error), EXIT_MISUSE)
+    except OSError as error:
+        stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
+    return since
+
+
+def _kept_states(folder: Path, archive: Path) -> KeptStates:
+    from comity.ledger.audit.saved_states import KeptStates
+    from comity.ledger.errors import Misuse
+
+    if folder.resolve().is_relative_to(archive.resolve()):
+        stop(f"{folder} is in the archive, where nothing else may be: name a folder beside it", EXIT_MISUSE)
+    try:
+        return KeptStates(folder, lambda said: click.echo(plain(said), err=True))
+    except Misuse as error:
+        stop(str(error), EXIT_MISUSE)
+    except OSError as error:
+        stop(f"{folder}: {error.strerror or error}", EXIT_UNAVAILABLE)
+
+
+@contextmanager
+def _spread(address: str | None) -> Iterator[Spread | None]:
+    if address is None:
+        yield None
+        return
+    from comity.ledger.audit.dask import ClusterUnavailable, on_cluster
+
+    try:
+        with on_cluster(address) as spread:
+            yield spread
+    except ClusterUnavailable as error:
+        stop(f"--dask {address}: {error}", EXIT_UNAVAILABLE)
+
+
+def _write(path: Path, data: bytes, unwritten: list[str]) -> bool:
+    """Whether the file was written: the report is told whatever becomes of it."""
+    try:
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes(data)
+    except OSError as error:
+        unwritten.append(f"{path}: {error.strerror or error}")
+        return False
+    return True
+
+
+def _write_evidence(
+    folder: Path, directory: Path, policy: bytes, report: AuditReport, since: SavedAudit | None, unwritten: list[str]
+) -> list[str]:
+    """The bundles that the faults come to, each to a file named by its id."""
+    from comity.ledger.audit.archive_tree import ArchiveTree
+    from comity.ledger.errors import LedgerError
+    from comity.ledger.evidence.builder import conflicting_heads, evidence_in_archive
+    from comity.ledger.evidence.bundle import SUFFIX, SignedHead
+    from comity.ledger.evidence.check import check_evidence
+
+    found = [] if report.holds else list(evidence_in_archive(directory, policy, report))
+    if since is not None:
+        # The checkpoint that was audited before, and the one of this archive: both were final.
+        try:
+            tree = ArchiveTree(directory)
+            conflict = conflicting_heads(SignedHead(since.header.note), SignedHead(tree.note), tree)
+            if conflict is not None and check_evidence([policy], conflict.encode()).holds:
+                found.append(conflict)
+        except LedgerError:
+            pass  # the archive cannot be read as far as that: the report says why
+    written = []
+    for each in found:
+        path = folder / f"{each.id}{SUFFIX}"
+        raw = each.encode()
+        if _write(path, raw, unwritten):
+            written.append(f"{path}: {check_evidence([policy], raw).words}")
+    return written
+
+
+def _print(directory: Path, report: Any) -> None:
+    from comity.ledger.audit.report import Check
+    from comity.ledger.time_format import signed_text
+
+    origin = report.origin or "no readable checkpoint"
+    click.echo(f"{directory}: {'holds' if report.holds else 'DOES NOT HOLD'}")
+    click.echo(f"  {origin}: {report.size} entries, {report.statements} statements, {report.blocks} blocks")
+    if report.before:
+        click.echo(f"  the first {report.before} entries were audited before, and not read again")
+    if report.root is not None:
+        click.echo(f"  root {report.root.hex()}")
+    for name, at_s in report.signed.items():
+        click.echo(f"  cosigned by {signed_text(name, at_s)}")
+    enough = all(fault.check is not Check.QUORUM for fault in report.faults)
+    for name in report.missing:
+        click.echo(f"  not cosigned by {name}{': the policy holds without it' if enough else ''}")
+    for held in report.log_keys:
+        click.echo(f"  log key of {held}")
+    if report.further_cosigners is not None:
+        click.echo(f"  further cosigners agreed on: {plain(str(report.further_cosigners))}")
+    for number in report.membership_undecided:
+        steps = ", ".join(report.membership[number - 1])
+        click.echo(
+            f"  membership change {number} ({steps}): holds by its signatures; no proposal on the log decided it"
+        )
+    for remark in report.remarks:
+        click.echo(f"  remark: {plain(remark)}")
+    for check in Check:
+        faults = report.fault_count(check)
+        verdict = f"{faults} FAULTS" if faults else report.verdict(check).value
+        click.echo(f"  {int(check):>2} {verdict:<10} {check.sentence}")
+    for fault in report.faults:
+        click.echo(f"fault: {plain(str(fault))}")
+    if any(fault.check is Check.QUORUM for fault in report.faults):
+        click.echo(f"{renewal('the policy file')}; or give the audit --genesis")
+    for check, count in report.uncounted.items():
+        click.echo(f"fault: check {int(check)}: {count} more")
+    if report.not_comparable_from is not None:
+        click.echo(
+            f"from entry {report.not_comparable_from} on, execution was not compared: {report.not_comparable_because}"
+        )

@@ -1,0 +1,189 @@
+"""The command `comity find`: finds the declarations and movements that an identifier belongs to.
+
+It asks a gateway, which shows what the participant may see, or reads an archive, which has everything.
+"""
+
+from __future__ import annotations
+
+import datetime
+import json
+from collections.abc import Iterator
+from contextlib import contextmanager
+from itertools import islice
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from comity.contracts.catalogue import contract_of
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE
+from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.time_format import SHORT, time_text
+from comity.nodes.cli.keys import write_new
+from comity.nodes.cli.offline import DAY, stop
+from comity.nodes.cli.participant import gateway_option, open_client, signer_options
+from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
+
+if TYPE_CHECKING:
+    from comity.api.client.http import Client
+    from comity.nodes.cli.archives.archive_lookup import ArchiveLookup
+
+# As in api.gateway.lookup.ASKED, which the light install does not have; tests hold the two against each other.
+KINDS = ("ucr", "number", "kz_number", "cn_number", "mrn", "container", "seal", "vehicle", "truck", "participant")
+MAX_FOUND = 100_000
+_DAY_MS = 86_400_000
+
+
+@click.command()
+@click.argument("identifier")
+@gateway_option(required=False)
+@signer_options
+@click.option(
+    "--archive",
+    type=click.Path(path_type=Path, file_okay=False),
+    help="Look in this archive, offline, instead of asking a gateway. Needs --policy.",
+)
+@click.option(
+    "--policy",
+    "policy_path",
+    type=click.Path(path_type=Path, dir_okay=False),
+    help="With --archive: policy file, the keys that you trust.",
+)
+@click.option("--kind", type=click.Choice(KINDS), help="The kind of IDENTIFIER, if the command should not guess it.")
+@click.option(
+    "--limit", type=click.IntRange(1, MAX_FOUND), default=100, show_default=True, help="Show at most so many."
+)
+@click.option("--from", "first", type=DAY, help="Leave out what had ended before this day (UTC).")
+@click.option("--to", "last", type=DAY, help="Only what had begun by the end of this day (UTC).")
+@click.option(
+    "--out",
+    type=click.Path(path_type=Path, file_okay=False),
+    help="Put the certificate of each movement found into this folder.",
+)
+@click.option("--json", "as_json", is_flag=True, help="Print what was found as JSON.")
+def find(
+    identifier: str,
+    gateway: str | None,
+    participant_id: str | None,
+    key: KeyPlace | None,
+    archive: Path | None,
+    policy_path: Path | None,
+    kind: str | None,
+    limit: int,
+    first: datetime.datetime | None,
+    last: datetime.datetime | None,
+    out: Path | None,
+    as_json: bool,
+) -> None:
+    """Find the declarations and movements that IDENTIFIER belongs to, newest first.
+
+    IDENTIFIER is a UCR, a declaration number of either country, an MRN, a container, a seal, a vehicle (CC/PLATE or
+    fleet/ID) or a participant. Over a gateway the command finds only what that participant (--as) may see. In an
+    archive it finds everything: it first compares every entry with the checkpoint that both authorities cosigned, and
+    executes every block again.
+
+    Exit status: 0 found, 1 nothing found that you may see, the gateway refused, or the archive does not hold, 2 misuse,
+    3 not available.
+    """
+    with _opened(gateway, participant_id, key, archive, policy_path) as source:
+        every = source.find(identifier, kind=kind or "", page_items=min(limit, 100))
+        found = list(islice(_within(every, first, last), limit + 1))
+        more = len(found) > limit
+        del found[limit:]
+        if out is not None:
+            out.mkdir(parents=True, exist_ok=True)
+            for each in found:
+                if each["contract"] == "escort":
+                    made = source.certificate(each["subject"])
+                    write_new(out / f"{each['subject']}.crossing", made, PRIVATE_FILE_MODE)
+    if as_json:
+        click.echo(json.dumps({"found": found, "more": more}, indent=2, ensure_ascii=False))
+    else:
+        for each in found:
+            _print(each)
+        if more:
+            click.echo(f"there are more than {limit}: ask for more with --limit")
+        if not found:
+            where = f"that {participant_id} may see" if archive is None else f"in {archive}"
+            click.echo(f"nothing {where} mentions {identifier}", err=True)
+    raise SystemExit(EXIT_HOLDS if found else EXIT_DOES_NOT_HOLD)
+
+
+@contextmanager
+def _opened(
+    gateway: str | None,
+    participant_id: str | None,
+    key: KeyPlace | None,
+    archive: Path | None,
+    policy_path: Path | None,
+) -> Iterator[Client | ArchiveLookup]:
+    """Whom to ask: a gateway or an archive."""
+    if (archive is None) == (gateway is None):
+        stop("expected --gateway or --archive, one of the two", EXIT_MISUSE)
+    if archive is not None:
+        if participant_id is not None or key is not None:
+            stop("--as and --key go with --gateway: an archive is read offline", EXIT_MISUSE)
+        if policy_path is None:
+            stop("--archive needs --policy: the keys that you trust", EXIT_MISUSE)
+        from comity.nodes.cli.archives.archive_lookup import open_archive
+
+        with open_archive(archive, policy_path) as found:
+            yield found
+        return
+    if policy_path is not None:
+        stop("--policy is only for --archive: the answer of a gateway is not verified", EXIT_MISUSE)
+    if participant_id is None:
+        stop("say who you are with --as and --key: a gateway shows each participant only what it may see", EXIT_MISUSE)
+    with open_client(gateway or "", participant_id, key) as client:
+        yield client
+
+
+def _within(
+    found: Iterator[dict[str, Any]], first: datetime.datetime | None, last: datetime.datetime | None
+) -> Iterator[dict[str, Any]]:
+    """Those that were under way on one of these days."""
+    from_ms = 0 if first is None else _ms(first)
+    until_ms = None if last is None else _ms(last) + _DAY_MS
+    for each in found:
+        began_ms, since_ms = each["began_ms"], each["since_ms"]  # none where a record says no time
+        over = since_ms is not None and since_ms < from_ms and _is_at_an_end(each)
+        ahead = began_ms is not None and until_ms is not None and began_ms >= until_ms
+        if not over and not ahead:
+            yield each
+
+
+def _is_at_an_end(each: dict[str, Any]) -> bool:
+    contract = contract_of(each["contract"])
+    return contract is not None and any(each["state"] in machine.ends for machine in contract.machines)
+
+
+def _ms(day: datetime.datetime) -> int:
+    return int(day.replace(tzinfo=datetime.UTC).timestamp()) * 1000
+
+
+def _times(each: dict[str, Any]) -> str:
+    told = [("from", each["began_ms"]), (f"{each['state']} since", each["since_ms"])]
+    return ", ".join(f"{what} {time_text(at_ms // 1000, SHORT)}" for what, at_ms in told if at_ms)
+
+
+def _print(each: dict[str, Any]) -> None:
+    by = each["found_by"]
+    click.echo(f"{each['key']}: {each['state']}")
+    click.echo(f"  {_times(each)}")
+    click.echo(f"  found by {by['kind']} {by['identifier']}, entries {each['first_entry']} to {each['last_entry']}")
+    for name, value in each["identifiers"].items():
+        for text in _texts(value):
+            click.echo(f"  {name} {text}")
+
+
+def _texts(value: Any) -> list[str]:
+    if isinstance(value, dict):
+        return [f"{name} {text}" for name, text in value.items() if text]
+    if isinstance(value, list):
+        return [text for each in value for text in (_carried(each) if isinstance(each, dict) else [str(each)])]
+    return [str(value)] if value else []
+
+
+def _carried(each: dict[str, Any]) -> list[str]:
+    numbers = "".join(f", {country} {number}" for country, number in each["numbers"].items() if number)
+    return [f"{each['ucr']} version {each['version']}{numbers}"]

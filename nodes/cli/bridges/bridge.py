@@ -1,0 +1,402 @@
+"""The commands `comity bridge`: connect trucks and gates that speak their makers' protocols. One file sets up a bridge.
+
+Does not: contain the protocols or the rules. They are in `api.bridge`.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import os
+import resource
+import time
+from collections.abc import Iterator
+from contextlib import closing, contextmanager, suppress
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, TypeVar
+
+import click
+
+from comity.nodes.cli.participant import stop
+from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Mapping
+
+    from comity.api.bridge.config import FleetConfig
+    from comity.api.bridge.inbox import Signed, Taken, Unsigned
+    from comity.api.client.onboard import OnboardDevice
+
+T = TypeVar("T")
+# What each truck's outbox keeps open, with room for a connection and its batch.
+FILES_A_TRUCK = 6
+OTHER_FILES = 256
+TOLD_EVERY_S = 60.0
+INBOX = "inbox.sqlite"
+
+_file = click.argument("file", type=click.Path(path_type=Path, dir_okay=False))
+
+
+@click.group()
+def bridge() -> None:
+    """Connect trucks and gates that speak their makers' protocols.
+
+    Each bridge is set up by one TOML file. Try it with `check`, then with --dry-run.
+    """
+
+
+def _loaded(load: Callable[[Path], T], file: Path) -> T:
+    from comity.nodes.config import ConfigError
+
+    try:
+        return load(file)
+    except ConfigError as error:
+        stop(str(error), EXIT_MISUSE)
+
+
+# ---- check
+
+
+@bridge.command()
+@_file
+@click.option("--json", "as_json", is_flag=True, help="Print what was found as JSON.")
+def check(file: Path, as_json: bool) -> None:
+    """Check whether a bridge can run: its FILE, its keys, the gateway and the broker.
+
+    Sends no statement and takes no message. Exit status: 0 it can run, 1 something is wrong, 2 the file is wrong, 3 the
+    gateway or the broker cannot be reached.
+    """
+    from comity.api.bridge.config import LaneConfig
+    from comity.nodes.cli.bridges.check import check_fleet, check_lane
+    from comity.nodes.lane_config import load_bridge_config
+
+    config = _loaded(load_bridge_config, file)
+    found = check_lane(config) if isinstance(config, LaneConfig) else check_fleet(config)
+    if as_json:
+        click.echo(
+            json.dumps(
+                [
+                    {
+                        "what": each.what,
+                        "holds": not each.trouble,
+                        "trouble": each.trouble,
+                        "verdict": each.verdict.value,
+                    }
+                    for each in found
+                ]
+            )
+        )
+    else:
+        for each in found:
+            mark = "-- " if not each.reached else "NO " if each.trouble else "ok "
+            click.echo(f"{mark} {each.what}{': ' + each.trouble if each.trouble else ''}")
+    if isinstance(config, LaneConfig):
+        click.echo("not checked: that the barrier opens, and that cameras and seal readers report", err=True)
+    if any(each.trouble for each in found):
+        raise SystemExit(EXIT_UNAVAILABLE if any(each.unavailable for each in found) else EXIT_DOES_NOT_HOLD)
+
+
+# ---- to try it without a fleet
+
+
+@bridge.command("made-up")
+@_file
+@click.argument("recording", type=click.Path(path_type=Path, dir_okay=False))
+@click.option(
+    "--movement",
+    "movements",
+    multiple=True,
+    metavar="MRN",
+    help="Movement of a truck, in the order of FILE; repeat for each.",
+)
+@click.option(
+    "--minutes",
+    type=click.FloatRange(min=0.1, max=1440),
+    default=60,
+    show_default=True,
+    help="How long the drive takes.",
+)
+@click.option(
+    "--every",
+    "every_s",
+    type=click.FloatRange(0.1, 3600),
+    default=5,
+    show_default=True,
+    help="Seconds between two positions.",
+)
+def made_up(file: Path, recording: Path, movements: tuple[str, ...], minutes: float, every_s: float) -> None:
+    """Write a RECORDING of invented messages: the trucks of FILE drive along its route over the border.
+
+    The messages are VDA 5050. `comity bridge play` plays the recording.
+    """
+    from comity.contracts.kernel.identifiers import parse_mrn
+    from comity.nodes.bridge_config import load_fleet_config
+    from comity.nodes.cli.bridges.recordings import write_made_up
+    from comity.nodes.cli.offline import typed
+
+    config = _loaded(load_fleet_config, file)
+    orders = [typed(parse_mrn, each, "--movement") for each in movements]
+    number = write_made_up(config, recording, orders, minutes, every_s)
+    click.echo(f"{recording}: {number} messages of {minutes:g} minutes")
+
+
+@bridge.command()
+@_file
+@click.argument("recording", type=click.Path(path_type=Path, dir_okay=False))
+@click.option(
+    "--speed",
+    type=click.FloatRange(0.1, 10_000),
+    default=10,
+    show_default=True,
+    help="How many times faster than recorded.",
+)
+def play(file: Path, recording: Path, speed: float) -> None:
+    """Send the messages of a RECORDING to the broker that FILE names.
+
+    With --speed 10, ten minutes of the recording take one minute. The command changes the times in the messages, so
+    that the last one is from now.
+    """
+    from comity.nodes.bridge_config import load_fleet_config
+    from comity.nodes.cli.bridges.recordings import play_recording
+
+    config = _loaded(load_fleet_config, file)
+    click.echo(f"{play_recording(config.broker, recording, speed)} messages played")
+
+
+# ---- fleet
+
+
+@bridge.command()
+@_file
+@click.option("--dry-run", is_flag=True, help="Sign and keep nothing: print what would be signed, and why.")
+@click.option("--for", "for_s", type=click.FloatRange(min=0.1), metavar="SECONDS", help="Stop after so many seconds.")
+@click.option("--json", "as_json", is_flag=True, help="Print lines of JSON.")
+def fleet(file: Path, dry_run: bool, for_s: float | None, as_json: bool) -> None:
+    """Sign what the trucks of a fleet report, as FILE says. Runs until you stop it (SIGTERM, SIGINT, SIGHUP).
+
+    It writes each message to the disk before it confirms it to the broker, and sends each statement until it is final.
+    After a pause, it continues with the messages that the broker has kept, in order.
+    """
+    from comity.nodes.bridge_config import load_fleet_config
+
+    config = _loaded(load_fleet_config, file)
+    say = _Said(as_json)
+    if dry_run:
+        asyncio.run(_rehearse(config, say, for_s))
+        return
+    _allow_files(FILES_A_TRUCK * len(config.trucks) + OTHER_FILES)
+    try:
+        config.data.mkdir(parents=True, exist_ok=True)
+    except OSError as error:
+        stop(f"{config.data}: {error.strerror or error}", EXIT_UNAVAILABLE)
+    with _devices(config) as devices:
+        asyncio.run(_run(config, devices, say, for_s))
+
+
+# ---- lane
+
+
+@bridge.command()
+@_file
+@click.option("--dry-run", is_flag=True, help="Sign nothing and open nothing: print what would be signed.")
+@click.option("--for", "for_s", type=click.FloatRange(min=0.1), metavar="SECONDS", help="Stop after so many seconds.")
+@click.option("--json", "as_json", is_flag=True, help="Print lines of JSON.")
+def lane(file: Path, dry_run: bool, for_s: float | None, as_json: bool) -> None:
+    """Sign what one lane of a gate sees, as FILE says, and open its barrier as soon as that is final.
+
+    Without a network, the vehicle's crossing pass decides. If something is missing after the time limit, an officer
+    sees the vehicle on the console. Runs until you stop it (SIGTERM, SIGINT, SIGHUP).
+    """
+    from comity.nodes.cli.bridges.lane import run_lane
+    from comity.nodes.lane_config import load_lane_config
+
+    config = _loaded(load_lane_config, file)
+
+    async def run() -> None:
+        await run_lane(config, await _until_told(for_s), _Said(as_json), dry_run=dry_run)
+
+    asyncio.run(run())
+
+
+class _Said:
+    """What the bridge tells: troubles to standard error, what is signed to standard output.
+
+    Where these are files on a full disk, that ends nothing: neither the thread that hears the broker, nor a lane.
+    """
+
+    def __init__(self, as_json: bool) -> None:
+        self._as_json = as_json
+
+    def trouble(self, text: str) -> None:
+        with suppress(OSError):
+            click.echo(json.dumps({"message": text}) if self._as_json else text, err=True)
+
+    def result(self, text: str, **fields: Any) -> None:
+        try:
+            click.echo(json.dumps(fields, default=str) if self._as_json else text)
+        except BrokenPipeError:
+            raise  # nobody reads it any more
+        except (OSError, SystemExit):  # with the second, `nodes.terminal` would end a command that has no other work
+            pass
+
+
+def _allow_files(number: int) -> None:
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if soft != resource.RLIM_INFINITY and soft < number:
+        if hard != resource.RLIM_INFINITY and hard < number:
+            stop(f"{number} open files are needed, and {hard} allowed: raise `ulimit -Hn`", EXIT_UNAVAILABLE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (number, hard))
+
+
+@contextmanager
+def low_numbers_kept_free() -> Iterator[None]:
+    """What is opened inside stays open under high numbers; what is opened afterwards gets low ones.
+
+    The MQTT library waits with select(), which knows no file above 1023, and each truck has four.
+    """
+    held = [os.open(os.devnull, os.O_RDONLY) for _ in range(OTHER_FILES)]
+    try:
+        yield
+    finally:
+        for descriptor in held:
+            os.close(descriptor)
+
+
+@contextmanager
+def _devices(config: FleetConfig) -> Iterator[dict[str, OnboardDevice]]:
+    from comity.api.client.onboard import OnboardDevice
+    from comity.api.client.outbox import OutboxDamaged, OutboxTaken
+    from comity.nodes.cli.bridges.check import key_at
+    from comity.nodes.cli.offline import read_policy
+
+    policy = None if config.ledger.policy is None else read_policy(config.ledger.policy)
+    devices: dict[str, OnboardDevice] = {}
+    try:
+        with low_numbers_kept_free():
+            for name, place in config.keys.items():
+                devices[name] = OnboardDevice(name, key_at(place), config.data, clock_s=time.time, policy=policy)
+        yield devices
+    except (OutboxTaken, OutboxDamaged) as error:
+        stop(str(error), EXIT_UNAVAILABLE)
+    finally:
+        for device in devices.values():
+            device.close()
+
+
+async def _until_told(for_s: float | None) -> asyncio.Event:
+    from comity.api.runtime.stop_signals import stop_signals
+
+    told = asyncio.Event()
+    loop = asyncio.get_running_loop()
+    for number in stop_signals():
+        loop.add_signal_handler(number, told.set)
+    if for_s is not None:
+        loop.call_later(for_s, told.set)
+    return told
+
+
+async def _run(config: FleetConfig, devices: dict[str, OnboardDevice], said: _Said, for_s: float | None) -> None:
+    import sqlite3
+
+    from comity.api.bridge.counters import Counts
+    from comity.api.bridge.fleet import Fleet, Signing
+    from comity.api.bridge.fleet_runner import Bridge, Sending
+    from comity.api.bridge.inbox import Inbox
+    from comity.api.bridge.mqtt import Listener
+    from comity.api.client.http import AsyncClient, TokenSigner
+    from comity.nodes.cli.bridges.check import learn_ledger
+
+    told = await _until_told(for_s)
+    counts = Counts(said.trouble)
+    ledger = config.ledger
+    try:
+        inbox = Inbox(config.data / INBOX, fix_every_ms=config.fix_every_ms)
+    except sqlite3.Error as error:
+        stop(f"{config.data / INBOX}: {error}", EXIT_UNAVAILABLE)
+    with closing(inbox):
+        async with AsyncClient(ledger.gateway) as client:
+            for device in list(devices.values())[:1]:  # they share a folder, and so what one of them learns
+                await learn_ledger(device, client)
+            links = {
+                name: client.speaking_for(
+                    TokenSigner(
+                        device.key,
+                        participant=name,
+                        origin=ledger.log,
+                        authority=ledger.authority,
+                        genesis_sha256=device.genesis_sha256,
+                    )
+                )
+                for name, device in devices.items()
+            }
+            trucks = Fleet(config.trucks, config.sources, config.rules, inbox, counts)
+            topics = [topic for source in config.sources for topic in source.topics]
+            listener = Listener(config.broker, topics, trucks.take, said.trouble, not_now=(OSError, sqlite3.Error))
+            sending = Sending(devices, links, counts, trucks.is_over)
+            running = Bridge(trucks, Signing(inbox, devices, counts), sending, links, batch_s=config.batch_s)
+            report = _Report(said, counts.numbers, lambda: sending.waiting)
+            listener.start()
+            try:
+                await running.run(told, report.now_and_then)
+            finally:
+                await asyncio.to_thread(listener.stop)
+                report.tell()
+
+
+class _Report:
+    """What was done: as soon as something is final, then once a minute, and at the end."""
+
+    def __init__(self, said: _Said, numbers: Mapping[str, int], waiting: Callable[[], int]) -> None:
+        self._said = said
+        self._numbers = numbers
+        self._waiting = waiting
+        self._next_s = time.monotonic() + TOLD_EVERY_S
+        self._any_final = False
+
+    def now_and_then(self) -> None:
+        first = not self._any_final and self._numbers.get("final", 0) > 0
+        self._any_final |= first
+        if first or time.monotonic() >= self._next_s:
+            self._next_s = time.monotonic() + TOLD_EVERY_S
+            self.tell()
+
+    def tell(self) -> None:
+        numbers = {name: number for name, number in self._numbers.items() if number} | {"waiting": self._waiting()}
+        self._said.result(", ".join(f"{number} {name}" for name, number in numbers.items()), **numbers)
+
+
+async def _rehearse(config: FleetConfig, said: _Said, for_s: float | None) -> None:
+    """The same up to the signature, over a line that takes nothing from the bridge that may be running."""
+    from comity.api.bridge.counters import Counts
+    from comity.api.bridge.fleet import Fleet
+    from comity.api.bridge.inbox import Inbox
+    from comity.api.bridge.mqtt import Listener
+
+    def new_facts(truck: str, taken: Taken) -> None:
+        for fact in taken.new:
+            text = f"{truck}: {fact.kind} of {fact.movement}, because {fact.why}"
+            said.result(text, truck=truck, kind=fact.kind, movement=fact.movement, payload=fact.payload, why=fact.why)
+
+    def track(unsigned: Unsigned) -> Signed | None:
+        if unsigned.fixes:
+            first, last = unsigned.fixes[0], unsigned.fixes[-1]
+            text = (
+                f"{unsigned.truck}: {unsigned.kind} of {unsigned.movement}, because it reported {len(unsigned.fixes)} "
+                f"places; the last {last.latitude_udeg / 1e6:.5f},{last.longitude_udeg / 1e6:.5f}"
+            )
+            fixes = {"fixes": len(unsigned.fixes), "from_ms": first.at_ms, "until_ms": last.at_ms}
+            said.result(text, truck=unsigned.truck, kind=unsigned.kind, movement=unsigned.movement, payload=fixes)
+        return None
+
+    told = await _until_told(for_s)
+    names = {truck.participant for truck in config.trucks}
+    with closing(Inbox(None, fix_every_ms=config.fix_every_ms)) as inbox:
+        trucks = Fleet(config.trucks, config.sources, config.rules, inbox, Counts(said.trouble), new_facts)
+        topics = [topic for source in config.sources for topic in source.topics]
+        listener = Listener(config.broker, topics, trucks.take, said.trouble, keep_session=False)
+        listener.start()
+        while not told.is_set():
+            with suppress(TimeoutError):
+                await asyncio.wait_for(told.wait(), config.batch_s)
+            inbox.sign(names, names, track)
+        await asyncio.to_thread(listener.stop)

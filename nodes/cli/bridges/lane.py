@@ -1,0 +1,160 @@
+"""Runs `comity bridge lane`: puts the parts of one lane together, and stops them when it is told to.
+
+Does not: sign, send or open anything with `--dry-run`.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import fcntl
+import time
+from collections.abc import Iterator, Mapping
+from contextlib import ExitStack, contextmanager
+from dataclasses import asdict, replace
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import TYPE_CHECKING, Any, Protocol
+
+from comity.nodes.cli.bridges.check import configured_ledger, key_at, learn_ledger
+from comity.nodes.cli.offline import read_policy
+from comity.nodes.cli.participant import stop
+from comity.nodes.exit_status import EXIT_UNAVAILABLE
+
+if TYPE_CHECKING:
+    from comity.api.bridge.alerts import Row
+    from comity.api.bridge.barrier import Barrier
+    from comity.api.bridge.config import LaneConfig
+    from comity.api.bridge.lane import Signer
+    from comity.api.bridge.readings import Read
+    from comity.api.client.http import AsyncClient
+    from comity.api.client.onboard import Sent
+
+
+class Said(Protocol):
+    """Where a command says what it has to say."""
+
+    def trouble(self, text: str) -> None: ...
+    def result(self, text: str, **fields: Any) -> None: ...
+
+
+class _Rehearsed:
+    """Signs nothing: it says what would be signed, each thing once."""
+
+    waiting = 0
+
+    def __init__(self, said: Said) -> None:
+        self._said = said
+        self._told: set[tuple[str, str]] = set()
+
+    def sign(self, kind: str, subject: str, payload: Mapping[str, Any]) -> None:
+        if (kind, subject) not in self._told:
+            self._told.add((kind, subject))
+            self._said.result(f"{kind} of {subject}: {dict(payload)}", kind=kind, movement=subject, payload=payload)
+
+    def waits(self, kind: str, subject: str) -> bool:
+        return False
+
+    async def send_async(self, link: AsyncClient) -> Sent:
+        from comity.api.client.onboard import Sent
+
+        return Sent()  # nothing was signed, so nothing waits
+
+
+class _StaysShut:
+    def __init__(self, said: Said) -> None:
+        self._said = said
+
+    async def open(self) -> None:
+        self._said.result("the barrier would open", barrier="open")
+
+
+async def run_lane(config: LaneConfig, told: asyncio.Event, said: Said, *, dry_run: bool) -> None:
+    """Until told to stop. With `dry_run`, nothing is signed, sent or opened, and nothing is left on the disk."""
+    from comity.api.client.onboard import OnboardDevice
+    from comity.api.client.outbox import OutboxDamaged, OutboxTaken
+
+    if dry_run:
+        with TemporaryDirectory() as folder:
+            await _run(config, _Rehearsed(said), _StaysShut(said), Path(folder), told, said)
+        return
+    with ExitStack() as held:
+        try:
+            held.enter_context(_own_folder(config.data))
+            ledger = configured_ledger(config.ledger)
+            device = OnboardDevice(
+                config.participant, key_at(config.key), config.data, clock_s=time.time, genesis_sha256=ledger
+            )
+        except (OSError, OutboxTaken, OutboxDamaged) as error:
+            stop(str(error), EXIT_UNAVAILABLE)
+        held.callback(device.close)
+        await _run(config, device, config.barrier, config.data, told, said)
+
+
+@contextmanager
+def _own_folder(folder: Path) -> Iterator[None]:
+    """Where one lane keeps its vehicle: of two, each would open its barrier for that of the other after a restart."""
+    folder.mkdir(parents=True, exist_ok=True)
+    with (folder / "lane.lock").open("ab") as lock:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            stop(f"{folder}: another lane uses it; give each lane a folder of its own as `data`", EXIT_UNAVAILABLE)
+        yield
+
+
+async def _run(
+    config: LaneConfig, device: Signer, barrier: Barrier, folder: Path, told: asyncio.Event, said: Said
+) -> None:
+    from comity.api.bridge.counters import Counts
+    from comity.api.bridge.intake import Intake, Server
+    from comity.api.bridge.lane import Lane
+    from comity.api.bridge.mqtt import Listener
+    from comity.api.bridge.weighbridge import Weighbridge
+    from comity.api.client.http import AsyncClient, Retry, TokenSigner
+    from comity.api.client.onboard import OnboardDevice
+
+    ledger, policy = config.ledger, read_policy(config.policy)
+    signer = TokenSigner(
+        key_at(config.key),
+        participant=config.participant,
+        origin=ledger.log,
+        authority=ledger.authority,
+        genesis_sha256=device.genesis_sha256 if isinstance(device, OnboardDevice) else configured_ledger(ledger),
+    )
+    async with AsyncClient(ledger.gateway, signer=signer, retry=Retry(attempts=1)) as client:
+        if isinstance(device, OnboardDevice):
+            await learn_ledger(device, client)
+
+        async def tell(name: str, row: Row | None) -> None:
+            if not isinstance(device, _Rehearsed):
+                await client.ask_for_person(name, None if row is None else asdict(row))
+
+        lane = Lane(config.rules, device, client, barrier, folder, policy, said.trouble, tell)
+
+        def keep(read: Read) -> None:  # what a dry run does not keep, the lane does not send
+            lane.take(replace(read, photo=b"") if isinstance(device, _Rehearsed) else read)
+
+        intake = Intake(config.readings, keep, Counts(said.trouble))
+        tasks = [asyncio.create_task(lane.run(told))]
+        listener = None
+        if config.listen is not None:
+            try:
+                server = Server(intake.app(), *config.listen)
+            except OSError as error:
+                stop(f"{config.listen[0]}:{config.listen[1]}: {error.strerror or error}", EXIT_UNAVAILABLE)
+            said.trouble(f"readings are taken at http://{config.listen[0]}:{server.port}/NAME")
+            tasks.append(asyncio.create_task(server.run_until(told)))
+        if config.broker is not None and config.topics:
+            take = intake.listener(config.topics, asyncio.get_running_loop())
+            listener = Listener(config.broker, list(config.topics), take, said.trouble, keep_session=False)
+            listener.start()
+        if config.weighbridge is not None:
+            weighbridge = Weighbridge(config.weighbridge, lane.weighed, said.trouble, lane.unwatched)
+            weighing = asyncio.create_task(weighbridge.run())
+        try:
+            await asyncio.gather(*tasks)
+        finally:
+            if config.weighbridge is not None:
+                weighing.cancel()
+            if listener is not None:
+                await asyncio.to_thread(listener.stop)

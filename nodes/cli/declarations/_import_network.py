@@ -1,0 +1,95 @@
+"""What `comity import --submit` asks of a gateway, and sends to it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any
+
+from comity.ledger.errors import LedgerError
+from comity.ledger.keys.loader import KeyPlace
+from comity.nodes.cli.gateway_errors import is_no_answer
+from comity.nodes.cli.participant import connect, open_client, stop
+from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD
+
+if TYPE_CHECKING:
+    from comity.api.client.http import Client
+    from comity.api.formats.lodging import Upload
+    from comity.ledger.statement import Statement
+
+
+@dataclass(frozen=True, slots=True)
+class Network:
+    """Each authority's country, and the version of `declaration` in force. Empty if the gateway was not reached."""
+
+    authorities: Mapping[str, str] = field(default_factory=dict)
+    contract_version: int | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Lodged:
+    """A declaration that is on the ledger already, or earlier in this run."""
+
+    ucr: str
+    content: Mapping[str, Any]
+
+
+@dataclass(frozen=True, slots=True)
+class Gateway:
+    url: str
+    participant: str | None
+    key: KeyPlace | None
+
+    def network(self) -> Network:
+        """Ask about the network. If the gateway is down, files can still be signed, to be sent later."""
+        from comity.api.client.http import ClientError
+
+        try:
+            with connect(self.url) as client:
+                authorities = {each["name"]: each["country"] for each in client.status()["authorities"]}
+                versions = {each["name"]: each["version"] for each in client.governance()["contracts"]}
+        except ClientError:
+            return Network()
+        return Network(authorities, versions.get("declaration"))
+
+    def find_lodged(self, subjects: Sequence[str]) -> Lodged | None:
+        """Return the declaration under the first of these UCRs that the caller can see."""
+        from comity.api.client.http import NotFound
+        from comity.nodes.cli.declarations._declaration_content import content_statement, gateway_fetch, with_items
+
+        with self._client() as client:
+            for ucr in subjects:
+                try:
+                    record = client.declaration(ucr)["record"]
+                except NotFound:
+                    continue
+                statement = content_statement(client, ucr, record)
+                return Lodged(ucr, with_items(ucr, statement.payload["content"], gateway_fetch(client, statement)))
+        return None
+
+    def submit(self, batch: Sequence[tuple[dict[str, Any], Statement, Sequence[Upload]]]) -> bool:
+        """Send each statement after its files, and note the result in its report. Return whether any got no answer."""
+        from comity.api.client.exchange import ProblemError
+
+        unanswered = False
+        with self._client() as client:
+            for report, statement, uploads in batch:
+                try:
+                    for upload in uploads:
+                        client.put_attachment(upload.kind.media_type, upload.data)
+                    receipt = client.submit(statement.raw, wait="final")
+                except ProblemError as error:
+                    report.update(state="failed", problem=error.code, detail=error.detail)
+                    unanswered = unanswered or is_no_answer(error)
+                    continue
+                report.update(state=receipt.state, index=receipt.index)
+        return unanswered
+
+    @contextmanager
+    def _client(self) -> Iterator[Client]:
+        with open_client(self.url, self.participant, self.key) as client:
+            try:
+                yield client
+            except LedgerError as error:
+                stop(f"{self.url}: {error}", EXIT_DOES_NOT_HOLD)

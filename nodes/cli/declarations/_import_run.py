@@ -1,0 +1,218 @@
+"""One run of `comity import`: reads the files, seals and signs those that are ready, writes and submits them."""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any
+
+from comity.api.attachments import kinds
+from comity.api.attachments.documents import MAX_DOCUMENT_BYTES, Document, read_document
+from comity.api.formats.errors import FormatError, MissingExtraError
+from comity.api.formats.importing import NATIONAL_CONTRACT_VERSION, WCO, ImportOptions, ImportResult, import_file
+from comity.api.formats.interface import MAX_FILE_BYTES, InputFile
+from comity.api.formats.lodging import Lodgement, differences, seal
+from comity.api.wco.importer import LODGE, undeclared
+from comity.api.wco.xml_reader import XmlRefused
+from comity.ledger.errors import LedgerError
+from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.statement import Statement
+from comity.nodes.cli.declarations._import_json import json_bytes
+from comity.nodes.cli.declarations._import_network import Gateway, Lodged
+from comity.nodes.cli.keys import private_key
+from comity.nodes.cli.offline import STATEMENT_SUFFIX, read_small_file
+from comity.nodes.cli.participant import signed_statement, stop
+from comity.nodes.exit_status import EXIT_MISUSE, EXIT_UNAVAILABLE
+
+PAYLOAD_SUFFIX = ".payload.json"
+REPORT_SUFFIX = ".report.json"
+GOODS_SUFFIX = ".goods"
+OPENINGS_SUFFIX = ".openings"
+ALREADY_LODGED = "already_lodged"
+_KEY_OPTIONS = "--policy with --submit, or --seal-to"
+_MAX_NAMED_FIELDS = 12
+
+
+@dataclass(frozen=True, slots=True)
+class Signing:
+    """Who signs, and how fields and files are protected."""
+
+    key: KeyPlace
+    declarant: str
+    envelope_keys: Mapping[str, bytes]
+    leave_open: bool
+    attachments: tuple[Path, ...]
+    documents: Mapping[str, Path]  # by the name under which the declaration has them
+
+
+@dataclass(slots=True)
+class Job:
+    """One file on its way to the ledger. `result` is None if it was refused."""
+
+    file: Path
+    result: ImportResult | None = None
+    sha256: bytes = b""
+    report: dict[str, Any] = field(default_factory=dict)
+    lodgement: Lodgement | None = None
+    statement: Statement | None = None
+
+
+def read_job(file: Path, options: ImportOptions, schemas: Any) -> Job:
+    raw = read_small_file(file, MAX_FILE_BYTES)
+    try:
+        result = import_file(InputFile(raw, file.name), options)
+        if schemas is not None:
+            _validate(schemas, raw, result.format)
+    except MissingExtraError as error:
+        stop(f"{file}: {error}", EXIT_UNAVAILABLE)
+    except (FormatError, XmlRefused) as error:
+        if error.code in ("bad_option", "bad_table"):
+            stop(f"{file}: {error}", EXIT_MISUSE)
+        return Job(file, report={"file": str(file), "ready": False, "refused": error.code, "message": str(error)})
+    return Job(file, result, hashlib.sha256(raw).digest())
+
+
+def _validate(schemas: Any, raw: bytes, document_format: str) -> None:
+    from comity.api.wco.schemas import SchemaUnusable
+
+    if document_format != WCO:
+        stop(f"--xsd validates WCO XML only, got {document_format}", EXIT_MISUSE)
+    try:
+        schemas.check(raw)
+    except SchemaUnusable as error:
+        stop(f"--xsd: {error}", EXIT_MISUSE)
+
+
+def finish_reports(jobs: list[Job], options: ImportOptions) -> None:
+    """Fill in the reports. A given document that no file declares is a problem of each, unless one was refused."""
+    results = [job.result for job in jobs if job.result is not None]
+    used = frozenset().union(*(result.used_documents for result in results))
+    unused = undeclared(options.documents, used) if options.with_others and len(results) == len(jobs) else []
+    for job in jobs:
+        if job.result is not None:
+            job.result = replace(job.result, problems=(*job.result.problems, *unused))
+            job.report = {"file": str(job.file), **job.result.as_dict()}
+
+
+def skip_if_lodged(job: Job, earlier: dict[str, Lodged], gateway: Gateway | None) -> bool:
+    """Return whether this declaration is on the ledger or earlier in this run, and say so in its report."""
+    result = job.result
+    if result is None or result.format == WCO or result.kind != LODGE:
+        return False
+    subjects = (result.subject, *result.earlier_subjects)
+    lodged = next((earlier[ucr] for ucr in subjects if ucr in earlier), None)
+    lodged = lodged or (gateway.find_lodged(subjects) if gateway is not None else None)
+    if (
+        lodged is not None
+        and result.number
+        and lodged.content.get("original", {}).get("number") not in (None, result.number)
+    ):
+        # Two customs numbers are two declarations, however alike. Only a given UCR can then be a conflict.
+        lodged = lodged if lodged.ucr == result.subject else None
+    if lodged is None:
+        earlier.update(dict.fromkeys(subjects, Lodged(result.subject, result.payload["content"])))
+        return False
+    job.report["subject"] = lodged.ucr
+    if different := differences(result.payload["content"], lodged.content):
+        detail = (
+            f"not sent: {lodged.ucr} is already lodged, and differs in {_some(different)}. To change it, add "
+            f"--amend REASON --ucr {lodged.ucr}; for another consignment, give a new --ucr"
+        )
+        job.report.update(state="failed", problem="declaration_already_lodged", detail=detail)
+    else:
+        detail = f"already lodged as {lodged.ucr}, so nothing was sent"
+        unchecked = "; sealed values were not compared" if "commitments" in lodged.content else ""
+        job.report.update(state=ALREADY_LODGED, detail=detail + unchecked)
+    return True
+
+
+def sign(job: Job, signing: Signing, options: ImportOptions, lists: tuple[Path, ...]) -> None:
+    """Seal and sign a job that is ready."""
+    result = job.result
+    if result is None:
+        return
+    if result.sealed_by_default and not signing.leave_open and not signing.envelope_keys:
+        stop(
+            f"{job.file}: not signed: these fields would be on the ledger for ever: {_some(result.sealed_by_default)}; "
+            f"give the authorities' keys to seal them ({_KEY_OPTIONS}), or say --open",
+            EXIT_MISUSE,
+        )
+    files = _files_to_attach(job, result, signing, options, lists)
+    try:
+        original = files[0] if files else None
+        job.lodgement = seal(
+            result, signing.envelope_keys, original=original, documents=files[1:], leave_open=signing.leave_open
+        )
+    except LedgerError as error:
+        stop(f"{job.file}: cannot be sealed: {error}", EXIT_MISUSE)
+    payload: dict[str | int, Any] = dict(job.lodgement.payload.items())
+    job.statement = signed_statement(private_key(signing.key), result.kind, signing.declarant, result.subject, payload)
+    job.report.update(
+        statement=job.statement.id_hex,
+        sealed=list(job.lodgement.sealed_fields),
+        attached=[file.name for file in dict.fromkeys(files)],
+    )
+
+
+def _files_to_attach(
+    job: Job, result: ImportResult, signing: Signing, options: ImportOptions, lists: tuple[Path, ...]
+) -> list[Document]:
+    """Return the original file and those given with it, or nothing if they cannot travel."""
+    version = options.contract_version or 0
+    possible = "content" in result.payload and (result.format != WCO or version >= NATIONAL_CONTRACT_VERSION)
+    if signing.attachments and not possible:
+        stop(f"{job.file}: --attach needs a content, and version 3 of `declaration` (--contract-version)", EXIT_MISUSE)
+    if signing.attachments and not signing.envelope_keys:
+        stop(f"--attach needs the authorities' keys to seal the files: give {_KEY_OPTIONS}", EXIT_MISUSE)
+    if not possible:
+        return []
+    if not signing.envelope_keys:
+        job.report["warnings"].append(f"no file is attached, not even the original: that needs {_KEY_OPTIONS}")
+        return []
+    files = [_unchanged(job.file, job.sha256), *map(_document, lists)]
+    for name in sorted(result.used_documents):
+        path = signing.documents[name]
+        if path.stat().st_size > MAX_DOCUMENT_BYTES:
+            job.report["warnings"].append(f"{path} is over {MAX_DOCUMENT_BYTES >> 20} MiB: only its hash is lodged")
+        else:
+            files.append(_unchanged(path, options.documents[name]))
+    return [*files, *map(_document, signing.attachments)]
+
+
+def _document(path: Path) -> Document:
+    try:
+        return read_document(path)
+    except OSError as error:
+        stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
+    except LedgerError as error:
+        stop(f"{path}: {error}", EXIT_MISUSE)
+
+
+def _unchanged(path: Path, sha256: bytes) -> Document:
+    document = _document(path)
+    if hashlib.sha256(document.data).digest() != sha256:
+        stop(f"{path}: changed during the import; run the command again", EXIT_UNAVAILABLE)
+    return document
+
+
+def output_files(job: Job) -> dict[str, bytes]:
+    """Return what is written for a job, by the suffix of the file's name."""
+    files = {REPORT_SUFFIX: json_bytes(job.report)}
+    # A payload that is only too large may fit once it is sealed.
+    if job.result is not None and (job.result.ready or not job.result.fits):
+        files[PAYLOAD_SUFFIX] = json_bytes(job.report["payload"])
+    if job.statement is not None and job.lodgement is not None:
+        files[STATEMENT_SUFFIX] = job.statement.raw
+        if job.lodgement.openings:
+            files[OPENINGS_SUFFIX] = job.lodgement.openings
+        for number, upload in enumerate(job.lodgement.uploads, 1):
+            prefix = f".{number}" if upload.kind is kinds.DOCUMENT else ""
+            files[f"{prefix}.{upload.kind.name}"] = upload.data
+    return files
+
+
+def _some(names: list[str] | tuple[str, ...]) -> str:
+    more = len(names) - _MAX_NAMED_FIELDS
+    return ", ".join(names[:_MAX_NAMED_FIELDS]) + (f" and {more} more" if more > 0 else "")

@@ -1,0 +1,145 @@
+"""The command `comity inbound compare`. The gateway compares, unless the user brings an envelope key."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+import click
+
+from comity.api.attachments.envelope import EnvelopePrivateKey, find_box, open_envelope, parse_envelope
+from comity.api.attachments.sealing import unseal_content, unseal_figures
+from comity.api.client.errors import UntrueAnswer
+from comity.api.client.http import Client, ProblemError
+from comity.api.inbound.comparison import ImportSide, comparison_report, has_sealed_values
+from comity.contracts.declaration.commitments import Opening
+from comity.contracts.declaration.goods_list import LISTED
+from comity.contracts.declaration.private_fields import ENVELOPE
+from comity.ledger.errors import LedgerError, Untrue
+from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.statement import parse_statement
+from comity.nodes.cli.declarations._declaration_content import content_statement
+from comity.nodes.cli.declarations._inbound_recorder import typed_ucr
+from comity.nodes.cli.keys import read_pem
+from comity.nodes.cli.participant import gateway_option, open_client, signer_options
+from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_UNAVAILABLE
+
+_RESULTS = {
+    "equal": (EXIT_HOLDS, "codes, quantities and values agree"),
+    "different": (EXIT_DOES_NOT_HOLD, "the two sides differ"),
+    "incomplete": (EXIT_UNAVAILABLE, "no difference found, but not everything could be compared"),
+}
+_KINDS = {
+    "not_exported": "imported, but not in the export",
+    "not_imported": "exported, but in no import so far",
+    "excess": "more imported than exported",
+    "short": "less imported so far",
+}
+
+
+@click.command()
+@click.argument("ucr")
+@gateway_option()
+@signer_options
+@click.option(
+    "--envelope-key",
+    "key_paths",
+    multiple=True,
+    type=click.Path(path_type=Path, dir_okay=False),
+    help="An authority's private envelope key: open the sealed values here. Repeat for older keys.",
+)
+@click.option("--json", "as_json", is_flag=True, help="Print the comparison as JSON.")
+def compare(
+    ucr: str, gateway: str, participant_id: str | None, key: KeyPlace | None, key_paths: tuple[Path, ...], as_json: bool
+) -> None:
+    """Compare the export UCR with all its import declarations: six-digit codes, quantities and values.
+
+    Sealed values are compared if the gateway holds your authority's envelope key, or with --envelope-key. Different
+    currencies are shown, not converted.
+
+    Exit status: 0 everything agrees, 1 there is a difference or the gateway refused, 2 misuse, 3 no difference was
+    found but something could not be compared, or the gateway is not available.
+    """
+    ucr = typed_ucr(ucr)
+    keys = [read_pem(path, EnvelopePrivateKey.from_pem) for path in key_paths]
+    with open_client(gateway, participant_id, key) as client:
+        report = _LocalComparison(client, ucr, keys).report() if keys else client.comparison(ucr)
+    if as_json:
+        click.echo(json.dumps(report, indent=2, ensure_ascii=False))
+    else:
+        _print(report)
+    raise SystemExit(_RESULTS[report["result"]][0])
+
+
+class _LocalComparison:
+    """Fetches the signed figures of both sides, and opens their envelopes on this machine."""
+
+    def __init__(self, client: Client, ucr: str, keys: Sequence[EnvelopePrivateKey]) -> None:
+        self._client = client
+        self._ucr = ucr
+        self._keys = keys
+
+    def report(self) -> dict[str, Any]:
+        view = self._client.declaration(self._ucr)["record"]
+        try:
+            signed = content_statement(self._client, self._ucr, view)
+        except LedgerError as error:
+            raise UntrueAnswer(str(error)) from error
+        content: Any = signed.payload["content"]
+        statement, reason = signed.id_hex, ""
+        if has_sealed_values(content) or LISTED in content:
+            try:
+                listed = content.get(LISTED)
+                goods_list = listed and self._client.attachment(listed["sha256"].hex(), statement_id=statement)
+                content = unseal_content(self._ucr, content, self._openings(content, statement), goods_list)
+            except (LedgerError, ProblemError) as error:
+                reason = str(error)
+        imports = [self._import(each) for each in view.get("imports", ())]
+        return comparison_report(self._ucr, view["version"], content, imports, reason)
+
+    def _import(self, view: Mapping[str, Any]) -> ImportSide:
+        statement = view["figures_statement"]
+        figures, reason = None if statement is None else self._signed_figures(statement), ""
+        if figures is not None and has_sealed_values(figures):
+            try:
+                figures = unseal_figures(figures, self._openings(figures, statement))
+            except (LedgerError, ProblemError) as error:
+                reason = str(error)
+        return ImportSide(view["number"], view["state"], figures, reason)
+
+    def _signed_figures(self, statement_id: str) -> dict[str, Any]:
+        statement = parse_statement(self._client.statement(statement_id).raw)
+        declared: Any = statement.payload.get("figures")
+        if statement.sub != self._ucr or not isinstance(declared, dict):
+            raise UntrueAnswer(f"statement {statement_id}: expected import figures of {self._ucr}")
+        return declared
+
+    def _openings(self, declared: Mapping[str, Any], statement_id: str) -> tuple[Opening, ...]:
+        if ENVELOPE not in declared:
+            return ()
+        envelope = parse_envelope(self._client.attachment(declared[ENVELOPE].hex(), statement_id=statement_id))
+        if envelope.subject != self._ucr:
+            raise Untrue("envelope_of_another", f"expected an envelope about {self._ucr}, got {envelope.subject!r}")
+        return open_envelope(envelope, find_box(envelope.boxes, self._keys)[1])
+
+
+def _print(report: Mapping[str, Any]) -> None:
+    click.echo(f"{report['subject']}, version {report['version']}: {_RESULTS[report['result']][1]}")
+    for each in report["imports"]:
+        click.echo(f"  import {each['number']}: {each['state'].replace('_', ' ')}")
+    for each in report["differences"]:
+        unit = each["unit"]
+        figures = f": export {each['exported']} {unit}, import {each['imported']} {unit}" if unit else ""
+        click.echo(f"  DIFFERENCE in {_subject(each)}{figures} ({_KINDS[each['kind']]})")
+    for each in report["not_compared"]:
+        sides = [f"{side} {each[side + 'ed']}" for side in ("export", "import") if each[side + "ed"]]
+        subject = "" if each["field"] == "all" else f"{_subject(each)}: "
+        click.echo(f"  not compared: {subject}{each['detail']}" + (f" ({', '.join(sides)})" if sides else ""))
+
+
+def _subject(finding: Mapping[str, Any]) -> str:
+    if finding["field"] == "code":
+        return f"code {finding['hs']}"
+    return f"{finding['field']} of {finding['hs'] or 'the whole'}"

@@ -1,0 +1,250 @@
+"""The command `comity export`: fetches an archive, or writes a national draft, an EPCIS or a WCO document.
+
+Does not: check the signatures and the execution of statements. `comity audit` does.
+"""
+
+from __future__ import annotations
+
+import datetime
+import json
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from comity.api.formats.registry import formats
+from comity.contracts.kernel.identifiers import parse_mrn, parse_ucr
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE
+from comity.ledger.errors import LedgerError
+from comity.ledger.keys.loader import KeyPlace
+from comity.nodes.cli.declarations._code_tables import code_tables, tables_option
+from comity.nodes.cli.keys import read_pem, write_new
+from comity.nodes.cli.offline import genesis_option, led_on, progress_bar, read_policy, typed
+from comity.nodes.cli.participant import checkpoint_for, gateway_option, open_client, signer_options, stop
+from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+
+if TYPE_CHECKING:
+    from comity.api.history import History
+
+_path = click.Path(path_type=Path, dir_okay=False)
+_DRAFT_FORMATS = [name for name, each in formats().items() if each.write is not None]
+
+
+@dataclass(frozen=True, slots=True)
+class _DraftOptions:
+    """The options that only national drafts take."""
+
+    version: str
+    envelope_keys: tuple[Path, ...]
+    attachments: tuple[Path, ...]
+    tables_path: Path | None
+
+
+@click.command()
+@click.argument("directory", required=False, type=click.Path(path_type=Path, file_okay=False))
+@gateway_option(required=False)
+@click.option(
+    "--policy", "policy_path", type=_path, help="Your trust file, or a plain policy. Required with DIRECTORY."
+)
+@click.option(
+    "--format",
+    "document_format",
+    type=click.Choice(["archive", "epcis", "wco", *_DRAFT_FORMATS]),
+    default="archive",
+    show_default=True,
+    help="archive: fetch everything to DIRECTORY. epcis, wco: read the archive in DIRECTORY, offline. "
+    "Any other: a national draft, from --gateway or from the archive in DIRECTORY.",
+)
+@click.option("--movement", "mrn", metavar="MRN", help="epcis: the movement.")
+@click.option("--declaration", "ucr", metavar="UCR", help="wco and drafts: the declaration.")
+@click.option("--out", type=_path, help="File to write the document or draft to; printed if not given.")
+@click.option("--format-version", "version", default="", metavar="VERSION", help="eaeu-r055: 1.2.0 (default) or 1.0.0.")
+@click.option(
+    "--envelope-key",
+    "envelope_keys",
+    multiple=True,
+    type=_path,
+    help="Drafts: an authority's private envelope key, to open sealed fields here. Without it, the gateway is asked.",
+)
+@click.option(
+    "--attachment",
+    "attachments",
+    multiple=True,
+    type=_path,
+    help="Drafts from an archive: the declaration's envelope or goods list. Repeat for each.",
+)
+@tables_option
+@genesis_option
+@signer_options
+@click.option("--json", "as_json", is_flag=True, help="archive and drafts: print the result as JSON.")
+def export(
+    directory: Path | None,
+    gateway: str | None,
+    policy_path: Path | None,
+    document_format: str,
+    mrn: str | None,
+    ucr: str | None,
+    out: Path | None,
+    genesis_path: Path | None,
+    participant_id: str | None,
+    key: KeyPlace | None,
+    as_json: bool,
+    **draft_values: Any,
+) -> None:
+    """Export the ledger from a gateway to the archive DIRECTORY, or write a document about one subject.
+
+    A national draft is a country's declaration, filled from the ledger. The command lists the fields that the importer
+    must still supply, and never invents a value. Sealed fields that cannot be opened are among them.
+
+    An archive has tiles, entries, checkpoint and trust file. Only authorities and auditors may read it: say who you are
+    with --as and --key. Run the command again to fetch what is new. It checks that the checkpoint is final under the
+    policy, that every hash and entry belongs to it, and that it continues the archive that was there. It does not check
+    signatures and execution of the statements: `comity audit DIRECTORY --policy POLICY` does, offline.
+
+    A document (EPCIS 2.0 JSON-LD of a movement, WCO notifications of a declaration) is made from the archive alone, so
+    everybody who has the archive gets the same bytes. The command checks that the entries belong to the checkpoint, and
+    that it is final under the policy.
+    """
+    draft = _DraftOptions(**draft_values)
+    if document_format in _DRAFT_FORMATS:
+        if ucr is None or mrn is not None:
+            stop(f"--format {document_format} goes with --declaration", EXIT_MISUSE)
+        source = _Source(directory, gateway, policy_path, participant_id, key)
+        _export_draft(document_format, _subject(None, ucr), source, draft, out, as_json)
+        return
+    if any(draft_values.values()):
+        stop("--format-version, --envelope-key, --attachment and --tables go with a national format", EXIT_MISUSE)
+    if directory is None or policy_path is None:
+        stop(f"--format {document_format} needs DIRECTORY and --policy", EXIT_MISUSE)
+    policy = read_policy(policy_path)
+    if document_format != "archive":
+        if gateway is not None or participant_id is not None or key is not None or as_json:
+            stop(
+                f"--format {document_format} reads the archive in DIRECTORY: no --gateway, --as, --key, --json",
+                EXIT_MISUSE,
+            )
+        _export_document(directory, policy, document_format, mrn, ucr, out)
+        return
+    if mrn is not None or ucr is not None or out is not None:
+        stop("--movement, --declaration and --out go with --format epcis or wco", EXIT_MISUSE)
+    if gateway is None:
+        stop("--gateway is missing: where to fetch the archive from", EXIT_MISUSE)
+    if participant_id is None:
+        stop("only authorities and auditors may read all entries: say who you are with --as and --key", EXIT_MISUSE)
+    _export_archive(directory, gateway, policy, genesis_path, participant_id, key, as_json)
+
+
+@dataclass(frozen=True, slots=True)
+class _Source:
+    """Where a draft's declaration is read from: an archive or a gateway."""
+
+    directory: Path | None
+    gateway: str | None
+    policy_path: Path | None
+    participant_id: str | None
+    key: KeyPlace | None
+
+
+def _export_draft(name: str, ucr: str, source: _Source, draft: _DraftOptions, out: Path | None, as_json: bool) -> None:
+    from comity.api.attachments.envelope import EnvelopePrivateKey
+    from comity.api.formats.errors import FormatError
+    from comity.api.formats.exporting import check_choice
+    from comity.api.formats.interface import WriteOptions
+    from comity.nodes.cli.declarations._export_draft import content_from_archive, content_from_gateway, write_draft
+
+    try:
+        check_choice(name, draft.version)
+    except FormatError as error:
+        stop(f"--format-version: {error}", EXIT_MISUSE)
+    options = WriteOptions(code_tables(draft.tables_path), draft.version, datetime.datetime.now(datetime.UTC))
+    keys = [read_pem(path, EnvelopePrivateKey.from_pem) for path in draft.envelope_keys]
+    policy = None if source.policy_path is None else read_policy(source.policy_path)
+    try:
+        if source.gateway and source.participant_id and source.directory is None and not draft.attachments:
+            with open_client(source.gateway, source.participant_id, source.key) as client:
+                content = content_from_gateway(client, ucr, keys, policy)
+        elif source.directory is not None and policy is not None and source.gateway is None:
+            content = content_from_archive(_history(source.directory, policy, ucr), ucr, keys, draft.attachments)
+        else:
+            stop("give either --gateway, --as and --key, or DIRECTORY, --policy and any --attachment", EXIT_MISUSE)
+    except LedgerError as error:
+        stop(f"{ucr}: {error}", EXIT_DOES_NOT_HOLD)
+    write_draft(name, ucr, content, options, out, as_json)
+
+
+def _export_archive(
+    directory: Path,
+    gateway: str,
+    policy: bytes,
+    genesis_path: Path | None,
+    participant_id: str,
+    key: KeyPlace | None,
+    as_json: bool,
+) -> None:
+    from comity.ledger.archive.export import export_archive
+    from comity.nodes.cli._following import followed, offered_trust
+
+    with open_client(gateway, participant_id, key) as client, progress_bar("files") as progress:
+        try:
+            policy = followed(client, policy)
+            note = checkpoint_for(client, policy)
+            changes = "".join(client.membership()["changes"]).encode()
+            policy = led_on(policy, note, genesis_path, changes)
+            done = export_archive(client, directory, policy, note, progress, changes, trust=offered_trust(client))
+        except LedgerError as error:
+            stop(str(error), EXIT_DOES_NOT_HOLD)
+        except OSError as error:
+            stop(f"{directory}: {error.strerror or error}", EXIT_UNAVAILABLE)
+    shown = {
+        "directory": str(directory),
+        "origin": done.checkpoint.origin,
+        "size": done.checkpoint.size,
+        "root": done.checkpoint.root.hex(),
+        "files_written": done.written,
+        "files_kept": done.kept,
+        "files_removed": done.removed,
+    }
+    if as_json:
+        click.echo(json.dumps(shown, indent=2))
+    else:
+        click.echo(f"{directory}: {done.checkpoint.size} entries, {done.written} files written, {done.kept} kept")
+
+
+def _export_document(
+    directory: Path, policy: bytes, document_format: str, mrn: str | None, ucr: str | None, out: Path | None
+) -> None:
+    from comity.api.epcis.document import movement_document
+    from comity.api.wco.notifications import NothingToNotify, notifications_document
+
+    if (document_format == "epcis") != (mrn is not None) or (document_format == "wco") != (ucr is not None):
+        stop("--format epcis goes with --movement, --format wco with --declaration", EXIT_MISUSE)
+    subject = _subject(mrn, ucr)
+    history = _history(directory, policy, subject)
+    if not history.entries:
+        stop(f"{directory}: nothing is about {subject} in {history.size} entries", EXIT_DOES_NOT_HOLD)
+    try:
+        document = (movement_document if mrn is not None else notifications_document)(subject, history)
+    except NothingToNotify as error:
+        stop(f"{directory}: {error}", EXIT_DOES_NOT_HOLD)
+    if out is None:
+        click.echo(document, nl=False)
+    else:
+        write_new(out, document, PRIVATE_FILE_MODE)
+        click.echo(f"{out}: {len(history.entries)} entries about {subject}", err=True)
+
+
+def _subject(mrn: str | None, ucr: str | None) -> str:
+    return typed(parse_ucr, ucr or "", "--declaration") if mrn is None else typed(parse_mrn, mrn, "--movement")
+
+
+def _history(directory: Path, policy: bytes, subject: str) -> History:
+    from comity.api.history import read_archive
+
+    try:
+        with progress_bar("entries") as progress:
+            return read_archive(directory, policy, subject, progress)
+    except LedgerError as error:
+        stop(f"{directory}: {error}", EXIT_DOES_NOT_HOLD)
+    except OSError as error:
+        stop(f"{directory}: {error.strerror or error}", EXIT_UNAVAILABLE)

@@ -1,0 +1,110 @@
+"""`comity goods`: the goods list of a large declaration, whose items a statement has no room for. Works offline."""
+
+from __future__ import annotations
+
+import json
+import secrets
+from pathlib import Path
+from typing import Any
+
+import click
+
+from comity.ledger import cbor
+from comity.ledger.atomic_files import PUBLIC_FILE_MODE
+from comity.ledger.errors import LedgerError, Untrue
+from comity.ledger.statement import parse_statement
+from comity.nodes.cli.files.envelope import json_view, printable
+from comity.nodes.cli.keys import write_together
+from comity.nodes.cli.offline import read_small_file
+from comity.nodes.cli.participant import stop
+from comity.nodes.cli.payload_files import payload_of_file
+from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE
+
+FILE = click.Path(path_type=Path, dir_okay=False)
+
+
+@click.group()
+def goods() -> None:
+    """Move the items of a large declaration to a goods list, and read such a list."""
+
+
+@goods.command("split")
+@click.option("--payload", "payload_path", required=True, type=FILE, help="A payload with a `content` and its `goods`.")
+@click.option("--about", "subject", required=True, metavar="UCR", help="The declaration that it is about.")
+@click.option("--out", required=True, type=FILE, help="File to write the payload to (CBOR), which you then sign.")
+@click.option(
+    "--list",
+    "list_path",
+    required=True,
+    type=FILE,
+    help="File to write the goods list to. Upload it before the statement.",
+)
+@click.option("--json", "as_json", is_flag=True, help="Print what was written as JSON.")
+def goods_split(payload_path: Path, subject: str, out: Path, list_path: Path, as_json: bool) -> None:
+    """Move the goods items of a payload, up to 999, to a list of their own. The payload keeps only its hash.
+
+    Then: `comity sign --payload OUT`, `comity attachment put LIST --kind goods`, `comity submit`. With private fields
+    `comity envelope seal` does the same by itself.
+    """
+    from comity.contracts.declaration.goods_list import fold
+    from comity.contracts.kernel.identifiers import IdentifierError, parse_ucr
+
+    payload = payload_of_file(payload_path)
+    content: Any = payload.get("content")
+    if not isinstance(content, dict):
+        stop(f"{payload_path}: expected a payload with a map `content`", EXIT_MISUSE)
+    if not isinstance(content.get("goods", []), list):
+        stop(f"{payload_path}: content.goods: expected an array of items", EXIT_MISUSE)
+    try:
+        parse_ucr(subject)
+        folded, listed = fold(subject, content, secrets.token_bytes)
+    except IdentifierError as error:
+        stop(f"--about: {error}", EXIT_MISUSE)
+    except LedgerError as error:
+        stop(f"{payload_path}: {error}", EXIT_MISUSE)
+    write_together(
+        (list_path, listed.encode(), PUBLIC_FILE_MODE),
+        (out, cbor.encode({**payload, "content": folded}), PUBLIC_FILE_MODE),
+    )
+    shown = {"sha256": listed.sha256.hex(), "items": len(listed.items), "mass_g": folded["goods_list"].get("mass_g")}
+    if as_json:
+        click.echo(json.dumps(shown, indent=2))
+    else:
+        net = f", {shown['mass_g']} g net" if shown["mass_g"] else ""
+        click.echo(f"{shown['items']} items{net}: list {shown['sha256']}; send it before the statement")
+
+
+@goods.command("show")
+@click.argument("file", type=FILE)
+@click.option("--statement", "statement_path", required=True, type=FILE, help="The statement that names the list.")
+@click.option("--json", "as_json", is_flag=True, help="Print the whole content as JSON.")
+def goods_show(file: Path, statement_path: Path, as_json: bool) -> None:
+    """Check that the goods list FILE belongs to the statement and agrees with it, and show its items.
+
+    Exit status: 0 it does, 1 it belongs to another statement, or differs from it.
+    """
+    from comity.contracts.declaration.goods_list import unfold
+
+    try:
+        statement = parse_statement(read_small_file(statement_path))
+    except LedgerError as error:
+        stop(f"{statement_path}: {error}", EXIT_MISUSE)
+    payload: Any = statement.payload
+    content = payload.get("content")
+    try:
+        if not isinstance(content, dict) or not isinstance(content.get("goods_list"), dict):
+            raise Untrue("goods_list_not_expected", f"{statement.kind} about {statement.sub} refers to no goods list")
+        whole = unfold(statement.sub, content, read_small_file(file))
+    except (LedgerError, KeyError) as error:
+        stop(f"{file}: {error}", EXIT_DOES_NOT_HOLD)
+    if as_json:
+        click.echo(json.dumps(json_view(whole), indent=2, ensure_ascii=False))
+        return
+    click.echo(f"{statement.kind} about {statement.sub}: {len(whole['goods'])} items")
+    committed = {entry["name"] for entry in whole.get("commitments", ())}
+    for position, item in enumerate(whole["goods"]):
+        hidden = f"goods/{position}/description" in committed
+        words = "(committed to)" if hidden else printable(item["description"])
+        quantities = [f"{each['amount']} {each['unit']}" for each in item.get("quantities", ())]
+        amount = f"{item['mass_g']} g" if "mass_g" in item else ", ".join(quantities) or "-"
+        click.echo(f"{position + 1:>4}  HS {item['hs']}  {amount:>14}  {words}")

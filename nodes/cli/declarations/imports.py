@@ -1,0 +1,373 @@
+"""The command `comity import`: turns declarations and goods lists into signed statements, and reports on every value.
+
+It works offline; only `--submit` needs a gateway. WCO XML needs only the light install.
+
+Only a payload that is ready is signed. Prices and personal details are never signed readably without `--open`.
+"""
+
+from __future__ import annotations
+
+import gc
+import hashlib
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import click
+
+from comity.api.formats.importing import ImportOptions, format_names
+from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE
+from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.parsing.json_text import json_of
+from comity.ledger.parsing.text import NotUnderstood
+from comity.ledger.parsing.toml_text import TomlText
+from comity.ledger.statement import Statement
+from comity.nodes.cli._ledger import ledger_option
+from comity.nodes.cli.declarations import _import_run
+from comity.nodes.cli.declarations._code_tables import code_tables, tables_option
+from comity.nodes.cli.declarations._import_json import json_bytes
+from comity.nodes.cli.declarations._import_mapping import write_mapping
+from comity.nodes.cli.declarations._import_network import Gateway, Lodged, Network
+from comity.nodes.cli.declarations._import_report import show
+from comity.nodes.cli.declarations._import_run import ALREADY_LODGED, Job, Signing
+from comity.nodes.cli.files.envelope import keys_to_seal_to
+from comity.nodes.cli.keys import KEY, write_together
+from comity.nodes.cli.offline import progress_bar, read_small_file
+from comity.nodes.cli.participant import stop
+from comity.nodes.cli.payload_files import payload_from_json
+from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+
+MAX_DOCUMENT_FILE_BYTES = 256 * 1024 * 1024
+PAYLOAD_SUFFIX = _import_run.PAYLOAD_SUFFIX
+REPORT_SUFFIX = _import_run.REPORT_SUFFIX
+GOODS_SUFFIX = _import_run.GOODS_SUFFIX
+_DETECT = "auto"
+_OBJECTS_BETWEEN_COLLECTIONS = 200_000
+
+_path = click.Path(path_type=Path, dir_okay=False)
+_folder = click.Path(path_type=Path, file_okay=False)
+
+
+class Signed(NamedTuple):
+    """A statement, and the goods list that goes before it, if the declaration is a large one."""
+
+    statement: Statement
+    goods: bytes | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class _Arguments:
+    files: tuple[Path, ...]
+    document_format: str
+    home: str
+    partner: str
+    carrier: str
+    ucr: str
+    overrides: tuple[str, ...]
+    fields_path: Path | None
+    goods: tuple[Path, ...]
+    mapping_path: Path | None
+    sheet: str
+    mapping_out: Path | None
+    documents: tuple[str, ...]
+    attachments: tuple[Path, ...]
+    amendment_reason: str
+    tables_path: Path | None
+    contract_version: int | None
+    xsd: Path | None
+    out: Path | None
+    key: KeyPlace | None
+    iss: str | None
+    policy_path: Path | None
+    named_keys: tuple[str, ...]
+    in_the_open: bool
+    gateway: str | None
+    full: bool
+    as_json: bool
+
+
+@click.command("import")
+@click.argument("files", nargs=-1, required=True, metavar="FILE...", type=_path)
+@click.option(
+    "--format",
+    "document_format",
+    type=click.Choice([_DETECT, *format_names()]),
+    default=_DETECT,
+    show_default=True,
+    help="Accept this format only. By default it is detected from the content of each FILE.",
+)
+@click.option("--home", default="", metavar="NAME", help="Authority that receives the declaration, such as kz-kgd.")
+@click.option("--partner", default="", metavar="NAME", help="Authority that is asked to recognise it, such as cn-gacc.")
+@click.option("--carrier", default="", metavar="ID", help="Participant id of the carrier, who may then read it.")
+@click.option(
+    "--ucr",
+    default="",
+    help="UCR to use in place of the file's or the derived one; only with one FILE. Never erased: no name.",
+)
+@click.option(
+    "--set",
+    "overrides",
+    multiple=True,
+    metavar="FIELD=VALUE",
+    help="Supply or correct a field, named as in the report: consignor.name=..., items[0].hs=100199. "
+    "items[*].origin=CN fills every item that lacks it. Repeat for each. Not for WCO XML.",
+)
+@click.option(
+    "--fields",
+    "fields_path",
+    type=_path,
+    help="JSON with values to add to the payload or to replace in it. Name goods items by their number: "
+    '{"content": {"goods": {"1": {"hs": "100190"}}}}.',
+)
+@click.option(
+    "--goods",
+    multiple=True,
+    type=_path,
+    help="A goods list, invoice or packing list that completes FILE, and is attached to it. Repeat for each.",
+)
+@click.option("--mapping", "mapping_path", type=_path, help="Spreadsheets: a saved column mapping (TOML).")
+@click.option("--sheet", default="", metavar="NAME", help="Spreadsheets: the sheet to read.")
+@click.option(
+    "--write-mapping",
+    "mapping_out",
+    type=_path,
+    help="Spreadsheets: import nothing, and write a mapping to edit, with a line for each missing tariff code.",
+)
+@click.option(
+    "--document",
+    "documents",
+    multiple=True,
+    metavar="NUMBER=FILE",
+    help="File of a declared document: it is attached sealed, and the payload gets its SHA-256. Repeat for each. If "
+    "two documents have the same number, write the kind before it: N380/1=FILE.",
+)
+@click.option("--attach", "attachments", multiple=True, type=_path, help="Attach any other file, sealed.")
+@click.option("--amend", "amendment_reason", default="", metavar="REASON", help="Request an amendment; do not lodge.")
+@tables_option
+@click.option(
+    "--contract-version",
+    type=click.IntRange(1),
+    metavar="N",
+    help="Version of the contract `declaration` on the network. --submit asks the gateway. Otherwise WCO XML is "
+    "imported for version 2, which keeps six digits of a tariff code and no document without its file.",
+)
+@click.option("--xsd", "xsd", type=_folder, help="Folder of XML Schemas that WCO documents must be valid against.")
+@click.option("--out", type=_folder, help="Folder for payloads, reports, signed statements and sealed files.")
+@click.option("--key", type=KEY, help="Private key: sign the payloads that are ready; with --as and --out.")
+@click.option("--as", "iss", metavar="ID", help="Participant that signs: the declarant.")
+@click.option(
+    "--policy", "policy_path", type=_path, help="Policy file: seal to the keys that --submit's gateway proves."
+)
+@click.option(
+    "--seal-to",
+    "named_keys",
+    multiple=True,
+    metavar="NAME=FILE",
+    help="Seal to an authority's key from a file instead: kz-kgd=PATH.pub. Repeat for each.",
+)
+@click.option(
+    "--open", "in_the_open", is_flag=True, help="Sign commercial fields readably: the ledger keeps them for ever."
+)
+@click.option("--submit", "gateway", metavar="URL", help="Send what was signed to this gateway, and wait until final.")
+@ledger_option
+@click.option("--report", "full", is_flag=True, help="Show what became of every value, not only the numbers.")
+@click.option("--json", "as_json", is_flag=True, help="Print all reports as JSON.")
+def import_(**values: Any) -> None:
+    """Import declarations: EAEU R.055, China's DecMessage, WCO XML, or goods lists in Excel or CSV.
+
+    The report accounts for every value of each FILE. With --key, files that are ready are signed: prices and personal
+    details are sealed for the two authorities, and the original file is attached. A national declaration that is
+    already lodged is not sent again. With --submit, its --home and --partner are found from the countries.
+
+    Exit status: 0 every FILE is ready (and, if asked for, signed and final, or already lodged), 1 some FILE is not, 2
+    misuse, 3 a file, gateway or extra is not available.
+    """
+    arguments = _Arguments(**values)
+    _check_usage(arguments)
+    _collect_garbage_rarely()
+    if arguments.mapping_out is not None:
+        read = ReadOptions(columns=_mapping(arguments.mapping_path), sheet=arguments.sheet)
+        write_mapping(arguments.goods or arguments.files, read, arguments.mapping_out)
+        return
+    gateway = None if arguments.gateway is None else Gateway(arguments.gateway, arguments.iss, arguments.key)
+    documents = {name: Path(path) for name, path in _pairs("--document", arguments.documents, str.rpartition).items()}
+    options = _options(arguments, documents, gateway)
+    schemas = _schemas(arguments.xsd)
+    jobs = []
+    with progress_bar("documents") as progress:
+        for done, file in enumerate(arguments.files, 1):
+            jobs.append(_import_run.read_job(file, options, schemas))
+            if progress is not None:
+                progress(done, len(arguments.files))
+    _import_run.finish_reports(jobs, options)
+    _sign(jobs, arguments, options, documents, gateway)
+    if arguments.out is not None:
+        _write(arguments.out, [job for job in jobs if "state" not in job.report])
+    unanswered = gateway is not None and _submit(gateway, jobs, arguments.out)
+    reports = [job.report for job in jobs]
+    if arguments.as_json:
+        click.echo(json_bytes({"documents": reports}).decode(), nl=False)
+    else:
+        for report in reports:
+            show(report, arguments.full)
+    if unanswered:
+        _say_what_is_left(arguments.out)
+    good = all(
+        each["ready"] and each.get("state", "final") in ("committed", "final", ALREADY_LODGED) for each in reports
+    )
+    raise SystemExit(0 if good else EXIT_UNAVAILABLE if unanswered else EXIT_DOES_NOT_HOLD)
+
+
+def _collect_garbage_rarely() -> None:
+    """A large file makes many objects that all stay in use: searching them for garbage took an eighth of the time."""
+    usual = gc.get_threshold()
+    click.get_current_context().call_on_close(lambda: gc.set_threshold(*usual))
+    gc.set_threshold(_OBJECTS_BETWEEN_COLLECTIONS)
+
+
+def _check_usage(arguments: _Arguments) -> None:
+    signs, files = arguments.key is not None, arguments.files
+    if signs != (arguments.iss is not None) or (signs and arguments.out is None) or (arguments.gateway and not signs):
+        stop("--key goes with --as and --out, and --submit with --key", EXIT_MISUSE)
+    if (arguments.attachments or arguments.named_keys) and not signs:
+        stop("--attach and --seal-to go with --key: files are sealed when the declaration is signed", EXIT_MISUSE)
+    if arguments.policy_path is not None and (arguments.gateway is None or arguments.named_keys):
+        stop("--policy goes with --submit, and not with --seal-to", EXIT_MISUSE)
+    for option, value in (("--ucr", arguments.ucr), ("--goods", arguments.goods), ("--attach", arguments.attachments)):
+        if value and len(files) > 1:
+            stop(f"{option} goes with one FILE", EXIT_MISUSE)
+    if arguments.mapping_out is not None and (signs or arguments.out is not None or arguments.as_json):
+        stop("--write-mapping imports nothing, so it does not go with --key, --out or --json", EXIT_MISUSE)
+    if len({file.stem for file in files}) < len(files) and arguments.out is not None:
+        stop("--out: two FILEs have the same name", EXIT_MISUSE)
+
+
+def _pairs(option: str, texts: tuple[str, ...], split: Callable[[str, str], tuple[str, str, str]]) -> dict[str, str]:
+    is_document = option == "--document"
+    pairs = {}
+    for text in texts:
+        name, equals, value = split(text, "=")
+        if not equals or not name:
+            stop(f"{option}: expected {'NUMBER=FILE' if is_document else 'FIELD=VALUE'}, got {text!r}", EXIT_MISUSE)
+        if name in pairs:
+            advice = "; if two documents have this number, write their kinds before it, as N380/1=FILE"
+            stop(f"{option}: {name} is given twice{advice if is_document else ''}", EXIT_MISUSE)
+        pairs[name] = value
+    return pairs
+
+
+def _options(arguments: _Arguments, documents: dict[str, Path], gateway: Gateway | None) -> ImportOptions:
+    read = ReadOptions(code_tables(arguments.tables_path), _mapping(arguments.mapping_path), arguments.sheet)
+    fields = _fields(arguments.fields_path)
+    network = Network() if gateway is None else gateway.network()
+    return ImportOptions(
+        format="" if arguments.document_format == _DETECT else arguments.document_format,
+        home=arguments.home,
+        partner=arguments.partner,
+        carrier=arguments.carrier,
+        ucr=arguments.ucr,
+        overrides=_pairs("--set", arguments.overrides, str.partition),
+        fields=fields,
+        documents={name: _sha256(path) for name, path in documents.items()},
+        with_others=len(arguments.files) > 1,
+        goods=[InputFile(read_small_file(path, MAX_FILE_BYTES), path.name) for path in arguments.goods],
+        amendment_reason=arguments.amendment_reason,
+        read=read,
+        authorities=network.authorities,
+        contract_version=arguments.contract_version or network.contract_version,
+    )
+
+
+def _fields(path: Path | None) -> dict[str, Any]:
+    if path is None:
+        return {}
+    try:
+        fields: Any = payload_from_json(json_of(read_small_file(path)))
+    except ValueError as error:
+        stop(f"{path}: {error}", EXIT_MISUSE)
+    if not isinstance(fields, dict):
+        stop(f"{path}: expected a map, got {type(fields).__name__}", EXIT_MISUSE)
+    return fields
+
+
+def _mapping(path: Path | None) -> dict[str, Any]:
+    try:
+        return {} if path is None else TomlText(read_small_file(path)).values
+    except NotUnderstood as error:
+        stop(f"{path}: {error}", EXIT_MISUSE)
+
+
+def _sha256(path: Path) -> bytes:
+    try:
+        with path.open("rb") as file:
+            if path.stat().st_size > MAX_DOCUMENT_FILE_BYTES:
+                stop(f"{path}: too large: expected at most {MAX_DOCUMENT_FILE_BYTES} bytes", EXIT_MISUSE)
+            return hashlib.file_digest(file, "sha256").digest()
+    except OSError as error:
+        stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
+
+
+def _schemas(folder: Path | None) -> Any:
+    if folder is None:
+        return None
+    from comity.api.wco.schemas import Schemas, SchemaUnusable
+
+    try:
+        return Schemas(folder)
+    except SchemaUnusable as error:
+        stop(f"--xsd: {error}", EXIT_MISUSE)
+    except OSError as error:
+        stop(f"--xsd: {error}", EXIT_UNAVAILABLE)
+
+
+def _sign(
+    jobs: list[Job], arguments: _Arguments, options: ImportOptions, documents: dict[str, Path], gateway: Gateway | None
+) -> None:
+    ready = [job for job in jobs if job.report["ready"]]
+    if arguments.key is None or arguments.iss is None or not ready:
+        return
+    keys: dict[str, bytes] = {}
+    if arguments.named_keys or arguments.policy_path is not None:
+        url = None if arguments.named_keys else arguments.gateway
+        keys = keys_to_seal_to(url, arguments.policy_path, arguments.iss, arguments.key, arguments.named_keys)
+    signing = Signing(arguments.key, arguments.iss, keys, arguments.in_the_open, arguments.attachments, documents)
+    reachable = gateway if options.authorities else None
+    earlier: dict[str, Lodged] = {}
+    for job in ready:
+        if not _import_run.skip_if_lodged(job, earlier, reachable):
+            _import_run.sign(job, signing, options, arguments.goods)
+
+
+def _write(folder: Path, jobs: list[Job]) -> None:
+    """Write all files or none, so that the same command can be run again after a mistake is corrected."""
+    try:
+        folder.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)
+    except OSError as error:
+        stop(f"{folder}: {error.strerror or error}", EXIT_UNAVAILABLE)
+    write_together(
+        *(
+            (folder / f"{job.file.stem}{suffix}", data, PRIVATE_FILE_MODE)
+            for job in jobs
+            for suffix, data in _import_run.output_files(job).items()
+        )
+    )
+
+
+def _submit(gateway: Gateway, jobs: list[Job], out: Path | None) -> bool:
+    batch = [(job.report, job.statement, job.lodgement.uploads) for job in jobs if job.statement and job.lodgement]
+    try:
+        return bool(batch) and gateway.submit(batch)
+    except SystemExit:
+        _say_what_is_left(out)
+        raise
+
+
+def _say_what_is_left(folder: Path | None) -> None:
+    """Signing again would make another statement, so the user must send the saved one."""
+    click.echo(
+        f"what was signed is in {folder}: send it later with `comity submit`, and before it each file {GOODS_SUFFIX}, "
+        ".envelope or .document with `comity attachment put --kind goods`, `envelope` or `document`",
+        err=True,
+    )

@@ -1,0 +1,171 @@
+"""The commands `comity inbound`: the importing side records its own procedure, and compares it with the export."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, TypeVar
+
+import click
+
+from comity.api.inbound.figures import has_values
+from comity.ledger.keys.loader import KeyPlace
+from comity.nodes.cli.declarations._code_tables import code_tables, tables_option
+from comity.nodes.cli.declarations._inbound_comparison import compare
+from comity.nodes.cli.declarations._inbound_recorder import Recorder, exit_status, read_groups, typed_number, typed_ucr
+from comity.nodes.cli.keys import KEY, private_key
+from comity.nodes.cli.offline import read_policy, stop
+from comity.nodes.cli.participant import gateway_option, open_client
+from comity.nodes.exit_status import EXIT_MISUSE
+
+_F = TypeVar("_F", bound=Callable[..., Any])
+
+
+@click.group()
+def inbound() -> None:
+    """Record the importing side's declarations, controls and releases, and compare them with the export."""
+
+
+inbound.add_command(compare)
+
+
+def _signing_options(command: _F) -> _F:
+    for option in (
+        click.option("--json", "as_json", is_flag=True, help="Print the results as JSON."),
+        click.option("--ucr", help="The export declaration. Needed only until the ledger knows the import's number."),
+        click.option("--key", required=True, type=KEY, help="Private key of the participant that --as names."),
+        click.option(
+            "--as", "signer", required=True, metavar="ID", help="An officer or the system of the importing authority."
+        ),
+        gateway_option(),
+    ):
+        command = option(command)
+    return command
+
+
+def _finish(recorder: Recorder, as_json: bool) -> None:
+    if as_json:
+        click.echo(json.dumps({"results": recorder.results}, indent=2, ensure_ascii=False))
+
+
+@inbound.command()
+@click.argument("files", nargs=-1, required=True, metavar="FILE...", type=click.Path(path_type=Path))
+@_signing_options
+@click.option("--number", help="The customs number of the declaration, if neither it nor a receipt has one.")
+@click.option(
+    "--policy",
+    "policy_path",
+    type=click.Path(path_type=Path, dir_okay=False),
+    help="Policy or trust file, to verify the keys that values are sealed to. Needed for a declaration with values.",
+)
+@click.option("--without-values", is_flag=True, help="Record codes and quantities only.")
+@click.option("--amend", is_flag=True, help="Replace the figures that the ledger already has under this number.")
+@tables_option
+@click.option("--dry-run", is_flag=True, help="Show what would be recorded, and sign nothing.")
+def record(
+    files: tuple[Path, ...],
+    gateway: str,
+    signer: str,
+    key: KeyPlace,
+    ucr: str | None,
+    as_json: bool,
+    number: str | None,
+    policy_path: Path | None,
+    without_values: bool,
+    amend: bool,
+    tables_path: Path | None,
+    dry_run: bool,
+) -> None:
+    """Record import declarations and China's receipts from their files.
+
+    Each FILE is a receipt (DEC_RESULT, DecImportResponse), an import declaration in a format that `comity import`
+    reads (other than WCO XML), or a folder of such XML files. Their order does not matter, and giving a file again
+    records nothing twice. Values are sealed for the two authorities.
+
+    The export is named by --ucr, by the UCR that a draft from `comity export` carries, or by the import's number once
+    that is on the ledger.
+
+    Exit status: 0 everything is recorded or decides nothing, 1 something was refused or is unknown, 2 misuse or an
+    unreadable file (nothing is signed), 3 try again later.
+    """
+    ucr = typed_ucr(ucr)
+    number = typed_number(number) if number else ""
+    groups = read_groups(files, code_tables(tables_path), number, without_values=without_values)
+    numbers = [group.number for group in groups if group.decides]
+    if ucr and len(numbers) > 1:
+        stop(f"--ucr: expected the files of one import declaration, got {', '.join(numbers[:5])}", EXIT_MISUSE)
+    for declaration in filter(None, (group.declaration for group in groups)):
+        if has_values(declaration.figures) and policy_path is None and not dry_run:
+            stop(f"{declaration.name}: give --policy to seal its values, or use --without-values", EXIT_MISUSE)
+    policy = None if policy_path is None else read_policy(policy_path)
+    with open_client(gateway, signer, key) as client:
+        recorder = Recorder(client, private_key(key), signer, policy=policy, dry_run=dry_run, quiet=as_json)
+        try:
+            for group in groups:
+                recorder.record_files(group, ucr, amend=amend)
+        finally:
+            _finish(recorder, as_json)
+    raise SystemExit(exit_status(recorder.results))
+
+
+def _by_hand(
+    event: str,
+    fields: dict[str, Any],
+    number: str,
+    gateway: str,
+    signer: str,
+    key: KeyPlace,
+    ucr: str | None,
+    as_json: bool,
+) -> None:
+    payload = {"number": typed_number(number)} | {name: value for name, value in fields.items() if value}
+    ucr = typed_ucr(ucr)
+    with open_client(gateway, signer, key) as client:
+        recorder = Recorder(client, private_key(key), signer, quiet=as_json)
+        recorder.record_event(event, payload, ucr)
+    _finish(recorder, as_json)
+    raise SystemExit(exit_status(recorder.results))
+
+
+@inbound.command()
+@click.argument("number")
+@_signing_options
+def declare(**arguments: Any) -> None:
+    """Record the NUMBER of an import declaration without its file. Needs --ucr."""
+    _by_hand("declare_import", {}, **arguments)
+
+
+@inbound.command()
+@click.argument("number")
+@click.option("--kind", type=click.Choice(["documentary", "physical", "scan"]), help="The kind of control.")
+@_signing_options
+def control(kind: str | None, **arguments: Any) -> None:
+    """Record that the import declaration NUMBER is under control."""
+    _by_hand("control_import", {"control": kind}, **arguments)
+
+
+@inbound.command()
+@click.argument("number")
+@click.option("--guarantee", is_flag=True, help="The goods are released against a guarantee.")
+@_signing_options
+def release(guarantee: bool, **arguments: Any) -> None:
+    """Record the release of the goods of the import declaration NUMBER."""
+    _by_hand("release_import", {"guarantee": guarantee}, **arguments)
+
+
+@inbound.command()
+@click.argument("number")
+@_signing_options
+def clear(**arguments: Any) -> None:
+    """Record that the released import declaration NUMBER is closed."""
+    _by_hand("clear_import", {}, **arguments)
+
+
+@inbound.command()
+@click.argument("number")
+@click.option("--reason", required=True, help="Why. It is never erased: do not name a person.")
+@_signing_options
+def cancel(reason: str, **arguments: Any) -> None:
+    """Cancel the import declaration NUMBER: withdrawn, refused, or recorded by mistake."""
+    _by_hand("cancel_import", {"reason": reason}, **arguments)

@@ -1,0 +1,1 @@
+"""Commands for the files that gateways keep: attachments, documents, envelopes, erasures, holds."""

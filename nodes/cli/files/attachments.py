@@ -1,0 +1,408 @@
+"""The commands `comity attachment` and `comity telemetry`: files that statements name by hash, and trucks' tracks."""
+
+from __future__ import annotations
+
+import json
+import time
+from dataclasses import asdict
+from pathlib import Path
+from typing import Any
+
+import click
+
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE, replace_file
+from comity.ledger.errors import LedgerError
+from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.keys.token import KeyUnavailable
+from comity.ledger.parsing.codes import hash_digits
+from comity.ledger.parsing.json_text import json_lines_of
+from comity.ledger.parsing.text import NotUnderstood, text_of
+from comity.ledger.statement import parse_statement
+from comity.nodes.cli.gateway_errors import is_no_answer
+from comity.nodes.cli.keys import write_new, write_together
+from comity.nodes.cli.offline import other_unit, read_policy, read_small_file
+from comity.nodes.cli.participant import connect, gateway_option, open_client, signer_options, stop
+from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+
+FILE = click.Path(path_type=Path, dir_okay=False)
+MIRROR_INTERVAL_S = 10.0
+MAX_LINE_BYTES = 512
+_NEEDED_OF_A_FIX = {"at_ms", "latitude_udeg", "longitude_udeg"}
+
+
+@click.group()
+def attachment() -> None:
+    """Upload, fetch and copy files that statements name by hash: telemetry, envelopes, goods lists, documents."""
+
+
+def _signer_needed(participant_id: str | None) -> None:
+    if participant_id is None:
+        stop("attachments are for enrolled participants: say who you are with --as and --key", EXIT_MISUSE)
+
+
+@attachment.command("put")
+@click.argument("file", type=FILE)
+@click.option(
+    "--kind",
+    type=click.Choice(["telemetry", "envelope", "goods", "document"]),
+    required=True,
+    help="What kind of file it is. A document must be sealed already: `comity document attach` does all steps.",
+)
+@gateway_option()
+@signer_options
+@click.option("--json", "as_json", is_flag=True, help="Print the hash as JSON.")
+def attachment_put(
+    file: Path, kind: str, gateway: str, participant_id: str | None, key: KeyPlace | None, as_json: bool
+) -> None:
+    """Upload FILE to a gateway.
+
+    Upload an envelope or a goods list before its statement; telemetry before or after. You may upload a file again.
+    Exit status: 0 the gateway has it, 1 the gateway refused it, 3 the gateway cannot be reached or is full.
+    """
+    import hashlib
+
+    from comity.api.attachments.kinds import KINDS
+
+    _signer_needed(participant_id)
+    data = read_small_file(file, KINDS[kind].max_bytes)
+    try:
+        KINDS[kind].check(data)
+    except LedgerError as error:
+        stop(f"{file}: {error}", EXIT_MISUSE)
+    with open_client(gateway, participant_id, key) as client:
+        new = client.put_attachment(KINDS[kind].media_type, data)
+    digest = hashlib.sha256(data).hexdigest()
+    shown = {"sha256": digest, "kind": kind, "size_bytes": len(data), "new": new}
+    click.echo(json.dumps(shown, indent=2) if as_json else f"{'kept' if new else 'here already'}: {digest}")
+
+
+def _hash_argument(text: str) -> str:
+    return hash_digits(text) or stop(f"expected 64 hexadecimal digits, got {text[:80]!r}", EXIT_MISUSE)
+
+
+@attachment.command("get")
+@click.argument("sha256")
+@gateway_option()
+@signer_options
+@click.option("--statement", "statement_id", metavar="ID", help="A statement that you may see and that names the file.")
+@click.option("--out", required=True, type=FILE, help="File to write.")
+def attachment_get(
+    sha256: str, gateway: str, participant_id: str | None, key: KeyPlace | None, statement_id: str | None, out: Path
+) -> None:
+    """Fetch the file with this hash. If the gateway sends anything else, the command refuses it."""
+    _signer_needed(participant_id)
+    with open_client(gateway, participant_id, key) as client:
+        data = client.attachment(_hash_argument(sha256), statement_id=statement_id)
+    write_new(out, data, PRIVATE_FILE_MODE)
+    click.echo(f"{out}: {len(data)} bytes")
+
+
+@attachment.command("delete")
+@click.argument("sha256")
+@gateway_option()
+@signer_options
+def attachment_delete(sha256: str, gateway: str, participant_id: str | None, key: KeyPlace | None) -> None:
+    """Delete a file from a gateway for ever. Only an officer or registrar of its authority may do this.
+
+    A declaration has an envelope for each of its versions: `comity erase` finds all files about it. The ledger and all
+    proofs stay as they are. The other authority's gateway has its own copy; only that authority can delete it.
+    """
+    _signer_needed(participant_id)
+    digits = _hash_argument(sha256)
+    with open_client(gateway, participant_id, key) as client:
+        client.delete_attachment(digits)
+    click.echo(f"deleted: {digits}")
+
+
+@attachment.command("copy-from")
+@click.argument("sources", nargs=-1, required=True, metavar="AUTHORITY=URL...")
+@click.option("--config", required=True, type=FILE, help="The gateway.toml of your own gateway.")
+def attachment_copy_from(sources: tuple[str, ...], config: Path) -> None:
+    """Set up your gateway to copy attachments by itself from other gateways, such as cn-gacc=https://gateway.example.
+
+    This makes a key for the gateway and adds `[attachments.copy]` to its configuration. Restart the gateway; it then
+    asks your registrar to enrol the key. The key can only read.
+    """
+    from comity.nodes.config import ConfigError
+    from comity.nodes.provisioning.document_exchange import enable_copying, parse_sources
+
+    try:
+        advice = enable_copying(config, parse_sources(sources))
+    except ConfigError as error:
+        stop(str(error), EXIT_MISUSE)
+    click.echo(f"{config}: written; restart the gateway\n{advice}")
+
+
+@attachment.command("mirror")
+@click.option("--from", "source_url", required=True, metavar="URL", help="The other authority's gateway.")
+@click.option("--to", "destination_url", required=True, metavar="URL", help="Your own gateway.")
+@signer_options
+@click.option(
+    "--position", type=FILE, help="File in which to remember how far it came. Without it, it begins at the first entry."
+)
+@click.option("--follow", is_flag=True, help="Repeat every few seconds until it is stopped.")
+@click.option("--json", "as_json", is_flag=True, help="Print what was copied as JSON, one object for each round.")
+def attachment_mirror(
+    source_url: str,
+    destination_url: str,
+    participant_id: str | None,
+    key: KeyPlace | None,
+    position: Path | None,
+    follow: bool,
+    as_json: bool,
+) -> None:
+    """Copy the files that final statements name from one gateway to another, as a customs participant.
+
+    This is for a single run, such as after a restore: a gateway copies by itself (`comity attachment copy-from`). Use a
+    participant whose only role is customs.system, which cannot delete. Run it again: it continues where it stopped,
+    and asks again for files that were missing. With --follow it also waits for a gateway, or the token with your key,
+    that cannot be reached. Exit status: 0 everything is copied, except photos that nobody left at the gateway,
+    1 something is missing or was refused, or your gateway is full, 3 a gateway cannot be reached.
+    """
+    from comity.api.client import http
+    from comity.api.client.attachment_mirror import mirror
+
+    _signer_needed(participant_id)
+    first, waiting = _read_position(position)
+    while True:
+        try:
+            with (
+                connect(source_url, participant_id, key) as source,
+                connect(destination_url, participant_id, key) as destination,
+            ):
+                done = mirror(source, destination, first, waiting)
+        except (http.ClientError, KeyUnavailable) as error:
+            if isinstance(error, http.ClientError) and not is_no_answer(error):
+                stop(str(error), EXIT_DOES_NOT_HOLD)
+            if not follow:
+                stop(str(error), EXIT_UNAVAILABLE)
+            click.echo(f"{error}; asking again", err=True)
+            time.sleep(MIRROR_INTERVAL_S)
+            continue
+        first, waiting = done.next, done.waiting
+        if position is not None:
+            _keep_position(position, first, waiting)
+        if as_json:
+            click.echo(json.dumps(asdict(done) | {"waiting": len(waiting)}))
+        else:
+            click.echo(
+                f"{done.copied} copied ({done.copied_bytes} bytes), {done.there} there, {done.missing} missing, "
+                f"{done.unsent} photos not left there, "
+                f"{done.refused} refused, {done.deleted} deleted here; "
+                f"the next round begins at entry {done.next}; {len(waiting)} earlier entries still lack a file"
+            )
+        if done.full:
+            click.echo(
+                f"{destination_url}: {done.full}; the next round begins with the file that had no room", err=True
+            )
+        if not follow:
+            raise SystemExit(EXIT_HOLDS if done.is_whole else EXIT_DOES_NOT_HOLD)
+        time.sleep(MIRROR_INTERVAL_S)
+
+
+def _read_position(path: Path | None) -> tuple[int, list[int]]:
+    """The entry to begin at, and those before it that are waited for."""
+    if path is None or not path.exists():
+        return 0, []
+    try:
+        numbers = text_of(read_small_file(path)).split()
+    except NotUnderstood as error:
+        stop(f"{path}: {error}", EXIT_MISUSE)
+    for text in numbers or [""]:
+        if not (text.isascii() and text.isdigit() and len(text) < 20):
+            stop(f"{path}: expected the number of an entry, got {text[:40]!r}", EXIT_MISUSE)
+    first, *waiting = map(int, numbers)
+    return first, waiting
+
+
+def _keep_position(path: Path, first: int, waiting: list[int]) -> None:
+    try:
+        replace_file(path, "".join(f"{index}\n" for index in (first, *waiting)).encode())
+    except OSError as error:
+        stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
+
+
+# ---- telemetry
+
+
+@click.group()
+def telemetry() -> None:
+    """Make telemetry batches (a truck's track), and verify them against the signed statements."""
+
+
+@telemetry.command("new")
+@click.argument("fixes", type=FILE)
+@click.option("--out", required=True, type=FILE, help="File to write the batch to.")
+@click.option(
+    "--payload",
+    "payload_path",
+    required=True,
+    type=FILE,
+    help="File to write the payload to (CBOR), which you then sign.",
+)
+@click.option("--json", "as_json", is_flag=True, help="Print the summary as JSON.")
+def telemetry_new(fixes: Path, out: Path, payload_path: Path, as_json: bool) -> None:
+    """Make a batch of FIXES, JSON Lines: {"at_ms": 1, "latitude_udeg": 2, "longitude_udeg": 3, "speed_mm_s": 4}.
+
+    Then: `comity sign --kind escort.position --payload PAYLOAD`, and `comity attachment put OUT --kind telemetry`.
+    """
+    from comity.contracts.escort.v1_2.payloads import MAX_BATCH_FIXES
+    from comity.contracts.telemetry import Fix, batch_payload, encode_telemetry, parse_telemetry, summary_of
+    from comity.ledger import cbor
+
+    rows: list[Fix] = []
+    try:
+        for number, value in json_lines_of(read_small_file(fixes, MAX_BATCH_FIXES * MAX_LINE_BYTES)):
+            if len(rows) == MAX_BATCH_FIXES:
+                stop(f"{fixes}: expected at most {MAX_BATCH_FIXES} fixes in a batch", EXIT_MISUSE)
+            if not isinstance(value, dict) or not _NEEDED_OF_A_FIX <= set(value) <= set(Fix._fields):
+                got = ", ".join(value)[:120] if isinstance(value, dict) else type(value).__name__
+                stop(f"{fixes}: line {number}: expected {', '.join(Fix._fields)}, got {got or 'nothing'}", EXIT_MISUSE)
+            for name, each in value.items():
+                if type(each) is not int and not (each is None and name == "speed_mm_s"):
+                    stop(f"{fixes}: line {number}: {name}: expected a whole number, got {each!r:.40}", EXIT_MISUSE)
+            if unit := other_unit(value["at_ms"]):
+                got = f"{value['at_ms']}, which looks like {unit}"
+                stop(f"{fixes}: line {number}: at_ms: expected milliseconds since 1970, got {got}", EXIT_MISUSE)
+            rows.append(Fix(**value))
+    except NotUnderstood as error:
+        stop(f"{fixes}: {error}", EXIT_MISUSE)
+    try:
+        raw = encode_telemetry(rows)
+    except LedgerError as error:
+        stop(f"{fixes}: {error}", EXIT_MISUSE)
+    payload = cbor.encode({"batch": batch_payload(raw)})
+    write_together((out, raw, PRIVATE_FILE_MODE), (payload_path, payload, PUBLIC_FILE_MODE))
+    _show_summary(summary_of(parse_telemetry(raw)).as_dict(), as_json)
+
+
+def _show_summary(shown: dict[str, Any], as_json: bool) -> None:
+    if as_json:
+        click.echo(json.dumps(shown, indent=2))
+    else:
+        for name, value in shown.items():
+            click.echo(f"{name}: {'unknown' if value is None else value}")
+
+
+@telemetry.command("verify")
+@click.argument("batch", type=FILE)
+@click.option(
+    "--statement",
+    "statement_path",
+    required=True,
+    type=FILE,
+    help="The escort.position statement that names the batch.",
+)
+@click.option("--proof", "proof_path", type=FILE, help="That statement's proof, to check that it is on the ledger.")
+@click.option("--policy", "policy_path", type=FILE, help="Policy file: the keys that you trust; with --proof.")
+@click.option(
+    "--plan",
+    "plan_path",
+    type=FILE,
+    help="The escort.plan of the movement: check that every position is in its corridor.",
+)
+@click.option(
+    "--place",
+    "places",
+    multiple=True,
+    metavar="CODE=LAT,LON",
+    help="Position of a UN/LOCODE of the plan, in micro-degrees; repeat for each. The codes of local posts "
+    "contain theirs.",
+)
+@click.option("--json", "as_json", is_flag=True, help="Print the summary as JSON.")
+def telemetry_verify(
+    batch: Path,
+    statement_path: Path,
+    proof_path: Path | None,
+    policy_path: Path | None,
+    plan_path: Path | None,
+    places: tuple[str, ...],
+    as_json: bool,
+) -> None:
+    """Verify a telemetry batch offline: its hash, number of positions and times are those that the device signed.
+
+    With --proof and --policy it also checks that the statement is on the ledger. With --plan it also checks that every
+    position lies in the corridor of that plan; only an archive shows whether the plan was changed later. Exit status:
+    0 everything is correct, 1 something is not.
+    """
+    from comity.contracts.telemetry import check_batch
+    from comity.ledger.errors import Untrue
+    from comity.ledger.tlog.proof_check import check_proof
+
+    if (proof_path is None) != (policy_path is None):
+        stop("--proof and --policy go together", EXIT_MISUSE)
+    raw_statement = read_small_file(statement_path)
+    try:
+        statement = parse_statement(raw_statement)
+        payload = statement.payload
+        signed = payload.get("batch") if isinstance(payload, dict) else None
+        if statement.kind != "escort.position" or not isinstance(signed, dict):
+            raise Untrue("no_batch_signed", f"{statement.kind} about {statement.sub} signs no batch")
+        summary = check_batch(read_small_file(batch), {str(name): value for name, value in signed.items()})
+    except LedgerError as error:
+        stop(f"{batch}: {error}", EXIT_DOES_NOT_HOLD)
+    if proof_path is not None and policy_path is not None:
+        report = check_proof(read_policy(policy_path), read_small_file(proof_path), raw_statement)
+        if not report.holds:
+            failed = next(check for check in report.checks if check.verdict.value != "holds")
+            stop(f"{proof_path}: {failed.name}: {failed.detail}", EXIT_DOES_NOT_HOLD)
+    shown = {
+        "holds": True,
+        "movement": statement.sub,
+        "device": statement.iss,
+        "on_ledger": None if proof_path is None else True,
+        **summary.as_dict(),
+    }
+    if plan_path is not None:
+        shown |= _corridor(read_small_file(batch), statement.sub, plan_path, places)
+        shown["holds"] = not shown["fixes_outside"]
+    _show_summary(shown, as_json)
+    if not shown["holds"]:
+        raise SystemExit(EXIT_DOES_NOT_HOLD)
+
+
+def _corridor(batch: bytes, mrn: str, plan_path: Path, places: tuple[str, ...]) -> dict[str, Any]:
+    """How the fixes of a batch lie to the corridor of the movement's plan."""
+    from comity.contracts.escort.v1_2.payloads import SCHEMAS
+    from comity.contracts.kernel.schema import PayloadError
+    from comity.contracts.queries.route_deviation import deviation, positions_of
+    from comity.contracts.telemetry import parse_telemetry
+    from comity.ledger.errors import Misuse
+
+    try:
+        plan = parse_statement(read_small_file(plan_path))
+        payload: Any = plan.payload
+        if plan.kind != "escort.plan" or plan.sub != mrn:
+            stop(
+                f"{plan_path}: expected the escort.plan of {mrn}, got {plan.kind} about {plan.sub}", EXIT_DOES_NOT_HOLD
+            )
+        SCHEMAS["plan"].check("", payload)
+        # A plan without places on the way means the way from one post to the other.
+        way = payload["route"] or [payload["exit_post"], payload["entry_post"]]
+        route = positions_of(way, _positions(places))
+        found = deviation(parse_telemetry(batch), route, payload["corridor_m"])
+    except Misuse as error:
+        stop(f"{error}: --place CODE=LAT,LON says where a place is", EXIT_MISUSE)
+    except (LedgerError, PayloadError) as error:
+        stop(f"{plan_path}: is not a plan: {error}", EXIT_DOES_NOT_HOLD)
+    return {
+        "corridor_m": found.corridor_m,
+        "fixes_outside": found.outside,
+        "left_at_ms": found.left_at_ms,
+        "farthest_m": found.farthest_m,
+        "farthest_at_ms": found.farthest_at_ms,
+    }
+
+
+def _positions(places: tuple[str, ...]) -> dict[str, tuple[int, int]]:
+    known = {}
+    for text in places:
+        code, _, where = text.partition("=")
+        latitude, _, longitude = where.partition(",")
+        if code in known:
+            stop(f"--place: {code} is given twice", EXIT_MISUSE)
+        try:
+            known[code] = int(latitude), int(longitude)
+        except ValueError:
+            stop(f"--place: expected CODE=LAT,LON in micro-degrees, got {text!r}", EXIT_MISUSE)
+    return known

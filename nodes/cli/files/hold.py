@@ -1,0 +1,131 @@
+"""The command `comity hold`: places, lifts and shows legal holds on the files that a gateway keeps about a subject.
+
+Does not: hold files at other gateways. Run it at each gateway.
+"""
+
+from __future__ import annotations
+
+import base64
+import json
+import time
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from comity.api.attachments.holds import parse_hold, sign_hold, sign_lift
+from comity.api.attachments.off_ledger import MAX_REASON_CHARS
+from comity.ledger.errors import LedgerError
+from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.time_format import DAY, time_text
+from comity.nodes.cli.files.erase import is_signed
+from comity.nodes.cli.keys import private_key
+from comity.nodes.cli.participant import command_ledger, gateway_option, open_client, signer_options, stop
+from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE
+
+if TYPE_CHECKING:
+    from comity.api.client.http import Client
+
+
+@click.command()
+@click.argument("subject", required=False)
+@gateway_option()
+@signer_options
+@click.option("--reason", help="Why, such as the number of a court's order. Auditors read it: write no names.")
+@click.option("--lift", is_flag=True, help="End the holds on SUBJECT: files are deleted by age again.")
+@click.option("--yes", is_flag=True, help="Lift without asking.")
+@click.option("--list", "only_list", is_flag=True, help="Show the holds and what ended them; without SUBJECT, all.")
+@click.option("--json", "as_json", is_flag=True, help="Print the holds as JSON.")
+def hold(
+    subject: str | None,
+    gateway: str,
+    participant_id: str | None,
+    key: KeyPlace | None,
+    reason: str | None,
+    lift: bool,
+    yes: bool,
+    only_list: bool,
+    as_json: bool,
+) -> None:
+    """Keep the files that a gateway has about SUBJECT: a UCR, an MRN or a participant id.
+
+    Only an officer or registrar of the gateway's authority may do this. While the hold is in force, the gateway deletes
+    no envelope, document, telemetry or other file about SUBJECT by its age, and refuses to erase them. Likewise for
+    files that come later. A hold on a participant covers the files that it uploaded, and those about the declarations
+    that it lodged and the movements that it drove. What was deleted before does not come back.
+
+    The gateway keeps a record of each hold and of its end, signed with your key. Each gateway has its own holds: run
+    the command at each gateway of your authority, and ask the other authority to do the same.
+
+    Exit status: 0 done, or all that is shown was signed; 1 refused; 3 the gateway cannot be reached.
+    """
+    if participant_id is None or key is None:
+        stop("say who you are with --as and --key", EXIT_MISUSE)
+    if only_list:
+        if lift or yes or reason is not None:
+            stop("--list only shows: leave out --lift, --yes and --reason", EXIT_MISUSE)
+        with open_client(gateway, participant_id, key) as client:
+            _show(client, subject or "", as_json)
+        return
+    if subject is None:
+        stop("name what to hold: a UCR, an MRN or a participant id; --list shows the holds", EXIT_MISUSE)
+    if reason is None or not 1 <= len(reason.strip()) <= MAX_REASON_CHARS:
+        stop(f"say why with --reason, in at most {MAX_REASON_CHARS} characters", EXIT_MISUSE)
+    if yes and not lift:
+        stop("--yes is for --lift", EXIT_MISUSE)
+    signer = private_key(key)
+    with open_client(gateway, participant_id, key) as client:
+        said: dict[str, Any] = {"iss": participant_id, "subject": subject, "reason": reason.strip()}
+        said |= {"authority": client.status()["authority"], "now_s": int(time.time())}
+        said["genesis_sha256"] = command_ledger(client)
+        if lift:
+            standing = [each for each in client.holds(subject) if each["stands"]]
+            if not standing:
+                stop(f"no hold is in force on {subject}", EXIT_DOES_NOT_HOLD)
+            if not as_json:
+                for each in standing:
+                    click.echo(_line(each))
+            if not yes and (as_json or not click.confirm(f"Lift {len(standing)}?", default=False, err=True)):
+                stop("nothing was lifted; --yes lifts without asking", EXIT_DOES_NOT_HOLD)
+            statement = sign_lift(signer, lifts=[bytes.fromhex(each["id"]) for each in standing], **said)
+        else:
+            statement = sign_hold(signer, **said)
+        client.put_hold(statement.raw)
+        if as_json:
+            _show(client, subject, as_json)
+        elif lift:
+            click.echo(f"{subject}: no hold is in force any more; the gateway deletes by age again")
+        else:
+            click.echo(f"{subject}: held; this gateway deletes nothing about it until `comity hold --lift`")
+
+
+def _show(client: Client, subject: str, as_json: bool) -> None:
+    keys: dict[str, dict[str, str]] = {}
+    rows = [{**each, "holds": _holds(client, each, keys)} for each in client.holds(subject)]
+    if as_json:
+        click.echo(json.dumps({"holds": rows}, indent=2))
+    else:
+        for each in rows:
+            doubt = "" if each["holds"] else "; NOT WHAT WAS SIGNED, or signed by an unknown key"
+            click.echo(_line(each) + doubt)
+        click.echo(f"{len(rows)} found, {sum(each['stands'] for each in rows)} in force")
+    if not all(each["holds"] for each in rows):
+        raise SystemExit(EXIT_DOES_NOT_HOLD)
+
+
+def _line(each: dict[str, Any]) -> str:
+    day = time_text(each["time_ms"] // 1000, DAY)
+    what = "lifted" if each["lifts"] is not None else "held" if each["stands"] else "held, over"
+    return f"{day}  {what:10} {each['subject']}  by {each['by']}: {each['reason']}"
+
+
+def _holds(client: Client, shown: dict[str, Any], keys: dict[str, dict[str, str]]) -> bool:
+    """Whether what the gateway says is what was signed, by a key that was enrolled for whoever is named."""
+    try:
+        signed = parse_hold(base64.b64decode(shown["statement"], validate=True))
+    except (LedgerError, ValueError):
+        return False
+    statement = signed.statement
+    lifts = None if signed.lifts is None else [each.hex() for each in signed.lifts]
+    said = statement.id_hex, statement.sub, statement.iss, signed.reason, lifts
+    same = said == (shown["id"], shown["subject"], shown["by"], shown["reason"], shown["lifts"])
+    return same and is_signed(client, statement, keys)

@@ -1,0 +1,1 @@
+"""Commands that fetch and verify proofs, passes, certificates, evidence and trust files."""

@@ -1,0 +1,197 @@
+"""The commands `comity pass`: fetch a crossing pass, show it as a QR code, verify it at a gate without a network."""
+
+from __future__ import annotations
+
+import json
+import time
+from datetime import UTC, datetime
+from io import BytesIO
+from pathlib import Path
+from typing import Any
+
+import click
+
+from comity.ledger.atomic_files import PRIVATE_FILE_MODE
+from comity.ledger.keys.loader import KeyPlace
+from comity.nodes.cli._ledger import ledger_option
+from comity.nodes.cli.keys import KEY
+from comity.nodes.cli.offline import policy_option, read_policy, read_scanned, stop, typed
+from comity.nodes.cli.proofs.verify import report
+from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE
+from comity.nodes.shell_commands import command
+
+QR_SCALE = 6
+
+
+class _Time(click.ParamType[int]):
+    """A time as people write it, with its zone: 2026-11-22T14:05:00Z."""
+
+    name = "TIME"
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> int:
+        if isinstance(value, int):
+            return value
+        try:
+            at = datetime.fromisoformat(value)
+        except ValueError:
+            self.fail(f"expected a time as 2026-11-22T14:05:00Z, got {value[:40]!r}", param, ctx)
+        if at.tzinfo is None:
+            self.fail(f"expected a time with its zone, as 2026-11-22T14:05:00Z, got {value[:40]!r}", param, ctx)
+        return int(at.astimezone(UTC).timestamp())
+
+
+TIME = _Time()
+
+
+@click.group("pass")
+def crossing_pass() -> None:
+    """Fetch, show and verify crossing passes."""
+
+
+@crossing_pass.command("fetch")
+@click.argument("mrn")
+@click.option("--gateway", required=True, metavar="URL", help="Address of a gateway, such as http://127.0.0.1:8080.")
+@ledger_option
+@click.option("--key", type=KEY, help="Private key of the participant that --as names.")
+@click.option(
+    "--as", "participant_id", metavar="ID", help="Your participant id. Needed for everything that is not public."
+)
+@click.option(
+    "--out", required=True, type=click.Path(path_type=Path, dir_okay=False), help="File to write the .pass to."
+)
+@click.option("--qr", type=click.Path(path_type=Path, dir_okay=False), help="Where to put its QR code: .svg or .png.")
+def fetch(mrn: str, gateway: str, key: KeyPlace | None, participant_id: str | None, out: Path, qr: Path | None) -> None:
+    """Fetch a pass: both authorities confirm that the movement may continue, now and for some minutes.
+
+    Exit status: 0 done, 1 there is none, and why, 2 misuse, 3 an authority or the gateway cannot be reached.
+    """
+    from comity.contracts.kernel.identifiers import parse_mrn
+    from comity.nodes.cli.keys import write_new
+    from comity.nodes.cli.participant import open_client
+
+    movement = typed(parse_mrn, mrn, "MRN")
+    if qr is not None:
+        _require_drawing(qr)
+    with open_client(gateway, participant_id, key) as client:
+        data = client.crossing_pass(movement)
+    write_new(out, data, PRIVATE_FILE_MODE)
+    click.echo(f"{out}: {len(data)} bytes; verify with: {command('pass', 'verify', out, '--policy', 'POLICY')}")
+    if qr is not None:
+        _write_qr(data, qr)
+
+
+@crossing_pass.command("show")
+@click.argument("file", type=click.Path(path_type=Path, dir_okay=False))
+@click.option("--qr", type=click.Path(path_type=Path, dir_okay=False), help="Where to put its QR code: .svg or .png.")
+@click.option("--json", "as_json", is_flag=True, help="Print what it says as JSON.")
+def show(file: Path, qr: Path | None, as_json: bool) -> None:
+    """Show what a pass says, without verifying it, and make its QR code.
+
+    Nothing is verified: that is `comity pass verify`. Exit status: 0 it is a pass, 1 it is none, 2 misuse.
+    """
+    from comity.contracts.documents.crossing_pass import parse_pass
+    from comity.contracts.documents.pass_code import pass_of
+    from comity.contracts.documents.proof_verifiers import dangers_text, pass_view, time_text
+    from comity.ledger.errors import Malformed
+
+    if qr is not None:
+        _require_drawing(qr)
+    data = read_scanned(file)
+    try:
+        data = pass_of(data)
+        crossing = parse_pass(data)
+        view = pass_view(crossing)
+    except Malformed as error:
+        stop(f"{file}: {error}", EXIT_DOES_NOT_HOLD)
+    if as_json:
+        click.echo(json.dumps({"file": str(file), "bytes": len(data), **view}, indent=2))
+    else:
+        click.echo(f"{file}: NOT VERIFIED, {len(data)} bytes")
+        if crossing.facts.dangerous:
+            click.echo(f"  DANGEROUS GOODS: {dangers_text(crossing.facts)}")
+        click.echo(f"  movement {view['mrn']}, {view['state']}, in the custody of {view['custody']}")
+        click.echo(f"  {view['exit_post']} to {view['entry_post']}")
+        click.echo(f"  vehicle {view['vehicle']}, with the key of {view['truck']}")
+        click.echo(
+            f"  containers {', '.join(view['containers']) or 'none'}; seals {', '.join(view['seals']) or 'none'}"
+        )
+        for each in view["declarations"]:
+            click.echo(
+                f"  declaration {each['ucr']} version {each['version']}: {each['status']}, {each['recognition']}"
+            )
+        click.echo(f"  as of {time_text(view['as_of_s'])}, valid until {time_text(view['until_s'])}")
+    if qr is not None:
+        _write_qr(data, qr, beside_json=as_json)
+
+
+@crossing_pass.command("verify")
+@click.argument("file", type=click.Path(path_type=Path, dir_okay=False))
+@policy_option
+@click.option("--at", "at_s", type=TIME, help="Check for this time instead of now, such as 2026-11-22T14:05:00Z.")
+@click.option("--vehicle", help="The vehicle that you see: country and plate such as KZ/123ABC02, or fleet/BKT-0001.")
+@click.option("--container", "containers", multiple=True, help="A container on it; repeat for each.")
+@click.option("--seal", "seals", multiple=True, help="An intact seal on it; repeat for each.")
+@click.option("--no-containers", is_flag=True, help="There is no container on it.")
+@click.option("--no-seals", is_flag=True, help="There is no seal on it.")
+@click.option("--json", "as_json", is_flag=True, help="Print the checks as JSON.")
+def verify(
+    file: Path,
+    policy_path: Path,
+    at_s: int | None,
+    vehicle: str | None,
+    containers: tuple[str, ...],
+    seals: tuple[str, ...],
+    no_containers: bool,
+    no_seals: bool,
+    as_json: bool,
+) -> None:
+    """Decide at a gate, offline: may the truck before you pass?
+
+    Name everything that you see on the truck. The command compares only that, and lists what it did not check. Exit
+    status: 0 it may pass, 1 it may not, with the reason, 2 misuse, 3 a file cannot be read.
+    """
+    from comity.contracts.documents.file_verifier import Context
+    from comity.contracts.documents.proof_verifiers import check_pass
+    from comity.contracts.kernel.identifiers import parse_container, parse_seal, parse_vehicle
+
+    if (containers and no_containers) or (seals and no_seals):
+        stop("--container and --no-containers, --seal and --no-seals exclude each other", EXIT_MISUSE)
+    # A slip of the keyboard, such as a Cyrillic letter that looks like a Latin one, is no other truck.
+    seen = {
+        "containers": tuple(typed(parse_container, each, "--container") for each in containers),
+        "seals": tuple(typed(parse_seal, each, "--seal") for each in seals),
+    }
+    context = Context(
+        read_policy(policy_path),
+        int(time.time()) if at_s is None else at_s,
+        vehicle=None if vehicle is None else typed(parse_vehicle, vehicle, "--vehicle"),
+        containers=seen["containers"] if containers or no_containers else None,
+        seals=seen["seals"] if seals or no_seals else None,
+    )
+    report([(file, check_pass(read_scanned(file), context))], as_json)
+
+
+def _require_drawing(path: Path) -> None:
+    """Before anything is asked or written: a pass lasts for minutes, and is not to be fetched in vain."""
+    import segno  # noqa: F401
+
+    if path.suffix.lower() not in (".svg", ".png"):
+        stop(f"{path}: expected a name that ends in .svg or .png", EXIT_MISUSE)
+
+
+def _write_qr(data: bytes, path: Path, *, beside_json: bool = False) -> None:
+    """In one code, as text that every reader hands on. JSON stays alone on standard output."""
+    import segno
+
+    from comity.contracts.documents.pass_code import MAX_CODE_CHARS, code_of
+    from comity.nodes.cli.keys import write_new
+
+    text = code_of(data)
+    if len(text) > MAX_CODE_CHARS:
+        expected = f"expected at most {MAX_CODE_CHARS} characters, got {len(text)}"
+        stop(f"{path}: too large for one QR code: {expected}", EXIT_MISUSE)
+    code = segno.make_qr(text, mode="alphanumeric", error="l", boost_error=True)
+    drawn = BytesIO()
+    code.save(drawn, kind=path.suffix[1:].lower(), scale=QR_SCALE)
+    write_new(path, drawn.getvalue(), PRIVATE_FILE_MODE)
+    click.echo(f"{path}: QR code of version {code.version}-{code.error}", err=beside_json)

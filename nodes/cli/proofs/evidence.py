@@ -1,0 +1,282 @@
+"""The commands `comity evidence`: signatures that contradict each other, as files that a third party can verify.
+
+Promises: `make` and `join` write a bundle only if it holds by the given policy files.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from hashlib import sha256
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from comity.ledger.keys.loader import KeyPlace
+from comity.nodes.cli.keys import write_new
+from comity.nodes.cli.offline import read_policy, read_small_file, stop
+from comity.nodes.cli.participant import gateway_option, open_client, signer_options
+from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.shell_commands import command
+
+if TYPE_CHECKING:
+    from comity.ledger.evidence.bundle import Evidence, SignedHead
+
+_file = click.Path(path_type=Path, dir_okay=False)
+_policies = click.option(
+    "--policy",
+    "policy_paths",
+    required=True,
+    multiple=True,
+    type=_file,
+    help="Policy file: the keys that you trust. Give both authorities' policies to know both log keys.",
+)
+_json = click.option("--json", "as_json", is_flag=True, help="Print as JSON.")
+# Below the folder of a validator's data.
+FOLDER = "evidence"
+MAX_LISTED = 10_000
+
+
+@click.group()
+def evidence() -> None:
+    """List, show, make and verify evidence: signatures that contradict each other, or that no honest log can have.
+
+    docs/repair.md says what to do if you have evidence. Exit status: 0 holds or done, 1 does not hold, 2 misuse,
+    3 not available.
+    """
+
+
+@evidence.command("list")
+@click.argument("folder", type=click.Path(path_type=Path, file_okay=False))
+@_json
+def list_(folder: Path, as_json: bool) -> None:
+    """List the bundles in FOLDER, or in the data folder of a validator. This verifies nothing."""
+    if not folder.is_dir():
+        stop(f"{folder}: there is no such folder", EXIT_UNAVAILABLE)
+    rows = [{"file": str(path), **_row(bundle)} for path, bundle in _bundles(folder)]
+    if as_json:
+        click.echo(json.dumps({"evidence": rows}, indent=2))
+        return
+    for row in rows:
+        click.echo(f"{row['file']}: {row['says']}")
+    if not rows:
+        click.echo(f"{folder}: no evidence")
+
+
+def _bundles(folder: Path) -> Iterator[tuple[Path, Evidence]]:
+    from comity.ledger.errors import Malformed
+    from comity.ledger.evidence.bundle import SUFFIX, decode_evidence
+
+    inside = folder / FOLDER if (folder / FOLDER).is_dir() else folder
+    for path in sorted(inside.glob(f"*{SUFFIX}"))[:MAX_LISTED]:
+        try:
+            yield path, decode_evidence(read_small_file(path))
+        except Malformed as error:
+            click.echo(f"{path}: {error}", err=True)
+
+
+def _row(bundle: Evidence) -> dict[str, Any]:
+    return {
+        "id": bundle.id,
+        "claim": bundle.claim.value,
+        "says": bundle.claim.sentence,
+        "origin": bundle.origin,
+        "sizes": [head.checkpoint.size for head in bundle.heads],
+    }
+
+
+@evidence.command()
+@click.argument("file", type=_file)
+@_json
+def show(file: Path, as_json: bool) -> None:
+    """Show what a bundle contains. This verifies nothing: `comity evidence verify` does."""
+    from comity.ledger.errors import Malformed
+    from comity.ledger.evidence.bundle import decode_evidence
+
+    try:
+        bundle = decode_evidence(read_small_file(file))
+    except Malformed as error:
+        stop(f"{file}: {error}", EXIT_DOES_NOT_HOLD)
+    shown = {"file": str(file), **_row(bundle), "heads": [_shown(head) for head in bundle.heads]}
+    if as_json:
+        click.echo(json.dumps(shown, indent=2))
+        return
+    click.echo(f"{file}: {bundle.claim.value}: {bundle.claim.sentence}")
+    click.echo(f"  {bundle.origin}, id {bundle.id}")
+    for head in bundle.heads:
+        click.echo(f"  size {head.checkpoint.size}, root {head.checkpoint.root.hex()}")
+        for line in _shown(head)["lines"]:
+            click.echo(f"    a line of {line}")
+        for entry in _shown(head)["entries"]:
+            click.echo(f"    entry {entry['index']}: {entry['what']}")
+    click.echo(f"nothing was verified: {command('evidence', 'verify', '--policy', 'POLICY', file)}")
+
+
+def _shown(head: SignedHead) -> dict[str, Any]:
+    from comity.ledger.tlog.note import parse_note
+
+    return {
+        "size": head.checkpoint.size,
+        "root": head.checkpoint.root.hex(),
+        "lines": [f"{line.name} ({line.key_id.hex()})" for line in parse_note(head.note).signatures],
+        "entries": [{"index": each.index, "what": _entry_words(each.raw)} for each in head.entries],
+    }
+
+
+def _entry_words(raw: bytes) -> str:
+    from comity.ledger.errors import LedgerError
+    from comity.ledger.time_format import time_text
+    from comity.ledger.tlog.entry import BlockRecord, Genesis, parse_entry
+
+    try:
+        entry = parse_entry(raw)
+    except LedgerError as error:
+        return f"{len(raw)} bytes that this release cannot read: {error}"
+    if isinstance(entry, BlockRecord):
+        return (
+            f"record of block {entry.height} at {time_text(entry.time_ms // 1000)} by {entry.proposer}: "
+            f"{entry.count} statements from {entry.first} on, state root {entry.state_root.hex()}"
+        )
+    if isinstance(entry, Genesis):
+        return f"genesis record of {entry.origin}"
+    return f"{entry.kind} about {entry.sub} by {entry.iss}, cti {entry.cti.hex()}"
+
+
+@evidence.command("verify")
+@click.argument("files", nargs=-1, required=True, metavar="FILE...", type=_file)
+@_policies
+@_json
+def verify_(files: tuple[Path, ...], policy_paths: tuple[Path, ...], as_json: bool) -> None:
+    """Verify bundles. You need only policy files: no ledger, archive or network.
+
+    Exit status: 0 every bundle proves that somebody signed a contradiction or something impossible, 1 one does not.
+    """
+    from comity.contracts.documents.evidence_verifier import evidence_verification
+    from comity.nodes.cli.proofs.verify import report
+
+    policies = [read_policy(path) for path in policy_paths]
+    report([(file, evidence_verification(policies, read_small_file(file))) for file in files], as_json)
+
+
+@evidence.command()
+@click.argument("files", nargs=2, metavar="FILE FILE", type=_file)
+@_policies
+@click.option(
+    "--archive",
+    type=click.Path(path_type=Path, file_okay=False),
+    help="Archive with the larger checkpoint; needed if the sizes differ.",
+)
+@click.option("--out", required=True, type=_file, help="File to write the bundle to; it must not exist yet.")
+def make(files: tuple[Path, Path], policy_paths: tuple[Path, ...], archive: Path | None, out: Path) -> None:
+    """Make a bundle of two checkpoints that cannot both be true, for example if two carriers got different ones.
+
+    Each FILE is a checkpoint, or has one in it: a tlog-proof, a status proof, a crossing certificate.
+
+    Exit status: 0 made, 1 they do not contradict each other, or no key that the policies know has signed them.
+    """
+    from comity.ledger.audit.archive_tree import ArchiveTree
+    from comity.ledger.errors import LedgerError, Misuse
+    from comity.ledger.evidence.builder import conflicting_heads
+    from comity.ledger.evidence.bundle import SignedHead
+
+    policies = [read_policy(path) for path in policy_paths]
+    contents = [read_small_file(path) for path in files]
+    try:
+        heads = [SignedHead(_checkpoint_in(data)) for data in contents]
+        tree = None if archive is None else ArchiveTree(archive)
+        larger = max(head.checkpoint.size for head in heads)
+        if tree is not None and tree.checkpoint.size < larger:
+            stop(f"{archive}: has {tree.checkpoint.size} entries, expected at least {larger}", EXIT_MISUSE)
+        made = conflicting_heads(heads[0], heads[1], tree)
+    except Misuse as error:
+        stop(f"{error}: name its archive with --archive", EXIT_MISUSE)
+    except LedgerError as error:
+        stop(str(error), EXIT_DOES_NOT_HOLD)
+    if made is None:
+        stop("the two do not contradict each other", EXIT_DOES_NOT_HOLD)
+    _write(made, policies, out)
+
+
+def _checkpoint_in(data: bytes) -> bytes:
+    """The checkpoint note that a proof carries; what is no proof is taken for the note itself."""
+    from comity.contracts.documents.certificate import parse_certificate
+    from comity.contracts.documents.file_verifier import kind_of
+    from comity.ledger.state.status_proof import parse_status_proof
+    from comity.ledger.tlog.proof import parse_proof
+
+    kind = kind_of(data)
+    name = None if kind is None else kind.name
+    if name == "tlog-proof":
+        return parse_proof(data).checkpoint_note
+    if name == "status-proof":
+        return parse_status_proof(data).checkpoint_note
+    return parse_certificate(data).checkpoint_note if name == "crossing" else data
+
+
+@evidence.command()
+@click.argument("files", nargs=2, metavar="FILE FILE", type=_file)
+@_policies
+@click.option("--out", required=True, type=_file, help="File to write the bundle to; it must not exist yet.")
+def join(files: tuple[Path, Path], policy_paths: tuple[Path, ...], out: Path) -> None:
+    """Join both sides' bundles about one difference, to show how their last blocks differ."""
+    from comity.ledger.errors import LedgerError
+    from comity.ledger.evidence.builder import joined
+    from comity.ledger.evidence.bundle import decode_evidence
+
+    policies = [read_policy(path) for path in policy_paths]
+    try:
+        made = joined(*(decode_evidence(read_small_file(file)) for file in files))
+    except LedgerError as error:
+        stop(str(error), EXIT_DOES_NOT_HOLD)
+    _write(made, policies, out)
+
+
+@evidence.command()
+@gateway_option()
+@signer_options
+@click.option(
+    "--out", required=True, type=click.Path(path_type=Path, file_okay=False), help="Folder to write the bundles to."
+)
+@_json
+def export(gateway: str, participant_id: str | None, key: KeyPlace | None, out: Path, as_json: bool) -> None:
+    """Fetch the bundles of the validators behind a gateway. Each becomes a file with its id as name.
+
+    For customs of either authority, and auditors. Files that exist already are not changed.
+    """
+    from comity.ledger.evidence.bundle import SUFFIX
+
+    if participant_id is None:
+        stop("only customs and auditors may see evidence: say who you are with --as and --key", EXIT_MISUSE)
+    rows = []
+    with open_client(gateway, participant_id, key) as client:
+        for row in client.evidence():
+            path = out / f"{row['id']}{SUFFIX}"
+            if not path.exists():
+                raw = client.evidence_bundle(row["id"])
+                if sha256(raw).hexdigest() != row["id"]:
+                    stop(f"{row['id']}: the gateway sent other bytes: expected that SHA-256", EXIT_DOES_NOT_HOLD)
+                out.mkdir(parents=True, exist_ok=True)
+                write_new(path, raw)
+            rows.append({"file": str(path), **row})
+    if as_json:
+        click.echo(json.dumps({"evidence": rows}, indent=2))
+        return
+    for row in rows:
+        click.echo(f"{row['file']}: {row['words']}")
+    if not rows:
+        click.echo(f"{gateway}: no evidence")
+
+
+def _write(made: Evidence, policies: list[bytes], out: Path) -> None:
+    """Only what holds is written."""
+    from comity.ledger.evidence.check import check_evidence
+    from comity.ledger.tlog.proof_check import Verdict
+
+    raw = made.encode()
+    report = check_evidence(policies, raw)
+    if not report.holds:
+        why = next(check for check in report.checks if check.verdict is Verdict.FAILS)
+        stop(f"this is not evidence: {why.name}: {why.detail}", EXIT_DOES_NOT_HOLD)
+    write_new(out, raw)
+    click.echo(f"{out}: {report.words}")

@@ -1,0 +1,157 @@
+"""The command `comity verify`: verifies any proof offline. It finds out from the content what a file is.
+
+The light install is enough.
+"""
+
+from __future__ import annotations
+
+import glob
+import json
+import time
+from functools import partial
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from comity.ledger.safe_text import plain
+from comity.ledger.tlog.policy import Pin, is_trust_file
+from comity.nodes.cli.offline import (
+    STATEMENT_SUFFIX,
+    policy_option,
+    read_policy,
+    read_scanned,
+    read_small_file,
+    renewal,
+    stop,
+)
+from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+
+if TYPE_CHECKING:
+    from comity.contracts.documents.file_verifier import Kind, Verification
+    from comity.ledger.tlog.checkpoint import Checkpoint
+    from comity.ledger.tlog.proof_check import Check
+
+
+@click.command()
+@click.argument("files", nargs=-1, required=True, metavar="FILE...", type=click.Path(path_type=Path, dir_okay=False))
+@policy_option
+@click.option(
+    "--statement",
+    "statement_path",
+    type=click.Path(path_type=Path, dir_okay=False),
+    help="The statement of a tlog-proof or receipt. If not given: the file with the same name that ends in .cose.",
+)
+@click.option(
+    "--against",
+    metavar="URL|FOLDER",
+    help="A gateway or an archive. For a FILE that retired keys signed, check that it is of the real ledger.",
+)
+@click.option("--json", "as_json", is_flag=True, help="Print the checks as JSON.")
+def verify(
+    files: tuple[Path, ...], policy_path: Path, statement_path: Path | None, as_json: bool, against: str | None = None
+) -> None:
+    """Verify proofs, receipts, passes, crossing certificates and evidence offline.
+
+    The command finds out what each FILE is. It says what it checked, whether it holds, and what such a file cannot
+    prove. Exit status: 0 every check of every FILE holds, 1 some check does not, 2 misuse, 3 a file cannot be read.
+    """
+    from comity.contracts.documents.file_verifier import Context, kind_of, verify_file
+
+    if statement_path is not None and len(files) > 1:
+        stop("--statement goes with one FILE", EXIT_MISUSE)
+    policy = read_policy(policy_path)
+    if against is not None and not is_trust_file(policy):
+        stop("--against needs a trust file as --policy: a plain policy does not say where its keys ended", EXIT_MISUSE)
+    at_s = int(time.time())
+    is_prefix = None if against is None else partial(_is_prefix, against)
+    found: list[tuple[Path, Verification]] = []
+    for file in files:
+        data = read_scanned(file)
+        statement = _statement(file, kind_of(data, file.name), statement_path)
+        found.append((file, verify_file(data, file.name, Context(policy, at_s, statement, is_prefix=is_prefix))))
+    report(found, as_json)
+
+
+def _is_prefix(location: str, tree: Checkpoint, pin: Pin) -> bool:
+    """Compare a tree with a pinned one by the tiles of a source; end the command if the source lacks that tree."""
+    from comity.ledger.archive.proofs import root_of_archive
+    from comity.ledger.archive.trust import is_prefix
+    from comity.ledger.tlog.checkpoint import parse_checkpoint
+    from comity.ledger.tlog.note import parse_note
+    from comity.nodes.cli.proofs.trust import open_source, reading
+
+    with reading(location):
+        source = open_source(location)
+        size = parse_checkpoint(parse_note(source.checkpoint()).text).size
+        if size < pin.size or root_of_archive(source, size, pin.size) != pin.root:
+            stop(f"{location}: does not have the first {pin.size} entries of this ledger", EXIT_UNAVAILABLE)
+        return is_prefix(source, size, tree, pin)
+
+
+def report(found: list[tuple[Path, Verification]], as_json: bool) -> None:
+    """Say what was found, and end with the exit status that it comes to."""
+    from comity.contracts.documents.file_verifier import all_not_checked
+
+    not_checked = all_not_checked([each for _, each in found])
+    if as_json:
+        proofs = [_as_json(file, each) for file, each in found]
+        click.echo(json.dumps({"proofs": proofs, "not_checked": not_checked}, indent=2))
+    else:
+        for file, each in found:
+            click.echo(f"{file}: {each.kind}: {'holds' if each.holds else 'DOES NOT HOLD'}")
+            for check in each.checks:
+                click.echo(f"  {check.number} {check.name:<10} {check.verdict.value:<11} {plain(check.detail)}")
+            if each.summary:
+                click.echo(f"  {plain(each.summary)}")
+        click.echo("not checked:" if not_checked else "not checked: the file could not be read as anything known")
+        for line in not_checked:
+            click.echo(f"  {plain(line)}")
+        failed = [check for _, each in found for check in each.checks if _lacks_signers(check)]
+        if failed and not any("comity trust update" in check.detail for check in failed):
+            click.echo(renewal("the policy file"), err=True)
+    raise SystemExit(EXIT_HOLDS if all(each.holds for _, each in found) else EXIT_DOES_NOT_HOLD)
+
+
+def _lacks_signers(check: Check) -> bool:
+    if check.verdict.value != "fails" or "key_retired" in check.detail:
+        return False
+    unknown_keys = ("quorum_not_met", "log_signature_missing", "no log of the policy")
+    return check.name == "quorum" or any(text in check.detail for text in unknown_keys)
+
+
+def _statement(file: Path, kind: Kind | None, named: Path | None) -> bytes | None:
+    """The statement that the file is about, where that is a file of its own."""
+    if kind is None or not kind.needs_statement:
+        if named is not None:
+            stop(f"{file}: --statement goes with a tlog-proof or a single receipt", EXIT_MISUSE)
+        return None
+    beside = named or _beside(file)
+    if named is None and (beside == file or not beside.exists()):
+        missing = "statement" if beside == file else beside.name
+        stop(f"{file}: no {missing} beside it: name the statement with --statement", EXIT_MISUSE)
+    return read_small_file(beside)
+
+
+def _beside(file: Path) -> Path:
+    """The statement of the same name, whether its ending is written in small letters or in capital ones."""
+    usual = file.with_suffix(STATEMENT_SUFFIX)
+    if usual.exists():
+        return usual
+    named_alike = (each for each in file.parent.glob(f"{glob.escape(file.stem)}.*") if each != file)
+    return next((each for each in named_alike if each.suffix.lower() == STATEMENT_SUFFIX), usual)
+
+
+def _as_json(file: Path, found: Verification) -> dict[str, Any]:
+    return {
+        "file": str(file),
+        "kind": found.kind,
+        "holds": found.holds,
+        "summary": found.summary,
+        **found.facts,
+        "checks": [
+            {"number": check.number, "name": check.name, "verdict": check.verdict.value, "detail": check.detail}
+            for check in found.checks
+        ],
+        "not_checked": found.not_checked,
+    }

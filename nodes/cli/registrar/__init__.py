@@ -1,0 +1,1 @@
+"""Commands for the decisions that both authorities sign: governance and membership."""

@@ -1,0 +1,502 @@
+"""The commands `comity governance`: propose, approve, reject or withdraw changes, and show what is in force.
+
+Promises: a registrar approves what was proposed, not what the gateway shows. `approve` fetches the statement that
+proposed, and refuses if the gateway shows other changes. The approval names that statement. A payload that its schema
+refuses is not signed.
+
+Does not: decide. The ledger does, and the command shows its outcome.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from comity.ledger.binding import is_bound_elsewhere
+from comity.ledger.errors import LedgerError
+from comity.ledger.keys.loader import KeyPlace
+from comity.ledger.time_format import SHORT, time_text
+from comity.nodes.cli._ledger import held_ledger, ledger_option
+from comity.nodes.cli.keys import KEY, private_key, read_public_key, write_new
+from comity.nodes.cli.offline import read_policy, read_small_file, stop
+from comity.nodes.cli.participant import gateway_option, open_client, show_receipt, signed_statement, signer_options
+from comity.nodes.cli.registrar._require_binding import require_binding
+from comity.nodes.cli.registrar.proposed_changes import membership_signature, proposed_changes
+from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE
+from comity.nodes.shell_commands import command
+
+if TYPE_CHECKING:
+    from comity.api.client.http import Client
+
+_FILE = click.Path(path_type=Path, dir_okay=False)
+_GATEWAY = gateway_option()
+_JSON = click.option("--json", "as_json", is_flag=True, help="Print as JSON.")
+_KEY = click.option("--key", "key_path", required=True, type=KEY, help="The registrar's private key.")
+_AS = click.option(
+    "--as", "registrar", required=True, metavar="ID", help="Participant id of the registrar, such as kz-kgd/registrar."
+)
+_REASON = click.option("--reason", required=True, help="The reason. It is never erased: write no names.")
+_READ = click.option(
+    "--proposal",
+    "statement",
+    metavar="HEX",
+    help="Id of the proposing statement that you have read. If not given: the one that the gateway names.",
+)
+
+
+@click.group()
+def governance() -> None:
+    """Propose and approve what both authorities decide: parameters, contracts, keys, legal basis, membership."""
+
+
+governance.add_command(require_binding)
+
+
+@governance.command("propose")
+@click.argument("proposal_id", metavar="PROPOSAL")
+@_GATEWAY
+@_KEY
+@_AS
+@click.option("--title", required=True, help="The purpose, in one line. It is never erased: write no names.")
+@click.option(
+    "--parameter",
+    "parameters",
+    multiple=True,
+    metavar="NAME=VALUE",
+    help="A parameter and its new value; repeat for each.",
+)
+@click.option(
+    "--contract",
+    "contracts",
+    multiple=True,
+    metavar="NAME=VERSION",
+    help="A contract and its new version; repeat for each.",
+)
+@click.option("--release", metavar="TEXT", help="The first release that can execute the contracts; with --contract.")
+@click.option(
+    "--registrar-key",
+    multiple=True,
+    metavar="AUTHORITY=FILE",
+    help="An authority and its registrar's new .pub file; repeat for each.",
+)
+@click.option(
+    "--replaces",
+    multiple=True,
+    metavar="HEX",
+    help="Thumbprint of the registrar's old key: one for each --registrar-key, in the same order.",
+)
+@click.option(
+    "--log-key",
+    multiple=True,
+    metavar="AUTHORITY=FILE",
+    help="An authority and the .pub file of its new log key; repeat for each.",
+)
+@click.option(
+    "--ca",
+    multiple=True,
+    metavar="AUTHORITY=FILE",
+    help="An authority and its new CA certificate, PEM; repeat for each.",
+)
+@click.option(
+    "--overlap",
+    default=0,
+    show_default=True,
+    type=click.IntRange(0),
+    help="Seconds for which the old key or CA stays valid.",
+)
+@click.option(
+    "--legal-basis", "bases", multiple=True, metavar="AGREEMENT;ARTICLE;DATE", help="A legal basis to register."
+)
+@click.option(
+    "--further-cosigners",
+    type=_FILE,
+    help="The witness lines of all further cosigners that a checkpoint needs. An empty file: it needs none any more.",
+)
+@click.option("--membership", type=_FILE, help="A change of the membership, as `comity membership propose` writes it.")
+@click.option("--changes", type=_FILE, help="JSON file with an array of changes, for changes that have no option here.")
+@click.option(
+    "--height", type=click.IntRange(1), help="Block height at which it takes effect; as early as possible if not given."
+)
+@click.option(
+    "--out", type=_FILE, help="Write the signed proposal to this file and do not send it, for `approve-ahead`."
+)
+@_JSON
+def propose(
+    proposal_id: str,
+    gateway: str,
+    key_path: KeyPlace,
+    registrar: str,
+    title: str,
+    height: int | None,
+    out: Path | None,
+    as_json: bool,
+    **asked: Any,
+) -> None:
+    """Propose changes, and so approve them for your side. PROPOSAL is a new id such as kz-kgd/2026-014.
+
+    The command asks the gateway which values are replaced. All changes of a proposal take effect together, at one
+    height, once every authority has approved. Exit status: 0 on the log, 1 refused, 2 misuse, 3 the gateway is not
+    there.
+    """
+    key = private_key(key_path)
+    with open_client(gateway) as client:
+        changes = proposed_changes(client, asked)
+        payload: dict[str | int, Any] = {"title": title, "changes": changes}
+        if height is not None:
+            payload["height"] = height
+        payload |= membership_signature(key, changes)
+        statement = signed_statement(key, "governance.propose", registrar, proposal_id, payload, client=client)
+        if out is None:
+            show_receipt(client.submit(statement.raw, wait="final"), as_json)
+    if out is not None:
+        write_new(out, statement.raw)
+        if as_json:
+            click.echo(json.dumps({"id": statement.id_hex, "file": str(out)}, indent=2))
+            return
+        click.echo(
+            f"written to {out}; a registrar of each other side signs: {command('governance', 'approve-ahead', out)}"
+        )
+    elif not as_json:
+        click.echo(f"the other side reads it with: comity governance show {proposal_id}")
+
+
+@governance.command("approve")
+@click.argument("proposal_id", metavar="PROPOSAL")
+@_GATEWAY
+@_KEY
+@_AS
+@_READ
+@click.option(
+    "--without-release", is_flag=True, help="Approve even if the gateway's program does not have the new contract."
+)
+@click.option(
+    "--signed-by", type=_FILE, help="The .pub file of the registrar who proposed, if you do not trust the gateway."
+)
+@_JSON
+def approve(
+    proposal_id: str,
+    gateway: str,
+    key_path: KeyPlace,
+    registrar: str,
+    statement: str | None,
+    without_release: bool,
+    signed_by: Path | None,
+    as_json: bool,
+) -> None:
+    """Approve PROPOSAL for your side. Read it first: `comity governance show PROPOSAL`.
+
+    The command refuses if the gateway shows something else than the proposer has signed. It also refuses if the
+    gateway's program does not have a contract that the proposal introduces: the validators would stop at that height.
+    Exit status: 0 on the ledger, 1 refused, 2 misuse, 3 not available.
+    """
+    key = private_key(key_path)
+    with open_client(gateway, registrar, key_path) as client:
+        record = client.proposal(proposal_id)["record"]
+        named = _named(record, statement)
+        _hold_against_statement(client, proposal_id, record, signed_by)
+        missing = [line for line in client.governance()["missing"] if f"({proposal_id})" in line]
+        if missing and not without_release:
+            stop(f"{missing[0]}; to approve it anyway, add --without-release", EXIT_DOES_NOT_HOLD)
+        payload = named | membership_signature(key, record["changes"])
+        made = signed_statement(key, "governance.approve", registrar, proposal_id, payload, client=client)
+        show_receipt(client.submit(made.raw, wait="final"), as_json)
+        record = client.proposal(proposal_id)["record"]
+    if not as_json:
+        click.echo(_in_one_line(record))
+
+
+def _named(record: dict[str, Any], statement: str | None) -> dict[str | int, Any]:
+    """The statement that an answer is about: the one that was read, if it is said which."""
+    if statement is not None and statement.lower() != record["proposal"]:
+        stop(
+            f"{record['id']} is another proposal than the one that was read: expected {statement}, "
+            f"got {record['proposal']}",
+            EXIT_DOES_NOT_HOLD,
+        )
+    return {"proposal": bytes.fromhex(record["proposal"])}
+
+
+def _hold_against_statement(client: Any, proposal_id: str, record: dict[str, Any], signer: Path | None = None) -> None:
+    """End the command unless the statement that the record names says what it shows, and its proposer has signed it."""
+    from comity.nodes.cli.registrar.proposal_review import NotWhatWasProposed, check_proposal
+
+    try:
+        check_proposal(client, proposal_id, record, None if signer is None else read_public_key(signer))
+    except NotWhatWasProposed as error:
+        stop(f"{proposal_id}: {error}", EXIT_DOES_NOT_HOLD)
+
+
+def _answer(
+    event: str,
+    proposal_id: str,
+    *,
+    gateway: str,
+    key_path: KeyPlace,
+    registrar: str,
+    statement: str | None,
+    reason: str,
+    as_json: bool,
+) -> None:
+    key = private_key(key_path)
+    with open_client(gateway) as client:
+        payload = _named(client.proposal(proposal_id)["record"], statement) | {"reason": reason}
+        made = signed_statement(key, f"governance.{event}", registrar, proposal_id, payload, client=client)
+        show_receipt(client.submit(made.raw, wait="final"), as_json)
+
+
+@governance.command("approve-ahead")
+@click.argument("proposed", metavar="FILE", type=_FILE)
+@_KEY
+@_AS
+@click.option("--signed-by", required=True, type=_FILE, help="The .pub file of the registrar who signed the proposal.")
+@click.option("--out", required=True, type=_FILE, help="File to write the signed approval to.")
+@ledger_option
+def approve_ahead(proposed: Path, key_path: KeyPlace, registrar: str, signed_by: Path, out: Path) -> None:
+    """Approve a proposal before it is on the ledger. `comity governance propose --out` has written it to FILE.
+
+    Use this, for example, to replace a registrar's stolen key. You submit the proposal and the approval together, with
+    `comity submit`, so the thief has no time to reject or withdraw the proposal. It needs no gateway. Exit status: 0
+    written, 1 FILE is not a proposal that --signed-by has signed, 2 misuse.
+    """
+    from comity.nodes.cli.registrar.proposal_review import NotWhatWasProposed, read_proposed
+
+    key = private_key(key_path)
+    try:
+        statement, changes = read_proposed(read_small_file(proposed), read_public_key(signed_by))
+    except NotWhatWasProposed as error:
+        stop(f"{proposed}: {error}", EXIT_DOES_NOT_HOLD)
+    ledger = held_ledger()
+    if ledger is not None and is_bound_elsewhere(statement.cti, statement.sub, ledger):
+        stop(f"{proposed}: was signed for another ledger than --ledger names", EXIT_DOES_NOT_HOLD)
+    payload: dict[str | int, Any] = {"proposal": statement.id}
+    payload |= membership_signature(key, changes)
+    made = signed_statement(key, "governance.approve", registrar, statement.sub, payload)
+    write_new(out, made.raw)
+    click.echo(f"{statement.sub}, proposed by {statement.iss}, statement {statement.id.hex()}")
+    _echo_changes(changes)
+    click.echo(f"written to {out}; submit both together: {command('submit', proposed, out)}")
+
+
+@governance.command("reject")
+@click.argument("proposal_id", metavar="PROPOSAL")
+@_GATEWAY
+@_KEY
+@_AS
+@_READ
+@_REASON
+@_JSON
+def reject(proposal_id: str, **options: Any) -> None:
+    """Reject PROPOSAL of the other side. This ends it."""
+    _answer("reject", proposal_id, **options)
+
+
+@governance.command("withdraw")
+@click.argument("proposal_id", metavar="PROPOSAL")
+@_GATEWAY
+@_KEY
+@_AS
+@_READ
+@_REASON
+@_JSON
+def withdraw(proposal_id: str, **options: Any) -> None:
+    """Withdraw your own open PROPOSAL; or an approved one that is not in force yet, if every authority does the same.
+
+    This does not withdraw the signature of a membership change. Only another membership change makes it void.
+    """
+    _answer("withdraw", proposal_id, **options)
+
+
+@governance.command("show")
+@click.argument("proposal_id", metavar="PROPOSAL")
+@_GATEWAY
+@signer_options
+@_JSON
+def show(proposal_id: str, gateway: str, participant_id: str | None, key: KeyPlace | None, as_json: bool) -> None:
+    """Show PROPOSAL: what it changes, who has approved it, when it takes effect.
+
+    With --as and --key of a registrar or an auditor, the command compares it with the statement that proposed it. Exit
+    status 1 if the gateway shows anything else.
+    """
+    with open_client(gateway, participant_id, key) as client:
+        record = client.proposal(proposal_id)["record"]
+        if participant_id is not None:
+            _hold_against_statement(client, proposal_id, record)
+    if as_json:
+        click.echo(json.dumps(record, indent=2))
+        return
+    click.echo(_in_one_line(record))
+    click.echo(f"  statement {record['proposal']}")
+    _echo_changes(record["changes"])
+    for approval in record["approvals"]:
+        click.echo(f"  approved by {approval['by']} at height {approval['height']}")
+    for entry in record["previous"]:
+        click.echo(f"  {entry['topic']} was changed before by {entry['proposal']}")
+
+
+def _echo_changes(changes: list[dict[str, Any]]) -> None:
+    for change in changes:
+        for kind, fields in change.items():
+            click.echo(f"  {kind}: " + ", ".join(f"{name} {value}" for name, value in fields.items()))
+
+
+def _in_one_line(record: dict[str, Any]) -> str:
+    lapses_ms = record["lapses_ms"]  # of an open one alone
+    until = "" if lapses_ms is None else f" until {time_text(lapses_ms // 1000, SHORT)}"
+    states = {
+        "open": f"open{until}: waits for the other side",
+        "approved": f"approved: takes effect at height {record['effect_height']}",
+        "in_force": f"in force since height {record['effect_height']}",
+    }
+    reason = f" ({record['reason']})" if record["reason"] else ""
+    return f"{record['id']}: {record['title']}: {states.get(record['state'], record['state'])}{reason}"
+
+
+def _asked(gateway: str, question: Callable[[Client], Any], as_json: bool) -> Any:
+    """What the gateway answers. With --json, this is all that the command prints."""
+    with open_client(gateway) as client:
+        answer = question(client)
+    if as_json:
+        click.echo(json.dumps(answer, indent=2))
+        click.get_current_context().exit()
+    return answer
+
+
+@governance.command("list")
+@_GATEWAY
+@_JSON
+def list_proposals(gateway: str, as_json: bool) -> None:
+    """Show open proposals, approved ones that are not in force yet, the contracts in force and the legal basis."""
+    document = _asked(gateway, lambda client: client.governance(), as_json)
+    if not document["authorities"]:
+        click.echo("this network has no governance: its genesis record does not name the contract")
+    for record in (*document["open"], *document["approved"]):
+        click.echo(_in_one_line(record))
+    for contract in document["contracts"]:
+        since = f", since height {contract['since']['height']}" if contract["since"] else ""
+        click.echo(f"contract {contract['name']} version {contract['version']}{since}")
+    for basis in document["legal_basis"]:
+        dates = [
+            each["effective"] + (f" until {each['until']}" if each["until"] else "") for each in basis.get("dates", ())
+        ]
+        held = ", ".join(dates) or basis["effective"] or "taken off"
+        click.echo(f"legal basis {basis['agreement']}, article {basis['article']}: {held}")
+    further = document.get("further_cosigners")
+    if further is not None:
+        names = ", ".join(further["cosigners"])
+        click.echo(f"further cosigners {names}: since height {further['from_height']} by {further['proposal']}")
+    for line in document["missing"]:
+        click.echo(f"warning: {line}", err=True)
+
+
+@governance.command("keys")
+@_GATEWAY
+@_JSON
+def authority_keys(gateway: str, as_json: bool) -> None:
+    """Show each authority's log key and CA: the present, the earlier and the coming ones."""
+    found = _asked(gateway, lambda client: client.governance()["keys"], as_json)
+    for each in found:
+        held = f"since height {each['from_height']}" + (f" by {each['proposal']}" if each["proposal"] else "")
+        if each["waiting"]:
+            held = f"from height {each['from_height']} on, by {each['proposal']}"
+        elif each["until_height"] is not None:
+            counted = time_text(each["until_ms"] // 1000, SHORT)
+            held += f", until height {each['until_height']}; counted until block time {counted}"
+        click.echo(f"{each['authority']:<12} {each['kind']:<8} {each['value']}  {held}")
+
+
+@governance.command("policy")
+@_GATEWAY
+@click.option("--genesis", "genesis_path", required=True, type=_FILE, help="The network's genesis.cbor.")
+@click.option(
+    "--authority", required=True, metavar="NAME", help="Write the policy of this authority, with its log key."
+)
+@click.option(
+    "--policy", "known", required=True, type=_FILE, help="An earlier policy file of this network, of any period."
+)
+@_KEY
+@_AS
+@click.option("--further", is_flag=True, help="Also demand the further cosignatures that both authorities agreed on.")
+@click.option("--out", required=True, type=_FILE, help="File to write the new policy to.")
+def policy(
+    gateway: str,
+    genesis_path: Path,
+    authority: str,
+    known: Path,
+    key_path: KeyPlace,
+    registrar: str,
+    further: bool,
+    out: Path,
+) -> None:
+    """Write a plain policy file with the present validators, log key and, if asked, further cosigners.
+
+    You need not trust the gateway: every change is verified from the genesis record on. A plain policy covers one
+    period only; a trust file (comity trust) covers all. Exit status: 0 written, 1 something is invalid.
+    """
+    from comity.nodes.cli.registrar.log_key_policy import PolicyRefused, policy_of_decisions
+
+    data = read_policy(known)
+    with open_client(gateway, registrar, key_path) as client:
+        try:
+            text = policy_of_decisions(client, read_small_file(genesis_path), data, authority, further=further)
+        except PolicyRefused as error:
+            stop(str(error), EXIT_DOES_NOT_HOLD)
+    write_new(out, text.encode())
+    click.echo(f"written to {out}; keep {known}: you need it to verify older proofs")
+
+
+@governance.command("parameters")
+@_GATEWAY
+@_JSON
+def parameters(gateway: str, as_json: bool) -> None:
+    """Show the parameters in force, the proposals that set them, and approved changes that are not in force yet."""
+    document = _asked(gateway, lambda client: client.parameters(), as_json)
+    for each in document["parameters"]:
+        since = (
+            f"since height {each['since']['height']} by {each['since']['proposal']}"
+            if each["since"]
+            else "as of genesis"
+        )
+        pending = f"; {each['pending']} waits to replace it" if each["pending"] else ""
+        click.echo(f"{each['name']:<24} {each['value']!s:<16} {since}{pending}")
+
+
+@governance.command("membership")
+@click.argument("proposal_id", metavar="PROPOSAL")
+@_GATEWAY
+@click.option("--genesis", "genesis_path", required=True, type=_FILE, help="The network's genesis.cbor.")
+@click.option("--out", required=True, type=_FILE, help="Where to write the signed change.")
+def membership(proposal_id: str, gateway: str, genesis_path: Path, out: Path) -> None:
+    """Write the signed membership change that the approved PROPOSAL contains.
+
+    Then submit it with `comity membership submit`. The command takes the registrars' signatures from the ledger, and
+    verifies them.
+    """
+    from comity.ledger.tlog.entry import Genesis
+    from comity.ledger.tlog.signed_changes import signed_change
+
+    try:
+        genesis = Genesis.decode(read_small_file(genesis_path))
+    except LedgerError as error:
+        stop(f"{genesis_path}: is no genesis record: {error}", EXIT_MISUSE)
+    with open_client(gateway) as client:
+        record = client.proposal(proposal_id)["record"]
+        notes = [note.encode() for note in client.membership()["changes"]]
+    texts = [change["membership"]["change"] for change in record["changes"] if "membership" in change]
+    if not texts:
+        stop(f"{proposal_id} has no change of the membership", EXIT_DOES_NOT_HOLD)
+    if record["state"] not in ("approved", "in_force"):
+        stop(
+            f"{proposal_id}: expected a proposal that every authority has approved, got {_in_one_line(record)}",
+            EXIT_DOES_NOT_HOLD,
+        )
+    lines = {each["authority"]: bytes.fromhex(each["membership_signature"]) for each in record["approvals"]}
+    try:
+        note = signed_change(genesis, notes, texts[0], lines)
+    except LedgerError as error:
+        stop(f"{proposal_id}: {error}", EXIT_DOES_NOT_HOLD)
+    write_new(out, note)
+    click.echo(f"{out}: submit it with: {command('membership', 'submit', out, '--gateway', gateway)}")

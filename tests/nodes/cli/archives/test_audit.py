@@ -1,0 +1,367 @@
+"""`comity audit` as auditors call it, over years: files left and taken up, pages, evidence, progress."""
+
+from __future__ import annotations
+
+import errno
+import io
+import json
+import os
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner, Result
+
+from comity.ledger.archive.export import export_archive
+from comity.ledger.evidence.bundle import Claim, decode_evidence
+from comity.ledger.tlog.checkpoint import Checkpoint
+from comity.ledger.tlog.entry import Genesis
+from comity.nodes.cli import comity, offline
+from comity.nodes.cli.archives.audit import this_program
+from tests.ledger.archives import edit, entries_of, flip, write_archive
+from tests.ledger.toy import ORIGIN, Replay, World
+
+
+@pytest.fixture
+def world(monkeypatch: pytest.MonkeyPatch) -> World:
+    """The toy ledger, executed by its own contract."""
+    monkeypatch.setattr("comity.contracts.replay.ContractReplay", Replay)
+    grown = World()
+    grown.grow(70, 3)
+    return grown
+
+
+def run(folder: Path, world: World, *options: object) -> Result:
+    if not (folder / "policy.txt").exists():
+        (folder / "policy.txt").write_bytes(world.policy())
+    arguments = ["audit", folder / "archive", "--policy", folder / "policy.txt", "--jobs", 1, *options]
+    return CliRunner().invoke(comity, [str(each) for each in arguments])
+
+
+def exported(world: World, folder: Path) -> None:
+    export_archive(world.chain, folder / "archive", world.policy(), world.note())
+
+
+def test_years_of_audits_go_on_from_one_another(tmp_path: Path, world: World) -> None:
+    state = tmp_path / "audit.state"
+    exported(world, tmp_path)
+    first = run(tmp_path, world, "--save", state)
+    assert first.exit_code == 0, first.output
+    before = world.chain.size
+    for _ in range(2):
+        world.grow(20, 3)
+        exported(world, tmp_path)
+        result = run(tmp_path, world, "--since", state, "--save", state, "--json")
+        assert result.exit_code == 0, result.output
+        found = json.loads(result.output[: result.output.rindex("}") + 1])
+        assert (found["audited_before"], found["entries"]) == (before, world.chain.size - before)
+        before = world.chain.size
+
+
+def _last_bundle(archive: Path) -> Path:
+    return max(path for path in (archive / "tile" / "entries").rglob("*") if path.is_file())
+
+
+def _with_crlf(path: Path) -> None:
+    path.write_bytes(path.read_bytes().replace(b"\n", b"\r\n"))
+
+
+WITHOUT_CHECKPOINT = {4, 5, 6, 8, 9, 16}
+DAMAGE = {
+    "nothing": (lambda archive: None, set()),
+    "no checkpoint": (lambda archive: (archive / "checkpoint").unlink(), WITHOUT_CHECKPOINT),
+    "empty checkpoint": (lambda archive: (archive / "checkpoint").write_bytes(b""), WITHOUT_CHECKPOINT),
+    "checkpoint with CRLF": (lambda archive: _with_crlf(archive / "checkpoint"), WITHOUT_CHECKPOINT),
+    "last entries missing": (lambda archive: _last_bundle(archive).unlink(), {3, 5, 7, 8, 10, 11, 12, 14, 15}),
+}
+
+
+@pytest.mark.parametrize("name", DAMAGE)
+def test_a_check_that_did_not_run_is_not_reached_in_text_json_and_html(tmp_path: Path, world: World, name: str) -> None:
+    damage, expected = DAMAGE[name]
+    exported(world, tmp_path)
+    damage(tmp_path / "archive")
+    text = run(tmp_path, world, "--html", tmp_path / "report.html").stdout
+    checks = json.loads(run(tmp_path, world, "--json").stdout)["checks"]
+    assert {each["number"] for each in checks if each["verdict"] == "not reached"} == expected
+    assert {int(line.split()[0]) for line in text.splitlines() if " not reached " in line} == expected
+    assert (tmp_path / "report.html").read_text().count(">not reached<") == len(expected)
+    assert "None" not in text
+
+
+def test_who_did_not_sign_is_no_fault_where_the_policy_holds_without(tmp_path: Path, world: World) -> None:
+    exported(world, tmp_path)
+    for without, enough in ((("kz-kgd-2",), True), (("kz-kgd-1", "kz-kgd-2"), False)):
+        (tmp_path / "archive" / "checkpoint").write_bytes(world.note(without=without))
+        result = run(tmp_path, world)
+        assert result.exit_code == (0 if enough else 1), result.output
+        lines = [line for line in result.output.splitlines() if "not cosigned by" in line]
+        told = ": the policy holds without it" if enough else ""
+        assert lines == [f"  not cosigned by {name}{told}" for name in without]
+
+
+def test_segments_side_by_side_print_what_one_go_prints(
+    tmp_path: Path, world: World, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("comity.ledger.audit.saved_states.MIN_SEGMENT_ENTRIES", 50)
+    exported(world, tmp_path)
+    states, page, said = tmp_path / "states", tmp_path / "audit.html", []
+    for options in ((), ("--json",), ("--html", page), ("--save", tmp_path / "saved")):
+        written = []
+        for more in ((), ("--states", states), ("--states", states)):
+            result = run(tmp_path, world, *options, *more)
+            assert result.exit_code == 0, result.output
+            said.append("states for the next audit" in result.stderr)
+            written.append(
+                (result.stdout, *[path.read_bytes() for path in (page, tmp_path / "saved") if path.exists()])
+            )
+        assert written[0] == written[1] == written[2]
+    assert said.index(True) == 1
+    assert said.count(True) == 1
+    assert len(list(states.iterdir())) == 5
+
+
+def test_a_folder_for_states_is_one_of_its_own(tmp_path: Path, world: World) -> None:
+    exported(world, tmp_path)
+    inside = run(tmp_path, world, "--states", tmp_path / "archive/states")
+    assert (inside.exit_code, "name a folder beside it" in inside.output) == (2, True)
+    short = run(tmp_path, world, "--states", tmp_path / "states")
+    assert (short.exit_code, "no states are kept: the log has" in short.stderr) == (0, True)
+    others = run(tmp_path, world, "--states", tmp_path)
+    assert (others.exit_code, "holds other things, such as archive" in others.output) == (2, True)
+    both = run(tmp_path, world, "--states", tmp_path / "states", "--since", tmp_path / "policy.txt")
+    assert both.exit_code == 2, both.output
+    assert not (tmp_path / "states").exists()
+
+
+def test_states_that_have_no_room_are_told_beside_the_report(
+    tmp_path: Path, world: World, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def full(path: Path, *_: object) -> None:
+        raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC), str(path))
+
+    monkeypatch.setattr("comity.ledger.audit.saved_states.MIN_SEGMENT_ENTRIES", 50)
+    exported(world, tmp_path)
+    monkeypatch.setattr("comity.ledger.audit.saved_states.replace_file", full)
+    result = run(tmp_path, world, "--states", tmp_path / "states")
+    assert "archive: holds" in result.output
+    assert "No space left on device: no states are kept" in result.output
+    assert result.exit_code == 3
+    assert list((tmp_path / "states").iterdir()) == []
+
+
+def test_a_cosigner_whose_time_went_back_since_the_last_audit_is_remarked_on(tmp_path: Path, world: World) -> None:
+    state, page = tmp_path / "audit.state", tmp_path / "audit.html"
+    now_s = world.time_ms // 1000
+    export_archive(world.chain, tmp_path / "archive", world.policy(), world.note(time_s=now_s + 600))
+    assert run(tmp_path, world, "--save", state).exit_code == 0
+    world.grow(1, 1)
+    export_archive(world.chain, tmp_path / "archive", world.policy(), world.note(time_s=now_s + 599))
+    result = run(tmp_path, world, "--since", state, "--html", page)
+    assert result.exit_code == 0, result.output
+    assert result.output.count("it went back") == page.read_text().count("it went back") == 4
+    assert "remark: kz-kgd-1" in result.output
+
+
+def test_a_folder_that_is_no_archive_is_not_said_not_to_hold(tmp_path: Path, world: World) -> None:
+    exported(world, tmp_path / "handed over")
+    (tmp_path / "archive").mkdir()
+    (tmp_path / "archive" / "notes.txt").write_text("where was it?\n")
+    result = run(tmp_path, world)
+    assert result.exit_code == 3
+    assert "is not an archive: expected `checkpoint`, `policy` and `tile`" in result.output
+    assert "HOLD" not in result.output
+    # One without its checkpoint is an archive all the same, and a bad one.
+    (tmp_path / "archive").rename(tmp_path / "another")
+    (tmp_path / "handed over" / "archive").rename(tmp_path / "archive")
+    (tmp_path / "archive" / "checkpoint").unlink()
+    assert run(tmp_path, world).exit_code == 1
+
+
+def test_an_archive_with_a_fault_saves_nothing(tmp_path: Path, world: World) -> None:
+    exported(world, tmp_path)
+    edit(tmp_path / "archive/tile/entries/000", flip(9000))
+    result = run(tmp_path, world, "--save", tmp_path / "state")
+    assert result.exit_code == 1
+    assert "nothing was saved" in result.output
+    assert not (tmp_path / "state").exists()
+
+
+def test_a_file_of_another_program_or_none_is_misuse_and_says_what_to_do(
+    tmp_path: Path, world: World, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    exported(world, tmp_path)
+    state = tmp_path / "state"
+    assert run(tmp_path, world, "--save", state).exit_code == 0
+    (tmp_path / "none").write_bytes(b"what is this")
+    assert run(tmp_path, world, "--since", tmp_path / "none").exit_code == 2
+    assert run(tmp_path, world, "--since", tmp_path / "missing").exit_code == 3
+    assert run(tmp_path, world, "--save", tmp_path / "no" / "where").exit_code == 3
+    monkeypatch.setattr("comity.nodes.cli.archives.audit.this_program", lambda: "comity 9 0")
+    result = run(tmp_path, world, "--since", state)
+    assert result.exit_code == 2
+    assert "audit from the beginning" in result.output
+
+
+def test_the_program_is_named_by_what_its_rules_really_are() -> None:
+    name, release, digest = this_program().split(" ")
+    assert (name, len(digest)) == ("comity", 32)
+    assert release[0].isdigit()
+    assert this_program() == this_program()
+
+
+def test_history_rewritten_between_two_audits_is_told_and_proven(tmp_path: Path, world: World) -> None:
+    exported(world, tmp_path)
+    state, folder = tmp_path / "state", tmp_path / "bundles"
+    assert run(tmp_path, world, "--save", state).exit_code == 0
+    other = World()
+    other.genesis = world.genesis
+    other.keys, other.registrars = world.keys, world.registrars
+    forged = entries_of(world)
+    forged[10], forged[11] = forged[11], forged[10]
+    world.grow(3)
+    forged += entries_of(world)[len(forged) :]
+    for path in sorted((tmp_path / "archive").rglob("*"), reverse=True):
+        path.rmdir() if path.is_dir() else path.unlink()
+    write_archive(tmp_path / "archive", forged, world)
+    result = run(tmp_path, world, "--since", state, "--evidence", folder)
+    assert result.exit_code == 1
+    assert "does not continue the saved audit" in result.output
+    claims = {decode_evidence(path.read_bytes()).claim for path in folder.iterdir()}
+    assert Claim.INCONSISTENT_TREES in claims
+    for path in folder.iterdir():
+        checked = CliRunner().invoke(comity, ["verify", str(path), "--policy", str(tmp_path / "policy.txt")])
+        assert checked.exit_code == 0, checked.output
+
+
+def test_an_honest_archive_makes_no_evidence_and_no_folder(tmp_path: Path, world: World) -> None:
+    exported(world, tmp_path)
+    result = run(tmp_path, world, "--evidence", tmp_path / "bundles", "--json")
+    assert json.loads(result.output)["evidence"] == []
+    assert not (tmp_path / "bundles").exists()
+
+
+def test_the_page_is_written_whether_it_holds_or_not(tmp_path: Path, world: World) -> None:
+    exported(world, tmp_path)
+    assert run(tmp_path, world, "--html", tmp_path / "good.html").exit_code == 0
+    assert b"Everything holds." in (tmp_path / "good.html").read_bytes()
+    edit(tmp_path / "archive/tile/entries/000", flip(9000))
+    assert run(tmp_path, world, "--html", tmp_path / "bad.html").exit_code == 1
+    page = (tmp_path / "bad.html").read_bytes()
+    assert b"It does not hold." in page
+    assert b"counter" in page
+    assert run(tmp_path, world, "--html", tmp_path / "no" / "where.html").exit_code == 3
+
+
+# --- input of every kind ends ----------------------------------------------------------------------------------------
+
+
+def test_an_audit_ends_on_pipes_loops_sparse_giants_and_a_host_of_names(tmp_path: Path, world: World) -> None:
+    exported(world, tmp_path)
+    archive = tmp_path / "archive"
+    for name in ("checkpoint", "tile/0/000", "membership"):
+        (archive / name).unlink(missing_ok=True)
+        os.mkfifo(archive / name)
+    (archive / "tile/loop").symlink_to(archive)
+    (archive / "tile/1/again").symlink_to("again")
+    with (archive / "tile/entries/000").open("r+b") as file:
+        file.truncate(1 << 42)
+    for number in range(2000):
+        (archive / "tile" / f"x{number}").touch()
+    deep = archive
+    for _ in range(60):
+        deep = deep / "d"
+    deep.mkdir(parents=True)
+    (deep / "f").touch()
+    result = run(tmp_path, world)
+    assert result.exit_code == 1
+    assert "is too large" in result.output
+    assert "is not a plain file" in result.output
+    assert "more" in result.output.splitlines()[-1] or "execution was not compared" in result.output
+    assert len(result.output.splitlines()) < 1200
+
+
+def test_a_policy_or_state_that_is_a_pipe_is_not_waited_for(tmp_path: Path, world: World) -> None:
+    exported(world, tmp_path)
+    (tmp_path / "policy.txt").write_bytes(world.policy())
+    os.mkfifo(tmp_path / "pipe")
+    result = run(tmp_path, world, "--since", tmp_path / "pipe")
+    assert result.exit_code in (2, 3)
+    result = CliRunner().invoke(comity, ["audit", str(tmp_path / "archive"), "--policy", str(tmp_path / "pipe")])
+    assert result.exit_code in (2, 3)
+
+
+# --- progress --------------------------------------------------------------------------------------------------------
+
+
+def test_where_there_is_no_terminal_a_line_tells_rate_and_time_left(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    times = iter([0.0, 4.0, 11.0, 30.0])
+    monkeypatch.setattr("comity.nodes.cli.offline.time.monotonic", lambda: next(times))
+    with offline.progress_bar("entries") as progress:
+        progress(1000, 9000)
+        progress(2100, 9000)
+        progress(4000, 9000)
+    shown = capsys.readouterr()
+    assert shown.out == ""
+    assert shown.err.splitlines() == [
+        "entries: 2100 of 9000, 100/s, 69 s left",
+        "entries: 4000 of 9000, 100/s, 50 s left",
+    ]
+
+
+def test_on_a_terminal_there_is_a_bar_and_it_goes_again(monkeypatch: pytest.MonkeyPatch) -> None:
+    class Terminal(io.StringIO):
+        def isatty(self) -> bool:
+            return True
+
+    terminal = Terminal()
+    monkeypatch.setattr("comity.nodes.cli.offline.sys.stderr", terminal)
+    with offline.progress_bar("entries") as progress:
+        for done in range(1, 4):
+            progress(done, 3)
+    assert "entries" in terminal.getvalue()
+
+
+def test_a_checkpoint_of_a_log_that_is_nothing_but_its_genesis_saves_nothing(tmp_path: Path, world: World) -> None:
+    young = World()
+    write_archive(tmp_path / "archive", [young.genesis.encode()], young)
+    result = run(tmp_path, young, "--save", tmp_path / "state")
+    assert result.exit_code == 0, result.output
+    assert not (tmp_path / "state").exists()
+    assert isinstance(young.genesis, Genesis)
+    assert Checkpoint(ORIGIN, 1, bytes(32)).size == 1
+
+
+def test_a_report_that_has_no_place_is_said_before_the_hours_of_the_audit_and_not_after(
+    tmp_path: Path, world: World, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    exported(world, tmp_path)
+    monkeypatch.setattr(
+        "comity.ledger.audit.run.audit_archive", lambda *_, **__: pytest.fail("it was audited all the same")
+    )
+    for option in ("--html", "--save"):
+        result = run(tmp_path, world, option, tmp_path / "nowhere/file")
+        assert result.exit_code == 3, result.output
+        assert "there is no folder" in result.output
+
+
+@pytest.mark.parametrize("option", ["--html", "--save"])
+def test_what_was_found_is_told_though_the_disk_has_no_room_for_the_files_of_it(
+    tmp_path: Path, world: World, monkeypatch: pytest.MonkeyPatch, option: str
+) -> None:
+    def full(*_: object) -> None:
+        raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+
+    exported(world, tmp_path)
+    (tmp_path / "policy.txt").write_bytes(world.policy())
+    monkeypatch.setattr("comity.ledger.audit.run.write_saved", full)
+    monkeypatch.setattr(Path, "write_bytes", full)
+    result = run(tmp_path, world, option, tmp_path / "file")
+    assert "archive: holds" in result.output
+    assert f"{tmp_path / 'file'}: No space left on device" in result.output
+    assert result.exit_code == 3
+    with (tmp_path / "archive/tile/entries/000").open("r+b") as bundle:
+        bundle.seek(9000)
+        bundle.write(b"\0\0")
+    assert run(tmp_path, world, option, tmp_path / "file").exit_code == 1

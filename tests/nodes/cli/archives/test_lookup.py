@@ -1,0 +1,74 @@
+"""`comity find --out`: the certificates of all movements found, in one folder."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+import pytest
+from click.testing import CliRunner
+
+from comity.nodes.cli import comity
+from comity.nodes.cli.archives import lookup
+
+FOUND = [
+    {"contract": contract, "subject": subject, "key": f"{contract}/{subject}", "state": "discharged"}
+    | {"began_ms": 1_000, "since_ms": 2_000, "first_entry": 1, "last_entry": 2, "identifiers": {}}
+    | {"found_by": {"kind": "vehicle", "identifier": "KZ/123ABC02"}}
+    for contract, subject in (("escort", "26KZ1"), ("declaration", "KZ26-1"), ("escort", "26KZ2"))
+]
+
+
+class Gateway:
+    def find(self, identifier: str, **_: Any) -> Iterator[dict[str, Any]]:
+        return iter(FOUND)
+
+    def certificate(self, mrn: str) -> bytes:
+        return f"certificate of {mrn}".encode()
+
+
+def test_the_certificates_of_all_crossings_of_a_truck_are_put_into_a_folder(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    @contextmanager
+    def client(*_: object) -> Iterator[Gateway]:
+        yield Gateway()
+
+    monkeypatch.setattr(lookup, "open_client", client)
+    asked = [
+        "find",
+        "KZ/123ABC02",
+        "--gateway",
+        "http://127.0.0.1:1",
+        "--as",
+        "kz/auditor",
+        "--out",
+        str(tmp_path / "a"),
+    ]
+    done = CliRunner().invoke(comity, asked)
+    assert done.exit_code == 0, done.output
+    written = {path.name: path.read_text() for path in (tmp_path / "a").iterdir()}
+    assert written == {f"{mrn}.crossing": f"certificate of {mrn}" for mrn in ("26KZ1", "26KZ2")}
+    # They name who was where, and when.
+    assert {path.stat().st_mode & 0o777 for path in (tmp_path / "a").iterdir()} == {0o600}
+
+
+def test_a_movement_under_way_is_found_however_long_it_has_been_in_its_state(monkeypatch: pytest.MonkeyPatch) -> None:
+    under_way = {**FOUND[0], "key": "escort/26KZ9", "state": "started"}
+
+    class Two(Gateway):
+        def find(self, identifier: str, **_: Any) -> Iterator[dict[str, Any]]:
+            return iter([FOUND[0], under_way])
+
+    @contextmanager
+    def client(*_: object) -> Iterator[Gateway]:
+        yield Two()
+
+    monkeypatch.setattr(lookup, "open_client", client)
+    asked = ["find", "KZ/123ABC02", "--gateway", "http://127.0.0.1:1", "--as", "kz/auditor", "--from", "2020-01-01"]
+    done = CliRunner().invoke(comity, asked)
+    assert done.exit_code == 0, done.output
+    assert "escort/26KZ9: started" in done.output
+    assert "26KZ1" not in done.output, "it had ended before"

@@ -1,0 +1,46 @@
+"""`comity bridge`: what is said and what is recorded where the disk is full."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+
+from comity.api.bridge import recording
+from comity.nodes.cli.bridges.bridge import _Said
+from comity.nodes.cli.bridges.recordings import write_made_up
+from comity.nodes.exit_status import EXIT_UNAVAILABLE
+from comity.nodes.terminal import plain_streams
+
+
+def test_a_log_on_a_full_disk_ends_no_bridge(monkeypatch: pytest.MonkeyPatch) -> None:
+    with open("/dev/full", "w") as full:
+        monkeypatch.setattr("sys.stdout", full)
+        with plain_streams():
+            for number in range(2):
+                _Said(as_json=False).result(f"{number} final")
+
+
+FULL = OSError(28, "No space left on device")
+
+
+@pytest.mark.parametrize(("cause", "ends"), [(FULL, SystemExit), (KeyboardInterrupt(), KeyboardInterrupt)])
+def test_half_a_recording_is_not_left(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, cause: BaseException, ends: type[BaseException]
+) -> None:
+    def drive(*_: object, **__: object) -> Iterator[Any]:
+        yield SimpleNamespace(line=lambda: "a message\n")
+        raise cause
+
+    monkeypatch.setattr(recording, "drive", drive)
+    rules = SimpleNamespace(route=[(1, 2)], border_nodes=())
+    config: Any = SimpleNamespace(
+        maps={"a": SimpleNamespace(metres=lambda _: (0, 0))}, rules=rules, trucks=(), interface="", path=Path("a.toml")
+    )
+    with pytest.raises(ends) as ended:
+        write_made_up(config, tmp_path / "a.jsonl", (), 1, 1)
+    assert not list(tmp_path.iterdir())
+    assert not isinstance(ended.value, SystemExit) or ended.value.code == EXIT_UNAVAILABLE

@@ -1,0 +1,182 @@
+"""`comity inbound`, against the real contracts in memory. test_decmessage_page.py uses a running network."""
+
+import json
+from contextlib import nullcontext
+from hashlib import sha256
+from types import SimpleNamespace
+
+import pytest
+from click.testing import CliRunner
+
+from comity.api.attachments.envelope import EnvelopePrivateKey
+from comity.api.attachments.sealing import seal_content
+from comity.api.client.http import NotFound, RejectedStatement
+from comity.contracts.declaration.private_fields import default_sealed_fields
+from comity.contracts.declaration.record import declaration_key
+from comity.contracts.declaration.views import declaration_view
+from comity.contracts.kernel.outcome import Outcome
+from comity.ledger.statement import parse_statement
+from comity.nodes.cli import comity
+from tests.api import tales
+from tests.api.formats.decmessage.support import EXAMPLES, NUMBER, example, receipt
+from tests.contracts import corridor as c
+from tests.contracts import today
+from tests.contracts.declaration.v3.samples import lodging, wheat
+
+KEYS = {name: EnvelopePrivateKey.generate() for name in ("kz-kgd", "cn-gacc")}
+PUBLIC = {name: key.public for name, key in KEYS.items()}
+IMPORT, RECEIPTS = str(EXAMPLES / "cn-import.xml"), str(EXAMPLES / "cn-receipts")
+UCR = ("--ucr", c.UCR)
+
+
+class LedgerClient:
+    """Stands in for a gateway's client: it executes what is submitted, and keeps statements and attachments."""
+
+    def __init__(self):
+        self.ledger = today.ledger()
+        self.statements, self.files = {}, {}
+        self.before_submit = lambda statement: None
+
+    def status(self):
+        return {"genesis_sha256": "00" * 32}
+
+    def submit(self, raw, wait):
+        statement = parse_statement(raw)
+        self.before_submit(statement)
+        outcome = self.ledger.send(statement.kind, statement.iss, statement.sub, statement.payload)
+        if outcome is not Outcome.ACCEPTED:
+            raise RejectedStatement(outcome.fact, {"outcome_code": int(outcome), "detail": outcome.fact})
+        self.statements[self.ledger.last_statement.id_hex] = raw
+
+    def statement(self, statement_id):
+        return SimpleNamespace(raw=self.statements[statement_id])
+
+    def declaration(self, ucr):
+        if declaration_key(ucr) not in self.ledger.state.records:
+            raise NotFound("not_found", {})
+        return {"record": declaration_view(self.ledger.declaration(ucr))}
+
+    def find(self, number, kind):
+        named = (
+            each for each in map(parse_statement, self.statements.values()) if each.payload.get("number") == number
+        )
+        return [{"contract": "declaration", "subject": each.sub} for each in named]
+
+    def put_attachment(self, media_type, data):
+        self.files[sha256(data).hexdigest()] = data
+
+    def attachment(self, digest, statement_id):
+        return self.files[digest]
+
+    def states(self):
+        return [each["state"] for each in self.declaration(c.UCR)["record"]["imports"]]
+
+
+@pytest.fixture
+def client(tmp_path, monkeypatch):
+    """A client of a ledger with an accepted export of 24.5 t of wheat, whose prices are sealed."""
+    found = LedgerClient()
+    content = seal_content(c.UCR, wheat(), default_sealed_fields(wheat()), PUBLIC)
+    found.put_attachment("", content.envelope.encode())
+    for event, who, payload in c.DECLARATION_STEPS[:3]:
+        payload = lodging(content.content) if event == "lodge" else payload
+        found.submit(tales.signed(1, (f"declaration.{event}", who, payload), c.UCR).raw, "final")
+    for module in ("inbound", "_inbound_comparison"):
+        monkeypatch.setattr(f"comity.nodes.cli.{module}.open_client", lambda *_: nullcontext(found))
+    monkeypatch.setattr("comity.nodes.cli.declarations._inbound_recorder.proven_envelope_keys", lambda *_: PUBLIC)
+    monkeypatch.setattr("comity.nodes.cli.declarations.inbound.read_policy", lambda _: b"policy")
+    monkeypatch.chdir(tmp_path)
+    CliRunner().invoke(comity, ["keys", "new", "key"])
+    return found
+
+
+def run(*arguments, signer="cn-gacc/system"):
+    connection = ["--gateway", "http://127.0.0.1:1", "--as", signer, "--key", "key"]
+    return CliRunner().invoke(comity, ["inbound", *arguments, *connection], catch_exceptions=False)
+
+
+def results(*arguments, **options):
+    done = run(*arguments, "--json", **options)
+    return done.exit_code, [each["result"] for each in json.loads(done.stdout)["results"]]
+
+
+def test_a_declaration_and_its_receipts_are_recorded_once_with_sealed_values(client):
+    arguments = ("record", IMPORT, RECEIPTS, "--policy", "p")
+    assert results(*arguments, *UCR, "--dry-run") == (0, ["no_decision"] * 2 + ["to_record"] * 5)
+    assert client.states() == []
+    assert results(*arguments, *UCR) == (0, ["no_decision"] * 2 + ["recorded"] * 5)
+    (recorded,) = client.declaration(c.UCR)["record"]["imports"]
+    assert (recorded["state"], "value" in recorded["figures"]["goods"][0]) == ("cleared", False)
+    count = len(client.statements)
+    again = run(*arguments)
+    assert (again.exit_code, len(client.statements)) == (0, count)
+    assert "sealed values were not compared" in again.output
+
+
+def test_whoever_has_an_envelope_key_sees_the_difference_in_value(client, tmp_path):
+    run("record", IMPORT, "--number", "9405 2026 1 000000017", "--policy", "p", *UCR)
+    (tmp_path / "kz").write_bytes(KEYS["kz-kgd"].to_pem())
+    (tmp_path / "other").write_bytes(EnvelopePrivateKey.generate().to_pem())
+    opened = run("compare", c.UCR, "--envelope-key", "other", "--envelope-key", "kz")
+    assert opened.exit_code == 1
+    assert "DIFFERENCE in quantity of 100199: export 24500 KGM, import 33000 KGM (more imported" in opened.output
+    assert "DIFFERENCE in value of 100199: export 7200.50 USD, import 8745.00 USD" in opened.output
+    closed = run("compare", c.UCR, "--envelope-key", "other").output
+    assert "not compared: value of the whole: the values of the export are sealed" in closed
+    assert "USD" not in closed
+
+
+def test_a_receipt_of_an_unknown_declaration_says_what_to_do(client):
+    unknown = run("record", f"{RECEIPTS}/5-released.xml")
+    assert (unknown.exit_code, f"no import declaration {NUMBER}: name its export with --ucr" in unknown.output) == (
+        1,
+        True,
+    )
+    assert results("record", f"{RECEIPTS}/5-released.xml", "--ucr", "NONE") == (1, ["unknown_declaration"])
+    assert results("record", f"{RECEIPTS}/6-closed.xml", *UCR) == (3, ["waiting"])
+
+
+def test_the_ucr_comes_from_the_draft_and_must_agree_with_the_option(client, tmp_path):
+    (tmp_path / "draft.xml").write_bytes(example("cn-import.xml", ("<PackNo>", f"<NoteS>UCR:{c.UCR}</NoteS><PackNo>")))
+    arguments = ("record", "draft.xml", "--number", NUMBER, "--without-values")
+    assert results(*arguments, "--ucr", today.OTHER) == (1, ["unknown_declaration"])
+    assert results(*arguments) == (0, ["recorded"])
+    assert results(*arguments) == (0, ["already_recorded"])
+
+
+@pytest.mark.parametrize(
+    ("data", "message"),
+    [
+        (b"<DEC_RESULT>", "bad.xml: receipt of China's single window: line 1: expected well-formed XML"),
+        (receipt("P", number="940520261000000018"), "--ucr: expected the files of one import declaration"),
+        (example("cn-import.xml"), "bad.xml: give --policy to seal its values"),
+    ],
+)
+def test_bad_input_signs_nothing(client, tmp_path, data, message):
+    (tmp_path / "bad.xml").write_bytes(data)
+    refused = run("record", RECEIPTS, "bad.xml", *UCR)
+    assert (refused.exit_code, message in refused.output, client.states()) == (2, True, []), refused.output
+
+
+def test_the_exporting_side_cannot_record_an_import(client):
+    assert results("record", RECEIPTS, *UCR, signer="kz-kgd/system") == (1, ["no_decision"] * 2 + ["rejected"] * 4)
+
+
+def test_a_second_process_that_records_the_same_receipt_is_no_failure(client):
+    client.before_submit = lambda each: client.ledger.send(each.kind, each.iss, each.sub, each.payload)
+    assert results("record", RECEIPTS, *UCR) == (0, ["no_decision"] * 2 + ["already_recorded"] * 4)
+
+
+def test_an_officer_records_each_step_by_hand(client):
+    assert results("control", NUMBER, "--kind", "scan", *UCR) == (0, ["recorded", "recorded"])
+    assert results("control", NUMBER, "--kind", "scan") == (0, ["already_recorded"])
+    assert results("clear", NUMBER) == (1, ["rejected"])
+    for arguments, state in (
+        (("release", NUMBER, "--guarantee"), "released_on_guarantee"),
+        (("release", NUMBER), "released"),
+        (("clear", NUMBER), "cleared"),
+        (("cancel", NUMBER, "--reason", "wrong export"), "cancelled"),
+        (("declare", NUMBER), "declared"),
+    ):
+        assert (results(*arguments), client.states()) == ((0, ["recorded"]), [state])
+        assert results(*arguments) == (0, ["already_recorded"])

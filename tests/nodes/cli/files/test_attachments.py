@@ -1,0 +1,95 @@
+"""`comity attachment mirror`: goes on where it was, over outages and over what never comes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+from click.testing import CliRunner
+
+from comity.api.client import attachment_mirror
+from comity.api.client.attachment_mirror import Mirrored
+from comity.api.client.exchange import NotAuthenticated, ProblemError, Unreachable
+from comity.ledger.keys.token import KeyUnavailable
+from comity.nodes.cli.files import attachments
+from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_UNAVAILABLE
+
+COMMAND = ["mirror", "--from", "http://a", "--to", "http://b", "--as", "kz/officer", "--key", "none"]
+
+
+class Rounds:
+    """What becomes of each round, and where it began."""
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch, *fates: Mirrored | Exception) -> None:
+        self.fates = list(fates)
+        self.began: list[tuple[int, list[int]]] = []
+        monkeypatch.setattr(attachments, "connect", self.connect)
+        monkeypatch.setattr(attachments, "time", SimpleNamespace(sleep=lambda _: None))
+        monkeypatch.setattr(attachment_mirror, "mirror", self.mirror)
+
+    @contextmanager
+    def connect(self, url: str, *_: Any) -> Iterator[str]:
+        yield url
+
+    def mirror(self, source: str, destination: str, first: int, waiting: list[int]) -> Mirrored:
+        self.began.append((first, list(waiting)))
+        fate = self.fates.pop(0)
+        if isinstance(fate, Exception):
+            raise fate
+        return fate
+
+
+def test_following_rides_out_an_outage_and_goes_on_where_it_was(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "position").write_text("7\n")  # as it was written before there was more in it
+    refused = NotAuthenticated("token_untrusted", {"status": 401})
+    rounds = Rounds(monkeypatch, Mirrored(20, waiting=[9, 8]), Unreachable("no answer"), Mirrored(30), refused)
+    result = CliRunner().invoke(
+        attachments.attachment, [*COMMAND, "--follow", "--position", str(tmp_path / "position")]
+    )
+    assert rounds.began == [(7, []), (20, [9, 8]), (20, [9, 8]), (30, [])]
+    assert "no answer; asking again" in result.output
+    assert result.exit_code == EXIT_DOES_NOT_HOLD
+
+
+def test_following_waits_for_a_key_in_a_token_that_is_away(monkeypatch: pytest.MonkeyPatch) -> None:
+    away = KeyUnavailable("pkcs11:token=kz: the token is not there")
+    rounds = Rounds(monkeypatch, away, Mirrored(20), NotAuthenticated("token_untrusted", {"status": 401}))
+    result = CliRunner().invoke(attachments.attachment, [*COMMAND, "--follow"])
+    assert "the token is not there; asking again" in result.output
+    assert (len(rounds.began), result.exit_code) == (3, EXIT_DOES_NOT_HOLD)
+
+
+def test_what_a_proxy_refuses_no_gateway_has_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+    proxy = ProblemError("about:blank", {"status": 403})
+    Rounds(monkeypatch, proxy)
+    assert CliRunner().invoke(attachments.attachment, COMMAND).exit_code == EXIT_UNAVAILABLE
+    rounds = Rounds(monkeypatch, proxy, Mirrored(20), NotAuthenticated("token_untrusted", {"status": 401}))
+    CliRunner().invoke(attachments.attachment, [*COMMAND, "--follow"])
+    assert len(rounds.began) == 3
+
+
+def test_what_is_waited_for_is_remembered_between_two_runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    command = [*COMMAND, "--position", str(tmp_path / "position")]
+    rounds = Rounds(monkeypatch, Mirrored(20, waiting=[9, 8]), Unreachable("no answer"), Mirrored(21))
+    statuses = [CliRunner().invoke(attachments.attachment, command).exit_code for _ in range(3)]
+    assert statuses == [EXIT_DOES_NOT_HOLD, EXIT_UNAVAILABLE, EXIT_HOLDS]
+    assert rounds.began == [(0, []), (20, [9, 8]), (20, [9, 8])]
+
+
+def test_a_track_that_was_fetched_is_for_whoever_fetched_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    @contextmanager
+    def opened(*_: object) -> Iterator[SimpleNamespace]:
+        yield SimpleNamespace(attachment=lambda sha256, statement_id: b"a track")
+
+    monkeypatch.setattr(attachments, "open_client", opened)
+    out = tmp_path / "track"
+    signer = ["--gateway", "http://a", "--as", "kz/officer", "--key", "none"]
+    result = CliRunner().invoke(attachments.attachment, ["get", "0" * 64, *signer, "--out", str(out)])
+    assert result.exit_code == EXIT_HOLDS, result.output
+    assert out.stat().st_mode & 0o777 == 0o600

@@ -1,0 +1,247 @@
+"""`comity erase`: finds all that can be erased about a subject, shows it, deletes it, and says what remains."""
+
+from __future__ import annotations
+
+import base64
+import json
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+
+import click
+import pytest
+from click.testing import CliRunner, Result
+
+from comity.api.attachments.erasure import parse_erasure, sign_request
+from comity.api.attachments.holds import parse_hold
+from comity.api.client.errors import NotFound
+from comity.ledger.algorithms import PrivateKey
+from comity.nodes.cli.files import erase
+from comity.nodes.cli.files import hold as holding
+
+UCR, TRUCK_S_MRN, DECLARANT = "KZ26-000001", "26KZ000000000001J9", "kz/declarant/agro"
+
+
+KEY = PrivateKey.generate()
+NOT_FOUND = NotFound("not_found", {})
+
+
+def attachment(number: int, state: str = "kept") -> dict[str, Any]:
+    return {"sha256": f"{number:064x}", "kind": "envelope", "state": state, "on_ledger": True}
+
+
+class FakeClient:
+    def __init__(self) -> None:
+        self.about = {
+            UCR: [attachment(1), attachment(2, "damaged"), attachment(3, "absent"), attachment(4, "deleted")],
+            DECLARANT: [attachment(1), attachment(5)],
+            "KZ26-OTHER": [attachment(6)],
+        }
+        self.deleted: list[str] = []
+        self.kept: list[dict[str, Any]] = []
+        self.held: list[dict[str, Any]] = []
+
+    def attachments_about(self, subject: str) -> list[dict[str, Any]]:
+        return self.about.get(subject, [])
+
+    def delete_attachment(self, sha256: str, *, absent: bool = False) -> None:
+        assert absent
+        self.deleted.append(sha256)
+
+    def status(self) -> dict[str, Any]:
+        return {"authority": "kz-kgd", "genesis_sha256": "ab" * 32}
+
+    def put_erasure(self, raw: bytes) -> bool:
+        erasure = parse_erasure(raw)
+        for each in self.kept:
+            each["open"] &= not erasure.answers
+        self.kept.append(
+            {
+                "id": erasure.statement.id_hex,
+                "subject": erasure.statement.sub,
+                "by": erasure.statement.iss,
+                "time_ms": 1_795_312_800_000,
+                "erased": None if erasure.erased is None else [each.hex() for each in erasure.erased],
+                "refused": erasure.refusal,
+                "open": not erasure.answers,
+                "statement": base64.b64encode(raw).decode(),
+            }
+        )
+        return True
+
+    def erasures(self, subject: str = "") -> Iterator[dict[str, Any]]:
+        yield from [each for each in self.kept if subject in ("", each["subject"])]
+
+    def put_hold(self, raw: bytes) -> bool:
+        hold = parse_hold(raw)
+        for each in self.held:
+            each["stands"] &= hold.lifts is None or hold.statement.sub != each["subject"]
+        self.held.append(
+            {
+                "id": hold.statement.id_hex,
+                "subject": hold.statement.sub,
+                "by": hold.statement.iss,
+                "time_ms": 1_795_312_800_000,
+                "reason": hold.reason,
+                "lifts": None if hold.lifts is None else [each.hex() for each in hold.lifts],
+                "stands": hold.lifts is None,
+                "statement": base64.b64encode(raw).decode(),
+            }
+        )
+        return True
+
+    def holds(self, subject: str = "") -> Iterator[dict[str, Any]]:
+        yield from [each for each in self.held if subject in ("", each["subject"])]
+
+    def participant(self, name: str) -> dict[str, Any]:
+        if "/" not in name:
+            raise NOT_FOUND
+        return {"record": {"keys": [{"kid": KEY.public.kid.hex(), "cose_key": KEY.public.cose_key.hex()}]}}
+
+    def find(self, identifier: str, *, kind: str) -> Iterator[dict[str, Any]]:
+        assert kind == "participant"
+        if identifier != DECLARANT:
+            return
+        yield {"contract": "declaration", "subject": UCR}
+        yield {"contract": "declaration", "subject": "KZ26-OTHER"}  # it only carries this one
+        yield {"contract": "escort", "subject": TRUCK_S_MRN}
+
+    def declaration(self, ucr: str) -> dict[str, Any]:
+        if not ucr.startswith("KZ26-"):
+            raise NOT_FOUND
+        return {"record": {"declarant": DECLARANT if ucr == UCR else "kz/declarant/other"}}
+
+    def movement(self, mrn: str) -> dict[str, Any]:
+        return {"record": {"truck": "kz/truck/t-001", "former_trucks": []}}
+
+
+@pytest.fixture
+def client(monkeypatch: pytest.MonkeyPatch) -> FakeClient:
+    fake = FakeClient()
+
+    @contextmanager
+    def opened(*_: object) -> Iterator[FakeClient]:
+        yield fake
+
+    for command in (erase, holding):
+        monkeypatch.setattr(command, "open_client", opened)
+        monkeypatch.setattr(command, "private_key", lambda _: KEY)
+    return fake
+
+
+def run(*arguments: str, typed: str = "", command: click.Command = erase.erase) -> Result:
+    signer = ("--gateway", "http://gateway.invalid", "--as", "kz-kgd/officer", "--key", "officer.key")
+    return CliRunner().invoke(command, [*arguments, *signer], input=typed)
+
+
+def numbers(hashes: list[str]) -> list[int]:
+    return [int(each, 16) for each in hashes]
+
+
+def test_all_versions_are_shown_deleted_and_what_remains_is_said(client: FakeClient) -> None:
+    result = run(UCR, typed="y\n")
+    assert result.exit_code == 0
+    assert numbers(client.deleted) == [1, 2, 3]
+    assert "4 found, 3 to delete" in result.output
+    assert "What remains, and why" in result.output
+
+
+def test_nothing_goes_unless_somebody_says_so(client: FakeClient) -> None:
+    for arguments, typed in (((UCR,), "n\n"), ((UCR,), ""), ((UCR, "--list"), ""), ((UCR, "--json"), "")):
+        assert run(*arguments, typed=typed).exit_code == 1
+    assert client.deleted == []
+
+
+@pytest.mark.parametrize("typed", [UCR.lower(), f"{UCR} ", UCR.replace("K", "К")], ids=["small", "blank", "Cyrillic"])
+def test_nobody_is_told_that_nothing_is_left_of_what_was_mistyped(client: FakeClient, typed: str) -> None:
+    for arguments in ((typed, "--yes"), (typed, "--list")):
+        result = run(*arguments)
+        assert (result.exit_code, f"did you mean {UCR}?" in result.output) == (2, True)
+    assert (client.deleted, client.kept) == ([], [])
+    client.about["KZ26-BARE"] = []  # lodged, and never with a file
+    assert run("KZ26-BARE", "--yes").exit_code == 0
+
+
+def test_a_participant_s_own_declarations_go_with_it_and_those_of_others_stay(client: FakeClient) -> None:
+    result = run(DECLARANT, "--yes", "--json")
+    assert result.exit_code == 0
+    assert numbers(client.deleted) == [1, 2, 3, 5]
+    assert {each["state"] for each in json.loads(result.output)["attachments"]} == {"deleted"}
+
+
+def test_what_was_done_is_signed_once_and_again_only_when_somebody_asks(client: FakeClient) -> None:
+    for _ in range(2):
+        assert run(UCR, "--yes").exit_code == 0
+    (done,) = client.kept
+    assert (numbers(done["erased"]), done["by"]) == ([1, 2, 3, 4], "kz-kgd/officer")
+    assert run(UCR, "--yes", "--ask", "http://other.invalid").exit_code == 0  # the fake stands for both gateways
+    assert [each["open"] for each in client.kept] == [False, True]
+    shown = run("--requests")
+    assert (shown.exit_code, "asked, open" in shown.output) == (1, True)
+    assert run(UCR, "--yes").exit_code == 0
+    shown = run(UCR, "--requests")
+    assert (shown.exit_code, "asked  " in shown.output, "0 open" in shown.output) == (0, True, True)
+
+
+def test_a_request_is_answered_with_a_reason_and_then_waits_no_more(client: FakeClient) -> None:
+    refused = run(UCR, "--refuse", "kept for order 12")
+    assert (refused.exit_code, "no request" in refused.output, client.kept) == (1, True, [])
+    client.put_erasure(sign_request(KEY, iss="cn-gacc/officer", subject=UCR, authority="kz-kgd", now_s=1).raw)
+    for reason in ("", " ", "x" * 501):
+        assert run(UCR, "--refuse", reason).exit_code == 2
+    assert run(UCR, "--refuse", "kept for order 12").exit_code == 0
+    assert client.deleted == []
+    shown = run("--requests")
+    assert (shown.exit_code, "kept for order 12" in shown.output, "0 open" in shown.output) == (0, True, True)
+    client.kept[1]["refused"] = "for no reason"
+    assert "NOT WHAT WAS SIGNED" in run("--requests").output
+
+
+def test_a_gateway_that_shows_what_nobody_signed_is_found_out(client: FakeClient) -> None:
+    assert run(UCR, "--yes").exit_code == 0
+    client.kept[0]["erased"] = []
+    shown = run("--requests")
+    assert (shown.exit_code, "NOT WHAT WAS SIGNED" in shown.output) == (1, True)
+
+
+def test_a_command_that_could_mean_two_things_says_so(client: FakeClient) -> None:
+    for arguments in ((), (UCR, "--list", "--ask", "http://other.invalid"), ("--requests", "--yes")):
+        assert run(*arguments).exit_code == 2, arguments
+    assert (client.deleted, client.kept) == ([], [])
+
+
+def hold(*arguments: str, typed: str = "") -> Result:
+    return run(*arguments, typed=typed, command=holding.hold)
+
+
+def test_what_is_held_is_not_erased_until_somebody_lifts_the_hold(client: FakeClient) -> None:
+    assert hold(UCR, "--reason", "order 12").exit_code == 0
+    for subject in (UCR, DECLARANT):  # the declarant's files are those of its declarations, too
+        refused = run(subject, "--yes")
+        assert (refused.exit_code, "order 12" in refused.output, client.deleted) == (1, True, [])
+    assert run(UCR, "--list").exit_code == 1  # it still shows what there is
+    listed = hold("--list")
+    assert (listed.exit_code, "order 12" in listed.output, "1 in force" in listed.output) == (0, True, True)
+    assert hold(UCR, "--lift", "--reason", "closed", typed="n\n").exit_code == 1
+    assert run(UCR, "--yes").exit_code == 1
+    assert hold(UCR, "--lift", "--reason", "closed", typed="y\n").exit_code == 0
+    rows = json.loads(hold(UCR, "--list", "--json").output)["holds"]
+    assert [(each["reason"], each["stands"], each["holds"]) for each in rows] == [
+        ("order 12", False, True),
+        ("closed", False, True),
+    ]
+    assert run(UCR, "--yes").exit_code == 0
+    assert hold(UCR, "--lift", "--reason", "again", "--yes").exit_code == 1  # none stands
+
+
+def test_a_hold_that_says_something_else_than_what_was_signed_is_found_out(client: FakeClient) -> None:
+    assert hold(UCR, "--reason", "order 12").exit_code == 0
+    client.held[0]["reason"] = "order 13"
+    shown = hold("--list")
+    assert (shown.exit_code, "NOT WHAT WAS SIGNED" in shown.output) == (1, True)
+
+
+def test_a_hold_has_a_subject_and_a_reason(client: FakeClient) -> None:
+    for arguments in ((), (UCR,), (UCR, "--reason", " "), (UCR, "--reason", "x", "--yes"), ("--list", "--lift")):
+        assert hold(*arguments).exit_code == 2, arguments
+    assert client.held == []
