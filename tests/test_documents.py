@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import re
-from functools import cache
 from pathlib import Path
 
 import pytest
+
+from tests.documents_support import anchors
 
 ROOT = Path(__file__).resolve().parent.parent
 PAGES = sorted([ROOT / "README.md", ROOT / "CONTRIBUTING.md", *(ROOT / "docs").rglob("*.md")])
@@ -17,20 +18,6 @@ def test_every_relative_link_leads_to_a_file_or_folder(page: Path) -> None:
     targets = re.findall(r"\]\(([^)\s]+)\)", page.read_text())
     relative = [target.partition("#")[0] for target in targets if "://" not in target and not target.startswith("#")]
     assert [target for target in relative if not (page.parent / target).exists()] == []
-
-
-@cache
-def anchors(page: Path) -> set[str]:
-    """The headings of a page, as GitHub and most others make addresses of them."""
-    found: set[str] = set()
-    text = re.sub(r"(?ms)^```.*?^```", "", page.read_text())
-    for heading in re.findall(r"(?m)^#+ (.*)$", text):
-        plain = re.sub(r"\[([^\]]*)\]\([^)]*\)", r"\1", heading).lower()
-        slug, number = re.sub(r"[^\w\- ]", "", plain).strip().replace(" ", "-"), 0
-        while (anchor := f"{slug}-{number}" if number else slug) in found:
-            number += 1
-        found.add(anchor)
-    return found
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))

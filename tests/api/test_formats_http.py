@@ -34,7 +34,7 @@ from tests.api.wco.documents import lodged, request
 from tests.contracts import corridor as c
 from tests.ledger.archives import write_archive
 from tests.ledger.toy import World
-from tests.nodes.test_cli import run
+from tests.nodes.cli_support import run
 
 MRN = MRNS[0]
 OFFICER = "kz-kgd/officer"

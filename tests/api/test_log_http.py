@@ -13,17 +13,7 @@ from comity.api.proto import validator_pb2 as wire
 from comity.ledger.tlog.note import parse_note
 from tests.api.conftest import Running, until
 from tests.api.fakes import ORIGIN, signed_statement
-
-
-async def grow(running: Running, statements: int) -> None:
-    for _ in range(statements):
-        running.ledger.append(signed_statement().raw)
-    running.ledger.finalise()
-    for _ in range(200):
-        response = await running.http.get("/v1/checkpoint")
-        if response.status_code == 200 and response.json()["size"] == running.ledger.final_size:
-            return
-    raise AssertionError("the gateway did not follow")
+from tests.api.log_http_support import grow
 
 
 async def test_there_is_no_checkpoint_until_both_authorities_have_cosigned(running: Running) -> None:

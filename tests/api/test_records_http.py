@@ -15,7 +15,6 @@ from comity.api.gateway.models import MovementPage, ParticipantPage, RecordDocum
 from comity.api.gateway.routes import records
 from comity.api.gateway.routes.records import decode_cursor, encode_cursor
 from comity.api.problems import Problem, type_of
-from comity.contracts.kernel.identifiers import parse_mrn
 from tests.api.conftest import Running
 from tests.api.people import (
     MRNS,
@@ -28,23 +27,9 @@ from tests.api.people import (
     put_declaration,
     put_movement,
 )
+from tests.api.records_http_support import mrns
 
 BOX = "CSQU3054383"
-
-
-def mrns(number: int) -> list[str]:
-    """Valid ones, in order."""
-    made = []
-    for serial in range(number):
-        stem = f"26KZ{serial:012d}K"
-        for digit in "0123456789":
-            try:
-                made.append(str(parse_mrn(stem + digit)))
-                break
-            except ValueError:
-                continue
-    assert len(made) == number
-    return made
 
 
 async def test_a_declaration_shows_its_record_and_as_of_which_size(running: Running) -> None:

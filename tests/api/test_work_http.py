@@ -25,7 +25,7 @@ from comity.contracts.execute import contract_key
 from comity.ledger.cbor import encode
 from tests.api.conftest import Running
 from tests.api.people import UCR, declaration, movement, put_declaration, put_movement
-from tests.api.test_records_http import mrns
+from tests.api.records_http_support import mrns
 
 OFFICER, PARTNER = "kz-kgd/officer", "cn-gacc/system"
 

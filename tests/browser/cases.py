@@ -20,7 +20,7 @@ from comity.ledger.tlog.note import Note, NoteSigner, format_note, parse_note
 from comity.ledger.tlog.proof import format_proof
 from comity.ledger.tlog.receipt import format_transparent
 from comity.ledger.tlog.trust import TrustFile
-from tests.api.epcis.test_document import TALES, TALES_3
+from tests.api.epcis.document_support import TALES, TALES_3
 from tests.contracts import corridor as c
 from tests.contracts.crossings import (
     DECLARED,
@@ -33,10 +33,10 @@ from tests.contracts.crossings import (
 )
 from tests.contracts.proving import SIGNERS, beside, signed, started
 from tests.ledger import corridor
+from tests.ledger.formats_document_support import crossing as crossing_pass
+from tests.ledger.formats_document_support import status
 from tests.ledger.periods import Document
-from tests.ledger.test_formats_document import crossing as crossing_pass
-from tests.ledger.test_formats_document import status
-from tests.ledger.tlog.test_cosignature_national import NATIONAL
+from tests.ledger.tlog.cosignature_national_support import NATIONAL
 
 POLICY = corridor.policy_text("kz")
 # By which the receipt of one validator is enough.

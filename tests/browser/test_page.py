@@ -27,8 +27,8 @@ from comity.ledger.evidence.bundle import Claim
 from comity.ledger.tlog.proof_check import Verdict
 from tests.browser.cases import POLICY, Case, good, spoilt, tampered, under_trust
 from tests.ledger.evidence.bundles import BUNDLES
+from tests.ledger.formats_document_support import crossing as crossing_pass
 from tests.ledger.periods import three_periods
-from tests.ledger.test_formats_document import crossing as crossing_pass
 
 HERE = Path(__file__).parent
 PROGRAMS = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")

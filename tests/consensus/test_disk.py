@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from comity.consensus import Entry, Message, MessageType, NotReadable, Role
 from tests.consensus.group import work
-from tests.consensus.test_thesis import TRIO, lead, node_of
+from tests.consensus.thesis_support import TRIO, lead, node_of
 
 
 def test_a_leader_whose_log_cannot_be_read_now_goes_on_and_sends_what_is_lacking_later() -> None:

@@ -21,15 +21,11 @@ from comity.consensus import (
     leave,
 )
 from tests.consensus.group import Group, allow
+from tests.consensus.recovery_support import recovery
 
 FOUR = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn"}))
 # The lost side had a majority: its machines, should they come back, elect a leader among themselves.
 FIVE = Membership(Configuration({"k1": "kz", "k2": "kz", "k3": "kz", "c1": "cn", "c2": "cn"}))
-
-
-def recovery(lost: tuple[str, ...], new: tuple[str, ...], authority: str = "kz") -> ConfigurationChange:
-    steps = [Step(Action.REMOVE, name) for name in lost] + [Step(Action.ADD_VOTER, name, authority) for name in new]
-    return ConfigurationChange(tuple(steps), b"signed by both", recovery=True)
 
 
 NEW = recovery(("k1", "k2"), ("k8", "k9"))

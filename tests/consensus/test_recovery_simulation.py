@@ -16,7 +16,7 @@ from comity.consensus.quorum import Membership
 from comity.consensus.raft import Raft
 from tests.consensus.simulation import DEFAULT_STEPS, Violation
 from tests.consensus.simulation.recovery import RecoverySimulation
-from tests.consensus.test_simulation import planted
+from tests.consensus.simulation_support import planted
 
 SEEDS = 12
 

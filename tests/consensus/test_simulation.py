@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
+from collections.abc import Callable
 from unittest.mock import patch
 
 import pytest
@@ -19,6 +18,7 @@ from comity.consensus.raft import Raft
 from comity.consensus.reads import ReadRounds, Reads
 from comity.consensus.storage import MemoryStorage
 from tests.consensus.simulation import DEFAULT_STEPS, Simulation, Violation
+from tests.consensus.simulation_support import planted
 
 SEEDS = 60
 
@@ -383,14 +383,6 @@ PLANTED: list[tuple[str, Callable[[], object], int, int]] = [
     ("answer_reads_from_what_the_follower_knows", answer_reads_from_what_the_follower_knows, 0, 250),
     ("forget_reads_when_the_leader_changes", forget_reads_when_the_leader_changes, 0, 250),
 ]
-
-
-@contextmanager
-def planted(bug: object) -> Iterator[None]:
-    with ExitStack() as stack:
-        for one in bug if isinstance(bug, tuple) else (bug,):
-            stack.enter_context(one)
-        yield
 
 
 def first_violation(seed: int) -> str:

@@ -37,32 +37,10 @@ from comity.consensus import (
 from comity.consensus.leadership import SNAPSHOT_GRACE_ROUNDS
 from comity.consensus.storage import MemoryStorage
 from tests.consensus.group import Group, allow, work
+from tests.consensus.thesis_support import TRIO, lead, node_of
 
-TRIO = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn"}))
 FOUR = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn"}))
 WITNESSED = Membership(Configuration({"k1": "kz", "c1": "cn"}, witnesses=frozenset({"w1"})))
-
-
-def node_of(
-    name: str, membership: Membership, terms: tuple[int, ...] = (), hard_state: HardState | None = None
-) -> tuple[RawNode, MemoryStorage]:
-    """A node that starts from a disk with entries of these terms."""
-    storage = MemoryStorage(membership)
-    storage.append([Entry(term, index, data=b"%d" % index) for index, term in enumerate(terms, 1)])
-    storage.set_hard_state(hard_state or HardState(max(terms, default=0)))
-    return RawNode(Config(name, 1, authorise=allow), storage), storage
-
-
-def lead(node: RawNode, storage: MemoryStorage, *voters: str) -> int:
-    """Make `node` leader by the votes of these; returns its term."""
-    node.campaign()
-    term = node.status().term + 1
-    for kind in (MessageType.PRE_VOTE_RESPONSE, MessageType.VOTE_RESPONSE):
-        for voter in voters:
-            node.step(Message(kind, node.status().id, voter, term))
-        work(node, storage)
-    assert node.status().role is Role.LEADER
-    return term
 
 
 def change(*steps: Step) -> ConfigurationChange:

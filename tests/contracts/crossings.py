@@ -26,7 +26,7 @@ from comity.ledger.tlog.note import ED25519, Note, NoteSigner, format_note, form
 from tests.api import tales
 from tests.contracts import corridor as c
 from tests.ledger import corridor
-from tests.ledger.test_formats_document import genesis
+from tests.ledger.formats_document_support import genesis
 
 COSIGNERS = ("kz-kgd-1", "cn-gacc-2")
 POLICY = corridor.policy_text("kz")

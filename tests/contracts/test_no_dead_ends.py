@@ -12,7 +12,7 @@ from comity.contracts.kernel.outcome import Outcome
 from tests.contracts import corridor as c
 from tests.contracts import stages as s
 from tests.contracts import today
-from tests.contracts.phytosanitary.test_v1 import CN, KZ, NUMBER, OTHER, REASON, _payload
+from tests.contracts.phytosanitary.v1_support import CN, KZ, NUMBER, OTHER, REASON, _payload
 from tests.contracts.reaching import Move, Reached, search
 from tests.contracts.today import DECLARANT, OFFICER, PARTNER, T, Today
 

@@ -11,17 +11,7 @@ from comity.contracts.kernel.schema import PayloadError, Schema
 from comity.contracts.payloads import SCHEMAS, validate_payload, validate_subject
 from tests.contracts import corridor as c
 from tests.contracts import stages as s
-
-GOOD: list[tuple[str, dict[str, Any]]] = [
-    ("registry.enrol", {"key": b"\x01", "roles": ["truck"]}),
-    ("declaration.lodge", dict(c.DECLARATION_STEPS[0][2])),
-    ("declaration.recognise", c.decision(number=c.make_cn_number(1))),
-    ("escort.plan", c.plan()),
-    ("escort.seal", {"seals": c.new_seals(), "photo_sha256": c.PHOTO}),
-    ("escort.position", {"fix": c.FIX}),
-    ("escort.offer", {"seals": c.readings(), "mass_g": c.MASS, "photo_sha256": c.PHOTO}),
-    ("escort.incident", {"code": "01", "seal": c.SEAL}),
-]
+from tests.contracts.payloads_support import GOOD
 
 
 @pytest.mark.parametrize(("kind", "payload"), GOOD)

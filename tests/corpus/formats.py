@@ -43,7 +43,15 @@ from comity.nodes.ordering.blocks import decode_block, encode_block
 from comity.nodes.provisioning.founding_documents import parse_part, parse_terms
 from tests.corpus.mutations import Rule, as_bytes, as_cbor, as_text
 from tests.ledger import corridor
-from tests.ledger.test_formats_document import CROSSING, block_record, crossing, genesis, status, transparent, two_roots
+from tests.ledger.formats_document_support import (
+    CROSSING,
+    block_record,
+    crossing,
+    genesis,
+    status,
+    transparent,
+    two_roots,
+)
 from tests.nodes.parts import GOLDEN, TERMS
 
 BYTES = (as_bytes,)

@@ -13,14 +13,14 @@ from pathlib import Path
 
 import pytest
 
-from comity.ledger import merkle
 from comity.ledger.tlog import tiles
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.policy import parse_policy
 from comity.ledger.tlog.proof import Proof, format_proof, verify_proof
 from tests.interop import go
+from tests.interop.c2sp_tools_support import write_archive
 from tests.ledger import corridor
-from tests.ledger.tlog.test_cosignature_mldsa import QUANTUM_SAFE, note_with
+from tests.ledger.tlog.cosignature_mldsa_support import QUANTUM_SAFE, note_with
 
 HERE = Path(__file__).parent
 RUN_TIMEOUT_S = 60
@@ -122,20 +122,6 @@ def test_the_other_program_refuses_another_statement_or_policy(program: Path, tm
         assert check_proof(program, tmp_path, policy, PROOF, flipped(raw, position))[0] == 1
     demanding = policy.replace(b"kz any", b"kz all")
     assert check_proof(program, tmp_path, demanding, PROOF, raw)[0] == 1
-
-
-def write_archive(folder: Path, entries: list[bytes]) -> None:
-    """Lay out entries as C2SP tlog-tiles says."""
-    frontier = merkle.Frontier()
-    for entry in entries:
-        frontier.append(merkle.leaf_hash(entry))
-    for start in range(0, len(entries), merkle.TILE_WIDTH):
-        bundle = entries[start : start + merkle.TILE_WIDTH]
-        file = folder / tiles.entries_path(start // merkle.TILE_WIDTH, len(bundle))
-        file.parent.mkdir(parents=True, exist_ok=True)
-        file.write_bytes(tiles.encode_entry_bundle(bundle))
-    checkpoint = Checkpoint(corridor.ORIGIN, len(entries), frontier.root())
-    (folder / "checkpoint").write_bytes(corridor.cosigned(checkpoint, *corridor.VALIDATORS))
 
 
 def test_the_other_program_computes_the_root_of_an_archive_and_sees_one_flipped_bit(

@@ -20,10 +20,10 @@ from comity.ledger.tlog.checkpoint import checkpoint_body
 from comity.ledger.tlog.cosignature import MlDsaCosigner, verify_cosignature
 from comity.ledger.tlog.note import Note, NoteSignature, format_note, format_vkey, parse_note
 from comity.ledger.tlog.receipt import Receipt, parse_receipt, sign_receipt
-from tests.interop.test_c2sp_tools import write_archive
+from tests.interop.c2sp_tools_support import write_archive
 from tests.ledger import corridor
 from tests.ledger.archives import naive_root
-from tests.ledger.tlog.test_cosignature_mldsa import PQ_KEYS, note_with
+from tests.ledger.tlog.cosignature_mldsa_support import PQ_KEYS, note_with
 
 scales = pytest.importorskip("tlog_scales.tlog", reason="tlog-scales is not installed")
 signing = pytest.importorskip("tlog_scales.signing", reason="tlog-scales is not installed")

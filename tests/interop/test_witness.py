@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import subprocess
 from collections.abc import Iterator
-from hashlib import sha256
 from pathlib import Path
 
 import pytest
@@ -16,29 +15,18 @@ import pytest
 from comity.ledger.errors import Untrue
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.cosignature import MlDsaCosigner
-from comity.ledger.tlog.note import COSIGNATURE_V1, ED25519, NoteSigner, encode_base64, format_vkey, parse_note
+from comity.ledger.tlog.note import ED25519, NoteSigner, format_vkey, parse_note
 from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity.nodes.finality.extra_cosignatures import Draft, Further
 from comity.nodes.finality.witness_client import Feed, NoAnswer
 from tests.interop import go
+from tests.interop.witness_support import HERE, SEED, VKEY, signer_key
 from tests.ledger.toy import ORIGIN, World
-
-HERE = Path(__file__).parent / "witness"
-NAME = "witness.example/w1"
-SEED = sha256(b"the key of a witness of others").digest()
-SIGNER = NoteSigner(SEED)
-VKEY = format_vkey(SIGNER.verifier(NAME, COSIGNATURE_V1))
 
 
 @pytest.fixture(scope="session")
 def program(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return go.build(HERE, "the witness of others", tmp_path_factory.mktemp("witness") / "witness")
-
-
-def signer_key() -> str:
-    """As golang.org/x/mod/sumdb/note writes a private key."""
-    key_id = SIGNER.verifier(NAME, ED25519).key_id.hex()
-    return f"PRIVATE+KEY+{NAME}+{key_id}+{encode_base64(bytes((ED25519,)) + SEED)}"
 
 
 @pytest.fixture

@@ -12,7 +12,7 @@ from comity.nodes.demo.scenario import shipped_scenario
 from comity.nodes.demo.scenario_file import load_scenario
 from comity.nodes.demo.script import Script, write_script
 from comity.nodes.demo.story import ACCEPTED
-from tests.nodes.test_everything import Playing
+from tests.nodes.everything_support import Playing
 
 # An officer may end a movement after a day without any decision, at the earliest: too long for a demonstration.
 TAKES_A_DAY = {"escort.give_up"}

@@ -12,8 +12,8 @@ import pytest
 from comity.nodes.cli.proofs import crossing as command
 from comity.nodes.exit_status import EXIT_HOLDS
 from tests.contracts.crossings import POLICY, crossed
-from tests.nodes.test_cli import run
-from tests.nodes.test_documented_commands import ROOT, documented_commands
+from tests.nodes.cli_support import run
+from tests.nodes.documented_commands_support import ROOT, documented_commands
 
 PAGE = ROOT / "docs" / "proofs.md"
 

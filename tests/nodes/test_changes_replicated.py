@@ -17,7 +17,7 @@ from comity.nodes.ordering.raft_ordering import RaftOrdering
 from comity.nodes.ordering.raft_store import RaftStore
 from comity.nodes.proto import peer_pb2
 from comity.nodes.transport import codec as wire
-from tests.nodes.membership.test_roster import Log
+from tests.nodes.membership.roster_support import Log
 from tests.nodes.world import HandClock
 
 FOLLOWER, LEADER = "kz-kgd-2", "cn-gacc-1"

@@ -3,60 +3,17 @@
 from __future__ import annotations
 
 import json
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner, Result
+from click.testing import CliRunner
 
 from comity.nodes.cli import comity
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 from tests.contracts.proving import started
 from tests.ledger import corridor
-from tests.ledger.tlog.test_proof_check import POLICY, STATEMENT, proof_of
-
-# What the auditor's install does not have.
-ABSENT = (
-    "grpc",
-    "google.protobuf",
-    "plyvel",
-    "plyvel_next",
-    "fastapi",
-    "uvicorn",
-    "starlette",
-    "httpx",
-    "jwt",
-    "structlog",
-    "prometheus_client",
-    "lxml",
-    "reportlab",
-    "segno",
-    "fontTools",
-    "ttf_opensans",
-    "pylopdf_fonts_zh_cn",
-)
-
-
-def run(*arguments: str | Path) -> Result:
-    """What the command itself does not answer is raised: as a status, a bug would look like `does not hold`."""
-    return CliRunner(catch_exceptions=False).invoke(comity, [str(argument) for argument in arguments])
-
-
-def run_light(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
-    """Run the command line in a process in which nothing of the extras can be imported."""
-    program = (
-        "import sys\n"
-        "class Absent:\n"
-        "    def find_spec(self, name, path=None, target=None):\n"
-        f"        if name.split('.')[0] in {{n.split('.')[0] for n in {ABSENT!r}}}:\n"
-        "            raise ModuleNotFoundError(f'No module named {name!r}', name=name)\n"
-        "sys.meta_path.insert(0, Absent())\n"
-        "from comity.nodes.cli import main\n"
-        "main()\n"
-    )
-    command = [sys.executable, "-c", program, *map(str, arguments)]
-    return subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+from tests.ledger.tlog.proof_check_support import POLICY, STATEMENT, proof_of
+from tests.nodes.cli_support import run, run_light
 
 
 @pytest.fixture

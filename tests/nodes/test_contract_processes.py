@@ -23,8 +23,8 @@ from comity.nodes.cli import comity
 from comity.nodes.cli.participant import _advice
 from comity.nodes.config import ConfigError
 from comity.nodes.provisioning.rehearsal_network import Network, contracts_of, newest_contracts
+from tests.nodes.documented_commands_support import ROOT, documented_commands
 from tests.nodes.network import ORIGIN, gateway_of, running
-from tests.nodes.test_documented_commands import ROOT, documented_commands
 
 NUMBER, UCR = "KZ/2026-004711", "26KZBKT/000123"
 DECLARANT = "kz/declarant/agro"

@@ -10,8 +10,8 @@ import pytest
 
 from comity.nodes.config import load_gateway_config, load_validator_config
 from comity.nodes.exit_status import EXIT_HOLDS
-from tests.nodes.test_cli import run
-from tests.nodes.test_documented_commands import PAGES, ROOT, documented_commands
+from tests.nodes.cli_support import run
+from tests.nodes.documented_commands_support import PAGES, ROOT, documented_commands
 
 PAGE = ROOT / "docs" / "corridors.md"
 STEPS = ("part", "terms", "agree")

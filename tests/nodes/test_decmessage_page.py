@@ -10,8 +10,8 @@ from click.testing import CliRunner
 
 from comity.nodes.cli import comity
 from tests.api.formats.decmessage.support import EXAMPLES, NUMBER
+from tests.nodes.documented_commands_support import documented_commands
 from tests.nodes.network import gateway_of, running
-from tests.nodes.test_documented_commands import documented_commands
 
 PAGE = EXAMPLES.parent / "decmessage.md"
 DOCUMENTED = {"http://127.0.0.1:7006": "kz-kgd", "http://127.0.0.1:7014": "cn-gacc"}

@@ -23,8 +23,8 @@ from comity.ledger.algorithms import PrivateKey
 from comity.nodes.provisioning.rehearsal_network import Network
 from tests.api.bridge.fleets import free_port, mosquitto
 from tests.contracts import corridor as c
+from tests.nodes.client_page_support import DOCUMENTED_GATEWAY, TRUCK, start_movement
 from tests.nodes.network import ORIGIN, gateway_of, running
-from tests.nodes.test_client_page import DOCUMENTED_GATEWAY, TRUCK, start_movement
 
 PAGE = Path(__file__).resolve().parents[2] / "docs" / "devices.md"
 DOCUMENTED_BROKER = "127.0.0.1:1883"

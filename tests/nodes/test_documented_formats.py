@@ -12,9 +12,9 @@ from comity.nodes.exit_status import EXIT_HOLDS
 from tests.api.wco.documents import lodged
 from tests.ledger.archives import write_archive
 from tests.ledger.toy import World
-from tests.nodes.cli.declarations.test_exports import STATEMENTS, entries_of
-from tests.nodes.test_cli import run
-from tests.nodes.test_documented_commands import ROOT, documented_commands
+from tests.nodes.cli.declarations.exports_support import STATEMENTS, entries_of
+from tests.nodes.cli_support import run
+from tests.nodes.documented_commands_support import ROOT, documented_commands
 
 EXAMPLE = ROOT / "docs" / "examples" / "wheat.xml"
 

@@ -24,7 +24,7 @@ from comity.ledger.store.leveldb import plyvel
 from comity.ledger.store.leveldb_log import BLOCK_BYTES, HEADER_BYTES
 from tests.contracts import large
 from tests.nodes.network import gateway_of, running
-from tests.nodes.test_privacy_page import CONTENT, enrol, must, run
+from tests.nodes.privacy_page_support import CONTENT, enrol, must, run
 
 PERSON = "Айгүл Серікбаева"
 # Named in a reason: never to be erased, so it shows that the search finds what is there.

@@ -18,7 +18,7 @@ from comity.nodes.provisioning.rehearsal_network import policy_text
 from tests.api import tales
 from tests.contracts import corridor as c
 from tests.contracts.crossings import registrar_of
-from tests.nodes.test_governed_execution import Governed, _archive
+from tests.nodes.governed_execution_support import Governed, _archive
 
 OFFICER, OTHER, GATE = "kz-kgd/officer", "cn-gacc/officer", "kz/terminal/bakhty"
 STATES = ("planned", "sealed", "started", "at_border", "offered", "handed_over", "arrived")

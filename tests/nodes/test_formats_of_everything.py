@@ -19,8 +19,8 @@ from comity.contracts.kernel.working_set import Working
 from comity.nodes.demo.scenario import shipped_scenario
 from comity.nodes.demo.scenario_file import load_scenario
 from comity.nodes.demo.script import write_script
-from tests.api.epcis.test_document import OUR_SCHEMA, SCHEMA
-from tests.nodes.test_everything import Playing
+from tests.api.epcis.document_support import OUR_SCHEMA, SCHEMA
+from tests.nodes.everything_support import Playing
 
 
 class Tales:

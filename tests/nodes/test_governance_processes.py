@@ -16,7 +16,7 @@ from click.testing import CliRunner, Result
 
 from comity.nodes.cli import comity as command_line
 from comity.nodes.provisioning.rehearsal_network import load_network
-from tests.nodes.test_documented_commands import (
+from tests.nodes.documented_commands_support import (
     documented_commands,
     free_base_port,
     processes,

@@ -6,87 +6,22 @@ and must stop before that block with nothing written or signed. The archive is t
 
 from __future__ import annotations
 
-import secrets
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from comity.contracts.catalogue import CONTRACTS
-from comity.contracts.governance.record import decode_proposal, proposal_key
 from comity.contracts.releases import missing_ahead
 from comity.contracts.replay import ContractReplay
 from comity.ledger.algorithms import EDDSA, PrivateKey
-from comity.ledger.archive.export import export_archive
 from comity.ledger.audit.run import audit_archive
-from comity.ledger.statement import Statement, sign_statement
-from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body
-from comity.ledger.tlog.note import Note, format_note
-from comity.nodes.execution.executor import Accepted, Executed, Halted, Rejected
-from comity.nodes.ordering.blocks import encode_block
+from comity.nodes.execution.executor import Accepted, Halted, Rejected
 from comity.nodes.provisioning.rehearsal_network import policy_text
-from tests.nodes.world import Node, World
-
-KZ, CN = "kz-kgd/registrar", "cn-gacc/registrar"
-
-
-class Governed:
-    """A world with governance from the start, `registry` in version 1, and an order that a test writes."""
-
-    def __init__(self) -> None:
-        self.world = World()
-        contracts = self.world.genesis.contracts | {"registry": 1}
-        self.world.genesis = replace(self.world.genesis, contracts=contracts, parameters={"effect_lead_blocks": 1})
-        self.keys = {KZ: self.world.registrars["kz-kgd"], CN: self.world.registrars["cn-gacc"]}
-        self.order: list[bytes] = []
-        self.node = self.world.node()
-
-    def sign(self, who: str, kind: str, sub: str, payload: dict[str | int, Any]) -> Statement:
-        return sign_statement(
-            self.keys[who],
-            kind=kind,
-            iss=who,
-            sub=sub,
-            iat_s=self.world.time_ms // 1000,
-            cti=secrets.token_bytes(16),
-            payload=payload,
-        )
-
-    def block(self, *statements: Statement) -> Executed:
-        self.order.append(
-            encode_block("cn-gacc-1", self.world.time_ms + len(self.order), [each.raw for each in statements])
-        )
-        return self.node.execution.execute(len(self.order), self.order[-1], 0)
-
-    def must(self, who: str, kind: str, sub: str, payload: dict[str | int, Any]) -> None:
-        executed = self.block(self.sign(who, kind, sub, payload))
-        assert isinstance(executed.results[0][1], Accepted), executed.results
-
-    def agree(self, name: str, *changes: dict[str, Any]) -> None:
-        self.must(KZ, "governance.propose", name, {"title": "for the test", "changes": list(changes)})
-        raw = self.node.chain.state.get(proposal_key(name))
-        assert raw is not None
-        self.must(CN, "governance.approve", name, {"proposal": decode_proposal(raw).statement})
-
-    def enrol(self) -> None:
-        assert isinstance(self.block(self.world.enrol()).results[0][1], Accepted)
-
-    def enrol_with(self, key: PrivateKey, *, refused: bool) -> None:
-        self.world.registrars["kz-kgd"] = key
-        result = self.block(self.world.enrol()).results[0][1]
-        assert isinstance(result, Rejected if refused else Accepted), result
-
-    def upgrade(self) -> None:
-        fields = {"name": "registry", "from": 1, "to": 2, "release": "2.0.0"}
-        self.agree("kz-kgd/upgrade", {"contract": fields})
-
-    def rotation(self) -> Statement:
-        """What version 1 lets a registrar do alone, and version 2 does not."""
-        new = PrivateKey.generate(EDDSA).public
-        return self.sign(KZ, "registry.rotate", KZ, {"key": new.cose_key})
+from tests.nodes.governed_execution_support import KZ, Governed, _archive
+from tests.nodes.world import Node
 
 
 @pytest.fixture
@@ -178,12 +113,3 @@ def test_an_archive_that_spans_every_kind_of_change_is_audited_under_the_rules_o
 def _ca(governed: Governed) -> dict[str, Any]:
     present = governed.world.genesis.authorities[1].ca_sha256
     return {"authority": "cn-gacc", "from": present, "to": bytes(32), "overlap_s": 3_600}
-
-
-def _archive(governed: Governed, directory: Path) -> Path:
-    chain, world = governed.node.chain, governed.world
-    checkpoint = Checkpoint(world.genesis.origin, chain.size, chain.root)
-    lines = [line for name in ("kz-kgd-1", "cn-gacc-1") for line in world.lines(name, checkpoint)]
-    note = format_note(Note(checkpoint_body(checkpoint), tuple(lines)))
-    export_archive(chain, directory / "archive", policy_text(world.genesis, "kz-kgd").encode(), note)
-    return directory / "archive"

@@ -19,8 +19,8 @@ from comity.nodes.config import ConfigError, load_validator_config
 from comity.nodes.membership.identity import load_identity
 from tests.contracts.corridor import MRN
 from tests.nodes.attesters import Network as Attesters
+from tests.nodes.cli_support import run
 from tests.nodes.network import Client, Processes, Signer, accepted, all_final, make_network, until, wait_ready
-from tests.nodes.test_cli import run
 from tests.tokens import PIN, SoftToken, forget_tokens, soft_token
 
 __all__ = ["soft_token"]

@@ -32,7 +32,7 @@ from comity.nodes.membership.member_policy import policy_of_members
 from comity.nodes.storage.checksummed_stores import open_checked
 from comity.nodes.transport import certificates
 from tests.nodes.network import Client, Processes, Signer, accepted, all_final, make_network, until, wait_ready
-from tests.nodes.statesync.test_catch_up_processes import TAIL_ENTRIES, keep_a_short_order, said
+from tests.nodes.statesync.catch_up_processes_support import TAIL_ENTRIES, keep_a_short_order, said
 
 pytestmark = [pytest.mark.processes, pytest.mark.soak]
 

@@ -9,34 +9,7 @@ import pytest
 from comity.api.bridge.weighbridge import Lines
 from comity.nodes.config import ConfigError
 from comity.nodes.lane_config import load_lane_config
-
-LANE = """
-gateway = "http://gateway.invalid"
-authority = "kz-kgd"
-log = "comity.example/bakhty-baketu"
-policy = "kz.policy"
-data = "lane"
-participant = "kz/terminal/bakhty-2"
-key = "gate.key"
-lane = "2"
-signs = ["offer"]
-listen = "127.0.0.1:8090"
-{rules}
-[barrier]
-url = "http://barrier.invalid/open"
-[[readings]]
-name = "plates"
-kind = "vehicle"
-[weighbridge]
-lines = "127.0.0.1:4001"
-{weighbridge}
-"""
-
-
-def written(folder: Path, rules: str = "", weighbridge: str = "") -> Path:
-    file = folder / "lane.toml"
-    file.write_text(LANE.format(rules=rules, weighbridge=weighbridge))
-    return file
+from tests.nodes.lane_config_support import written
 
 
 def test_a_vehicle_stands_on_the_weighbridge_until_the_barrier_opens_unless_the_file_says_otherwise(

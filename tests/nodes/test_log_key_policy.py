@@ -10,7 +10,7 @@ from comity.ledger.tlog.agreed_cosigners import parse_agreed, with_agreed
 from comity.ledger.tlog.policy import format_policy, parse_policy
 from comity.nodes.cli.registrar.log_key_policy import PolicyRefused, policy_of_decisions
 from comity.nodes.provisioning.rehearsal_network import policy_text
-from tests.ledger.tlog.test_agreed_cosigners import DEMANDED
+from tests.ledger.tlog.agreed_cosigners_support import DEMANDED
 from tests.nodes.world import World
 
 WORLD = World()

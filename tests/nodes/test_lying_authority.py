@@ -7,12 +7,7 @@ final is a matter of the policy: with *any* validator of a side they can, with a
 
 from __future__ import annotations
 
-import dataclasses
-from types import SimpleNamespace
-from typing import Any
-
 import pytest
-from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from comity.consensus import (
     Config,
@@ -28,23 +23,18 @@ from comity.consensus import (
 from comity.consensus.storage import MemoryStorage
 from comity.ledger.errors import Untrue
 from comity.ledger.tlog.checkpoint import Checkpoint
-from comity.ledger.tlog.entry import Genesis
-from comity.ledger.tlog.membership import Member, Register, Role
+from comity.ledger.tlog.membership import Register, Role
 from comity.ledger.tlog.note import Note, format_note, parse_note
 from comity.ledger.tlog.policy import Policy, parse_policy
 from comity.nodes.finality.cosigning import Finality
 from comity.nodes.membership.member_policy import policy_of_members, wants_several
-from comity.nodes.membership.own_role import Participation
-from comity.nodes.membership.roster import Roster
-from comity.nodes.provisioning.rehearsal_network import policy_text
-from tests.nodes.world import ORIGIN, World
+from tests.nodes.lying_authority_support import WORLD, _Beginning, participation, wanting
+from tests.nodes.world import ORIGIN
 
-WORLD = World()
 HONEST = ("kz-kgd-1", "kz-kgd-2")
 LIAR, OTHER_LIAR = "cn-gacc-1", "cn-gacc-2"
 VOTERS = {name: name.rpartition("-")[0] for name in (*HONEST, LIAR, OTHER_LIAR)}
 ROOTS = (bytes(range(32)), bytes(32))
-THIRD_KEY = Ed25519PrivateKey.from_private_bytes(bytes(range(32))).public_key().public_bytes_raw()
 
 
 def follower(name: str) -> RawNode:
@@ -63,13 +53,6 @@ def tell(node: RawNode, story: bytes, *, sender: str = LIAR, term: int = 1) -> t
         executed += ready.committed_entries
         node.advance(ready)
     return executed
-
-
-def wanting(each: str, genesis: Genesis = WORLD.genesis) -> Policy:
-    text = policy_text(genesis, "kz-kgd")
-    for country in ("kz", "cn"):
-        text = text.replace(f"group {country} any ", f"group {country} {each} ")
-    return parse_policy(text.encode())
 
 
 def final_at(validator: str, root: bytes, policy: Policy, *cosigners: str) -> bool:
@@ -168,47 +151,6 @@ def test_whether_one_of_a_side_is_enough_is_read_from_the_groups_of_validators_a
     assert not wants_several(wanting("any"))
     assert wants_several(wanting("2"))
     assert wants_several(wanting("all"))
-
-
-class _Beginning:
-    """A roster before any change."""
-
-    def __init__(self) -> None:
-        self.committed = Register.of_genesis(WORLD.genesis)
-
-    def voters(self) -> dict[str, Member]:
-        return {member.name: member for member in self.committed.of(Role.VOTER)}
-
-    def registers(self) -> list[Register]:
-        return [self.committed]
-
-
-class _Members:
-    """A roster after a change: a third validator of the first authority has a vote."""
-
-    def __init__(self) -> None:
-        genesis = Register.of_genesis(WORLD.genesis)
-        self.members = [*genesis.of(Role.VOTER)]
-        third = dataclasses.replace(self.members[0], name="kz-kgd-3", cosigner_key=THIRD_KEY)
-        self.members.append(third)
-        self.committed = SimpleNamespace(number=1, of=lambda role: self.members)
-
-    def voters(self) -> dict[str, Member]:
-        return {member.name: member for member in self.members}
-
-    def registers(self) -> list[Any]:
-        return [self.committed]
-
-
-def participation(
-    file: Policy, roster: _Members | _Beginning | Roster | None = None, genesis: Genesis = WORLD.genesis
-) -> Participation:
-    config, identity = (
-        SimpleNamespace(name="kz-kgd-9", authority="kz-kgd", peers=()),
-        SimpleNamespace(genesis=genesis, policy=file, further_policy=file),
-    )
-    keys = SimpleNamespace(known_to=lambda policy, authority: policy)
-    return Participation(config, identity, roster or _Members(), keys)  # type: ignore[arg-type]
 
 
 def thresholds(policy: Policy) -> dict[str, tuple[int, int]]:

@@ -7,58 +7,19 @@ import hashlib
 import json
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any
 
 import click
 import pytest
-from click.testing import CliRunner, Result
 
 from comity.nodes.cli import comity
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD
 from tests.contracts import large
+from tests.nodes.documented_commands_support import documented_commands
 from tests.nodes.network import Processes, gateway_of, running
-from tests.nodes.test_documented_commands import documented_commands
+from tests.nodes.privacy_page_support import CONTENT, enrol, must, run
 
 PAGE = Path(__file__).resolve().parents[2] / "docs" / "privacy.md"
 DOCUMENTED = {"kz-kgd": "http://127.0.0.1:7006", "cn-gacc": "http://127.0.0.1:7014"}
-CONTENT: dict[str, Any] = {
-    "consignor": "Agro Export LLP",
-    "consignee": "Tacheng Flour Mill",
-    "origin": "KZ",
-    "destination": "CN",
-    "gross_mass_g": 33_500_000,
-    "goods": [{"hs": "100199", "description": "wheat", "mass_g": 33_000_000}],
-    "containers": [],
-    "documents": [{"kind": "invoice", "number": "INV-7", "sha256": {"hex": "00" * 32}}],
-    "value": {"amount": 7_500_000, "currency": "USD"},
-}
-
-
-def run(*arguments: str) -> Result:
-    return CliRunner().invoke(comity, list(arguments))
-
-
-def must(*arguments: str) -> str:
-    result = run(*arguments)
-    assert result.exit_code == 0, (arguments, result.output, result.exception)
-    return result.output
-
-
-def enrol(folder: Path, authority: str, participant: str, key: str, role: str, gateway: str) -> None:
-    registrar = ["--as", f"{authority}/registrar", "--key", str(folder / f"authorities/{authority}/registrar.key")]
-    must("keys", "new", key)
-    must(
-        "enrol",
-        "--gateway",
-        gateway,
-        *registrar,
-        "--participant",
-        participant,
-        "--public-key",
-        f"{key}.pub",
-        "--role",
-        role,
-    )
 
 
 def follow_the_page(network: Processes, gateways: dict[str, str]) -> list[str]:

@@ -30,6 +30,7 @@ from tests.nodes.network import (
     until,
     wait_ready,
 )
+from tests.nodes.processes_support import submit_until_accepted
 
 pytestmark = pytest.mark.processes
 
@@ -41,14 +42,6 @@ def http(processes: Processes, name: str, path: str) -> tuple[int, str]:
             return reply.status, reply.read().decode()
     except urllib.error.HTTPError as error:
         return error.code, error.read().decode()
-
-
-async def submit_until_accepted(client: Client, statements: list[Statement]) -> None:
-    """As a device does: what was not answered with yes is sent again."""
-    left = statements
-    while left:
-        results = await client.submit([statement.raw for statement in left])
-        left = [statement for statement, result in zip(left, results, strict=True) if not result.HasField("accepted")]
 
 
 async def leader_of(processes: Processes, name: str) -> str:

@@ -13,7 +13,7 @@ from click.testing import CliRunner, Result
 from comity.nodes.cli import comity as command_line
 from comity.nodes.provisioning.rehearsal_network import load_network
 from comity.nodes.validator import EXIT_REMOVED
-from tests.nodes.test_documented_commands import (
+from tests.nodes.documented_commands_support import (
     RECOVERY,
     ROOT,
     documented_commands,

@@ -24,11 +24,7 @@ from comity.nodes.storage.repair import repair
 from comity.nodes.validator import EXIT_DURABLE_STATE, Validator
 from tests.ledger.evidence.bundles import BUNDLES
 from tests.nodes.network import AUTHORITIES, ORIGIN, make_network, until
-
-
-async def made(directory: Path) -> Validator:
-    config = load_validator_config(directory / "validators" / "kz-kgd-1" / "validator.toml")
-    return Validator(config, load_identity(config))
+from tests.nodes.validator_support import made
 
 
 async def test_nothing_is_executed_while_something_is_being_signed(tmp_path: Path) -> None:

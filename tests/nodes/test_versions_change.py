@@ -32,8 +32,8 @@ from tests.contracts import corridor as c
 from tests.contracts import large
 from tests.contracts.crossings import registrar_of
 from tests.nodes import under_way
+from tests.nodes.governed_execution_support import Governed, _archive
 from tests.nodes.network import ORIGIN, gateway_of, running
-from tests.nodes.test_governed_execution import Governed, _archive
 from tests.nodes.under_way import AFTER, BEFORE, Line, Story
 
 

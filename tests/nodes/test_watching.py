@@ -24,8 +24,8 @@ from comity.nodes import run
 from comity.nodes.config import load_validator_config
 from comity.nodes.docgen.metrics_reference import registries
 from comity.nodes.monitoring.health_server import HealthServer
+from tests.documents_support import anchors
 from tests.nodes.network import make_network
-from tests.test_documents import anchors
 
 ROOT = Path(__file__).resolve().parents[2]
 WATCH = ROOT / "docker" / "watch"

@@ -32,7 +32,7 @@ from tests.api import tales
 from tests.api.access.story import DAY_MS, ENVELOPE_KEYS, Story
 from tests.api.conftest import bearer
 from tests.api.fakes import FakeLedger, FakeValidator
-from tests.api.gateway.test_reference_tables import GOODS, LOCODES
+from tests.api.gateway.reference_tables_support import GOODS, LOCODES
 from tests.contracts.crossings import RealLedger, corridor_registrar
 from tests.ledger.corridor import ORIGIN
 from tests.ledger.evidence.bundles import BUNDLES

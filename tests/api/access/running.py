@@ -27,10 +27,10 @@ from comity.nodes.provisioning.rehearsal_network import Network
 from tests.api import tales
 from tests.api.access.network import ACCEPTED, AUTHORITIES, EVIDENCE, Answer, Asked
 from tests.api.conftest import bearer
-from tests.api.gateway.test_reference_tables import GOODS, LOCODES
+from tests.api.gateway.reference_tables_support import GOODS, LOCODES
 from tests.contracts import corridor as c
+from tests.nodes.cli_support import run
 from tests.nodes.network import PATIENCE_S, Client, Processes, all_final, gateway_of, until
-from tests.nodes.test_cli import run
 
 SOON_MS = 5_000
 TOKEN_S = 240

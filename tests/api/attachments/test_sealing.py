@@ -14,7 +14,7 @@ from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.errors import Misuse, Untrue
 from comity.ledger.statement import Statement, sign_statement
 from tests.contracts.corridor import UCR, content
-from tests.ledger.tlog.test_proof_check import POLICY, proof_of
+from tests.ledger.tlog.proof_check_support import POLICY, proof_of
 
 KEYS = {name: EnvelopePrivateKey.generate() for name in ("cn-gacc", "kz-kgd")}
 BOTH = ("kz-kgd-1", "cn-gacc-1")

@@ -26,7 +26,7 @@ from comity.api.client.exchange import RejectedStatement
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.statement import parse_statement
 from tests.api.bridge.fleets import MRN, RULES, SOURCE, START_MS, Answer, Gateway, Parts, vehicle
-from tests.api.client.test_onboard import PowerCut, power_cut_at_sync
+from tests.api.client.onboard_support import PowerCut, power_cut_at_sync
 from tests.contracts.corridor import make_mrn
 
 TRUCK = "kz/truck/t-000"

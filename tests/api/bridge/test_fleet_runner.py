@@ -12,19 +12,18 @@ import socket
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 import pytest
 from click.testing import CliRunner
-from paho.mqtt.client import Client
-from paho.mqtt.enums import CallbackAPIVersion
 
 from comity.contracts.telemetry import check_batch, parse_telemetry
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli import comity
 from comity.nodes.cli.bridges.bridge import _Said, low_numbers_kept_free
+from tests.api.bridge.fleet_runner_support import publish
 from tests.api.bridge.fleets import MRN, START_MS, Mosquitto, mosquitto, vehicle
 from tests.api.conftest import Running
 from tests.api.fakes import ORIGIN
@@ -74,17 +73,6 @@ async def run(*words: object) -> tuple[int, str, str]:
     )
     out, err = await asyncio.wait_for(process.communicate(), 120)
     return process.returncode or 0, out.decode(), err.decode()
-
-
-def publish(broker: Mosquitto, messages: Iterable[tuple[str, bytes]]) -> None:
-    """With QoS 1, until the broker has them."""
-    client = Client(CallbackAPIVersion.VERSION2)
-    client.connect("127.0.0.1", broker.port)
-    client.loop_start()
-    for sent in [client.publish(topic, payload, qos=1) for topic, payload in messages]:
-        sent.wait_for_publish(30)
-    client.disconnect()
-    client.loop_stop()
 
 
 def states(first: int, last: int) -> list[tuple[str, bytes]]:

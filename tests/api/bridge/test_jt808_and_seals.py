@@ -22,6 +22,7 @@ from comity.api.client.onboard import OnboardDevice
 from comity.nodes.bridge_config import load_fleet_config
 from comity.nodes.config import ConfigError
 from tests.api.bridge.fleets import KEY, MRN, Gateway
+from tests.api.bridge.jt808_and_seals_support import FILE
 
 TOPIC = "jt808/c1/013900000001/up"
 AT_MS = 1_797_714_900_000  # 2026-12-19 21:15 UTC
@@ -161,30 +162,6 @@ def test_a_truck_signs_its_track_an_alarm_once_and_what_its_seal_tells(tmp_path:
     assert incidents == [("03", None), ("03", None), ("01", "KZE0000001")]
     assert len(gateway.fixes(TRUCK)) == 1 + len(alarms)
     assert told == []
-
-
-FILE = """
-gateway = "http://127.0.0.1:1"
-authority = "kz-kgd"
-log = "comity.example/x"
-data = "bridge"
-[mqtt]
-broker = "127.0.0.1:1883"
-client_id = "fleet"
-[jt808]
-topics = ["jt808/+/+/up"]
-[seals]
-topics = ["seals/#"]
-device = "seal.id"
-code = "event"
-time = "time"
-zone = "Asia/Almaty"
-[[trucks]]
-participant = "cn/truck/t-001"
-key = "t.key"
-jt808 = "013900000001"
-seals = { 42 = "KZE0000001" }
-"""
 
 
 def test_the_file_names_terminals_and_seals(tmp_path: Path) -> None:

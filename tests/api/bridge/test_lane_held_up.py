@@ -13,7 +13,7 @@ import pytest
 from comity.api.bridge.pictures import PICTURES_MAX
 from comity.api.bridge.readings import Reading
 from comity.api.client.exchange import Unreachable, error_of
-from tests.api.bridge.test_lane import FAR_GATE, GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Answer, Gate, Link
+from tests.api.bridge.lane_support import FAR_GATE, GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Answer, Gate, Link
 from tests.contracts import corridor as c
 from tests.contracts.proving import Proven, signed
 

@@ -8,7 +8,7 @@ import pytest
 
 from comity.api.bridge import lane as lane_module
 from comity.api.bridge.readings import Reading
-from tests.api.bridge.test_lane import FAR_GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Gate, Link
+from tests.api.bridge.lane_support import FAR_GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Gate, Link
 from tests.contracts import corridor as c
 
 INLAND_GATE = "cn/terminal/tacheng"

@@ -24,7 +24,7 @@ from comity.nodes.cli import comity
 from comity.nodes.cli.bridges.lane import run_lane
 from comity.nodes.lane_config import load_lane_config
 from tests.api.bridge.fleets import Mosquitto, held_port, mosquitto
-from tests.api.bridge.test_lane import GATE, JPEG, VEHICLE, Link
+from tests.api.bridge.lane_support import GATE, JPEG, VEHICLE, Link
 from tests.contracts import corridor as c
 from tests.contracts.proving import POLICY
 

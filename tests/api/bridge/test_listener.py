@@ -6,8 +6,8 @@ import queue
 from pathlib import Path
 
 from comity.api.bridge.mqtt import Listener, Message
+from tests.api.bridge.fleet_runner_support import publish
 from tests.api.bridge.fleets import Mosquitto, mosquitto
-from tests.api.bridge.test_fleet_runner import publish
 
 PATIENCE_S = 60
 

@@ -10,7 +10,7 @@ import pytest
 from comity.api.bridge.passage import Seen
 from comity.api.bridge.presence import Presence, alike
 from comity.api.bridge.readings import Read
-from tests.api.bridge.test_lane import FAR_GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Gate, Link
+from tests.api.bridge.lane_support import FAR_GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Gate, Link
 from tests.contracts import corridor as c
 
 READ = ((SEALS, {"tags": [c.SEAL, c.ESEAL_ID]}), (PHOTO, JPEG))

@@ -18,7 +18,7 @@ from comity.api.bridge.report import moment_ms
 from comity.api.bridge.synthetic import Vehicle
 from comity.nodes.cli import comity
 from tests.api.bridge.fleets import MRN, mosquitto
-from tests.api.bridge.test_jt808_and_seals import FILE
+from tests.api.bridge.jt808_and_seals_support import FILE
 
 
 def an_hour(every_s: float = 60) -> list[Recorded]:

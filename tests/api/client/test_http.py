@@ -9,7 +9,6 @@ import random
 import ssl
 import subprocess
 import sys
-import time
 from collections.abc import AsyncIterator, Callable, Iterator
 from itertools import pairwise
 from typing import Any
@@ -43,13 +42,14 @@ from comity.api.client.exchange import (
     UntrueAnswer,
     UntrueStatement,
 )
-from comity.api.client.http import AsyncClient, Client, TokenSigner
+from comity.api.client.http import AsyncClient, Client
 from comity.api.problems import PROBLEMS, Problem
 from comity.api.proto import validator_pb2 as wire
 from comity.ledger.merkle import leaf_hash
 from comity.ledger.tlog.receipt import format_transparent
+from tests.api.client.http_support import signer
 from tests.api.conftest import Running
-from tests.api.fakes import ORIGIN, pass_at, signed_statement
+from tests.api.fakes import pass_at, signed_statement
 from tests.api.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
 from tests.contracts.corridor import MRN
 from tests.contracts.crossings import crossed
@@ -471,10 +471,6 @@ def test_importing_the_client_needs_neither_grpc_nor_fastapi() -> None:
     program = f"import sys, comity.api.client.http; print([m for m in {heavy} if m in sys.modules])"
     done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)
     assert done.stdout.strip() == "[]"
-
-
-def signer(running: Running, who: str, clock: Callable[[], float] | None = None) -> TokenSigner:
-    return TokenSigner(running.people[who], participant=who, origin=ORIGIN, wall_clock=clock or time.time)
 
 
 def test_a_token_is_used_until_shortly_before_it_ends(running: Running) -> None:

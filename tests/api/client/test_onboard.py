@@ -7,10 +7,8 @@ import base64
 import hashlib
 import itertools
 import json
-import os
 import shutil
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -40,7 +38,8 @@ from comity.ledger.errors import Misuse
 from comity.ledger.statement import Statement, parse_statement
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.proof import Proof, format_proof
-from tests.api.client.test_outbox import full_disk
+from tests.api.client.onboard_support import PowerCut, power_cut_at_sync
+from tests.api.client.outbox_support import full_disk
 from tests.ledger import corridor
 
 COSIGNERS = ("kz-kgd-1", "cn-gacc-1")
@@ -128,29 +127,6 @@ class InBetween:
     async def put_attachment(self, media_type: str, data: bytes) -> bool:
         await asyncio.sleep(0)
         return self._gateway.put_attachment(media_type, data)
-
-
-class PowerCut(Exception):
-    pass
-
-
-@contextmanager
-def power_cut_at_sync(number: int) -> Iterator[None]:
-    """The power goes when the disk is asked to sync for the `number`th time: before it does, or just after."""
-    fsync, left = os.fsync, itertools.count(1)
-
-    def cut(descriptor: int) -> None:
-        if next(left) * 2 >= number:
-            if number % 2:
-                fsync(descriptor)
-            raise PowerCut
-        fsync(descriptor)
-
-    os.fsync = cut  # type: ignore[assignment]
-    try:
-        yield
-    finally:
-        os.fsync = fsync
 
 
 class World:

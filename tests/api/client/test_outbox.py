@@ -3,10 +3,7 @@
 from __future__ import annotations
 
 import itertools
-import resource
 import shutil
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -16,6 +13,7 @@ from comity.api.client.outbox import Outbox, OutboxDamaged, OutboxTaken
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import Misuse
 from comity.ledger.statement import Statement, sign_statement
+from tests.api.client.outbox_support import full_disk
 
 KEY = PrivateKey.generate()
 NAME = "kz/truck/t-001"
@@ -46,17 +44,6 @@ def _after_power_cut(directory: Path) -> Outbox:
             shutil.copytree(directory, found)
             return Outbox(found, NAME)
     raise AssertionError
-
-
-@contextmanager
-def full_disk(path: Path, free_bytes: int) -> Iterator[None]:
-    """No file grows beyond what this one has and so many bytes more: what fits is written, the rest fails."""
-    soft, hard = resource.getrlimit(resource.RLIMIT_FSIZE)
-    resource.setrlimit(resource.RLIMIT_FSIZE, (path.stat().st_size + free_bytes, hard))
-    try:
-        yield
-    finally:
-        resource.setrlimit(resource.RLIMIT_FSIZE, (soft, hard))
 
 
 def test_what_was_put_is_there_again_after_a_power_cut_with_the_same_bytes_in_order(tmp_path: Path) -> None:

@@ -19,7 +19,6 @@ from comity.api.gateway.files.models import AttachmentResult, AttachmentsAbout, 
 from comity.api.gateway.models import GoodsItems
 from comity.api.problems import code_of, type_of
 from comity.api.proto import gateway_pb2 as wire
-from comity.contracts.declaration.commitments import Opening
 from comity.contracts.declaration.goods_list import fold
 from comity.contracts.declaration.record import content_of
 from comity.contracts.kernel.parameters import encode_parameter, parameter_key
@@ -31,35 +30,21 @@ from comity.ledger.tlog.cosignature import cosign
 from comity.ledger.tlog.note import Note, format_note
 from tests.api.conftest import Running, until
 from tests.api.fakes import ORIGIN, signed_statement
+from tests.api.gateway.attachments_http_support import (
+    BATCH,
+    CN,
+    DECLARANT,
+    KEYS,
+    KZ,
+    OPENINGS,
+    TRUCK,
+    publish_keys,
+    put,
+    sealed,
+    sha,
+)
 from tests.api.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
 from tests.contracts import large
-
-BATCH = encode_telemetry([Fix(1_000, 1, 2, 3), Fix(2_000, 1, 2, None)])
-TRUCK, DECLARANT = "kz/truck/t-001", "kz/declarant/astyk"
-KZ, CN = EnvelopePrivateKey.generate(), EnvelopePrivateKey.generate()
-KEYS = {"kz-kgd": KZ.public, "cn-gacc": CN.public}
-OPENINGS = (Opening("value", bytes(16), {"amount": 1, "currency": "USD"}),)
-
-
-def sha(data: bytes) -> str:
-    return hashlib.sha256(data).hexdigest()
-
-
-def publish_keys(running: Running) -> None:
-    for name, public in KEYS.items():
-        record = EnvelopeKeys(name).published(public, 1_000, f"{name}/registrar", bytes(32))
-        running.ledger.records[envelope_keys_key(name)] = record.encode()
-
-
-def sealed(keys: dict[str, bytes] | None = None) -> bytes:
-    return seal_envelope(UCR, OPENINGS, keys or KEYS).encode()
-
-
-async def put(
-    running: Running, who: str, data: bytes, media_type: str = TELEMETRY.media_type, name: str = ""
-) -> httpx.Response:
-    headers = {**running.auth(who), "content-type": media_type}
-    return await running.http.put(f"/v1/attachments/{name or sha(data)}", content=data, headers=headers)
 
 
 async def get(running: Running, who: str, data: bytes, statement: str = "") -> httpx.Response:

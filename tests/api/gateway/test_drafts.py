@@ -6,7 +6,7 @@ from comity.api.gateway.models import NationalDraft
 from tests.api.gateway.document_support import CARRIER, KZ, KZ_OFFICER, OTHER_DECLARANT, corridor, home, problem
 from tests.api.people import UCR
 from tests.contracts.declaration.v3.samples import wheat
-from tests.nodes.test_cli import run
+from tests.nodes.cli_support import run
 
 __all__ = ["corridor", "home"]  # fixtures
 DRAFT = f"/v1/declarations/{UCR}/draft?format=eaeu-r055"

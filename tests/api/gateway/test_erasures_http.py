@@ -8,46 +8,16 @@ from typing import Any
 
 import pytest
 
-from comity.api.attachments.erasure import parse_erasure, sign_done, sign_refusal, sign_request
+from comity.api.attachments.erasure import parse_erasure, sign_done, sign_refusal
 from comity.api.gateway.files.models import ErasurePage
-from comity.api.problems import code_of, type_of
+from comity.api.problems import type_of
 from comity.ledger.errors import Malformed
 from comity.ledger.statement import sign_statement
 from tests.api.conftest import Running
-from tests.api.gateway.test_attachments_http import BATCH, TRUCK, put, sha
-from tests.api.people import MRNS, enrol, participant
+from tests.api.gateway.attachments_http_support import BATCH, TRUCK, put, sha
+from tests.api.gateway.erasures_http_support import MRN, OFFICER, OTHER_SIDE, asked, done, leave, people
 
-COSE = {"content-type": "application/cose"}
-MRN = MRNS[0]
-OFFICER, OTHER_SIDE = "kz-kgd/officer", "cn-gacc/registrar"
-
-
-@pytest.fixture
-def people(running: Running) -> Running:
-    from comity.ledger.algorithms import PrivateKey
-
-    running.people[OTHER_SIDE] = PrivateKey.generate()
-    enrol(running.ledger, participant(OTHER_SIDE, running.people[OTHER_SIDE], ("customs.registrar",)))
-    return running
-
-
-def asked(running: Running, who: str, authority: str = "kz-kgd", signer: str = "", subject: str = MRN) -> bytes:
-    key = running.people[signer or who]
-    return sign_request(key, iss=who, subject=subject, authority=authority, now_s=int(time.time())).raw
-
-
-def done(running: Running, who: str, *erased: str, authority: str = "kz-kgd") -> bytes:
-    hashes = [bytes.fromhex(each) for each in erased]
-    signed = sign_done(
-        running.people[who], iss=who, subject=MRN, authority=authority, erased=hashes, now_s=int(time.time())
-    )
-    return signed[0].raw
-
-
-async def leave(running: Running, who: str, raw: bytes) -> tuple[int, str]:
-    response = await running.http.post("/v1/erasures", content=raw, headers={**running.auth(who), **COSE})
-    document = response.json()
-    return response.status_code, "" if response.status_code == 200 else code_of(document["type"])
+__all__ = ["people"]  # fixtures
 
 
 async def shown(running: Running, who: str = OFFICER, **query: str) -> list[Any]:

@@ -20,8 +20,8 @@ from comity.ledger.errors import Malformed
 from comity.ledger.statement import sign_statement
 from tests.api.conftest import Running
 from tests.api.fakes import signed_statement
-from tests.api.gateway.test_attachments_http import BATCH, DECLARANT, TRUCK, publish_keys, put, sealed, sha
-from tests.api.gateway.test_erasures_http import COSE, OFFICER, OTHER_SIDE, asked, done, leave, people
+from tests.api.gateway.attachments_http_support import BATCH, DECLARANT, TRUCK, publish_keys, put, sealed, sha
+from tests.api.gateway.erasures_http_support import COSE, OFFICER, OTHER_SIDE, asked, done, leave, people
 from tests.api.people import MRNS, UCR, declaration, movement, put_declaration, put_movement
 
 __all__ = ["people"]  # a fixture

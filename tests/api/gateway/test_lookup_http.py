@@ -21,10 +21,10 @@ from comity.contracts.escort.record import Seal
 from comity.nodes.cli import comity
 from comity.nodes.cli.archives.lookup import KINDS
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
-from tests.api.client.test_http import signer
+from tests.api.client.http_support import signer
 from tests.api.conftest import Running
 from tests.api.people import MRNS, OTHER_UCR, UCR, declaration, movement, put_declaration, put_movement
-from tests.api.test_records_http import mrns
+from tests.api.records_http_support import mrns
 
 OFFICER = "kz-kgd/officer"
 BOX = "CSQU3054383"

@@ -13,7 +13,7 @@ from comity.api.gateway.reference_tables import read_tables
 from comity.api.problems import type_of
 from tests.api.conftest import Running
 from tests.api.fakes import signed_statement
-from tests.api.gateway.test_reference_tables import GOODS, LOCODES, lodged
+from tests.api.gateway.reference_tables_support import GOODS, LOCODES, lodged
 
 COSE = {"content-type": "application/cose"}
 

@@ -17,27 +17,9 @@ from comity.api.gateway.reference_check import Listing
 from comity.api.gateway.reference_tables import TableError, Tables, Unlisted, read_goods, read_locodes, read_tables
 from comity.api.gateway.upstream.submission import Signed
 from comity.api.problems import Problem
+from tests.api.gateway.reference_tables_support import GOODS, LOCODES, lodged
 
 DATA = Path(os.environ.get("COMITY_SHARED_DATA", Path(__file__).parents[3] / "../shared/data"))
-
-LOCODES = """\
-,"CN",,".CHINA",,,,,,,,
-,"CN","BKT","Baketu","Baketu","XJ","--3----B","RL","2407",,"4642N 08248E",
-,"CN","LUH","Lü-hua Shan","Lu-hua Shan","ZJ","1-------","RL","0401",,"3049N 12237E",
-"=","CN",,"Amoy = Xiamen","Amoy = Xiamen",,,,,,,
-"X","CN","YUN","Yuncheng","Yuncheng","SX","--3-----","XX","2307",,,"Use CN YCU"
-,"AR","USH","Ushuaia","Ushuaia","V","1--45---","AI","9601",,"5448S 06818W",
-"""
-GOODS = """\
-section,hscode,description,parent,level
-II,10,Cereals,TOTAL,2
-II,1001,Wheat and meslin,10,4
-II,100199,"Wheat and meslin; other than durum wheat, other than seed",1001,6
-II,1005,Maize (corn),10,4
-II,100590,Maize (corn); other than seed,1005,6
-II,1005900001,Maize for sowing trials,100590,10
-TOTAL,TOTAL,Total of all HS2022 commodities,TOTAL,5
-"""
 
 
 @pytest.fixture
@@ -133,10 +115,6 @@ def test_a_place_is_judged_where_the_table_speaks_of_its_country(tables: Tables,
 )
 def test_a_goods_code_is_judged_as_far_as_the_table_goes(tables: Tables, text: str, listed: bool) -> None:
     assert tables.lists_goods(text) == listed
-
-
-def lodged(*codes: str) -> dict[str, Any]:
-    return {"content": {"goods": [{"hs": code} for code in codes]}}
 
 
 def test_every_field_with_a_code_that_is_not_listed_is_named(tables: Tables) -> None:

@@ -15,6 +15,7 @@ from comity.api.wco.mapping import ROWS, Fate, row_of
 from comity.api.wco.xml_reader import XmlRefused
 from comity.contracts.payloads import validate_payload
 from tests.api.wco.documents import CLOSED, DATA, LODGED, SAMPLES, SHIPMENT, UNCLOSED, lodged, request
+from tests.api.wco.importer_support import ITEM, many
 
 SIDES = Given(home="kz-kgd", partner="cn-gacc")
 
@@ -153,7 +154,6 @@ EXPORT_COUNTRY = "<ExportCountry><ID>KZ</ID></ExportCountry>"
 CONSIGNEE = LODGED[LODGED.index("<Consignee>") : LODGED.index("</Consignee>") + 12]
 EQUIPMENT = LODGED[LODGED.index("<TransportEquipment>") : LODGED.index("</TransportEquipment>") + 21]
 DOCUMENT = LODGED[LODGED.index("<AdditionalDocument>") : LODGED.index("</AdditionalDocument>") + 21]
-ITEM = LODGED[LODGED.index("<GovernmentAgencyGoodsItem>") : LODGED.index("</GovernmentAgencyGoodsItem>") + 28]
 PH_77 = bytes(range(32))
 
 
@@ -279,14 +279,6 @@ def test_a_tariff_code_that_is_said_at_two_lengths_is_one() -> None:
     assert content_of(beside("100199"))["goods"][0]["hs"] == "100199"
     (problem,) = problems_of(beside("100590"))
     assert "expected one tariff code, got 100199 and 100590" in problem
-
-
-def many(count: int, description: str) -> bytes:
-    items = "".join(
-        ITEM.replace("<SequenceNumeric>1<", f"<SequenceNumeric>{number}<").replace("Wheat, in bulk", description)
-        for number in range(1, count + 1)
-    )
-    return lodged((ITEM, items), ("<GoodsItemQuantity>1", f"<GoodsItemQuantity>{count}"))
 
 
 @pytest.mark.parametrize(("count", "description"), [(55, "Пшеница " * 40), (999, "散装小麦，未加工，供食用。" * 35)])

@@ -16,7 +16,7 @@ from comity.contracts.escort import record as m
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.errors import Untrue
 from comity.ledger.statement import Statement
-from tests.api.epcis.test_document import TALES, TALES_3
+from tests.api.epcis.document_support import TALES, TALES_3
 from tests.contracts import corridor as c
 from tests.contracts import stages
 

@@ -23,7 +23,7 @@ from comity.ledger.cbor import encode
 from comity.ledger.errors import LedgerError, Malformed, Misuse, Untrue
 from comity.ledger.statement import Statement, parse_statement, sign_statement
 from tests.contracts.corridor import content
-from tests.ledger.tlog.test_proof_check import POLICY, proof_of
+from tests.ledger.tlog.proof_check_support import POLICY, proof_of
 
 KEY = PrivateKey.generate(EDDSA)
 BOTH = ("kz-kgd-1", "cn-gacc-1")

@@ -2,31 +2,16 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
 
-from comity.contracts.governance.extra_cosigners import fingerprint, read_agreed
-from comity.contracts.governance.record import IN_FORCE
+from comity.contracts.governance.extra_cosigners import read_agreed
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.tlog.agreed_cosigners import Agreed
+from tests.contracts.governance.extra_cosigners_support import further, in_force
 from tests.contracts.governing import Governed, contract
-from tests.ledger.tlog.test_agreed_cosigners import DEMANDED, LINES, ed25519
+from tests.ledger.tlog.agreed_cosigners_support import DEMANDED, LINES, ed25519
 
 ONE = LINES.splitlines()[0] + "\nquorum kz-kgd-1-gost\n"
-
-
-def further(to: str | None, replaces: str | None = None) -> dict[str, Any]:
-    fields = {"from": fingerprint(replaces), "to": to}
-    return {"further_cosigners": {name: value for name, value in fields.items() if value is not None}}
-
-
-def in_force(ledger: Governed, name: str) -> int:
-    height = ledger.proposal(name).effect_height
-    ledger.until(height)
-    ledger.empty_block()
-    assert ledger.proposal(name).state == IN_FORCE
-    return height
 
 
 @pytest.fixture

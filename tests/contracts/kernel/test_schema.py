@@ -10,33 +10,11 @@ from hypothesis import strategies as st
 
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.kernel.schema import (
-    Field,
     PayloadError,
     Schema,
-    boolean,
-    choice,
-    integer,
-    list_of,
-    map_of,
-    octets,
-    text,
 )
-from tests.contracts.test_payloads import GOOD
-
-INNER = Schema((Field("a", integer(-3, 3)), Field("b", text(3), False)))
-EVERYTHING = Schema(
-    (
-        Field("whole", integer(0, 5)),
-        Field("words", text(4)),
-        Field("raw", octets(1, 3), False),
-        Field("yes", boolean(), False),
-        Field("one", choice("x", "y"), False),
-        Field("many", list_of(choice("x", "y", "z"), 1, 2, unique=True), False),
-        Field("map", map_of(INNER, name="inner"), False),
-        Field("maps", list_of(map_of(INNER, name="inner"), 0, 2), False),
-    )
-)
-EITHER = Schema((Field("x", boolean(), False), Field("y", boolean(), False)), exactly_one=("x", "y"))
+from tests.contracts.kernel.schema_support import EITHER, EVERYTHING
+from tests.contracts.payloads_support import GOOD
 
 _TEXTS = st.text(alphabet="xyz\n\t\x1f \x7fé", max_size=5)
 _INNER = st.dictionaries(st.sampled_from(["a", "b", "c"]), st.integers(-4, 4) | _TEXTS | st.booleans(), max_size=3)

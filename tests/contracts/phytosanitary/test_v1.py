@@ -24,20 +24,7 @@ from comity.ledger.cbor import encode
 from tests.contracts import corridor as c
 from tests.contracts import stages as s
 from tests.contracts.governing import Governed, contract
-
-NUMBER, OTHER = "KZ/2026-004711", "KZ/2026-004712"
-KZ, CN = "kz-kgd/system", "cn-gacc/officer"
-REASON = {"reason": "because"}
-DAY_S = 86_400
-
-
-def _payload(ledger: c.Ledger, ucr: str = c.UCR) -> dict[str, Any]:
-    return {
-        "ucr": ucr,
-        "ephyto_sha256": bytes(range(32)),
-        "plants": [{"name": "Triticum aestivum", "mass_g": 24_000_000}],
-        "valid_until_ms": ledger.now_ms + 30 * DAY_S * 1000,
-    }
+from tests.contracts.phytosanitary.v1_support import CN, DAY_S, KZ, NUMBER, OTHER, REASON, _payload
 
 
 def _with_contract(ledger: c.Ledger) -> c.Ledger:

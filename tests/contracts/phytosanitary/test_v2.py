@@ -12,8 +12,8 @@ from comity.contracts.kernel.working_set import Working
 from comity.contracts.phytosanitary import v2 as p
 from tests.contracts import corridor as c
 from tests.contracts import stages as s
-from tests.contracts.phytosanitary.test_v1 import CN, DAY_S, KZ, NUMBER, OTHER, REASON, _payload
-from tests.contracts.test_border_corrections import UCRS, groupage
+from tests.contracts.border_corrections_support import UCRS, groupage
+from tests.contracts.phytosanitary.v1_support import CN, DAY_S, KZ, NUMBER, OTHER, REASON, _payload
 
 T = 1_000_000
 SECOND, THIRD = c.make_mrn(2), c.make_mrn(3)

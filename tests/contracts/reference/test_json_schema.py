@@ -21,8 +21,8 @@ from comity.contracts.kernel.schema import (
     Type,
 )
 from comity.contracts.reference.json_schema import as_json, payload_schema, payload_schemas
-from tests.contracts.kernel.test_schema import EITHER, EVERYTHING
-from tests.contracts.test_payloads import GOOD
+from tests.contracts.kernel.schema_support import EITHER, EVERYTHING
+from tests.contracts.payloads_support import GOOD
 
 DOCUMENTS = payload_schemas()
 VALIDATORS = {name: jsonschema.Draft202012Validator(document) for name, document in DOCUMENTS.items()}

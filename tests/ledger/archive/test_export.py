@@ -11,6 +11,7 @@ from comity.ledger.archive.export import archive_paths, export_archive
 from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.tiles import entries_path, tile_path
+from tests.ledger.archive.export_support import files
 from tests.ledger.archives import entries_of, flip, write_archive
 from tests.ledger.toy import ORIGIN, World
 
@@ -48,10 +49,6 @@ def world() -> World:
     grown = World()
     grown.grow(60, 9)
     return grown
-
-
-def files(directory: Path) -> dict[str, bytes]:
-    return {str(each.relative_to(directory)): each.read_bytes() for each in directory.rglob("*") if each.is_file()}
 
 
 def at_size(world: World, height: int) -> bytes:

@@ -12,10 +12,8 @@ from comity.ledger.state.statechange import StateChange
 from comity.ledger.state.statemap import StateMap
 from comity.ledger.state.statestream import state_chunks
 from comity.ledger.store.interface import MemoryStore
-from tests.ledger.state.test_statestream import PREFIX, contents, filled
-
-names = st.text(alphabet="abcdef", min_size=1, max_size=2)
-states = st.dictionaries(names, st.binary(max_size=3), max_size=30)
+from tests.ledger.state.statechange_support import states
+from tests.ledger.state.statestream_support import PREFIX, contents, filled
 
 
 def changed(store: MemoryStore, chunks: list[bytes]) -> tuple[bytes, int]:

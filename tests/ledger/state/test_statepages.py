@@ -12,8 +12,8 @@ from comity.ledger.state.statemap import StateMap
 from comity.ledger.state.statepages import PART_HASH_BYTES, Parts, differing, part_hashes, usual_depth
 from comity.ledger.state.stateproof import state_path
 from comity.ledger.state.statestream import state_chunks
-from tests.ledger.state.test_statechange import states
-from tests.ledger.state.test_statestream import PREFIX, contents, filled
+from tests.ledger.state.statechange_support import states
+from tests.ledger.state.statestream_support import PREFIX, contents, filled
 
 LAST = b"\xff" * 32
 

@@ -11,20 +11,7 @@ from comity.ledger.state.statemap import StateMap, root_of_sorted_leaves
 from comity.ledger.state.stateproof import EMPTY, leaf_hash, state_path
 from comity.ledger.state.statestream import LENGTH_BYTES, StateBuilder, state_chunks
 from comity.ledger.store.interface import MemoryStore
-
-PREFIX = b"\x02"
-
-
-def filled(records: dict[str, bytes]) -> MemoryStore:
-    store = MemoryStore()
-    state = StateMap(store, PREFIX)
-    # In two updates and with one key that comes and goes, so that pages were split and merged on the way.
-    half = dict(sorted(records.items())[::2])
-    for changes in ({**half, "passing": b"x"}, {**records, "passing": None}):
-        update = state.update(changes)
-        store.write(update.writes)
-        state.adopt(update)
-    return store
+from tests.ledger.state.statestream_support import PREFIX, contents, filled
 
 
 def built(store: MemoryStore, chunk_bytes: int = 64) -> tuple[bytes, MemoryStore]:
@@ -35,10 +22,6 @@ def built(store: MemoryStore, chunk_bytes: int = 64) -> tuple[bytes, MemoryStore
     root, last = builder.finish()
     copy.write(last)
     return root, copy
-
-
-def contents(store: MemoryStore) -> dict[bytes, bytes]:
-    return dict(store.iterate(b"", b"\xff"))
 
 
 records_of_any_kind = st.dictionaries(

@@ -18,11 +18,8 @@ from comity.ledger.errors import Misuse, UnknownDurableState, WriteFailed
 from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.store.leveldb import LevelDBStore, plyvel
 from comity.ledger.store.leveldb_log import BLOCK_BYTES, find_torn_tail
+from tests.ledger.store.leveldb_support import newest_log
 from tests.ledger.toy import World
-
-
-def newest_log(directory: Path) -> Path:
-    return max(directory.glob("*.log"), key=lambda path: int(path.stem))
 
 
 def two_batches(directory: Path, first: bytes = b"1" * 3000, second: bytes = b"2" * 3000) -> tuple[bytes, int]:

@@ -8,30 +8,14 @@ import pytest
 
 from comity.ledger.errors import Malformed
 from comity.ledger.tlog.agreed_cosigners import MAX_AGREED_COSIGNERS, agreed_lines, parse_agreed, with_agreed
-from comity.ledger.tlog.cosignature import GostCosigner, Sm2Cosigner
-from comity.ledger.tlog.note import COSIGNATURE_V1, ED25519, NoteSigner, format_vkey
+from comity.ledger.tlog.note import ED25519, NoteSigner, format_vkey
 from comity.ledger.tlog.policy import Policy, format_policy, parse_policy
+from tests.ledger.tlog.agreed_cosigners_support import DEMANDED, LINES, ed25519, gost, sm2
 from tests.ledger.toy import World
-
-
-def gost(name: str) -> str:
-    return format_vkey(GostCosigner(sha256(name.encode()).digest().rjust(64, b"\0")).verifier(name))
-
-
-def sm2(name: str) -> str:
-    return format_vkey(Sm2Cosigner(sha256(name.encode()).digest()).verifier(name))
-
-
-def ed25519(name: str) -> str:
-    return format_vkey(NoteSigner(sha256(name.encode()).digest()).verifier(name, COSIGNATURE_V1))
 
 
 def log_key(name: str) -> str:
     return format_vkey(NoteSigner(sha256(name.encode()).digest()).verifier(name, ED25519))
-
-
-LINES = f"witness kz-kgd-1-gost {gost('kz-kgd-1')}\nwitness cn-gacc-1-sm2 {sm2('cn-gacc-1')}\n"
-DEMANDED = LINES + "group further all kz-kgd-1-gost cn-gacc-1-sm2\nquorum further\n"
 
 
 def test_a_file_of_witness_lines_alone_demands_all_of_them() -> None:

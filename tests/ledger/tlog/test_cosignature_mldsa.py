@@ -35,6 +35,7 @@ from comity.ledger.tlog.note import (
 )
 from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
 from tests.ledger import corridor
+from tests.ledger.tlog.cosignature_mldsa_support import PQ_KEYS, QUANTUM_SAFE, note_with
 
 BODY = "example.com/behind-the-sofa\n20852163\nCsUYapGGPo4dkMgIAUqom/Xajj7h2fB2MPA3j2jxq2I=\n"
 CHECKPOINT = parse_checkpoint(BODY)
@@ -163,25 +164,6 @@ def test_a_key_never_shows_its_secret() -> None:
 
 
 # --- policies ---------------------------------------------------------------------------------------------------------
-
-PQ_KEYS = {name: MlDsaCosigner(corridor.seed(f"{name} ml-dsa")) for name in ("kz-kgd-1", "cn-gacc-1")}
-QUANTUM_SAFE = (
-    corridor.policy_text("kz").replace(b"quorum both\n", b"")
-    + "".join(
-        [
-            *(f"witness {name}-pq {format_vkey(key.verifier(name))}\n" for name, key in PQ_KEYS.items()),
-            "group pq all kz-kgd-1-pq cn-gacc-1-pq\n",
-            "group both-ways all both pq\n",
-            "quorum both-ways\n",
-        ]
-    ).encode()
-)
-
-
-def note_with(*quantum_safe: str, body: Checkpoint = corridor.CHECKPOINT) -> bytes:
-    note = parse_note(corridor.cosigned(corridor.CHECKPOINT, "kz-kgd-1", "cn-gacc-1"))
-    lines = tuple(PQ_KEYS[name].cosign(name, body, corridor.TIME_S) for name in quantum_safe)
-    return format_note(Note(note.text, note.signatures + lines))
 
 
 def test_a_policy_may_demand_both_kinds_of_cosignature() -> None:

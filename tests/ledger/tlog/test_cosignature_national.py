@@ -10,8 +10,6 @@ import pytest
 from comity.ledger.algorithms import gost3410, sm2
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.tlog.cosignature import (
-    GostCosigner,
-    Sm2Cosigner,
     SubtreeCosigner,
     cosignature_timestamp_s,
     subtree_message,
@@ -31,9 +29,8 @@ from comity.ledger.tlog.note import (
 )
 from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
 from tests.ledger import corridor
+from tests.ledger.tlog.cosignature_national_support import GOST_KEY, NATIONAL, SM2_KEY
 
-SM2_KEY = Sm2Cosigner(corridor.seed("cn-gacc-1 sm2"))
-GOST_KEY = GostCosigner(corridor.seed("kz-kgd-1 gost") * 2)
 CASES = pytest.mark.parametrize(
     ("key", "identifier", "name"),
     [(SM2_KEY, SM2_V1, "cn-gacc-1"), (GOST_KEY, GOST_V1, "kz-kgd-1")],
@@ -41,16 +38,6 @@ CASES = pytest.mark.parametrize(
 )
 CHECKPOINT, TIME_S = corridor.CHECKPOINT, corridor.TIME_S
 BODY = parse_note(corridor.cosigned(CHECKPOINT, "kz-kgd-1")).text
-NATIONAL = (
-    corridor.policy_text("kz").replace(b"quorum both\n", b"")
-    + (
-        f"witness kz-kgd-1-gost {format_vkey(GOST_KEY.verifier('kz-kgd-1'))}\n"
-        f"witness cn-gacc-1-sm2 {format_vkey(SM2_KEY.verifier('cn-gacc-1'))}\n"
-        "group by-law all kz-kgd-1-gost cn-gacc-1-sm2\n"
-        "group everybody all both by-law\n"
-        "quorum everybody\n"
-    ).encode()
-)
 
 
 @CASES

@@ -4,16 +4,15 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from hashlib import sha256
 
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from comity.ledger.algorithms import EDDSA, ES256, PrivateKey
+from comity.ledger.algorithms import ES256, PrivateKey
 from comity.ledger.errors import Malformed, Untrue
-from comity.ledger.tlog.entry import Genesis, GenesisAuthority, GenesisValidator
 from comity.ledger.tlog.membership import (
     HEADER,
     MAX_STEPS,
@@ -38,54 +37,7 @@ from comity.ledger.tlog.signed_changes import (
     verify_change,
 )
 from tests.ledger.loose_keys import spelled_loosely
-
-
-def vkey(name: str, signer: NoteSigner) -> str:
-    return format_vkey(VerifierKey(name, COSIGNATURE_V1, signer.public_key))
-
-
-@dataclass
-class Two:
-    """Two authorities, two validators each, and the keys of their registrars."""
-
-    origin: str = "comity.example/test"
-    alg: int = EDDSA
-    registrars: dict[str, PrivateKey] = field(default_factory=dict)
-
-    def __post_init__(self) -> None:
-        self.registrars = {name: PrivateKey.generate(self.alg) for name in ("kz-kgd", "cn-gacc")}
-        self.signers = {f"{name}-{number}": NoteSigner.generate() for name in self.registrars for number in (1, 2)}
-        self.genesis = Genesis(
-            origin=self.origin,
-            time_ms=1,
-            authorities=tuple(
-                GenesisAuthority(
-                    name=name,
-                    country=name[:2].upper(),
-                    log_key=NoteSigner.generate().public_key,
-                    ca_sha256=sha256(name.encode()).digest(),
-                    registrar_id=f"{name}/registrar",
-                    registrar_key=key.public.cose_key,
-                    validators=tuple(
-                        GenesisValidator(f"{name}-{number}", self.signers[f"{name}-{number}"].public_key)
-                        for number in (1, 2)
-                    ),
-                )
-                for name, key in self.registrars.items()
-            ),
-            parameters={},
-            contracts={"registry": 1},
-        )
-        self.register = Register.of_genesis(self.genesis)
-
-    def add(self, name: str, party: str = "kz-kgd", address: str = "10.0.0.3:7000") -> Step:
-        return newcomer(name, party, address, vkey(name, NoteSigner.generate()))
-
-    def sign(self, change: Change, *names: str) -> bytes:
-        data = change.text().encode()
-        for name in names or self.registrars:
-            data = sign_change(data, self.registrars[name], self.genesis)
-        return data
+from tests.ledger.tlog.membership_support import Two, refused, remove, vkey
 
 
 @pytest.fixture(scope="module")
@@ -99,16 +51,6 @@ def promote(name: str) -> Step:
 
 def demote(name: str) -> Step:
     return Step(Verb.DEMOTE, name)
-
-
-def remove(name: str) -> Step:
-    return Step(Verb.REMOVE, name)
-
-
-def refused(call: Callable[[], object]) -> str:
-    with pytest.raises((Untrue, Malformed)) as error:
-        call()
-    return error.value.code
 
 
 def test_a_key_that_is_to_sign_changes_is_taken_in_its_one_spelling(two: Two) -> None:

@@ -7,7 +7,7 @@ import pytest
 from comity.ledger.algorithms import ES256, PrivateKey
 from comity.ledger.tlog.membership import MAX_SIGNERS, Change, Register, Step, Verb, parse_change
 from comity.ledger.tlog.signed_changes import sign_change, signed_change, signer_key, verify_chain, verify_change
-from tests.ledger.tlog.test_membership import Two, refused, remove
+from tests.ledger.tlog.membership_support import Two, refused, remove
 
 DEPUTY = PrivateKey.generate()
 

@@ -10,7 +10,7 @@ from comity.ledger.tlog.policy import parse_policy
 from comity.ledger.tlog.policy_succession import succeeding_policies
 from comity.ledger.tlog.signed_changes import sign_change, split_change, verify_chain, verify_change
 from comity.nodes.membership.member_policy import policy_of_members
-from tests.ledger.tlog.test_membership import Two, refused
+from tests.ledger.tlog.membership_support import Two, refused
 
 
 @pytest.fixture(scope="module")
@@ -86,7 +86,7 @@ def test_whoever_is_left_keeps_its_voters_and_gets_no_others(two: Two) -> None:
 
 def test_a_key_that_was_lost_does_not_come_back_under_another_name(two: Two) -> None:
     from comity.ledger.tlog.membership import newcomer
-    from tests.ledger.tlog.test_membership import vkey
+    from tests.ledger.tlog.membership_support import vkey
 
     again = newcomer("kz-kgd-3", "kz-kgd", "10.0.0.3:7000", vkey("kz-kgd-3", two.signers["kz-kgd-1"]))
     assert refused(lambda: two.register.change([*lost("kz-kgd-1", "kz-kgd-2"), appointed(again)])) == "key_used"

@@ -13,7 +13,7 @@ from comity.ledger import cbor
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli import comity
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
-from tests.nodes.test_cli import run
+from tests.nodes.cli_support import run
 
 UCR = "KZ-AGRO-2026/77"
 CONTENT: dict[str, Any] = {

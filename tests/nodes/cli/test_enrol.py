@@ -13,7 +13,7 @@ from comity.contracts.payloads import validate_payload
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli import participant
 from comity.nodes.exit_status import EXIT_HOLDS, EXIT_MISUSE
-from tests.nodes.test_cli import run
+from tests.nodes.cli_support import run
 
 POST = "KZ/BAKHTY@46660000,82750000"
 

@@ -14,8 +14,8 @@ from comity.ledger.tlog.policy_succession import succeeding_policies
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
 from tests.ledger.exchanged import Exchanged
 from tests.ledger.toy import ORIGIN, Replay
-from tests.nodes.cli.archives.test_mirror import Gateway, answering
-from tests.nodes.test_cli import run
+from tests.nodes.cli.archives.mirror_support import Gateway, answering
+from tests.nodes.cli_support import run
 
 
 class Border:

@@ -18,7 +18,7 @@ from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
 from tests.contracts import corridor as c
 from tests.contracts.crossings import POLICY, RealLedger, crossed
 from tests.ledger.corridor import ORIGIN
-from tests.nodes.test_cli import run, run_light
+from tests.nodes.cli_support import run, run_light
 
 AUDITOR = Principal("kz/auditor", "kz-kgd", frozenset({"auditor"}), sees_all=True, kid=b"")
 

@@ -13,7 +13,7 @@ from comity.ledger.archive.export import export_archive
 from comity.ledger.merkle import leaf_hash
 from comity.nodes.exit_status import EXIT_HOLDS, EXIT_UNAVAILABLE
 from tests.ledger.toy import World
-from tests.nodes.test_cli import run
+from tests.nodes.cli_support import run
 
 
 @pytest.fixture

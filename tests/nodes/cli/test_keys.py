@@ -14,7 +14,7 @@ from comity.ledger.statement import parse_statement
 from comity.ledger.tlog.policy import parse_policy
 from comity.nodes.exit_status import EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 from tests.ledger.loose_keys import spelled_loosely
-from tests.nodes.test_cli import run
+from tests.nodes.cli_support import run
 from tests.tokens import SoftToken, forget_tokens, soft_token
 
 __all__ = ["soft_token"]

@@ -9,7 +9,7 @@ from comity.ledger.tlog.trust import TrustFile
 from comity.nodes.cli.registrar._require_binding import extended_roles
 from comity.nodes.provisioning.rehearsal_network import policy_text
 from tests.contracts.governing import parameter
-from tests.nodes.test_cli import run
+from tests.nodes.cli_support import run
 from tests.nodes.two_ledgers import signed
 from tests.nodes.world import World
 

@@ -9,7 +9,7 @@ from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.statement import parse_statement
 from tests.api.formats.support import EXAMPLE_UCR, GOODS_CSV, NUMBER, wheat
-from tests.nodes.test_cli import run, run_light
+from tests.nodes.cli_support import run, run_light
 
 SIDES = ("--home", "kz-kgd", "--partner", "cn-gacc")
 SIGN = (*SIDES, "--key", "declarant.pem", "--as", "kz/declarant/agro", "--out", "out")

@@ -15,7 +15,7 @@ from comity.nodes.cli.registrar import governance as governance_commands
 from comity.nodes.config import Address, load_validator_config
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
 from tests.api.wco.documents import lodged
-from tests.nodes.test_cli import run
+from tests.nodes.cli_support import run
 
 GATEWAY = "http://127.0.0.1:1"
 

@@ -17,7 +17,7 @@ from comity.nodes.cli import comity
 from comity.nodes.cli.proofs.crossing_pass import QR_SCALE
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 from tests.contracts.proving import AT_S, POLICY, signed, started
-from tests.nodes.test_cli import run_light
+from tests.nodes.cli_support import run_light
 
 FACTS = started().facts()
 AT = datetime.fromtimestamp(AT_S, UTC).isoformat()

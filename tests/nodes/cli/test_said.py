@@ -19,7 +19,7 @@ from comity.api.gateway.examples import EXAMPLE_STATUS
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
 from comity.nodes.transport.certificates import create_authority, issue
 from tests.ledger import corridor
-from tests.nodes.test_cli import run
+from tests.nodes.cli_support import run
 
 
 def test_commands_that_are_shown_survive_a_paste_whatever_the_folder_is_called(tmp_path: Path) -> None:

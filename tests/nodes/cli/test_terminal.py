@@ -20,7 +20,7 @@ from comity.nodes.terminal import PlainStream, plain_streams, unfiltered
 from tests.browser.cases import POLICY, spoilt
 from tests.contracts.crossings import crossed
 from tests.ledger import corridor
-from tests.nodes.test_cli import run, run_light
+from tests.nodes.cli_support import run, run_light
 
 RAW = ("\x1b", "\u202e", "\r", "\x9b")
 

@@ -15,7 +15,7 @@ from comity.nodes.exit_status import EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 from tests.api.wco.documents import lodged
 from tests.contracts import large
 from tests.ledger import corridor
-from tests.nodes.test_cli import run
+from tests.nodes.cli_support import run
 
 SIGN = ("--key", "key", "--as", "kz/declarant/astyk")
 

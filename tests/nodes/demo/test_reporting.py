@@ -34,7 +34,7 @@ from comity.nodes.demo.scenario_file import load_scenario
 from comity.nodes.demo.stage import Stage
 from comity.nodes.demo.steps import CheckFailed
 from tests.api.bridge.fleets import MAPS
-from tests.nodes.demo.test_stage import AT_ONCE
+from tests.nodes.demo.stage_support import AT_ONCE
 from tests.nodes.memory_ledger import MemoryLedger, make_stage
 
 

@@ -18,9 +18,8 @@ from comity.nodes.demo.scenario import MassDifference, Pace, Scenario, shipped_s
 from comity.nodes.demo.scenario_file import load_scenario
 from comity.nodes.demo.script import Script, write_script
 from comity.nodes.demo.steps import CheckFailed
+from tests.nodes.demo.stage_support import AT_ONCE
 from tests.nodes.memory_ledger import MemoryLedger, make_stage
-
-AT_ONCE = Pace(departure_interval_ms=0, position_interval_ms=0)
 
 
 @pytest.fixture(scope="module")

@@ -23,7 +23,7 @@ from comity.nodes.execution import dwell_index as dwell_rows
 from comity.nodes.execution.dwell_index import TooMany, measured_in, whole_blocks
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 from comity.nodes.provisioning.rehearsal_network import policy_text
-from tests.nodes.execution.test_log_index import MRNS, WORLD, Ledger, plan
+from tests.nodes.execution.log_index_support import MRNS, WORLD, Ledger, plan
 
 OTHER_POST = {"exit_post": "KZ/DOSTYK@45250000,82480000"}
 EVENTS = st.one_of(

@@ -21,22 +21,11 @@ from comity.ledger.store.leveldb import LevelDBStore
 from comity.ledger.tlog.note import NoteSigner
 from comity.nodes.execution import executor
 from comity.nodes.execution.dwell_index import INTERVAL
-from comity.nodes.execution.executor import MAX_AHEAD_MS, Accepted, Executed, Halted, Rejected, Unparsable
+from comity.nodes.execution.executor import MAX_AHEAD_MS, Accepted, Halted, Rejected, Unparsable
 from comity.nodes.finality.cosigning import INTENT_KEY, Intent
 from comity.nodes.ordering.blocks import MAX_BLOCK_BYTES, encode_block
-from tests.nodes.world import HandClock, Node, World
-
-WORLD = World()
-
-
-def block(*statements: Statement | bytes, proposer: str = "cn-gacc-1", after_ms: int = 0) -> bytes:
-    raws = [each.raw if isinstance(each, Statement) else each for each in statements]
-    return encode_block(proposer, WORLD.time_ms + after_ms, raws)
-
-
-def run(node: Node, *payloads: bytes) -> list[Executed]:
-    first = node.execution.applied + 1
-    return [node.execution.execute(first + number, payload, 0) for number, payload in enumerate(payloads)]
+from tests.nodes.execution.executor_support import WORLD, block, run
+from tests.nodes.world import HandClock, World
 
 
 def test_an_accepted_statement_is_on_the_log_and_signed() -> None:

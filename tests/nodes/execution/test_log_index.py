@@ -3,95 +3,27 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from typing import Any
 
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.chain.chain import Chain
-from comity.ledger.statement import Statement, sign_statement
+from comity.ledger.statement import Statement
 from comity.ledger.store.interface import Batch, MemoryStore, StoreUnavailable
 from comity.ledger.tlog.entry import BlockRecord, parse_entry
 from comity.nodes.execution import log_index
 from comity.nodes.execution.log_index import AT, MENTION, PREFIX, Incomplete, LogIndex, keep_up
 from comity.nodes.ordering.blocks import encode_block
-from tests.nodes.world import World
+from tests.nodes.execution.log_index_support import MRNS, OTHER_UCR, UCR, WORLD, Ledger, plan
 
-KEY = PrivateKey.generate(EDDSA)
-WORLD = World()
-UCR, OTHER_UCR = "KZ26/AGRO-000001", "KZ26/AGRO-000002"
-MRNS = ("26KZ000000000001J9", "26KZ00000000000014")
 BOX, OTHER_BOX = "CSQU3054383", "CBHU3202732"
 
 
 def content(*containers: str) -> dict[str, Any]:
     return {"containers": list(containers), "documents": [{"kind": "invoice", "number": BOX}]}
-
-
-def plan(*containers: str, ucr: str = UCR, vehicle: str = "fleet/BKT-0001") -> dict[str, Any]:
-    return {
-        "declarations": [ucr],
-        "containers": list(containers),
-        "vehicle": vehicle,
-        "truck": "kz/truck/t-001",
-        "carrier": "kz/carrier/sary",
-        "exit_post": "KZ/BAKHTY@46660000,82750000",
-        "entry_post": "CNBKT",
-    }
-
-
-class Ledger:
-    """A chain with its index, blocks appended as execution appends them; no contract is asked."""
-
-    def __init__(self, store: MemoryStore | None = None) -> None:
-        self.store = MemoryStore() if store is None else store
-        self.chain = Chain.open(self.store)
-        self.index = LogIndex(self.store, self.chain)
-        self.latest: dict[str, bytes] = {}  # statement about each subject, which `escort.undo` takes back
-        if not self.chain.initialised:
-            self.store.write(self.index.beginning())
-            self.chain.initialise(WORLD.genesis, {})
-            self.index.begun()
-
-    def append(self, *events: tuple[str, str, Mapping[str, Any]], indexed: bool = True) -> None:
-        size = self.chain.size
-        statements = []
-        for number, (kind, sub, payload) in enumerate(events):
-            undone = {"statement": self.latest.get(sub, bytes(32))} if kind == "escort.undo" else {}
-            statement = sign_statement(
-                KEY,
-                kind=kind,
-                iss="kz/x",
-                sub=sub,
-                iat_s=1_800_000_000,
-                cti=(size + number).to_bytes(16, "big"),
-                payload={**payload, **undone},
-            )
-            statements.append(statement)
-            self.latest[sub] = statement.id
-        time_ms = WORLD.time_ms + 1000 * self.chain.height
-        extra = self.index.additions(statements, time_ms) if indexed else {}
-        self.chain.append_block(self.chain.applied + 1, time_ms, "kz-kgd-1", statements, {}, lambda _: extra)
-        if indexed:
-            self.index.added(len(statements))
-
-    def reopened(self) -> Ledger:
-        return Ledger(self.store.reopen())
-
-    def made_again(self) -> LogIndex:
-        while self.index.catch_up():
-            pass
-        return self.index
-
-    def rows(self) -> dict[bytes, bytes]:
-        return dict(self.store.iterate(PREFIX, PREFIX + b"\xff"))
-
-    def find(self, kind: str, text: str, **how: Any) -> list[str]:
-        found, _ = self.index.find(kind, text, limit=100, **how)
-        return [each.key for each in found]
 
 
 def a_crossing(ledger: Ledger) -> None:

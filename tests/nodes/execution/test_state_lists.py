@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
 from typing import Any
 
 import pytest
 
 from comity.contracts.catalogue import read_record
-from comity.contracts.execute import BlockExecution
-from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.queries.lists import (
     ALL,
     DECLARATIONS,
@@ -25,82 +22,13 @@ from comity.contracts.queries.lists import (
     rows_of,
 )
 from comity.ledger.errors import Misuse
-from comity.ledger.statement import Statement
-from comity.ledger.store.interface import Store, StoreUnavailable
+from comity.ledger.store.interface import StoreUnavailable
 from comity.nodes.execution import state_lists
 from comity.nodes.execution.log_index import Incomplete
-from comity.nodes.execution.record_index import RecordIndex
-from comity.nodes.execution.state_lists import AT, PREFIX, WAITING, RecordsWait, StateLists
+from comity.nodes.execution.state_lists import WAITING, RecordsWait, StateLists
 from tests.contracts import corridor as c
-from tests.contracts.crossings import CROSSED, DECLARED, RealLedger, check_signature
-
-Facets = Sequence[Sequence[str]]
-
-
-class Book(RealLedger):
-    """A ledger with its lists, each block executed and written as a validator does it."""
-
-    def __init__(self) -> None:
-        self.listing = True
-        self.store: Store | None = None
-        super().__init__()
-
-    def _open(self) -> None:
-        self.store = self.chain._store
-        self.records = RecordIndex(self.store)
-        self.store.write({**self.records.additions(name for name, _ in self.chain.state.items())})
-        self.reopen()
-
-    def reopen(self) -> StateLists:
-        """As after a restart: nothing is remembered."""
-        assert self.store is not None
-        self.lists = StateLists(self.store, self.chain, self.records)
-        return self.lists
-
-    def block(self, statements: Iterable[Statement], *, step_ms: int = 61_000) -> None:
-        if self.store is None:
-            self._open()
-        self.time_ms += step_ms
-        execution = BlockExecution(self.chain.state, self.time_ms, self.chain.height + 1)
-        execution.begin()
-        accepted = list(statements)
-        for statement in accepted:
-            assert execution.execute(statement, check_signature) is Outcome.ACCEPTED, (statement.kind, execution.detail)
-        changes = execution.changes
-
-        def extra(checkpoint: Any) -> dict[bytes, bytes | None]:
-            listed = self.lists.additions(changes, checkpoint.size) if self.listing else {}
-            return {**self.records.additions(changes), **listed}
-
-        self.chain.append_block(self.chain.applied + 1, self.time_ms, "kz-kgd-1", accepted, changes, extra)
-        if self.listing:
-            self.lists.added()
-
-    def whole(self) -> StateLists:
-        while self.lists.catch_up() or self.lists.list_waiting():
-            pass
-        return self.lists
-
-    def rows(self) -> dict[bytes, bytes]:
-        assert self.store is not None
-        return {key: value for key, value in self.store.iterate(PREFIX, PREFIX + b"\xff") if key != AT}
-
-    def expected(self, name: str, facets: Facets) -> list[str]:
-        """By looking at every record there is."""
-        state = dict(self.chain.state.items())
-
-        def declarant_of(ucr: str) -> str:
-            return str(read_record("declaration", state[f"declaration/{ucr}"])[1].declarant)
-
-        places = set()
-        for key, raw in state.items():
-            if key.startswith(("declaration/", "escort/", "registry/")):
-                for row in rows_of(read_record(key.partition("/")[0], raw)[1], declarant_of):
-                    if row.list == name and all(
-                        not any_of or facet in any_of for facet, any_of in zip(row.facets, facets, strict=True)
-                    ):
-                        places.add((row.order, key))
-        return [key for _, key in sorted(places)]
+from tests.contracts.crossings import CROSSED, DECLARED
+from tests.nodes.execution.state_lists_support import Book, Facets, lodging
 
 
 def listed(lists: StateLists, name: str, facets: Facets, *, limit: int = 100, newest_first: bool = False) -> list[str]:
@@ -146,11 +74,6 @@ def trade_by_hand(book: Book) -> dict[tuple[str, str], list[int]]:
                     for place, more in enumerate((1, mass_g, record.recognised(), mass_g * record.recognised())):
                         seen[place] += more
     return sums
-
-
-def lodging(number: int) -> tuple[str, str, str, Any]:
-    kind, iss, _, payload = DECLARED[0]
-    return kind, iss, c.make_ucr(number), payload
 
 
 def test_after_every_block_every_list_has_what_a_look_at_all_records_finds() -> None:

@@ -7,9 +7,9 @@ from types import SimpleNamespace
 from comity.ledger.errors import Misuse
 from comity.ledger.tlog.policy import parse_policy
 from comity.nodes.finality.agreed_policy import AgreedPolicy
-from tests.contracts.governance.test_extra_cosigners import further, in_force
+from tests.contracts.governance.extra_cosigners_support import further, in_force
 from tests.contracts.governing import Governed, contract
-from tests.ledger.tlog.test_agreed_cosigners import DEMANDED
+from tests.ledger.tlog.agreed_cosigners_support import DEMANDED
 from tests.ledger.toy import World
 
 

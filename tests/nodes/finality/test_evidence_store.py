@@ -18,7 +18,7 @@ from comity.nodes.finality.divergence import Divergences
 from comity.nodes.finality.evidence_store import FINAL, OWN_WORDS, SIGNED, Bundles
 from comity.nodes.metrics import Metrics
 from comity.nodes.provisioning.rehearsal_network import policy_text
-from tests.nodes.execution.test_executor import block, run
+from tests.nodes.execution.executor_support import block, run
 from tests.nodes.world import ORIGIN, Node, World
 
 WORLD = World()

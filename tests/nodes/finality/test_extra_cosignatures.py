@@ -3,24 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
-from hashlib import sha256
+from dataclasses import replace
 
 import pytest
 
 from comity.ledger.errors import Malformed, Untrue
-from comity.ledger.merkle import verify_consistency
 from comity.ledger.store.interface import StoreUnavailable
-from comity.ledger.tlog.checkpoint import Checkpoint, parse_checkpoint
+from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.cosignature import MlDsaCosigner, cosign, cosignature_timestamp_s
 from comity.ledger.tlog.note import (
-    COSIGNATURE_V1,
     NoteSignature,
     NoteSigner,
-    decode_base64,
     format_signature,
     format_vkey,
-    parse_note,
 )
 from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity.ledger.tlog.policy_succession import policies_over
@@ -30,49 +25,16 @@ from comity.nodes.finality.extra_cosignatures import MAX_DRAFTS, MIN_ANSWER_S, D
 from comity.nodes.finality.witness_client import FIRST_BACKOFF_S, MAX_BACKOFF_S, Answer, Feed, NoAnswer
 from tests.ledger.exchanged import Exchanged
 from tests.ledger.toy import ORIGIN, World
-
-NOW_S = 1_795_400_000
-URL = "https://witness.example/w1"
-THIRD = NoteSigner(sha256(b"a third party's witness").digest())
-PQ = {name: MlDsaCosigner(sha256(name.encode()).digest()) for name in ("kz-kgd-1", "cn-gacc-1")}
-
-
-def further_policy(world: World, quorum: str = "all") -> bytes:
-    lines = [f"witness {name}-pq {format_vkey(key.verifier(name))}" for name, key in PQ.items()]
-    lines.append(f"witness w1 {format_vkey(THIRD.verifier('witness.example/w1', COSIGNATURE_V1))} {URL}")
-    lines.append(f"group further {quorum} kz-kgd-1-pq cn-gacc-1-pq w1")
-    lines.append("group everybody all both further")
-    return world.policy().replace(b"quorum both\n", "\n".join([*lines, "quorum everybody\n"]).encode())
-
-
-@dataclass
-class HonestWitness:
-    """A witness as the specification has it, written down once more: it remembers one size and root."""
-
-    size: int = 0
-    root: bytes = b""
-    requests: int = 0
-    fails: Answer | None = None
-
-    def __call__(self, url: str, body: bytes) -> Answer:
-        assert url == URL + "/add-checkpoint"
-        self.requests += 1
-        if self.fails is not None:
-            return self.fails
-        head, _, note = body.partition(b"\n\n")
-        old, *proof = head.decode().split("\n")
-        checkpoint = parse_checkpoint(parse_note(note).text)
-        old_size = int(old.removeprefix("old "))
-        if old_size > checkpoint.size:
-            return Answer(400, "text/plain", b"")
-        if old_size != self.size or (old_size == checkpoint.size and checkpoint.root != self.root):
-            return Answer(409, "text/x.tlog.size", b"%d\n" % self.size)
-        if old_size:
-            hashes = [decode_base64(line, "hash") for line in proof]
-            verify_consistency(old_size, self.root, checkpoint.size, checkpoint.root, hashes)
-        self.size, self.root = checkpoint.size, checkpoint.root
-        line = cosign(THIRD, "witness.example/w1", checkpoint, NOW_S)
-        return Answer(200, "text/plain", format_signature(line).encode())
+from tests.nodes.finality.extra_cosignatures_support import (
+    NOW_S,
+    PQ,
+    THIRD,
+    URL,
+    HonestWitness,
+    finalise,
+    further_policy,
+    keys_of,
+)
 
 
 @pytest.fixture
@@ -81,15 +43,6 @@ def world() -> World:
     made.grow(3)
     finalise(made)
     return made
-
-
-def finalise(world: World) -> int:
-    world.chain.put_cosigned(world.chain.size, world.note())
-    return world.chain.size
-
-
-def keys_of(name: str) -> list[MlDsaCosigner]:
-    return [PQ[name]] if name in PQ else []
 
 
 def further(world: World, name: str = "kz-kgd-1", quorum: str = "all") -> Further:

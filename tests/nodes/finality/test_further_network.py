@@ -30,7 +30,7 @@ from comity.nodes.proto import peer_pb2
 from comity.nodes.provisioning.rehearsal_network import init_network
 from comity.nodes.transport import codec as wire
 from tests.ledger.toy import World
-from tests.nodes.finality.test_extra_cosignatures import URL, HonestWitness, finalise, further_policy, keys_of
+from tests.nodes.finality.extra_cosignatures_support import URL, HonestWitness, finalise, further_policy, keys_of
 
 NAMES = ("kz-kgd-1", "kz-kgd-2", "cn-gacc-1")
 

@@ -30,11 +30,11 @@ from comity.ledger.tlog.policy import parse_policy
 from comity.nodes.config import load_validator_config
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_UNAVAILABLE
 from tests.interop import go
-from tests.interop.test_witness import HERE, VKEY, signer_key
-from tests.nodes.finality.test_extra_cosignatures import THIRD, URL, HonestWitness
+from tests.interop.witness_support import HERE, VKEY, signer_key
+from tests.nodes.cli_support import run, run_light
+from tests.nodes.documented_commands_support import documented_commands
+from tests.nodes.finality.extra_cosignatures_support import THIRD, URL, HonestWitness
 from tests.nodes.network import Processes, Signer, all_final, gateway_of, make_network, until, wait_ready
-from tests.nodes.test_cli import run, run_light
-from tests.nodes.test_documented_commands import documented_commands
 
 pytestmark = [pytest.mark.processes, pytest.mark.soak]
 

@@ -20,8 +20,8 @@ from comity.ledger.tlog.proof_check import Verdict
 from comity.ledger.tlog.receipt import parse_receipt
 from comity.nodes.cli import comity as command_line
 from tests.contracts import corridor as c
+from tests.nodes.documented_commands_support import documented_commands
 from tests.nodes.network import Client, Processes, all_final, gateway_of, running
-from tests.nodes.test_documented_commands import documented_commands
 
 PAGE = Path(__file__).resolve().parents[3] / "docs" / "proofs.md"
 

@@ -22,7 +22,7 @@ from comity.nodes.metrics import Metrics
 from comity.nodes.ordering.read_index import NotConfirmed
 from tests.api.access import story as s
 from tests.contracts import corridor as c
-from tests.nodes.intake.test_submissions import answers_of
+from tests.nodes.intake.submissions_support import answers_of
 from tests.nodes.world import HandClock
 
 NEW = c.make_ucr(9)

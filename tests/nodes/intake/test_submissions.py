@@ -12,26 +12,13 @@ from structlog.testing import capture_logs
 
 from comity.api.proto import validator_pb2
 from comity.ledger.algorithms import PrivateKey, PublicKey
-from comity.ledger.chain.chain import Chain
 from comity.ledger.statement import Statement, sign_statement
 from comity.nodes.execution.signature_checks import SignatureChecks
-from comity.nodes.intake.pending import Unordered
 from comity.nodes.intake.rejection_limits import REJECTIONS_MAX, REJECTIONS_PER_S, RejectionLimits
 from comity.nodes.intake.submissions import Submissions
-from comity.nodes.metrics import Metrics
 from comity.nodes.ordering.read_index import NotConfirmed
+from tests.nodes.intake.submissions_support import Asked, answers_of
 from tests.nodes.world import HandClock, World
-
-
-class Asked:
-    """A queue that notes what it is given."""
-
-    def __init__(self) -> None:
-        self.raws: list[bytes] = []
-
-    def submit(self, raw: bytes, waiter: Callable[[object], None]) -> None:
-        self.raws.append(raw)
-        waiter(Unordered(False, "test", 1))
 
 
 def position(key: PrivateKey, truck: str = "kz/truck/t-1") -> Statement:
@@ -50,32 +37,6 @@ async def submitted(
     checks = SignatureChecks(find_key, node.metrics, ThreadPoolExecutor(1))
     limits = limits or RejectionLimits(HandClock(0))
     return await answers_of(statements, node.chain, checks, limits, node.metrics, **more)
-
-
-async def answers_of(
-    statements: list[Statement],
-    chain: Chain,
-    checks: SignatureChecks,
-    limits: RejectionLimits,
-    metrics: Metrics,
-    readiness: tuple[bool, str] = (True, "ready"),
-    **more: Any,
-) -> tuple[Any, Asked]:
-    asked = Asked()
-    queue: Any = asked
-    submissions = Submissions(chain, checks, queue, limits, metrics, lambda: readiness, **more)
-    items = [validator_pb2.SubmitRequest.Item(tag=tag, statement=each.raw) for tag, each in enumerate(statements)]
-
-    async def requests() -> AsyncIterator[validator_pb2.SubmitRequest]:
-        yield validator_pb2.SubmitRequest(items=items)
-
-    async with asyncio.timeout(60):
-        stream = submissions.stream(requests())
-        results: list[validator_pb2.Result] = []
-        while (reply := await stream.next()) is not None:
-            results += reply.results
-        stream.close()
-    return results, asked
 
 
 async def test_what_no_known_key_signed_is_answered_and_never_ordered(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -18,7 +18,7 @@ from comity.nodes.membership.own_role import Participation
 from comity.nodes.membership.roster import Roster, change_of
 from comity.nodes.proto import peer_pb2
 from comity.nodes.transport.misbehaviour import Offences
-from tests.nodes.membership.test_roster import Log, after
+from tests.nodes.membership.roster_support import Log, after
 
 
 class Ordering:

@@ -15,8 +15,8 @@ from comity.ledger.tlog.signed_changes import verify_change
 from comity.nodes.finality.cosigning import Finality
 from comity.nodes.membership.own_role import Participation
 from comity.nodes.membership.roster import Roster, change_of, configuration_of
-from tests.nodes.membership.test_roster import Log
-from tests.nodes.test_lying_authority import participation, wanting
+from tests.nodes.lying_authority_support import participation, wanting
+from tests.nodes.membership.roster_support import Log
 from tests.nodes.world import ORIGIN
 
 NOW_S = 1_800_000_000

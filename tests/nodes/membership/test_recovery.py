@@ -15,7 +15,7 @@ from comity.ledger.tlog.membership import Step, Verb, appointed
 from comity.nodes.membership.changes import Changes, State
 from comity.nodes.membership.roster import Roster, configuration_of
 from comity.nodes.ordering.raft_store import decode_membership, encode_membership, membership_to_bytes
-from tests.nodes.membership.test_roster import Log
+from tests.nodes.membership.roster_support import Log
 
 
 @pytest.fixture
@@ -114,7 +114,7 @@ def test_the_order_says_for_ever_who_was_lost_and_spells_all_others_as_before() 
     assert membership_to_bytes(before) == cbor.encode(
         {"incoming": {"voters": {"k1": "kz", "c1": "cn"}, "witnesses": [], "learners": []}, "changes": 0}
     )
-    from tests.consensus.test_recovery import recovery
+    from tests.consensus.recovery_support import recovery
 
     after = enter(before, recovery(("k1",), ("k8",)))
     assert decode_membership(encode_membership(after)) == after

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from hashlib import sha512
 
@@ -14,50 +14,20 @@ from nacl.bindings import crypto_scalarmult_ed25519_base_noclamp
 from comity.consensus import (
     Action,
     Configuration,
-    ConfigurationChange,
     Entry,
-    EntryType,
     Membership,
     MessageRefused,
-    encode_change,
     enter,
 )
 from comity.consensus import Step as RaftStep
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import LedgerError, UnknownDurableState
 from comity.ledger.store.interface import MemoryStore, StoreUnavailable
-from comity.ledger.tlog.membership import Change, Register, Role, Step, Verb, ca_credential, newcomer
-from comity.ledger.tlog.note import COSIGNATURE_V1, Note, NoteSigner, VerifierKey, format_note, format_vkey, parse_note
+from comity.ledger.tlog.membership import Role, Step, Verb, ca_credential, newcomer
+from comity.ledger.tlog.note import COSIGNATURE_V1, Note, NoteSigner, format_note, format_vkey, parse_note
 from comity.ledger.tlog.signed_changes import sign_change, signer_key
 from comity.nodes.membership.roster import Roster, change_of, configuration_of
-from tests.nodes.world import World
-
-
-class Log:
-    """Both registrars, and the order as a leader would make it."""
-
-    def __init__(self) -> None:
-        self.world = World()
-        self.genesis = self.world.genesis
-        self.register = Register.of_genesis(self.genesis)
-
-    def note(self, change: Change, *names: str) -> bytes:
-        data = change.text().encode()
-        for name in names or self.world.registrars:
-            data = sign_change(data, self.world.registrars[name], self.genesis)
-        return data
-
-    def add(self, name: str = "kz-kgd-3", port: int = 1) -> Step:
-        key = format_vkey(VerifierKey(name, COSIGNATURE_V1, NoteSigner.generate().public_key))
-        return newcomer(name, "kz-kgd", f"h:{port}", key)
-
-    def change(self, *steps: Step, on: Register | None = None, signers: Sequence[str] = ()) -> ConfigurationChange:
-        register = on or self.register
-        change = register.change(steps)
-        return change_of(register, change, self.note(change, *signers))
-
-    def entry(self, index: int, change: ConfigurationChange) -> Entry:
-        return Entry(1, index, EntryType.CONFIGURATION, encode_change(change))
+from tests.nodes.membership.roster_support import Log, after
 
 
 @pytest.fixture
@@ -69,12 +39,6 @@ def refused(call: Callable[[], object]) -> str:
     with pytest.raises(MessageRefused) as error:
         call()
     return str(error.value)
-
-
-def after(log: Log, change: ConfigurationChange) -> Register:
-    roster = Roster(log.genesis, MemoryStore())
-    roster.appended([log.entry(1, change)])
-    return roster.register
 
 
 def test_a_change_counts_when_it_is_appended_and_no_longer_when_it_is_cut_off(log: Log) -> None:

@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import re
 import time
-from collections.abc import AsyncIterator, Callable, Iterator, Mapping
+from collections.abc import Callable
 from dataclasses import replace
-from functools import partial
 from types import SimpleNamespace
 from typing import Any
 
@@ -29,100 +27,17 @@ from comity.consensus import (
     Step,
 )
 from comity.ledger.errors import UnknownDurableState
-from comity.ledger.store.interface import MemoryStore, StoreUnavailable
 from comity.nodes.metrics import Metrics
 from comity.nodes.ordering import raft_ordering as ordering_module
 from comity.nodes.ordering.blocks import block_proposer, block_time_ms, encode_block
 from comity.nodes.ordering.raft_ordering import NotLeading, RaftOrdering
 from comity.nodes.ordering.raft_store import RaftStore
 from comity.nodes.proto import peer_pb2
-from tests.nodes.world import HandClock
+from tests.nodes.ordering.raft_ordering_support import CLOCK, Disk, Group, group, taken, until
 
-CLOCK = HandClock(1_795_000_000_000)
 ALONE = Membership(Configuration({"a-1": "a"}))
 PAIR = Membership(Configuration({"a-1": "a", "b-1": "b"}))
 FOUR = Membership(Configuration({"a-1": "a", "a-2": "a", "b-1": "b", "b-2": "b"}))
-
-
-async def until(condition: Callable[[], object]) -> None:
-    for _ in range(1000):
-        if condition():
-            return
-        await asyncio.sleep(0.005)
-    raise TimeoutError
-
-
-class Disk(MemoryStore):
-    """Says no when it is full, and counts what it has."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.full = False
-        # How often it still cannot be read, for want of a file descriptor.
-        self.unreadable = 0
-
-    def iterate(self, start: bytes, stop: bytes, reverse: bool = False) -> Iterator[tuple[bytes, bytes]]:
-        if self.unreadable:
-            self.unreadable -= 1
-            raise StoreUnavailable("no file descriptor is left")
-        return super().iterate(start, stop, reverse)
-
-    def write(self, batch: Mapping[bytes, bytes | None], sync: bool = True) -> None:
-        if self.full:
-            raise StoreUnavailable("disk is full")
-        super().write(batch, sync)
-
-
-class Group:
-    """Some validators' orderings, joined by plain calls."""
-
-    def __init__(self, membership: Membership, disks: dict[str, Disk], applied: int = 0) -> None:
-        self.nodes: dict[str, RaftOrdering] = {}
-        self.cut: set[str] = set()
-        for name, disk in disks.items():
-            self.nodes[name] = RaftOrdering(
-                Config(id=name, seed=1, election_timeout_ticks=5, heartbeat_ticks=1, applied=applied),
-                RaftStore(disk, node=name, network=bytes(32), membership=membership),
-                tick_ms=5,
-                send=partial(self._send, name),
-                metrics=Metrics(name),
-                clock=CLOCK,
-            )
-
-    def _send(self, sender: str, to: str, envelope: peer_pb2.Envelope) -> bool:
-        if to not in self.nodes or {sender, to} & self.cut:
-            return False
-        asyncio.get_running_loop().call_soon(self.nodes[to].step, sender, envelope.raft)
-        return True
-
-    async def leader(self) -> RaftOrdering:
-        await until(lambda: any(node.leading for node in self.nodes.values()))
-        return next(node for node in self.nodes.values() if node.leading)
-
-
-@contextlib.asynccontextmanager
-async def group(membership: Membership, disks: dict[str, Disk], applied: int = 0) -> AsyncIterator[Group]:
-    made = Group(membership, disks, applied)
-    tasks = [asyncio.create_task(node.run()) for node in made.nodes.values()]
-    try:
-        yield made
-    finally:
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
-
-
-async def taken(node: RaftOrdering, count: int, after: int = 0) -> list[bytes]:
-    """The next payloads that are no opening of a term."""
-    payloads: list[bytes] = []
-    async with asyncio.timeout(60):
-        while len(payloads) < count:
-            for index, payload in await node.take(after):
-                assert index == after + 1
-                after = index
-                if payload:
-                    payloads.append(payload)
-    return payloads
 
 
 async def test_what_is_submitted_comes_out_everywhere_in_one_order() -> None:

@@ -15,7 +15,7 @@ from comity.nodes.ordering.raft_store import RaftStore
 from comity.nodes.ordering.read_index import FreshReads, NotConfirmed, whole
 from comity.nodes.proto import peer_pb2
 from comity.nodes.transport import codec as wire
-from tests.nodes.ordering.test_raft_ordering import CLOCK, Disk, Group, group, taken, until
+from tests.nodes.ordering.raft_ordering_support import CLOCK, Disk, Group, group, taken, until
 
 FOUR = Membership(Configuration({"a-1": "a", "a-2": "a", "b-1": "b", "b-2": "b"}))
 

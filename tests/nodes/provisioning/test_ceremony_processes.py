@@ -16,9 +16,9 @@ from comity.ledger.tlog.policy import parse_policy
 from comity.ledger.tlog.proof import parse_proof, verify_proof
 from comity.nodes.exit_status import EXIT_HOLDS
 from comity.nodes.provisioning.rehearsal_network import load_network
+from tests.nodes.cli_support import run
+from tests.nodes.documented_commands_support import CEREMONY, PAGES, documented_commands, free_base_port
 from tests.nodes.network import Client, Processes, Signer, all_final, gateway_of, until, wait_ready
-from tests.nodes.test_cli import run
-from tests.nodes.test_documented_commands import CEREMONY, PAGES, documented_commands, free_base_port
 
 SIDES = ("kz-kgd", "cn-gacc")
 PORTS = {"--validator": 3, "--gateway": 2}  # that each takes

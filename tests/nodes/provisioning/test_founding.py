@@ -19,7 +19,7 @@ from comity.nodes.provisioning.founding_documents import Agreement, parse_part
 from comity.nodes.provisioning.rehearsal_network import load_network
 from comity.nodes.transport.certificates import PeerDirectory
 from tests.nodes.parts import TERMS
-from tests.nodes.provisioning.test_node_folders import tree
+from tests.nodes.provisioning.node_folders_support import tree
 
 NOW_MS = TERMS.time_ms + 60_000
 AUTHORITIES = {"kz-kgd": ("KZ", "203.0.113.11"), "cn-gacc": ("CN", "198.51.100.11")}

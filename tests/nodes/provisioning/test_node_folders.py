@@ -10,10 +10,7 @@ import pytest
 from comity.nodes.config import ConfigError
 from comity.nodes.provisioning import node_folders as folders
 from comity.nodes.provisioning.node_folders import write_files, write_new
-
-
-def tree(root: Path) -> dict[str, bytes | None]:
-    return {str(each.relative_to(root)): each.read_bytes() if each.is_file() else None for each in root.rglob("*")}
+from tests.nodes.provisioning.node_folders_support import tree
 
 
 def test_nothing_is_written_where_one_of_the_files_is_there_already(tmp_path: Path) -> None:

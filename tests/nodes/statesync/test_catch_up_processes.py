@@ -14,20 +14,14 @@ from comity.ledger.statement import Statement
 from comity.nodes.storage.repair import check, repair
 from comity.nodes.validator import EXIT_DURABLE_STATE
 from tests.benchmarks.long_ledger import copy_ledger, make_long_ledger
-from tests.nodes.network import Client, Processes, Signer, all_final, make_network, until, wait_ready
+from tests.nodes.network import Client, Signer, all_final, make_network, until, wait_ready
+from tests.nodes.statesync.catch_up_processes_support import keep_a_short_order, said
 
 pytestmark = pytest.mark.processes
 
-TAIL_ENTRIES = 16
 BLOCKS = 60
 # A ledger that takes a few seconds to fetch.
 ENTRIES = 6000
-
-
-def keep_a_short_order(processes: Processes) -> None:
-    for each in processes.network.validators:
-        with each.config.open("a") as file:
-            file.write(f"\n[tuning]\norder_tail_entries = {TAIL_ENTRIES}\n")
 
 
 async def one_block_each(client: Client, statements: list[Statement]) -> None:
@@ -47,10 +41,6 @@ def running(process_id: int) -> bool:
 
 async def has_ended(process_id: int) -> bool:
     return not running(process_id)
-
-
-async def said(processes: Processes, name: str, event: str) -> bool:
-    return any(each.get("event") == event for each in processes.events(name))
 
 
 async def test_a_validator_that_was_away_for_too_long_comes_back_by_a_snapshot_and_cosigns(tmp_path: Path) -> None:

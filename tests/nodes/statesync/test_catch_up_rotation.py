@@ -26,7 +26,7 @@ from comity.nodes.storage.install_snapshot import LEDGER, STAGING
 from tests.contracts.rotated import CN, OVERLAP_S, RotatedWorld
 from tests.ledger.snapshots import Piece, genesis_state_root, take
 from tests.nodes.statesync import test_fetch as test_catch_up
-from tests.nodes.statesync.test_fetch import Peers, impatient, make_catch_up, run, trouble_of  # noqa: F401
+from tests.nodes.statesync.fetch_support import Peers, impatient, make_catch_up, run, trouble_of  # noqa: F401
 
 
 class Rotated:

@@ -17,7 +17,7 @@ from comity.nodes.statesync.confirm_position import Corroboration
 from comity.nodes.storage.install_snapshot import LEDGER, STAGING, UNCONFIRMED, Place
 from comity.nodes.transport.fetching import PeerFailed
 from tests.ledger.toy import World
-from tests.nodes.statesync.test_fetch import MEMBERS, TERM, Peers, make_catch_up, run
+from tests.nodes.statesync.fetch_support import MEMBERS, TERM, Peers, make_catch_up, run
 
 PLACE = Place(40, 3, sha256(b"members").digest(), 12)
 Position = peer_pb2.Position

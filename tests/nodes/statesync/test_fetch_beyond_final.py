@@ -23,7 +23,7 @@ from comity.nodes.statesync.snapshots import Snapshots
 from comity.nodes.storage.install_snapshot import LEDGER, STAGING
 from comity.nodes.transport.fetching import PeerFailed
 from tests.ledger.toy import World
-from tests.nodes.statesync.test_fetch import (
+from tests.nodes.statesync.fetch_support import (
     MEMBERS,
     NETWORK,
     TERM,

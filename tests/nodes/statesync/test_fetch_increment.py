@@ -27,7 +27,7 @@ from comity.nodes.storage.install_snapshot import INCREMENT, LEDGER, STAGING, Or
 from comity.nodes.transport.fetching import FetchRefused, PeerFailed
 from tests.ledger.snapshots import genesis_state_root
 from tests.ledger.toy import World
-from tests.nodes.statesync.test_fetch import MEMBERS, NETWORK, TERM, Peers, Piece, impatient, make_catch_up, run
+from tests.nodes.statesync.fetch_support import MEMBERS, NETWORK, TERM, Peers, Piece, impatient, make_catch_up, run
 
 __all__ = ["impatient"]
 BLOCKS_BEFORE = 40

@@ -15,7 +15,7 @@ from comity.nodes.statesync.pinned_snapshot import HeldSnapshot
 from comity.nodes.statesync.serve import SnapshotServer
 from comity.nodes.storage.install_snapshot import LEDGER, STAGING
 from tests.ledger.toy import World
-from tests.nodes.statesync.test_fetch import MEMBERS, NETWORK, TERM, Peers, impatient, make_catch_up, run, trouble_of
+from tests.nodes.statesync.fetch_support import MEMBERS, NETWORK, TERM, Peers, impatient, make_catch_up, run, trouble_of
 
 __all__ = ["impatient"]
 

@@ -44,9 +44,9 @@ from tests.benchmarks.micro import InProcessLedger
 from tests.benchmarks.processes import AUTHORITIES, ORIGIN
 from tests.benchmarks.workload import Workload
 from tests.ledger.archives import flip, naive_root, write_tiles
+from tests.nodes.cli_support import run
 from tests.nodes.membership.operators import Operators, promote
 from tests.nodes.network import Client, Signer, all_final, gateway_of, running, until, wait_ready
-from tests.nodes.test_cli import run
 
 BLOCK_STATEMENTS = 7
 

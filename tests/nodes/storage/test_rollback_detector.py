@@ -19,7 +19,7 @@ from comity.nodes.storage.rollback_detector import FORGOTTEN, SIGNED_MAX, Recoll
 from comity.nodes.transport import codec as wire
 from comity.nodes.validator import EXIT_DURABLE_STATE, Validator
 from tests.nodes.network import Client, Signer, all_final, make_network, until, wait_ready
-from tests.nodes.test_processes import submit_until_accepted
+from tests.nodes.processes_support import submit_until_accepted
 from tests.nodes.world import ORIGIN, World
 
 WORLD = World()

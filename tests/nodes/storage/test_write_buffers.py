@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from comity.nodes.storage.checksummed_stores import open_checked
-from tests.ledger.store.test_leveldb import newest_log
+from tests.ledger.store.leveldb_support import newest_log
 
 
 def test_stores_that_are_written_alike_do_not_fill_their_buffers_at_the_same_write(tmp_path: Path) -> None:

@@ -9,7 +9,7 @@ from comity.api.gateway.cache.tiles import OVERHEAD_BYTES, GivenTiles
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH
 from comity.ledger.tlog.tiles import tile_path
 from tests.api.conftest import Running
-from tests.api.test_log_http import grow
+from tests.api.log_http_support import grow
 
 
 def tile(width: int, first: int = 0) -> bytes:

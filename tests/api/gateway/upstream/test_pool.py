@@ -20,16 +20,11 @@ from comity.ledger.merkle import leaf_hash
 from comity.nodes.intake.service import MAX_KEYS
 from tests.api.conftest import until
 from tests.api.fakes import FakeLedger, FakeValidator, signed_statement
+from tests.api.gateway.upstream.pool_support import submit
 
 
 def _always(result: wire.Result, raw: bytes) -> wire.Result:
     return result
-
-
-async def submit(pool: ValidatorPool, raw: bytes) -> Answer:
-    future: asyncio.Future[Answer] = asyncio.get_running_loop().create_future()
-    pool.streams.submit(leaf_hash(raw), raw, future.set_result)
-    return await future
 
 
 async def test_a_statement_is_accepted_and_its_finality_follows(pool: ValidatorPool, ledger: FakeLedger) -> None:

@@ -16,7 +16,7 @@ from comity.api.proto import validator_pb2 as wire
 from comity.ledger.merkle import leaf_hash
 from tests.api.conftest import until
 from tests.api.fakes import FakeLedger, FakeValidator, signed_statement
-from tests.api.gateway.upstream.test_pool import submit
+from tests.api.gateway.upstream.pool_support import submit
 
 
 async def _final(pool: ValidatorPool, count: int) -> list[bytes]:

@@ -6,10 +6,9 @@ import errno
 import json
 import os
 import signal
-import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from hashlib import sha256
-from http.server import BaseHTTPRequestHandler, SimpleHTTPRequestHandler, ThreadingHTTPServer
+from http.server import SimpleHTTPRequestHandler
 from pathlib import Path
 
 import pytest
@@ -26,34 +25,12 @@ from comity.ledger.tlog.note import Note, NoteSigner, format_note, parse_note
 from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 from tests.contracts.rotated import OVERLAP_S, RotatedWorld
-from tests.ledger.archive.test_export import files
+from tests.ledger.archive.export_support import files
 from tests.ledger.archives import entries_of, flip, write_archive
 from tests.ledger.toy import ORIGIN, World
-from tests.nodes.finality.test_extra_cosignatures import PQ, THIRD, further_policy
-from tests.nodes.test_cli import run, run_light
-
-
-class Gateway:
-    """What a gateway answers to a mirror: from a folder, which a test may exchange between two answers."""
-
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
-        self.asked: list[str] = []
-        self.changes: list[str] = []
-        # Called with each path before it is answered; a status to answer with, or None.
-        self.before: Callable[[str], int | None] = lambda _: None
-
-    def answer(self, path: str) -> tuple[int, bytes]:
-        self.asked.append(path)
-        status = self.before(path)
-        if status is not None:
-            return status, b'{"type": "about:blank", "title": "not now", "status": %d}' % status
-        if path == "/v1/status":
-            return 200, json.dumps({"origin": ORIGIN}).encode()
-        if path == "/v1/membership":
-            return 200, json.dumps({"changes": self.changes}).encode()
-        file = self.folder / path.removeprefix("/log/")
-        return (200, file.read_bytes()) if file.exists() else (404, b"{}")
+from tests.nodes.cli.archives.mirror_support import Gateway, answering, serve
+from tests.nodes.cli_support import run, run_light
+from tests.nodes.finality.extra_cosignatures_support import PQ, THIRD, further_policy
 
 
 @pytest.fixture(scope="module")
@@ -61,31 +38,6 @@ def world() -> World:
     grown = World()
     grown.grow(60, 9)
     return grown
-
-
-def serve(handler: type[BaseHTTPRequestHandler]) -> Iterator[str]:
-    server = ThreadingHTTPServer(("127.0.0.1", 0), handler)
-    thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.02}, daemon=True)
-    thread.start()
-    yield f"http://127.0.0.1:{server.server_port}"
-    server.shutdown()
-    thread.join()
-    server.server_close()
-
-
-def answering(gateway: Gateway) -> Iterator[str]:
-    class Handler(BaseHTTPRequestHandler):
-        def do_GET(self) -> None:
-            status, body = gateway.answer(self.path)
-            self.send_response(status)
-            self.send_header("Content-Length", str(len(body)))
-            self.end_headers()
-            self.wfile.write(body)
-
-        def log_message(self, *_: object) -> None:
-            pass
-
-    yield from serve(Handler)
 
 
 @pytest.fixture

@@ -14,8 +14,8 @@ from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
 from tests.contracts import corridor as c
 from tests.contracts.crossings import CROSSED, DECLARED, POLICY, RealLedger, Step
 from tests.ledger.corridor import ORIGIN
-from tests.nodes.execution.test_state_lists import Book, lodging
-from tests.nodes.test_cli import run, run_light
+from tests.nodes.cli_support import run, run_light
+from tests.nodes.execution.state_lists_support import Book, lodging
 
 
 @pytest.fixture(scope="module")

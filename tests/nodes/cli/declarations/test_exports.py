@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -11,39 +10,18 @@ import pytest
 
 from comity.api.history import History, Recorded, authorities_of, read_archive
 from comity.ledger.errors import Untrue
-from comity.ledger.statement import Statement
-from comity.ledger.tlog.entry import BlockRecord
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 from tests.api import tales
 from tests.contracts import corridor as c
 from tests.ledger.archives import write_archive
 from tests.ledger.toy import World
-from tests.nodes.test_cli import run, run_light
-
-BLOCK_STATEMENTS = 3
-
-
-def entries_of(statements: Sequence[Statement]) -> list[bytes]:
-    """The genesis, then the statements in blocks; each block a minute after the one before."""
-    entries = [c.genesis().encode()]
-    blocks = [statements[at : at + BLOCK_STATEMENTS] for at in range(0, len(statements), BLOCK_STATEMENTS)]
-    for height, block in enumerate(blocks, 1):
-        first = len(entries)
-        entries += [statement.raw for statement in block]
-        time_ms = c.OPEN_MS + 60_000 * height
-        entries.append(BlockRecord(height, time_ms, first, len(block), bytes(32), bytes(32), "kz-kgd-1").encode())
-    return entries
+from tests.nodes.cli.declarations.exports_support import BLOCK_STATEMENTS, STATEMENTS, entries_of
+from tests.nodes.cli_support import run, run_light
 
 
 @pytest.fixture(scope="module")
 def world() -> World:
     return World()
-
-
-STATEMENTS = [
-    *(tales.signed(number, step, c.UCR) for number, step in enumerate(tales.DECLARATION)),
-    *(tales.signed(number, step, c.MRN) for number, step in enumerate(tales.ESCORT)),
-]
 
 
 @pytest.fixture

@@ -12,9 +12,9 @@ from comity.ledger import cbor
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.statement import MAX_STATEMENT_BYTES, parse_statement
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
-from tests.api.wco.test_importer import many
+from tests.api.wco.importer_support import many
 from tests.contracts import large
-from tests.nodes.test_cli import run
+from tests.nodes.cli_support import run
 
 SIDES = ("--home", "kz-kgd", "--partner", "cn-gacc")
 WHO = "kz/declarant/astyk"

@@ -14,7 +14,7 @@ from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.statement import parse_statement
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 from tests.api.wco.documents import lodged, request
-from tests.nodes.test_cli import run, run_light
+from tests.nodes.cli_support import run, run_light
 
 SIDES = ("--home", "kz-kgd", "--partner", "cn-gacc")
 

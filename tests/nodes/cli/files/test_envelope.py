@@ -17,8 +17,8 @@ from comity.ledger.statement import sign_statement
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 from tests.contracts.corridor import MRN, UCR, content
 from tests.contracts.corridor import plan as plan_payload
-from tests.ledger.tlog.test_proof_check import POLICY, proof_of
-from tests.nodes.test_cli import run, run_light
+from tests.ledger.tlog.proof_check_support import POLICY, proof_of
+from tests.nodes.cli_support import run, run_light
 
 KEY = PrivateKey.generate(EDDSA)
 BOTH = ("kz-kgd-1", "cn-gacc-1")

@@ -14,7 +14,7 @@ from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
 from tests.contracts import corridor as c
 from tests.contracts.crossings import POLICY, RealLedger, crossed
 from tests.ledger import corridor
-from tests.nodes.test_cli import run, run_light
+from tests.nodes.cli_support import run, run_light
 
 
 @pytest.fixture(scope="module")

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from comity.nodes.exit_status import EXIT_HOLDS, EXIT_MISUSE
-from tests.nodes.test_cli import run
+from tests.nodes.cli_support import run
 
 PLACES = ("https://gateway.example.kz", "gateway.example.kz:8443", "шлюз.қаз", "gateway example", "")
 

@@ -10,9 +10,9 @@ from click.testing import Result
 
 from comity.nodes.config import load_gateway_config
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from tests.nodes.cli_support import run
 from tests.nodes.parts import side
-from tests.nodes.provisioning.test_node_folders import tree
-from tests.nodes.test_cli import run
+from tests.nodes.provisioning.node_folders_support import tree
 
 ORIGIN = "comity.example/bakhty-baketu"
 

@@ -11,7 +11,7 @@ from comity.ledger.tlog.agreed_cosigners import agreed_lines, parse_agreed
 from comity.nodes.cli import comity
 from comity.nodes.exit_status import EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 from tests.ledger.kazakh_keys import PASSWORD, kazakh_pkcs12
-from tests.nodes.test_cli import run
+from tests.nodes.cli_support import run
 
 
 def test_the_line_of_a_further_key_is_not_lost_and_stands_alone(tmp_path: Path) -> None:

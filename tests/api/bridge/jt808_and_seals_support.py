@@ -1,0 +1,26 @@
+"""Helpers that `test_jt808_and_seals` shares with other tests."""
+
+from __future__ import annotations
+
+FILE = """
+gateway = "http://127.0.0.1:1"
+authority = "kz-kgd"
+log = "comity.example/x"
+data = "bridge"
+[mqtt]
+broker = "127.0.0.1:1883"
+client_id = "fleet"
+[jt808]
+topics = ["jt808/+/+/up"]
+[seals]
+topics = ["seals/#"]
+device = "seal.id"
+code = "event"
+time = "time"
+zone = "Asia/Almaty"
+[[trucks]]
+participant = "cn/truck/t-001"
+key = "t.key"
+jt808 = "013900000001"
+seals = { 42 = "KZE0000001" }
+"""

@@ -1,0 +1,31 @@
+"""Helpers that `test_onboard` shares with other tests."""
+
+from __future__ import annotations
+
+import itertools
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+
+class PowerCut(Exception):
+    pass
+
+
+@contextmanager
+def power_cut_at_sync(number: int) -> Iterator[None]:
+    """The power goes when the disk is asked to sync for the `number`th time: before it does, or just after."""
+    fsync, left = os.fsync, itertools.count(1)
+
+    def cut(descriptor: int) -> None:
+        if next(left) * 2 >= number:
+            if number % 2:
+                fsync(descriptor)
+            raise PowerCut
+        fsync(descriptor)
+
+    os.fsync = cut  # type: ignore[assignment]
+    try:
+        yield
+    finally:
+        os.fsync = fsync

@@ -1,0 +1,15 @@
+"""Helpers that `test_pool` shares with other tests."""
+
+from __future__ import annotations
+
+import asyncio
+
+from comity.api.gateway.upstream.pool import ValidatorPool
+from comity.api.gateway.upstream.submit_results import Answer
+from comity.ledger.merkle import leaf_hash
+
+
+async def submit(pool: ValidatorPool, raw: bytes) -> Answer:
+    future: asyncio.Future[Answer] = asyncio.get_running_loop().create_future()
+    pool.streams.submit(leaf_hash(raw), raw, future.set_result)
+    return await future

@@ -1,0 +1,17 @@
+"""Helpers that `test_log_http` shares with other tests."""
+
+from __future__ import annotations
+
+from tests.api.conftest import Running
+from tests.api.fakes import signed_statement
+
+
+async def grow(running: Running, statements: int) -> None:
+    for _ in range(statements):
+        running.ledger.append(signed_statement().raw)
+    running.ledger.finalise()
+    for _ in range(200):
+        response = await running.http.get("/v1/checkpoint")
+        if response.status_code == 200 and response.json()["size"] == running.ledger.final_size:
+            return
+    raise AssertionError("the gateway did not follow")

@@ -1,0 +1,20 @@
+"""Helpers that `test_records_http` shares with other tests."""
+
+from __future__ import annotations
+
+from comity.contracts.kernel.identifiers import parse_mrn
+
+
+def mrns(number: int) -> list[str]:
+    """Valid ones, in order."""
+    made = []
+    for serial in range(number):
+        stem = f"26KZ{serial:012d}K"
+        for digit in "0123456789":
+            try:
+                made.append(str(parse_mrn(stem + digit)))
+                break
+            except ValueError:
+                continue
+    assert len(made) == number
+    return made

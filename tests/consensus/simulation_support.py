@@ -1,0 +1,14 @@
+"""Helpers that `test_simulation` shares with other tests."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+
+
+@contextmanager
+def planted(bug: object) -> Iterator[None]:
+    with ExitStack() as stack:
+        for one in bug if isinstance(bug, tuple) else (bug,):
+            stack.enter_context(one)
+        yield

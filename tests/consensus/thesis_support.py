@@ -1,0 +1,41 @@
+"""Helpers that `test_thesis` shares with other tests."""
+
+from __future__ import annotations
+
+from comity.consensus import (
+    Config,
+    Configuration,
+    Entry,
+    HardState,
+    Membership,
+    Message,
+    MessageType,
+    RawNode,
+    Role,
+)
+from comity.consensus.storage import MemoryStorage
+from tests.consensus.group import allow, work
+
+TRIO = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn"}))
+
+
+def node_of(
+    name: str, membership: Membership, terms: tuple[int, ...] = (), hard_state: HardState | None = None
+) -> tuple[RawNode, MemoryStorage]:
+    """A node that starts from a disk with entries of these terms."""
+    storage = MemoryStorage(membership)
+    storage.append([Entry(term, index, data=b"%d" % index) for index, term in enumerate(terms, 1)])
+    storage.set_hard_state(hard_state or HardState(max(terms, default=0)))
+    return RawNode(Config(name, 1, authorise=allow), storage), storage
+
+
+def lead(node: RawNode, storage: MemoryStorage, *voters: str) -> int:
+    """Make `node` leader by the votes of these; returns its term."""
+    node.campaign()
+    term = node.status().term + 1
+    for kind in (MessageType.PRE_VOTE_RESPONSE, MessageType.VOTE_RESPONSE):
+        for voter in voters:
+            node.step(Message(kind, node.status().id, voter, term))
+        work(node, storage)
+    assert node.status().role is Role.LEADER
+    return term

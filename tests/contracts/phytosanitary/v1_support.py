@@ -1,0 +1,21 @@
+"""Helpers that `test_v1` shares with other tests."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from tests.contracts import corridor as c
+
+NUMBER, OTHER = "KZ/2026-004711", "KZ/2026-004712"
+KZ, CN = "kz-kgd/system", "cn-gacc/officer"
+REASON = {"reason": "because"}
+DAY_S = 86_400
+
+
+def _payload(ledger: c.Ledger, ucr: str = c.UCR) -> dict[str, Any]:
+    return {
+        "ucr": ucr,
+        "ephyto_sha256": bytes(range(32)),
+        "plants": [{"name": "Triticum aestivum", "mass_g": 24_000_000}],
+        "valid_until_ms": ledger.now_ms + 30 * DAY_S * 1000,
+    }

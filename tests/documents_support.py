@@ -1,0 +1,21 @@
+"""Helpers that `test_documents` shares with other tests."""
+
+from __future__ import annotations
+
+import re
+from functools import cache
+from pathlib import Path
+
+
+@cache
+def anchors(page: Path) -> set[str]:
+    """The headings of a page, as GitHub and most others make addresses of them."""
+    found: set[str] = set()
+    text = re.sub(r"(?ms)^```.*?^```", "", page.read_text())
+    for heading in re.findall(r"(?m)^#+ (.*)$", text):
+        plain = re.sub(r"\[([^\]]*)\]\([^)]*\)", r"\1", heading).lower()
+        slug, number = re.sub(r"[^\w\- ]", "", plain).strip().replace(" ", "-"), 0
+        while (anchor := f"{slug}-{number}" if number else slug) in found:
+            number += 1
+        found.add(anchor)
+    return found

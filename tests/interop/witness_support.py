@@ -1,0 +1,20 @@
+"""Helpers that `test_witness` shares with other tests."""
+
+from __future__ import annotations
+
+from hashlib import sha256
+from pathlib import Path
+
+from comity.ledger.tlog.note import COSIGNATURE_V1, ED25519, NoteSigner, encode_base64, format_vkey
+
+HERE = Path(__file__).parent / "witness"
+NAME = "witness.example/w1"
+SEED = sha256(b"the key of a witness of others").digest()
+SIGNER = NoteSigner(SEED)
+VKEY = format_vkey(SIGNER.verifier(NAME, COSIGNATURE_V1))
+
+
+def signer_key() -> str:
+    """As golang.org/x/mod/sumdb/note writes a private key."""
+    key_id = SIGNER.verifier(NAME, ED25519).key_id.hex()
+    return f"PRIVATE+KEY+{NAME}+{key_id}+{encode_base64(bytes((ED25519,)) + SEED)}"

@@ -1,0 +1,9 @@
+"""Helpers that `test_export` shares with other tests."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+
+def files(directory: Path) -> dict[str, bytes]:
+    return {str(each.relative_to(directory)): each.read_bytes() for each in directory.rglob("*") if each.is_file()}

@@ -1,0 +1,59 @@
+"""Helpers that `test_mirror` shares with other tests."""
+
+from __future__ import annotations
+
+import json
+import threading
+from collections.abc import Callable, Iterator
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+from tests.ledger.toy import ORIGIN
+
+
+class Gateway:
+    """What a gateway answers to a mirror: from a folder, which a test may exchange between two answers."""
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self.asked: list[str] = []
+        self.changes: list[str] = []
+        # Called with each path before it is answered; a status to answer with, or None.
+        self.before: Callable[[str], int | None] = lambda _: None
+
+    def answer(self, path: str) -> tuple[int, bytes]:
+        self.asked.append(path)
+        status = self.before(path)
+        if status is not None:
+            return status, b'{"type": "about:blank", "title": "not now", "status": %d}' % status
+        if path == "/v1/status":
+            return 200, json.dumps({"origin": ORIGIN}).encode()
+        if path == "/v1/membership":
+            return 200, json.dumps({"changes": self.changes}).encode()
+        file = self.folder / path.removeprefix("/log/")
+        return (200, file.read_bytes()) if file.exists() else (404, b"{}")
+
+
+def serve(handler: type[BaseHTTPRequestHandler]) -> Iterator[str]:
+    server = ThreadingHTTPServer(("127.0.0.1", 0), handler)
+    thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.02}, daemon=True)
+    thread.start()
+    yield f"http://127.0.0.1:{server.server_port}"
+    server.shutdown()
+    thread.join()
+    server.server_close()
+
+
+def answering(gateway: Gateway) -> Iterator[str]:
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            status, body = gateway.answer(self.path)
+            self.send_response(status)
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
+
+        def log_message(self, *_: object) -> None:
+            pass
+
+    yield from serve(Handler)

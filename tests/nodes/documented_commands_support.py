@@ -1,0 +1,101 @@
+"""Helpers that `test_documented_commands` shares with other tests."""
+
+from __future__ import annotations
+
+import random
+import re
+import shlex
+import socket
+import subprocess
+import sys
+import time
+from collections.abc import Collection, Iterator
+from pathlib import Path
+
+import pytest
+
+from comity.nodes.provisioning.rehearsal_network import load_network
+
+ROOT = Path(__file__).resolve().parents[2]
+PAGES = [ROOT / "docs" / name for name in ("install.md", "repair.md", "members.md")]
+PORTS_A_NETWORK = 16
+# What two real authorities do, each at home: followed in test_ceremony_processes.
+# Followed in test_recovery_processes: after it nothing on these pages is as it was.
+RECOVERY = "When an authority has lost all its validators"
+LOST_LOG_KEY = "When all copies of a log key are lost"
+CEREMONY = [["network", "part"], ["network", "terms"], ["network", "agree"]]
+
+
+def documented_commands(page: Path, *sections: str, without: Collection[str] = ()) -> list[list[str]]:
+    """The commands of a page, or of those of its sections (headings of level two) that are named."""
+    text = page.read_text()
+    for section in without:
+        text = re.sub(rf"(?ms)^## {re.escape(section)}$.*?(?=^## |\Z)", "", text)
+    if sections:
+        found = dict(re.findall(r"(?ms)^## (.*?)$(.*?)(?=^## |\Z)", text))
+        text = "".join(found[section] for section in sections)
+    blocks = re.findall(r"```sh\n(.*?)```", text, re.DOTALL)
+    return [shlex.split(line, comments=True) for block in blocks for line in block.splitlines() if line.strip()]
+
+
+def free_base_port() -> int:
+    """A row of ports that nobody listens on: the page numbers them upwards.
+
+    Any one: tests beside this one look for theirs at the same moment, and nobody listens yet.
+    """
+    rows = range(20_000, 31_000, PORTS_A_NETWORK)
+    for base in random.SystemRandom().sample(rows, len(rows)):
+        try:
+            for port in range(base, base + PORTS_A_NETWORK):
+                with socket.socket() as probe:
+                    probe.bind(("127.0.0.1", port))
+        except OSError:
+            continue
+        return base
+    raise RuntimeError("no row of free ports")
+
+
+def comity(arguments: list[str], cwd: Path) -> subprocess.CompletedProcess[str]:
+    command = [sys.executable, "-m", "comity.nodes.cli", *arguments]
+    return subprocess.run(command, cwd=cwd, capture_output=True, text=True, timeout=120, check=False)
+
+
+@pytest.fixture
+def processes() -> Iterator[list[subprocess.Popen[bytes]]]:
+    started: list[subprocess.Popen[bytes]] = []
+    yield started
+    for process in started:
+        process.terminate()
+    for process in started:
+        try:
+            process.wait(15)
+        except subprocess.TimeoutExpired:
+            process.kill()
+
+
+def start_node(kind: str, config: Path) -> subprocess.Popen[bytes]:
+    command = [sys.executable, "-m", "comity.nodes.cli", kind, "run", "--config", str(config)]
+    with config.with_name("log.jsonl").open("ab") as log:
+        return subprocess.Popen(command, stdout=log, stderr=log)
+
+
+def start_nodes(directory: Path, processes: list[subprocess.Popen[bytes]]) -> None:
+    network = load_network(directory)
+    for kind, nodes in (("validator", network.validators), ("gateway", network.gateways)):
+        processes += [start_node(kind, node.config) for node in nodes]
+
+
+def wait_until_started(config: Path) -> None:
+    """It listens to signals from then on, and has its stores open."""
+    deadline = time.monotonic() + 60
+    while '"event": "started"' not in config.with_name("log.jsonl").read_text():
+        if time.monotonic() > deadline:
+            pytest.fail(f"{config} did not start within 60 s")
+        time.sleep(0.05)
+
+
+def wait_until_ready(gateway: str, cwd: Path) -> None:
+    deadline = time.monotonic() + 150
+    while comity(["status", "--gateway", f"http://{gateway}"], cwd).returncode:
+        if time.monotonic() > deadline:
+            pytest.fail("the network did not become ready within 150 s")

@@ -1,0 +1,105 @@
+"""Helpers that `test_everything` shares with other tests."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from comity.contracts.escort.record import load_movement
+from comity.contracts.kernel.deadlines import next_deadline_ms
+from comity.contracts.kernel.working_set import Working
+from comity.contracts.telemetry import Fix, batch_payload, encode_telemetry
+from comity.ledger.algorithms import PrivateKey
+from comity.ledger.statement import Statement, sign_statement
+from comity.ledger.tlog.entry import BlockRecord
+from comity.nodes.demo.rows import RowsTaken
+from comity.nodes.demo.scenario import Scenario
+from comity.nodes.demo.story import ACCEPTED, Step, Story
+from tests.nodes.memory_ledger import make_genesis, make_keys
+
+STEP_MS = 1_000
+
+
+class Playing:
+    """Plays one story after the other on the contracts, in a time of its own: whoever waits is waited for."""
+
+    def __init__(self, scenario: Scenario) -> None:
+        self.keys: dict[str, PrivateKey] = make_keys(scenario)
+        genesis = make_genesis(scenario, self.keys)
+        self.rows = RowsTaken.from_genesis(genesis)
+        self.now_ms = genesis.time_ms
+        self.height = 0
+        self.genesis = genesis
+        self.log: list[Statement | BlockRecord] = []
+        self.accepted: list[tuple[int, int, Statement]] = []  # place on the log, block time, statement
+        self.proposed: dict[str, bytes] = {}
+        self.track: list[Fix] = []
+        registrars = {authority.name: authority.registrar for authority in scenario.authorities}
+        for participant in scenario.participants.values():
+            if participant.id not in registrars.values():
+                key = self.keys[participant.id].public.cose_key
+                enrol = {"key": key, "roles": list(participant.roles)}
+                assert self.say("registry.enrol", registrars[participant.authority], participant.id, enrol) == ACCEPTED
+
+    def say(self, kind: str, iss: str, sub: str, payload: Mapping[str, Any], clock_s: int = 0) -> str:
+        self.now_ms += STEP_MS
+        self.height += 1
+        statement = sign_statement(
+            self.keys[iss],
+            kind=kind,
+            iss=iss,
+            sub=sub,
+            iat_s=self.now_ms // 1000 + clock_s,
+            cti=self.height.to_bytes(16, "big"),
+            payload=dict(payload),
+        )
+        outcome = self.rows.take(statement, self.now_ms, self.height)
+        if outcome == ACCEPTED:
+            self.accepted.append((2 * self.height, self.now_ms, statement))
+            if kind == "governance.propose":
+                self.proposed[sub] = statement.id
+        self._close([statement] if outcome == ACCEPTED else [])
+        return outcome
+
+    def _close(self, statements: list[Statement]) -> None:
+        """A block as it stands in the log; its hashes are the audit's to look at."""
+        zero = bytes(32)
+        record = BlockRecord(self.height, self.now_ms, len(self.log), len(statements), zero, zero, "kz-kgd-1")
+        self.log += [*statements, record]
+
+    def play(self, story: Story) -> None:
+        self.track = []
+        for step in story.steps:
+            if step.wait:
+                self.wait(step.subject, step.wait)
+                continue
+            if step.driving:
+                self.track.append(Fix(self.now_ms, 46_672_000, 82_735_000))
+            outcome = self.say(step.kind, step.actor, step.subject, self.payload_of(step), step.clock_s)
+            assert outcome == step.outcome, (step.kind, step.subject, step.where)
+
+    def payload_of(self, step: Step) -> dict[str, Any]:
+        if step.batch:
+            batch = batch_payload(encode_telemetry(self.track))
+            self.track = []
+            return {"batch": batch}
+        named = {"proposal": self.proposed[step.subject]} if step.names_proposal else {}
+        if step.names_decision:
+            told = ("escort.position", "escort.control", "escort.seen")
+            decided = [each for _, _, each in self.accepted if each.sub == step.subject and each.kind not in told]
+            named["statement"] = decided[-1].id
+        return step.payload_at(self.now_ms) | named
+
+    def wait(self, mrn: str, state: str) -> None:
+        while self.state(mrn) != state:
+            due_ms = next_deadline_ms(self.rows)
+            assert due_ms is not None, f"{mrn} is {self.state(mrn)} and nothing will make it {state}"
+            self.now_ms = due_ms
+            self.height += 1
+            self.rows.begin(self.now_ms, self.height)
+            self._close([])
+
+    def state(self, mrn: str) -> str:
+        record = load_movement(Working(self.rows), mrn)
+        assert record is not None
+        return record.state

@@ -1,0 +1,20 @@
+"""Helpers that `test_executor` shares with other tests."""
+
+from __future__ import annotations
+
+from comity.ledger.statement import Statement
+from comity.nodes.execution.executor import Executed
+from comity.nodes.ordering.blocks import encode_block
+from tests.nodes.world import Node, World
+
+WORLD = World()
+
+
+def block(*statements: Statement | bytes, proposer: str = "cn-gacc-1", after_ms: int = 0) -> bytes:
+    raws = [each.raw if isinstance(each, Statement) else each for each in statements]
+    return encode_block(proposer, WORLD.time_ms + after_ms, raws)
+
+
+def run(node: Node, *payloads: bytes) -> list[Executed]:
+    first = node.execution.applied + 1
+    return [node.execution.execute(first + number, payload, 0) for number, payload in enumerate(payloads)]

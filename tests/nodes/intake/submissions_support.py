@@ -1,0 +1,53 @@
+"""Helpers that `test_submissions` shares with other tests."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Callable
+from typing import Any
+
+from comity.api.proto import validator_pb2
+from comity.ledger.chain.chain import Chain
+from comity.ledger.statement import Statement
+from comity.nodes.execution.signature_checks import SignatureChecks
+from comity.nodes.intake.pending import Unordered
+from comity.nodes.intake.rejection_limits import RejectionLimits
+from comity.nodes.intake.submissions import Submissions
+from comity.nodes.metrics import Metrics
+
+
+class Asked:
+    """A queue that notes what it is given."""
+
+    def __init__(self) -> None:
+        self.raws: list[bytes] = []
+
+    def submit(self, raw: bytes, waiter: Callable[[object], None]) -> None:
+        self.raws.append(raw)
+        waiter(Unordered(False, "test", 1))
+
+
+async def answers_of(
+    statements: list[Statement],
+    chain: Chain,
+    checks: SignatureChecks,
+    limits: RejectionLimits,
+    metrics: Metrics,
+    readiness: tuple[bool, str] = (True, "ready"),
+    **more: Any,
+) -> tuple[Any, Asked]:
+    asked = Asked()
+    queue: Any = asked
+    submissions = Submissions(chain, checks, queue, limits, metrics, lambda: readiness, **more)
+    items = [validator_pb2.SubmitRequest.Item(tag=tag, statement=each.raw) for tag, each in enumerate(statements)]
+
+    async def requests() -> AsyncIterator[validator_pb2.SubmitRequest]:
+        yield validator_pb2.SubmitRequest(items=items)
+
+    async with asyncio.timeout(60):
+        stream = submissions.stream(requests())
+        results: list[validator_pb2.Result] = []
+        while (reply := await stream.next()) is not None:
+            results += reply.results
+        stream.close()
+    return results, asked

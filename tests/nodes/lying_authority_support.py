@@ -1,0 +1,68 @@
+"""Helpers that `test_lying_authority` shares with other tests."""
+
+from __future__ import annotations
+
+import dataclasses
+from types import SimpleNamespace
+from typing import Any
+
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
+from comity.ledger.tlog.entry import Genesis
+from comity.ledger.tlog.membership import Member, Register, Role
+from comity.ledger.tlog.policy import Policy, parse_policy
+from comity.nodes.membership.own_role import Participation
+from comity.nodes.membership.roster import Roster
+from comity.nodes.provisioning.rehearsal_network import policy_text
+from tests.nodes.world import World
+
+WORLD = World()
+THIRD_KEY = Ed25519PrivateKey.from_private_bytes(bytes(range(32))).public_key().public_bytes_raw()
+
+
+def wanting(each: str, genesis: Genesis = WORLD.genesis) -> Policy:
+    text = policy_text(genesis, "kz-kgd")
+    for country in ("kz", "cn"):
+        text = text.replace(f"group {country} any ", f"group {country} {each} ")
+    return parse_policy(text.encode())
+
+
+class _Beginning:
+    """A roster before any change."""
+
+    def __init__(self) -> None:
+        self.committed = Register.of_genesis(WORLD.genesis)
+
+    def voters(self) -> dict[str, Member]:
+        return {member.name: member for member in self.committed.of(Role.VOTER)}
+
+    def registers(self) -> list[Register]:
+        return [self.committed]
+
+
+class _Members:
+    """A roster after a change: a third validator of the first authority has a vote."""
+
+    def __init__(self) -> None:
+        genesis = Register.of_genesis(WORLD.genesis)
+        self.members = [*genesis.of(Role.VOTER)]
+        third = dataclasses.replace(self.members[0], name="kz-kgd-3", cosigner_key=THIRD_KEY)
+        self.members.append(third)
+        self.committed = SimpleNamespace(number=1, of=lambda role: self.members)
+
+    def voters(self) -> dict[str, Member]:
+        return {member.name: member for member in self.members}
+
+    def registers(self) -> list[Any]:
+        return [self.committed]
+
+
+def participation(
+    file: Policy, roster: _Members | _Beginning | Roster | None = None, genesis: Genesis = WORLD.genesis
+) -> Participation:
+    config, identity = (
+        SimpleNamespace(name="kz-kgd-9", authority="kz-kgd", peers=()),
+        SimpleNamespace(genesis=genesis, policy=file, further_policy=file),
+    )
+    keys = SimpleNamespace(known_to=lambda policy, authority: policy)
+    return Participation(config, identity, roster or _Members(), keys)  # type: ignore[arg-type]

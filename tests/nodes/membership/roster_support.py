@@ -1,0 +1,51 @@
+"""Helpers that `test_roster` shares with other tests."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from comity.consensus import (
+    ConfigurationChange,
+    Entry,
+    EntryType,
+    encode_change,
+)
+from comity.ledger.store.interface import MemoryStore
+from comity.ledger.tlog.membership import Change, Register, Step, newcomer
+from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_vkey
+from comity.ledger.tlog.signed_changes import sign_change
+from comity.nodes.membership.roster import Roster, change_of
+from tests.nodes.world import World
+
+
+class Log:
+    """Both registrars, and the order as a leader would make it."""
+
+    def __init__(self) -> None:
+        self.world = World()
+        self.genesis = self.world.genesis
+        self.register = Register.of_genesis(self.genesis)
+
+    def note(self, change: Change, *names: str) -> bytes:
+        data = change.text().encode()
+        for name in names or self.world.registrars:
+            data = sign_change(data, self.world.registrars[name], self.genesis)
+        return data
+
+    def add(self, name: str = "kz-kgd-3", port: int = 1) -> Step:
+        key = format_vkey(VerifierKey(name, COSIGNATURE_V1, NoteSigner.generate().public_key))
+        return newcomer(name, "kz-kgd", f"h:{port}", key)
+
+    def change(self, *steps: Step, on: Register | None = None, signers: Sequence[str] = ()) -> ConfigurationChange:
+        register = on or self.register
+        change = register.change(steps)
+        return change_of(register, change, self.note(change, *signers))
+
+    def entry(self, index: int, change: ConfigurationChange) -> Entry:
+        return Entry(1, index, EntryType.CONFIGURATION, encode_change(change))
+
+
+def after(log: Log, change: ConfigurationChange) -> Register:
+    roster = Roster(log.genesis, MemoryStore())
+    roster.appended([log.entry(1, change)])
+    return roster.register

@@ -1,0 +1,17 @@
+"""Helpers that `test_validator` shares with other tests."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from comity.nodes.config import load_validator_config
+from comity.nodes.membership.identity import load_identity
+from comity.nodes.validator import Validator
+from tests.nodes.network import make_network
+
+__all__ = ["make_network"]
+
+
+async def made(directory: Path) -> Validator:
+    config = load_validator_config(directory / "validators" / "kz-kgd-1" / "validator.toml")
+    return Validator(config, load_identity(config))
