@@ -12,11 +12,15 @@ from typing import Final
 
 import structlog
 
-from comity.api.gateway.upstream.channel import task_is_cancelled
-
 PAUSE_S: Final = 1.0
 
 log = structlog.get_logger("comity.api.gateway.supervisor")
+
+
+def task_is_cancelled() -> bool:
+    """Return whether the current task is being cancelled. gRPC also raises `CancelledError` for a cancelled call."""
+    task = asyncio.current_task()
+    return task is not None and task.cancelling() > 0
 
 
 async def keep_running(run: Callable[[], Awaitable[None]], part: str) -> None:

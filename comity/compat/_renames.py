@@ -189,6 +189,9 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     "api.gateway.routes.records": {
         "CURSOR_CHECK_BYTES": "api.gateway.routes.paging:CURSOR_CHECK_BYTES",
     },
+    "api.gateway.upstream.channel": {
+        "task_is_cancelled": "api.gateway.supervisor:task_is_cancelled",
+    },
     "compat._finder": {
         "OldNames": "CompatFinder",
     },

@@ -27,7 +27,7 @@ from typing import Any
 import grpc
 import structlog
 
-from comity.api.gateway.upstream.channel import task_is_cancelled
+from comity.api.gateway.supervisor import task_is_cancelled
 from comity.api.runtime.connection_errors import Unreachable, detail_of
 from comity.api.runtime.proxies import WITHOUT_PROXY
 from comity.nodes.clock import Clock, SystemClock

@@ -111,9 +111,3 @@ def channel_to(endpoint: ValidatorEndpoint, credentials: grpc.ChannelCredentials
     # The certificate names the validator, not the machine it runs on today.
     options = [*CHANNEL_OPTIONS, ("grpc.ssl_target_name_override", endpoint.name)]
     return grpc.aio.secure_channel(target, credentials, options=options)
-
-
-def task_is_cancelled() -> bool:
-    """Whether it is this task that is to end: grpc raises CancelledError for a call that was cancelled, too."""
-    task = asyncio.current_task()
-    return task is not None and task.cancelling() > 0

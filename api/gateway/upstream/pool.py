@@ -25,8 +25,8 @@ import grpc.aio
 import structlog
 
 from comity.api.gateway.config import ValidatorEndpoint
-from comity.api.gateway.supervisor import keep_running
-from comity.api.gateway.upstream.channel import HEALTH_MISSES_MAX, Backoff, Lane, channel_to, task_is_cancelled
+from comity.api.gateway.supervisor import keep_running, task_is_cancelled
+from comity.api.gateway.upstream.channel import HEALTH_MISSES_MAX, Backoff, Lane, channel_to
 from comity.api.gateway.upstream.finality import Finality
 from comity.api.gateway.upstream.proof_batcher import ProofQuestions
 from comity.api.gateway.upstream.streams import SubmitStreams

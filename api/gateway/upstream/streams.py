@@ -20,7 +20,8 @@ from typing import TYPE_CHECKING, Any
 import grpc.aio
 import structlog
 
-from comity.api.gateway.upstream.channel import Backoff, Callback, InFlight, Lane, task_is_cancelled
+from comity.api.gateway.supervisor import task_is_cancelled
+from comity.api.gateway.upstream.channel import Backoff, Callback, InFlight, Lane
 from comity.api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, Answer, Unavailable, answer_of
 from comity.api.proto import validator_pb2 as wire
 
