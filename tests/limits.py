@@ -26,44 +26,44 @@ SUBJECTS: dict[str, str] = {
     "statement": "ledger.statement",
     "CBOR in any file": "ledger.cbor:MAX_CBOR_DEPTH,MAX_CBOR_ITEMS",
     "identifiers and texts in a statement": "contracts.kernel.identifiers contracts.kernel.schema",
-    "declaration, versions 1 and 2": "contracts.declaration.payloads contracts.declaration.private_fields",
+    "declaration, versions 1 and 2": "contracts.declaration.v1.payloads contracts.declaration.private_fields",
     "declaration, version 3": "contracts.declaration.v3.payloads contracts.declaration.additions",
-    "large declaration": "contracts.declaration.payloads_2 contracts.declaration.goods_list"
+    "large declaration": "contracts.declaration.v2.payloads contracts.declaration.goods_list"
     " contracts.declaration.list_summary",
     "private fields": "contracts.declaration.commitments contracts.documents.disclosure",
     "movements of one declaration": "contracts.declaration.consignment:MAX_UNDER_WAY",
-    "movement": "contracts.escort.payloads contracts.escort.payloads_3 contracts.escort.guards_3_later",
-    "phytosanitary certificate": "contracts.phytosanitary_2",
+    "movement": "contracts.escort.v1_2.payloads contracts.escort.v3.payloads contracts.escort.v3.exception_guards",
+    "phytosanitary certificate": "contracts.phytosanitary.*",
     "participant": "contracts.registry.*",
     "governance": "contracts.governance.* contracts.kernel.parameters contracts.kernel.official_time",
     "record in the state": "ledger.state.statemap:MAX_STATE_KEY_BYTES,MAX_STATE_VALUE_BYTES",
     "rejected statements of one participant": "nodes.intake.rejection_limits:REJECTIONS_MAX,WAIT_MAX_S",
     "HTTP": "api.gateway.http api.gateway.connections api.gateway.routes.statements",
-    "gRPC": "api.gateway.device:REQUEST_MAX_STATEMENTS,MESSAGE_MAX_BYTES",
+    "gRPC": "api.gateway.grpc_service:REQUEST_MAX_STATEMENTS,MESSAGE_MAX_BYTES",
     "token": "api.tokens",
     "queries": "api.gateway.routes.records api.gateway.routes.reference"
     " api.gateway.routes.contracts api.gateway.routes.statistics contracts.identify",
     "look-up": "api.gateway.lookup",
-    "statistics": "contracts.dwell:MAX_DAYS,MAX_UTC_OFFSET_MIN contracts.trade",
+    "statistics": "contracts.queries.dwell:MAX_DAYS,MAX_UTC_OFFSET_MIN contracts.queries.trade",
     "EPCIS or WCO export of one subject": "api.history:MAX_HISTORY_ENTRIES",
-    "requests for enrolment": "api.gateway.asking api.gateway.routes.enrolments",
-    "reports of gates": "api.gateway.attended api.gateway.routes.gates",
+    "requests for enrolment": "api.gateway.enrolments api.gateway.routes.enrolments",
+    "reports of gates": "api.gateway.gate_alerts api.gateway.routes.gates",
     "photo and telemetry": "api.attachments.kinds contracts.telemetry:MAX_TELEMETRY_BYTES",
     "attached document": "api.attachments.documents",
     "envelope": "api.attachments.envelope",
-    "attachments in transfer": "api.gateway.files.attaching",
+    "attachments in transfer": "api.gateway.files.service",
     "erasures and legal holds": "api.attachments.erasure api.attachments.holds api.attachments.off_ledger"
-    " api.gateway.files.erasing",
+    " api.gateway.files.erasures",
     "file to import": "api.formats.interface api.formats.model api.formats.codes api.gateway.routes.formats"
-    " nodes.cli.imports",
+    " nodes.cli.declarations.imports",
     "national XML": "api.formats.xml",
     "Chinese declaration and receipt": "api.formats.decmessage.*",
     "EAEU declaration": "api.formats.r055.*",
     "spreadsheet or CSV invoice": "api.formats.tabular._[cghnvw]*",
-    "WCO XML": "api.wco.reading api.wco.units api.wco.schemas",
+    "WCO XML": "api.wco.xml_reader api.wco.units api.wco.schemas",
     "reference table (CSV)": "api.gateway.reference_tables",
     "MQTT message": "api.bridge.report",
-    "weighbridge": "api.bridge.weighing",
+    "weighbridge": "api.bridge.weighbridge",
     "bridge": "nodes.bridge_config nodes.lane_config api.bridge.recording",
     "answer that a client reads": "api.client.exchange:ANSWER_MAX_BYTES",
     "crossing certificate (beyond this it is abridged)": "contracts.documents.certificate:MAX_CERTIFICATE_BYTES"
@@ -77,26 +77,25 @@ SUBJECTS: dict[str, str] = {
     "membership": "ledger.tlog.membership ledger.tlog.signed_changes",
     "founding a network": "nodes.provisioning.founding_documents nodes.provisioning.rehearsal_network",
     "keys": "ledger.algorithms.pkcs8 ledger.keys.*",
-    "other files given to commands": "nodes.cli.offline nodes.cli.participant nodes.cli.identify:MAX_LINES"
-    " nodes.config:MAX_CONFIG_BYTES ledger.by_hand.table ledger.by_hand.json_text",
+    "other files given to commands": "nodes.cli.offline nodes.cli.participant nodes.cli.declarations.identify:MAX_LINES"
+    " nodes.config:MAX_CONFIG_BYTES ledger.parsing.*",
     "between validators": "nodes.transport.peers:MAX_MESSAGE_BYTES nodes.ordering.blocks nodes.statesync.serve",
 }
 # Limits on queues, output and stored data, on what nodes of one authority send each other, and copies of limits above.
 INTERNAL = """
-    api.bridge.counting api.bridge.fleet api.bridge.mqtt api.bridge.pictures api.bridge.running api.bridge.stretches
-    api.certificates.* api.client.* api.formats.tabular._totals api.gateway.answers api.gateway.expiry api.gateway.feed
-    api.gateway.files._copy_queue api.gateway.files.attachments api.gateway.given_* api.gateway.http_reference
-    api.gateway.lanes api.gateway.listed api.gateway.listing api.gateway.routes.events api.gateway.routes.governance
-    api.gateway.routes.log api.gateway.streams api.gateway.validators api.log_output api.unreachable
-    contracts.audit_figures contracts.documents.verifying contracts.escort.effects contracts.escort.late_reports
-    contracts.escort.particulars
-    ledger.algorithms ledger.algorithms.eddsa ledger.algorithms.es256 ledger.algorithms.mldsa44 ledger.archive.*
-    ledger.audit.* ledger.chain.* ledger.evidence.making ledger.merkle ledger.state.* ledger.store.*
-    ledger.tlog.attestation ledger.tlog.multiproof ledger.tlog.tiles ledger.tlog.witnessing
-    nodes.cli._import_run nodes.cli._inbound_recorder nodes.cli.archive_lookup nodes.cli.attachments
-    nodes.cli.audit_html nodes.cli.documents nodes.cli.evidence nodes.cli.lookup nodes.cli.mirror
-    nodes.demo.* nodes.execution.* nodes.finality.* nodes.intake.* nodes.membership.* nodes.monitoring.*
-    nodes.ordering.* nodes.protocol_versions nodes.statesync.* nodes.storage.* nodes.transport.*
+    api.bridge.counters api.bridge.fleet api.bridge.fleet_runner api.bridge.intervals api.bridge.mqtt
+    api.bridge.pictures api.certificates.* api.client.* api.formats.tabular._totals api.gateway.cache.*
+    api.gateway.expiry api.gateway.files._copy_queue api.gateway.files.store api.gateway.lists
+    api.gateway.reference_check api.gateway.routes.events api.gateway.routes.governance api.gateway.routes.log
+    api.gateway.upstream.* api.runtime.* contracts.documents.file_verifier contracts.escort.record_extension
+    contracts.escort.v1_2.effects contracts.escort.v1_2.late_reports contracts.queries.audit_figures ledger.algorithms
+    ledger.algorithms.eddsa ledger.algorithms.es256 ledger.algorithms.mldsa44 ledger.archive.* ledger.audit.*
+    ledger.chain.* ledger.evidence.builder ledger.merkle ledger.state.* ledger.store.* ledger.tlog.attestation
+    ledger.tlog.multiproof ledger.tlog.tiles ledger.tlog.witness_protocol nodes.cli.archives.*
+    nodes.cli.declarations._import_run nodes.cli.declarations._inbound_recorder nodes.cli.files.attachments
+    nodes.cli.files.documents nodes.cli.proofs.evidence nodes.demo.* nodes.docgen.* nodes.execution.* nodes.finality.*
+    nodes.intake.* nodes.membership.* nodes.monitoring.* nodes.ordering.* nodes.protocol_versions nodes.statesync.*
+    nodes.storage.* nodes.transport.*
 """.split()  # noqa: SIM905
 # Where the name makes no clear label.
 _LABELS = {

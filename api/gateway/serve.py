@@ -10,7 +10,7 @@ from __future__ import annotations
 import asyncio
 import resource
 import socket
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from functools import partial
 from typing import NamedTuple
@@ -21,7 +21,14 @@ import structlog
 import uvicorn
 import uvloop
 
-from comity.api.gateway.config import GatewayConfig, PublicTlsPaths, RequestLimits, TlsPaths, ValidatorEndpoint
+from comity.api.gateway.config import (
+    LOOPBACK,
+    GatewayConfig,
+    PublicTlsPaths,
+    RequestLimits,
+    TlsPaths,
+    ValidatorEndpoint,
+)
 from comity.api.gateway.connections import ConnectionTable
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.fast_path import App
@@ -49,6 +56,7 @@ __all__ = [
 GRACE_S = 5.0
 KEEP_ALIVE_S = 75
 BACKLOG = 512
+_METRICS_CONNECTIONS = 64
 LOOKAHEAD_BYTES = 256 * 1024
 SWEEP_INTERVAL_S = 3600.0
 
@@ -209,9 +217,8 @@ class _Front(NamedTuple):
 
 def _http_fronts(config: GatewayConfig, gateway: Gateway) -> list[_Front]:
     """The public one, then the one for metrics if there is to be one. Raises OSError and leaves nothing bound."""
-    public = _Front(
-        _http_server(create_app(gateway), config.public_tls, config), _bind(config.http_host, config.http_port)
-    )
+    server = _http_server(create_app(gateway), config.public_tls, _connections_limit(config), config.trusted_proxies)
+    public = _Front(server, _bind(config.http_host, config.http_port))
     if config.metrics_port is None:
         return [public]
     try:
@@ -219,7 +226,7 @@ def _http_fronts(config: GatewayConfig, gateway: Gateway) -> list[_Front]:
     except OSError:
         public.sock.close()
         raise
-    return [public, _Front(_http_server(create_metrics_app(gateway), None, config), sock)]
+    return [public, _Front(_http_server(create_metrics_app(gateway), None), sock)]
 
 
 def _listening(config: GatewayConfig, fronts: list[_Front], grpc_port: int) -> Listening:
@@ -235,12 +242,17 @@ def _connections_limit(config: GatewayConfig) -> int:
     return wanted if files == resource.RLIM_INFINITY else min(wanted, files // 2)
 
 
-def _http_server(app: App, public: PublicTlsPaths | None, config: GatewayConfig) -> _HttpServer:
+def _http_server(
+    app: App,
+    public: PublicTlsPaths | None,
+    connections_max: int = _METRICS_CONNECTIONS,
+    proxies: Sequence[str] = LOOPBACK,
+) -> _HttpServer:
     return _HttpServer(
         uvicorn.Config(
             app,
             loop="none",
-            http=ConnectionTable(_connections_limit(config)).protocol(),
+            http=ConnectionTable(connections_max).protocol(),
             ws="none",
             lifespan="off",
             log_config=None,
@@ -248,7 +260,7 @@ def _http_server(app: App, public: PublicTlsPaths | None, config: GatewayConfig)
             server_header=False,
             # A trusted proxy says whose request it hands on; nobody else is believed.
             proxy_headers=True,
-            forwarded_allow_ips=list(config.trusted_proxies),
+            forwarded_allow_ips=list(proxies),
             backlog=BACKLOG,
             timeout_keep_alive=KEEP_ALIVE_S,
             timeout_graceful_shutdown=int(GRACE_S),
