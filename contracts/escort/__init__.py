@@ -1,6 +1,5 @@
-"""The contract `escort`: a movement under digital escort, and its handover at the border.
+"""The `escort` contract: a movement of goods under digital escort, and its handover at the border.
 
-Promises: at every moment, exactly one authority has custody and one party is liable.
-
-Does not: steer a truck, or manage a queue.
+At every moment, exactly one authority has custody and one party is liable. The contract does not steer trucks or manage
+queues.
 """

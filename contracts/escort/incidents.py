@@ -1,16 +1,16 @@
-"""The table of incidents: what each code does to a movement.
+"""The incident table: the effect of each incident code on a movement.
 
-Codes 01 to 07 are those of electronic navigation seals. The named codes are the incidents that common transit knows
+Codes 01 to 07 come from electronic navigation seals. The named codes are the incidents of the common transit procedure
 (the same list is in article 305 of the implementing regulation (EU) 2015/2447; TIR Convention, article 25). Some of
-them hold the movement until an officer of the side that has custody resumes or aborts it. In version 3, the side that
-has stopped it at the border may resume it, too.
+them stop the movement until an officer of the side with custody resumes or aborts it. In version 3, the side that
+stopped it at the border may also resume it.
 
-Promises: a seal can report only what a seal can know. The loss of goods ends a movement, so the word of a truck without
-a driver is not enough: customs must be convinced, and an officer reports it (Revised Kyoto Convention, general annex,
-standard 3.44; TIR Convention, article 41).
+A seal can report only what it can detect. The loss of goods ends a movement, so a report from a driverless truck is not
+enough: customs must be satisfied, and an officer reports the loss (Revised Kyoto Convention, general annex, standard
+3.44; TIR Convention, article 41).
 
-Versions 1 and 2 of `escort` have one table, version 3 has another. A released table never changes, so a new code
-belongs in the table of the next version. `INCIDENTS` has the codes of all versions, for readers.
+Versions 1 and 2 of `escort` share one table, and version 3 has its own. A released table never changes, so a new code
+belongs in the table of the next version. `INCIDENTS` has the codes of all versions, for code that reads records.
 """
 
 from __future__ import annotations
@@ -33,14 +33,14 @@ WITH_EYES = (TRUCK, TERMINAL, OFFICER)
 class Incident:
     consequence: str
     meaning: str
-    breaks_seal: bool = False  # must name the seal, which then no longer counts
-    changes_vehicle: bool = False  # going on needs the new vehicle's identity and new seals
-    moves_goods: bool = False  # they may be in other containers when it goes on
-    reporters: tuple[str, ...] = WITH_EYES  # of those who may report incidents at all, the roles that may report this
-    opens_seal: bool = False  # names one that customs takes off, for another to be put on
+    breaks_seal: bool = False  # the report must name the seal, which is then no longer in force
+    changes_vehicle: bool = False  # resuming requires the new vehicle's identity and new seals
+    moves_goods: bool = False  # the goods may be in other containers when the movement resumes
+    reporters: tuple[str, ...] = WITH_EYES  # the roles that may report this incident
+    opens_seal: bool = False  # the report names a seal that customs removes and will replace
 
 
-# Of versions 1 and 2 of `escort`.
+# The incidents of versions 1 and 2.
 _INCIDENTS_2 = {
     "01": Incident(HELD, "seal broken", breaks_seal=True, reporters=ANYBODY),
     "02": Incident(HELD, "housing of the seal broken", breaks_seal=True, reporters=ANYBODY),
@@ -58,7 +58,7 @@ _INCIDENTS_2 = {
     "goods_destroyed": Incident(ABORTED, "the goods are lost beyond recovery", reporters=(OFFICER,)),
 }
 INCIDENTS_2: Mapping[str, Incident] = MappingProxyType(_INCIDENTS_2)
-# Of version 3: an officer who looks into the goods is no thief.
+# Version 3 distinguishes a customs inspection from tampering.
 INCIDENTS_3: Mapping[str, Incident] = MappingProxyType(
     {
         **_INCIDENTS_2,
@@ -66,5 +66,5 @@ INCIDENTS_3: Mapping[str, Incident] = MappingProxyType(
         "customs_hold": Incident(HELD, "stopped by customs", reporters=(OFFICER,)),
     }
 )
-# Every code that a version knows.
+# The codes of all versions.
 INCIDENTS: Mapping[str, Incident] = INCIDENTS_3

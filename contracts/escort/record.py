@@ -1,12 +1,12 @@
-"""The record of an escorted movement, `escort/<mrn>`.
+"""The record of an escorted movement, stored under `escort/<mrn>`, and its encoding.
 
-It is an array `[tag, plan, custody, seals, offer, acceptance, incidents, progress, tracking]`. All parts except the
-tracking change seldom, and their encodings are remembered. So a position, the most frequent statement, encodes only a
-few numbers, not the route and the seals.
+The record is an array `[tag, plan, custody, seals, offer, acceptance, incidents, progress, tracking]`. All parts except
+the tracking rarely change, so their encodings are cached. A position report, the most frequent statement, therefore
+encodes only a few numbers, not the route and the seals.
 
-Promises: each record has exactly one form. What version 2 of the contract adds is at the end of the tracking. What
-version 3 adds is in one more part, `[particulars, before]`. Each is there only if there is something in it, so a record
-without such events is the same, byte for byte, as under version 1.
+The encoding is canonical. The fields of contract version 2 are appended to the tracking part. Those of version 3 are in
+one extra part, `[particulars, before]`. Both are omitted when empty, so a record that does not use them is byte for
+byte the same as under version 1.
 """
 
 from __future__ import annotations
@@ -24,11 +24,11 @@ from comity.ledger.cbor import decode, encode, encode_sequence, head
 
 TAG = "movement.v1"
 MAX_REMEMBERED_ROWS = 4096
-_PARTS_IN_ALL = 8
-_START = head(4, _PARTS_IN_ALL + 1) + encode(TAG)
-_START_WITH_MORE = head(4, _PARTS_IN_ALL + 2) + encode(TAG)
-_TWO = head(4, 2)
-_NOTHING = encode(None)
+_PART_COUNT = 8
+_START = head(4, _PART_COUNT + 1) + encode(TAG)
+_START_WITH_EXTENSION = head(4, _PART_COUNT + 2) + encode(TAG)
+_EXTENSION_START = head(4, 2)
+_NULL = encode(None)
 
 PLANNED = "planned"
 LOADED = "loaded"
@@ -50,17 +50,17 @@ OVERDUE = "overdue"
 ABORTED = "aborted"
 SENT_BACK = "sent_back"
 
-# States of a seal. A broken one is replaced when the movement goes on with new seals; at unloading each seal in force
-# becomes what it is found to be: removed by customs, broken, or missing.
+# Seal states. A broken seal becomes `replaced` when the movement resumes with new seals. At unloading, each seal in
+# force becomes `removed` (by customs), `broken` or `missing`, depending on how it was found.
 INTACT = "intact"
 BROKEN = "broken"
 REPLACED = "replaced"
 REMOVED = "removed"
 MISSING = "missing"
-OPENED = "opened"  # by customs, for a control
+OPENED = "opened"  # by customs, for an inspection
 
 
-def _keep_encoded(part: Plan | Custody | Seal | Reading | IncidentReport) -> None:
+def _cache_encoding(part: Plan | Custody | Seal | Reading | IncidentReport) -> None:
     object.__setattr__(part, "encoded", encode(part.fields()))
 
 
@@ -70,9 +70,9 @@ class Plan:
     departure: str
     destination: str
     carrier: str  # liable up to the handover
-    receiver: str  # liable after it
+    receiver: str  # liable after the handover
     declarations: tuple[tuple[str, int], ...]  # UCR and version
-    containers: tuple[str, ...]  # those it is on now: a transfer of the goods on the way may change them
+    containers: tuple[str, ...]  # the current containers; a transfer of the goods may change them
     exit_post: str
     entry_post: str
     route: tuple[str, ...]
@@ -103,12 +103,12 @@ class Plan:
         )
 
     def __post_init__(self) -> None:
-        _keep_encoded(self)
+        _cache_encoding(self)
 
 
 @dataclass(frozen=True, slots=True)
 class Seal:
-    """`state` intact: in force. A seal once put on stays in the record for ever."""
+    """A seal applied to a movement. It is in force while `state` is intact, and never leaves the record."""
 
     id: str
     seal_class: str
@@ -125,15 +125,15 @@ class Seal:
         return Seal(self.id, self.seal_class, self.container, self.device, state, self.by)
 
     def __post_init__(self) -> None:
-        _keep_encoded(self)
+        _cache_encoding(self)
 
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """What a terminal read at the border."""
+    """The seal states and the mass that a terminal recorded at the border."""
 
     seals: tuple[tuple[str, str], ...]
-    mass_g: int | None  # None where it was not weighed, since version 3
+    mass_g: int | None  # None if the vehicle was not weighed (since version 3)
     by: str
     time_ms: int
     statement: bytes
@@ -143,12 +143,12 @@ class Reading:
         return (self.seals, self.mass_g, self.by, self.time_ms, self.statement)
 
     def __post_init__(self) -> None:
-        _keep_encoded(self)
+        _cache_encoding(self)
 
 
 @dataclass(frozen=True, slots=True)
 class Custody:
-    """Which authority has custody, which party is liable, since when and since which statement."""
+    """The authority that has custody and the party that is liable, with the time and statement of the change."""
 
     authority: str
     liable: str
@@ -160,7 +160,7 @@ class Custody:
         return (self.authority, self.liable, self.since_ms, self.since_statement)
 
     def __post_init__(self) -> None:
-        _keep_encoded(self)
+        _cache_encoding(self)
 
 
 @dataclass(frozen=True, slots=True)
@@ -171,29 +171,29 @@ class IncidentReport:
     by: str
     time_ms: int
     statement: bytes
-    vehicle: str | None = None  # that the goods are on since
+    vehicle: str | None = None  # the vehicle that carries the goods after the incident
     encoded: bytes = field(init=False, compare=False, repr=False)
 
     def fields(self) -> tuple[Any, ...]:
         return (self.code, self.consequence, self.seal, self.by, self.time_ms, self.statement, self.vehicle)
 
     def __post_init__(self) -> None:
-        _keep_encoded(self)
+        _cache_encoding(self)
 
 
 @dataclass(frozen=True, slots=True)
 class Movement:
     plan: Plan
     state: str
-    since_ms: int  # of the state
-    since_statement: bytes | None  # None if a deadline brought it there
-    by: str  # who did; `deadline` if nobody
+    since_ms: int  # when the movement entered this state
+    since_statement: bytes | None  # None if an expired deadline caused the state
+    by: str  # the participant who caused the state, or `deadline`
     custody: Custody
-    truck: str  # participant id of its computer; none where a manned vehicle has none
+    truck: str  # participant id of the vehicle's computer; empty for a manned vehicle without one
     vehicle: str
-    came_from: str = ""  # the state to go back to, while held or overdue; the one before, in recovery
-    deadline_s: int | None = None  # Unix seconds of the deadline that runs
-    remaining_s: int | None = None  # of the one that stands still, while held
+    came_from: str = ""  # while held or overdue, the state to return to; in recovery, the previous state
+    deadline_s: int | None = None  # the active deadline, in Unix seconds
+    remaining_s: int | None = None  # time left on the paused deadline, while held
     loaded_mass_g: int | None = None
     seals: tuple[Seal, ...] = ()
     truck_at_border_ms: int | None = None
@@ -201,48 +201,48 @@ class Movement:
     offer: Reading | None = None
     acceptance: Reading | None = None
     differences: tuple[str, ...] = ()
-    departure_decision: str = ""  # on a dispute
+    departure_decision: str = ""  # in a dispute
     destination_decision: str = ""
     vehicle_changed: bool = False  # and not yet resealed
-    incidents: tuple[IncidentReport, ...] = ()  # the latest
+    incidents: tuple[IncidentReport, ...] = ()  # only the most recent
     incident_count: int = 0
     position: tuple[int, int, int, int] | None = None  # device time ms, latitude and longitude udeg, speed mm/s
     position_count: int = 0
     batch_count: int = 0
     findings: tuple[str, ...] = ()
-    reason: str = ""  # of the last refusal, abort, lapse or decision
+    reason: str = ""  # for the last refusal, abort, expiry or decision
     guarantee_free_ms: int | None = None
     flagged: int = 0
     # Since version 2.
-    late_reports: int = 0  # taken of a part of the journey that was over
+    late_reports: int = 0  # reports accepted after their part of the journey had ended
     journey_ended_ms: int | None = None  # by arrival, return, abort or recovery
-    vehicle_since_ms: int | None = None  # that it is on another vehicle than it was planned with
-    former_trucks: tuple[tuple[str, int], ...] = ()  # and until when the goods were on each
+    vehicle_since_ms: int | None = None  # when the vehicle was last changed
+    former_trucks: tuple[tuple[str, int], ...] = ()  # each with the time until which it carried the goods
     # Since version 3.
     particulars: Particulars | None = None
-    before: bytes | None = None  # what the last decision replaced, as long as it can be taken back
+    before: bytes | None = None  # undo data of the last decision, while it can be undone
 
     def seals_in_force(self) -> tuple[str, ...]:
         return tuple(seal.id for seal in self.seals if seal.state == INTACT)
 
     def came_with(self) -> tuple[str, ...]:
-        """The UCR of every declaration that is on it, or was until its goods were unloaded or taken off."""
+        """Return the UCRs of all current declarations, and of those whose goods were unloaded or taken off."""
         return (*(ucr for ucr, _ in self.plan.declarations), *(each[0] for each in self.more.parted))
 
     def found_open(self) -> tuple[str, ...]:
-        """The seals in force that the receiving terminal did not find intact."""
+        """Return the seals in force that the receiving terminal did not find intact."""
         read = () if self.acceptance is None else self.acceptance.seals
         return tuple(seal for seal in self.seals_in_force() if any(i == seal and s != INTACT for i, s in read))
 
     @property
     def more(self) -> Particulars:
-        """What version 3 knows of it beside; nothing, of most."""
+        """The fields added by version 3, with default values if the record has none."""
         return NOTHING if self.particulars is None else self.particulars
 
     def custody_passages(self) -> tuple[Custody, ...]:
-        """Who had custody and who was liable, from the plan on, each until the next.
+        """Return the custody history in order, starting with the plan.
 
-        Custody passes with the handover, and once more if the goods go back.
+        Custody passes at the handover, and passes again if the goods are sent back.
         """
         plan, over = self.plan, self.more.handed_over
         first = Custody(plan.departure, plan.carrier, plan.planned_ms, plan.planned_statement)
@@ -254,56 +254,56 @@ class Movement:
         return _amend(self, changes)
 
     def encode(self) -> bytes:
-        has_more = self.particulars is not None or self.before is not None
+        has_extension = self.particulars is not None or self.before is not None
         parts = [
-            _START_WITH_MORE if has_more else _START,
+            _START_WITH_EXTENSION if has_extension else _START,
             self.plan.encoded,
             self.custody.encoded,
             head(4, len(self.seals)),
             *map(_encoded, self.seals),
         ]
         parts += [
-            _NOTHING if self.offer is None else self.offer.encoded,
-            _NOTHING if self.acceptance is None else self.acceptance.encoded,
+            _NULL if self.offer is None else self.offer.encoded,
+            _NULL if self.acceptance is None else self.acceptance.encoded,
             head(4, len(self.incidents)),
             *map(_encoded, self.incidents),
             _encode_progress(_progress(self)),
         ]
-        later = _later(self)
-        parts.append(encode(_tracking(self) if later == _NOTHING_LATER else _tracking(self) + later))
-        if has_more:
-            known = _NOTHING if self.particulars is None else self.particulars.encoded
-            parts += [_TWO, known]
-            parts += [_NOTHING] if self.before is None else [head(2, len(self.before)), self.before]
+        v2_fields = _v2_fields(self)
+        parts.append(encode(_tracking(self) if v2_fields == _V2_DEFAULTS else _tracking(self) + v2_fields))
+        if has_extension:
+            known = _NULL if self.particulars is None else self.particulars.encoded
+            parts += [_EXTENSION_START, known]
+            parts += [_NULL] if self.before is None else [head(2, len(self.before)), self.before]
         return b"".join(parts)
 
 
 _PARTS = ("plan", "custody", "seals", "offer", "acceptance", "incidents")
 _NAMES = tuple(each.name for each in fields(Movement))
 _TRACKING_NAMES = ("position", "position_count", "batch_count", "flagged")
-_LATER_NAMES = ("late_reports", "journey_ended_ms", "vehicle_since_ms", "former_trucks")
-_NOTHING_LATER = (0, None, None, ())
-_MORE_NAMES = ("particulars", "before")
-_PROGRESS_NAMES = tuple(name for name in _NAMES if name not in _PARTS + _TRACKING_NAMES + _LATER_NAMES + _MORE_NAMES)
+_V2_NAMES = ("late_reports", "journey_ended_ms", "vehicle_since_ms", "former_trucks")
+_V2_DEFAULTS = (0, None, None, ())
+_V3_NAMES = ("particulars", "before")
+_PROGRESS_NAMES = tuple(name for name in _NAMES if name not in _PARTS + _TRACKING_NAMES + _V2_NAMES + _V3_NAMES)
 _amend = amender(Movement)
 _progress = attrgetter(*_PROGRESS_NAMES)
 _tracking = attrgetter(*_TRACKING_NAMES)
-_later = attrgetter(*_LATER_NAMES)
+_v2_fields = attrgetter(*_V2_NAMES)
 _encoded = attrgetter("encoded")
-# The progress from here on is the same for most decisions.
-_SELDOM = _PROGRESS_NAMES.index("differences")
+# The progress fields from this index on rarely change, so their encoding is cached separately.
+_STABLE_INDEX = _PROGRESS_NAMES.index("differences")
 _PROGRESS_START = head(4, len(_PROGRESS_NAMES))
-_encode_seldom = lru_cache(MAX_REMEMBERED_ROWS)(encode_sequence)
+_encode_stable = lru_cache(MAX_REMEMBERED_ROWS)(encode_sequence)
 
 
 @lru_cache(MAX_REMEMBERED_ROWS)
 def _encode_progress(progress: tuple[Any, ...]) -> bytes:
-    """Equal rows have equal encodings only because no field is now a boolean and now an integer."""
-    return _PROGRESS_START + encode_sequence(progress[:_SELDOM]) + _encode_seldom(progress[_SELDOM:])
+    """Encode the progress part. Caching is safe because no field mixes booleans and integers (`True == 1`)."""
+    return _PROGRESS_START + encode_sequence(progress[:_STABLE_INDEX]) + _encode_stable(progress[_STABLE_INDEX:])
 
 
 def progress_names() -> tuple[str, ...]:
-    """The names of the progress part of a record, in their order: for who reads records elsewhere."""
+    """Return the field names of a record's progress part in order, for code that decodes records itself."""
     return _PROGRESS_NAMES
 
 
@@ -322,15 +322,15 @@ def _plan(raw_fields: Any) -> Plan:
 
 
 def decode_movement(raw: bytes) -> Movement:
-    has_more = raw.startswith(_START_WITH_MORE)
-    found = cast(Any, record_fields(TAG, raw, _PARTS_IN_ALL + has_more))
-    plan, custody, seals, offer, acceptance, incidents, progress, tracking = found[:_PARTS_IN_ALL]
-    particulars, before = found[_PARTS_IN_ALL] if has_more else (None, None)
-    later = tracking[len(_TRACKING_NAMES) :] or list(_NOTHING_LATER)
+    has_extension = raw.startswith(_START_WITH_EXTENSION)
+    found = cast(Any, record_fields(TAG, raw, _PART_COUNT + has_extension))
+    plan, custody, seals, offer, acceptance, incidents, progress, tracking = found[:_PART_COUNT]
+    particulars, before = found[_PART_COUNT] if has_extension else (None, None)
+    v2_fields = tracking[len(_TRACKING_NAMES) :] or list(_V2_DEFAULTS)
     values = dict(
         zip(
-            _PROGRESS_NAMES + _TRACKING_NAMES + _LATER_NAMES,
-            progress + tracking[: len(_TRACKING_NAMES)] + later,
+            _PROGRESS_NAMES + _TRACKING_NAMES + _V2_NAMES,
+            progress + tracking[: len(_TRACKING_NAMES)] + v2_fields,
             strict=True,
         )
     )
@@ -356,37 +356,37 @@ def _texts_as_tuples(progress: dict[str, Any]) -> None:
         progress[name] = tuple(progress[name])
 
 
-# What a decision replaces, so that it can be taken back: the progress as it was, and of the other parts those that the
-# decision changed, in this order; one that it left alone is `False`, as no part is spelled.
+# The undo data of a decision is the previous progress part, then the previous seals and these parts, in this order. A
+# part that the decision did not change is stored as `False`, which no real part encodes to.
 _REPLACED = ("plan", "offer", "acceptance", "particulars")
-_LEFT_ALONE = encode(False)
-_SIX = head(4, len(_REPLACED) + 2)
+_UNCHANGED = encode(False)
+_UNDO_START = head(4, len(_REPLACED) + 2)
 
 
 def replaced_by(record: Movement, changes: Mapping[str, Any]) -> bytes:
-    """What `restored` needs to make this record of the one with the changes."""
-    parts = [_SIX, _encode_progress(_progress(record))]
+    """Encode the undo data that `restore_previous` needs to revert `changes` to this record."""
+    parts = [_UNDO_START, _encode_progress(_progress(record))]
     if "seals" in changes:
         parts += [head(4, len(record.seals)), *map(_encoded, record.seals)]
     else:
-        parts.append(_LEFT_ALONE)
+        parts.append(_UNCHANGED)
     for name in _REPLACED:
         if name in changes:
             part = getattr(record, name)
-            parts.append(_NOTHING if part is None else part.encoded)
+            parts.append(_NULL if part is None else part.encoded)
         else:
-            parts.append(_LEFT_ALONE)
+            parts.append(_UNCHANGED)
     return b"".join(parts)
 
 
-# What is reported beside the decisions: no decision changes it, and taking one back does not either.
+# Fields that come from reports, not decisions. Undoing a decision leaves them unchanged.
 _REPORTED = attrgetter(*REPORTED)
 
 
 def restored(record: Movement) -> Movement:
-    """The record as it was before the last decision.
+    """Return the record as it was before the last decision.
 
-    What was reported since stays: positions, incidents, controls, sightings, and who has reached the border.
+    Later reports are kept: positions, incidents, controls, sightings and arrivals at the border.
     """
     progress, seals, plan, offer, acceptance, particulars = cast(Any, decode(record.before or b""))
     changes: dict[str, Any] = dict(zip(_PROGRESS_NAMES, progress, strict=True))
@@ -415,12 +415,12 @@ def movement_key(mrn: str) -> str:
 
 
 def container_key(container: str) -> str:
-    """Index: the movement that a container is on now."""
+    """Return the index key that maps a container to its current movement."""
     return f"container/{container}"
 
 
 def seal_key(seal: str) -> str:
-    """Index: the movement that a seal of this number was last put on."""
+    """Return the index key that maps a seal number to the movement it was last applied to."""
     return f"seal/{seal}"
 
 
@@ -428,8 +428,8 @@ def load_movement(working: Working, mrn: str) -> Movement | None:
     return working.record(movement_key(mrn), Movement, decode_movement)
 
 
-# Where a movement is, and whose terminals have something to do with it there: a weighing, a reading, a gate to open. At
-# the border both sides', since the one is offered what the other reads.
+# For each state, the sides whose terminals have work to do: weighing, reading seals or opening a gate. At the border
+# both sides do, because one side's reading is offered to the other.
 _TERMINALS_AT_WORK = {
     PLANNED: ("departure",),
     LOADED: ("departure",),
@@ -442,13 +442,13 @@ _TERMINALS_AT_WORK = {
 
 
 def terminals_at_work(movement: Movement) -> frozenset[str]:
-    """The authorities whose terminals the movement's next step waits for, or may. A late one waits for the same."""
+    """Return the authorities whose terminals may act next. An overdue movement counts as in its previous state."""
     state = movement.came_from if movement.state == OVERDUE else movement.state
     return frozenset(getattr(movement.plan, side) for side in _TERMINALS_AT_WORK.get(state, ()))
 
 
 def movement_speakers(movement: Movement) -> frozenset[str]:
-    """Who stands in the record of a movement by what it said: a reading, a seal, a report, the last decision."""
+    """Return the participants recorded as authors of a reading, a seal, a report or the last decision."""
     readings = [reading.by for reading in (movement.offer, movement.acceptance) if reading is not None]
     seals = [seal.by for seal in movement.seals]
     incidents = [incident.by for incident in movement.incidents]
@@ -460,12 +460,12 @@ def movement_speakers(movement: Movement) -> frozenset[str]:
 
 
 def movement_members(movement: Movement) -> frozenset[str]:
-    """Whose movement it is: the carrier, the receiver, its trucks and its electronic seals."""
+    """Return the participants that carry out a movement: carrier, receiver, trucks and electronic seals."""
     devices = [seal.device for seal in movement.seals]
     trucks = [movement.truck, *(truck for truck, _ in movement.former_trucks)]
     return frozenset(name for name in (movement.plan.carrier, movement.plan.receiver, *trucks, *devices) if name)
 
 
 def movement_parties(movement: Movement) -> frozenset[str]:
-    """Who has a part in a movement by its own record."""
+    """Return all participants that the record names as members or as authors."""
     return movement_members(movement) | movement_speakers(movement)

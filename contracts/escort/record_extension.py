@@ -1,8 +1,8 @@
-"""The part of a movement's record that only version 3 of `escort` has, and only for some movements.
+"""The optional part of a movement record that version 3 of `escort` adds.
 
-Promises: each record has exactly one form. The part is at the end of the record, and only if there is something in it.
-It is an array of numbers and values in the order of the fields; empty fields are left out. Later versions add fields at
-the end, and these keep their places.
+The encoding is canonical. The part comes last in the record and is omitted when empty. It is an array of alternating
+field numbers and values, in field order; fields with default values are left out. Later versions may append fields, but
+never renumber them.
 """
 
 from __future__ import annotations
@@ -15,8 +15,8 @@ from typing import Any
 from comity.contracts.kernel.fast_replace import amender
 from comity.ledger.cbor import encode
 
-MAX_KEPT = 16  # of controls, sightings, corrections and gates: the latest
-MAX_REMEMBERED = 4096  # encodings: positions leave them as they are
+MAX_KEPT = 16  # most recent controls, sightings, corrections and gates kept per movement
+MAX_REMEMBERED = 4096  # position reports leave this part unchanged, so its encoding is cached
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,33 +26,33 @@ class Particulars:
     priority: str = ""
     guarantee: tuple[str, int, str] | None = None  # reference, amount, currency
     unsealed: str = ""  # why there are no seals
-    not_weighed: int = 0  # statements that said why there is no mass
+    not_weighed: int = 0  # number of statements that gave a reason instead of a mass
     tare_g: int | None = None  # the vehicle without its goods
-    # What counts with each declaration, where that is not simply the mass that was loaded.
+    # The mass allocated to each declaration, if that is not simply the loaded mass.
     shares: tuple[tuple[str, int], ...] = ()
-    mass_reason: str = ""  # why the mass at the border is another than at the loading
-    late_s: int = 0  # by how much it was late, where a gate saw it before anybody decided about that
-    stood_in: tuple[tuple[str, str, str], ...] = ()  # truck or gate, who spoke in its place, why
-    odd_fixes: int = 0  # fixes that no truck of this journey can have
-    controls: tuple[tuple[str, str, str, int, bytes], ...] = ()  # which, result, by, time, statement
+    mass_reason: str = ""  # why the mass at the border differs from the loaded mass
+    late_s: int = 0  # the delay, if the movement reached a gate while still overdue
+    stood_in: tuple[tuple[str, str, str], ...] = ()  # truck or gate, who reported in its place, reason
+    odd_fixes: int = 0  # number of implausible position fixes
+    controls: tuple[tuple[str, str, str, int, bytes], ...] = ()  # type, result, by, time, statement
     control_count: int = 0
     sightings: tuple[tuple[str, int, bytes], ...] = ()  # by, time, statement
     sighting_count: int = 0
-    containers_left: tuple[str, ...] = ()  # seen on their way elsewhere before anybody recorded the unloading
-    onward: tuple[str, str] | None = None  # country and number of the transit that goes on
-    handed_over: tuple[Any, ...] | None = None  # the destination side's custody, of goods that went back
-    former_posts: tuple[tuple[str, str], ...] = ()  # exit and entry, before it was sent another way
-    # Declarations that are no longer on it: UCR, version, `unloaded` or `taken off`, time, and the mass that counts.
+    containers_left: tuple[str, ...] = ()  # containers seen leaving before the unloading was recorded
+    onward: tuple[str, str] | None = None  # country and number of the onward transit
+    handed_over: tuple[Any, ...] | None = None  # the destination side's custody, if the goods were sent back
+    former_posts: tuple[tuple[str, str], ...] = ()  # exit and entry posts before each rerouting
+    # Declarations no longer on the movement: UCR, version, `unloaded` or `taken off`, time, allocated mass.
     parted: tuple[tuple[str, int, str, int, int], ...] = ()
-    found: tuple[tuple[str, str, int, bool], ...] = ()  # UCR, HS code, mass, whether it was not there at all
-    counted_ms: int | None = None  # since when its declarations count it as over
-    corrections: tuple[tuple[bytes, str, str, int], ...] = ()  # the decision taken back, by, why, time
+    found: tuple[tuple[str, str, int, bool], ...] = ()  # UCR, HS code, mass, whether all its goods were missing
+    counted_ms: int | None = None  # since when the declarations count the movement as ended
+    corrections: tuple[tuple[bytes, str, str, int], ...] = ()  # the undone decision, by, reason, time
     correction_count: int = 0
-    containers_g: int = 0  # what they weigh themselves, by their types
+    containers_g: int = 0  # tare mass of the containers, from their types
     gates: tuple[str, ...] = ()  # terminals that reported the border or the arrival
-    # What was read when the goods were taken back: seals, mass, by, time, statement.
+    # The reading when the goods were taken back: seals, mass, by, time, statement.
     taken_back: tuple[Any, ...] | None = None
-    not_back: bool = False  # some of the goods were missing then: `shares` has how much
+    not_back: bool = False  # some goods were missing on return; `shares` has the amounts
 
     def amended(self, **changes: Any) -> Particulars:
         return _amend(self, changes)
@@ -62,7 +62,7 @@ class Particulars:
         return _encode_values(_values_of(self))
 
 
-# Told beside the decisions, by whoever saw it.
+# Fields that come from reports, not decisions.
 REPORTED = (
     "odd_fixes",
     "controls",
@@ -83,16 +83,16 @@ NOTHING = Particulars()
 
 @lru_cache(MAX_REMEMBERED)
 def _encode_values(values: tuple[Any, ...]) -> bytes:
-    """Equal values have equal encodings only because no field is now a boolean and now an integer."""
+    """Encode the non-default fields. Caching is safe because no field mixes booleans and integers (`True == 1`)."""
     said: list[Any] = []
-    for number, (value, nothing) in enumerate(zip(values, _DEFAULTS, strict=True)):
-        if value != nothing:
+    for number, (value, default) in enumerate(zip(values, _DEFAULTS, strict=True)):
+        if value != default:
             said += (number, value)
     return encode(said)
 
 
 def particulars_of(said: list[Any]) -> Particulars:
-    """The inverse of the encoding."""
+    """Build the record extension from its decoded array of field numbers and values."""
     values = {_NAMES[number]: _as_tuples(value) for number, value in zip(said[::2], said[1::2], strict=True)}
     return Particulars(**values)
 

@@ -1,4 +1,4 @@
-"""A movement in the form in which the gateway shows it."""
+"""Converts a movement record to the JSON view that the gateway returns."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def _reading_view(reading: Reading | None) -> View | None:
     }
 
 
-# What a movement in a state waits for: event, whose side (an attribute of the plan, or custody), role.
+# The next expected step in each state: event, side (an attribute of the plan, or custody), role.
 _NEXT: dict[str, tuple[str, str, str]] = {
     e.PLANNED: ("load", "departure", "terminal"),
     e.LOADED: ("seal", "departure", "customs or terminal"),
@@ -163,14 +163,16 @@ def movement_view(record: Movement) -> View:
 
 
 def _particulars_view(record: Movement) -> View:
-    """What version 3 of the contract knows beside: empty, zero or null for most movements."""
+    """Return the fields added by version 3, which are empty, zero or null for most movements."""
     more = record.more
-    bound, onward = more.guarantee, more.onward
+    guarantee, onward = more.guarantee, more.onward
     return {
         "empty": more.empty,
         "manned": more.manned,
         "priority": more.priority or None,
-        "guarantee": None if bound is None else {"reference": bound[0], "amount": bound[1], "currency": bound[2]},
+        "guarantee": None
+        if guarantee is None
+        else {"reference": guarantee[0], "amount": guarantee[1], "currency": guarantee[2]},
         "unsealed": more.unsealed or None,
         "not_weighed": more.not_weighed,
         "tare_g": more.tare_g,
@@ -199,6 +201,6 @@ def _particulars_view(record: Movement) -> View:
             {"statement": statement.hex(), "by": by, "reason": reason, "time_ms": time_ms}
             for statement, by, reason, time_ms in more.corrections
         ],
-        # The decision that can be taken back, by an officer of the side that made it.
+        # The decision that an officer of the deciding side can still undo.
         "can_be_undone": hex_view(record.since_statement) if record.before is not None else None,
     }

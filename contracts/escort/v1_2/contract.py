@@ -1,28 +1,26 @@
-"""The contract `escort`, versions 1 and 2: the unmanned escort of goods and its handover at the border. Key: the MRN.
+"""Versions 1 and 2 of the `escort` contract: unmanned escort of goods and handover at the border. Key: the MRN.
 
-Promises: at every moment exactly one authority has custody, and one party is liable. From the plan on, the departure
-side has custody and the carrier is liable. Both pass once, with the state `handed_over`, to the destination side and
-the receiver. If a movement ends in another way, custody stays where it was. The record keeps both: the plan and the
-handover.
+At every moment exactly one authority has custody, and one party is liable. From the plan on, the departure side has
+custody and the carrier is liable. Both pass once, in the state `handed_over`, to the destination side and the receiver.
+If a movement ends in another way, custody stays where it was. The record keeps both the plan and the handover.
 
-A movement that did not end as planned is not finished with its end. If goods came back, were lost, never arrived or
-were not as declared, the guarantee is not free. Customs of the side that has custody then either discharges the
-movement (nothing is owed), or recovers what is owed and then discharges it. This follows the enquiry and recovery of
-the Convention on a common transit procedure, and the discharge of the TIR Convention (articles 10 and 11).
+A movement that did not end as planned must still be accounted for. If goods came back, were lost, never arrived or were
+not as declared, the guarantee is not released. Customs of the side with custody then either discharges the movement
+(nothing is owed), or recovers what is owed and then discharges it. This follows the enquiry and recovery of the
+Convention on a common transit procedure, and the discharge of the TIR Convention (articles 10 and 11).
 
-A movement starts only if its declarations are released, and recognised in the planned version. Its seals are those in
-the record whose state is intact; a seal never leaves the record. A container is on one movement at a time (index
+A movement starts only if its declarations are released, and recognised in the planned version. The seals in force are
+those whose state is intact; a seal never leaves the record. A container is on one movement at a time (index
 `container/<number>`), from the plan until it is unloaded or the movement ends.
 
-The state decides the order, not the time of arrival. If an event comes too early or too late for the state, it is
-rejected, and may be sent again. Deadlines run in block time, and stop while a movement is held.
+The state, not the arrival time of a statement, determines which events are allowed. An event that is too early or too
+late for the state is rejected, and may be sent again. Deadlines run in block time, and pause while a movement is held.
 
-Version 2 accepts what a truck without a connection reports about a journey that has ended, and compares only weighings
-of the same vehicle (`contracts.escort.v1_2.late_reports`). Version 3 has a module of its own
-(`contracts.escort.v3.contract`).
+Version 2 accepts delayed reports from a truck that was offline, and compares only weighings of the same vehicle
+(`contracts.escort.v1_2.late_reports`). Version 3 is in `contracts.escort.v3.contract`.
 
-`contracts.escort.v1_2.sides` says who may send what, `contracts.escort.v1_2.guards` has the conditions,
-`contracts.escort.v1_2.effects` the changes of the record; this module has the tables.
+This module has the transition tables. `contracts.escort.v1_2.sides` defines who may send each event,
+`contracts.escort.v1_2.guards` the conditions, and `contracts.escort.v1_2.effects` the changes to the record.
 """
 
 from __future__ import annotations
@@ -83,7 +81,7 @@ from comity.contracts.kernel.machine import (
 )
 from comity.contracts.kernel.outcome import Outcome
 
-# The states are words of the contract, though its record holds them.
+# The states are defined with the record, and re-exported here as part of the contract.
 __all__ = [
     "ABORTED",
     "ARRIVED",
@@ -168,13 +166,13 @@ TRANSITIONS: Transitions = {
         (STARTED,),
         (guard.declarations_are_as_planned,),
     ),
-    # A plan given up before it started must free its containers: the same refusal, one or two steps earlier.
+    # A plan that is cancelled at any step before the start must release its containers.
     (PLANNED, "refuse_start"): _REFUSE_START,
     (LOADED, "refuse_start"): _REFUSE_START,
     (SEALED, "refuse_start"): _REFUSE_START,
     (STARTED, "position"): _position(STARTED),
     (HANDED_OVER, "position"): _position(HANDED_OVER),
-    # A movement that is late is the last one to lose sight of.
+    # Tracking matters most when a movement is overdue.
     (OVERDUE, "position"): _position(OVERDUE),
     (STARTED, "reach_border"): Transition(
         (Who(TRUCK, by.its_truck), Who(TERMINAL, by.departure)),
@@ -202,7 +200,7 @@ TRANSITIONS: Transitions = {
     (OFFERED, "refuse_handover"): Transition(
         (*by.DESTINATION, *by.DESTINATION_TERMINAL), do.refuse_handover, (AT_BORDER,)
     ),
-    # Refused for good, or no longer recognised: a truck at the border must have a way back.
+    # A truck that is finally refused, or no longer recognised, must be able to leave the border.
     (AT_BORDER, "turn_back"): Transition((Who(OFFICER, by.departure),), do.turn_back, (RETURNED,)),
     (DISPUTED, "resolve"): Transition(
         (Who(OFFICER, by.either),),
@@ -254,7 +252,7 @@ TRANSITIONS: Transitions = {
     ),
 }
 
-# Version 2. States in which the journey is over: what the truck reports then comes late.
+# Version 2. In these states the journey has ended, so a report from the truck is late.
 LATE = (ARRIVED, UNLOADED, DISCREPANCY, RECOVERY, DISCHARGED, RETURNED, ABORTED)
 _ENDING = ("turn_back", "resolve", "arrive", "incident", "abort", "resolve_overdue")
 
@@ -267,7 +265,7 @@ def _report(state: str) -> Transition:
 
 
 def _unload_2(row: Transition) -> Transition:
-    """The same guards, but for the last: which weighing the mass is compared with."""
+    """Replace the last guard of the unload transition, so that it compares weighings of the same vehicle."""
     return replace(row, guards=(*row.guards[:-1], reports.as_declared_has_the_mass_of_this_vehicle))
 
 
@@ -296,7 +294,7 @@ def _lapsed(lapse: Lapse, **changes: Any) -> Movement:
 
 
 def overdue(lapse: Lapse) -> Movement:
-    """It remembers where it came from, for the officer who resolves."""
+    """Mark the movement overdue, and keep its previous state for the officer who resolves it."""
     return _lapsed(lapse, came_from=lapse.record.state)
 
 
@@ -315,31 +313,31 @@ def _state(record: Movement, payload: Mapping[str, Any]) -> str | Outcome:
     return record.state
 
 
-# In the order in which a diagram shows them, from above.
+# In the order of the state diagram, from top to bottom.
 _STATES = {
-    PLANNED: "declarations, truck, route and time limits are fixed; the containers are taken",
+    PLANNED: "declarations, truck, route and time limits are fixed; the containers are reserved",
     LOADED: "the goods are on the vehicle, and weighed",
     SEALED: "closed with the seals that are valid from now on",
     STARTED: "on its way to the border; the first time limit runs",
-    REFUSED: "given up before it started",
+    REFUSED: "cancelled before the start",
     AT_BORDER: "truck and gate have both reported the border",
     OFFERED: "the departure terminal has read the seals and offers the goods",
     DISPUTED: "the receiving terminal found differences from the offer; both authorities decide",
     HANDED_OVER: "custody and liability have passed; the second time limit runs",
     ARRIVED: "at its destination",
     UNLOADED: "unloaded, not as declared",
-    DISCREPANCY: "what differs is on record; explained, or recovered",
-    HELD: "stopped by an incident until an officer decides; no time limit runs",
-    OVERDUE: "later than its time limit, until an officer decides",
+    DISCREPANCY: "the differences are recorded; waiting for discharge or recovery",
+    HELD: "stopped by an incident until an officer decides; the time limit is paused",
+    OVERDUE: "past its time limit; waiting for an officer's decision",
     ABORTED: "ended on the way; custody stays where it was; not yet accounted for",
-    RETURNED: "the goods stay with the departure side, by its own word or that of both; not yet accounted for",
+    RETURNED: "the goods stay with the departure side, by its own or a joint decision; not yet accounted for",
     RECOVERY: "duties are being recovered",
-    DISCHARGED: "over; the guarantee is free",
+    DISCHARGED: "finished; the guarantee is released",
 }
 
 
 def _escort(version: int, transitions: Transitions) -> Contract:
-    """The contract in one version: they differ in the rows."""
+    """Build one version of the contract. The versions differ only in their transitions."""
     return Contract(
         name="escort",
         version=version,

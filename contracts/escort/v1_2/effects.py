@@ -1,7 +1,7 @@
-"""The effects of the contract `escort`, versions 1 and 2: how each event changes the record and the indexes beside it.
+"""Effects of `escort` versions 1 and 2: how each event changes the movement record and its indexes.
 
-Promises: an effect never refuses anything; the guards of its row have already said yes.
-`contracts.escort.v1_2.contract` says what every effect must preserve.
+An effect never rejects a statement, because the guards of its transition have already passed.
+`contracts.escort.v1_2.contract` lists the invariants that every effect must preserve.
 """
 
 from __future__ import annotations
@@ -55,10 +55,10 @@ from comity.contracts.kernel.working_set import Working
 MAX_INCIDENTS_KEPT = 16
 
 
-# What several effects do.
+# Helpers shared by the effects.
 
 
-def _moved(ctx: Context, state: str, **changes: Any) -> Movement:
+def _enter_state(ctx: Context, state: str, **changes: Any) -> Movement:
     record: Movement = ctx.record
     return record.amended(
         state=state,
@@ -70,7 +70,7 @@ def _moved(ctx: Context, state: str, **changes: Any) -> Movement:
 
 
 def _deadline(ctx: Context, limit_s: int | None) -> int | None:
-    """Let the deadline that runs, if any, give way to one in `limit_s` from now, or to none."""
+    """Cancel the active deadline, and set a new one `limit_s` from now unless that is None."""
     record: Movement = ctx.record
     key = movement_key(record.plan.mrn)
     if record.deadline_s is not None:
@@ -86,32 +86,32 @@ def _free_containers(working: Working, plan: Plan) -> None:
 
 
 def _count_open(working: Working, plan: Plan, step: int, exits: int = 0) -> None:
-    """Declarations know the movements under way with them, so that none is pulled from under one, and those over."""
+    """Update each declaration's counts of open movements and exits. Open movements protect it from changes."""
     for ucr, _ in plan.declarations:
         declaration = load_declaration(working, ucr)
         if declaration is None:
-            raise ContractBug(f"movement {plan.mrn} names a declaration that is not there: {ucr}")
+            raise ContractBug(f"movement {plan.mrn} refers to a declaration that does not exist: {ucr}")
         movements_open, exited = declaration.movements_open + step, declaration.exits + exits
         working.put(declaration_key(ucr), declaration.amended(movements_open=movements_open, exits=exited))
 
 
 def _count_ended(ctx: Context) -> None:
-    """A movement that has ended was an exit if custody had passed."""
+    """Count the movement as ended, and as an exit if custody had passed to the destination side."""
     record: Movement = ctx.record
     _count_open(ctx.working, record.plan, -1, int(record.custody.authority == record.plan.destination))
 
 
 def _ended_on_the_way(ctx: Context, state: str, **changes: Any) -> Movement:
-    """The end of a movement that had started and was not unloaded."""
+    """End a movement that has started but was not unloaded."""
     plan = ctx.record.plan
     _free_containers(ctx.working, plan)
     _count_ended(ctx)
-    return _moved(ctx, state, deadline_s=_deadline(ctx, None), remaining_s=None, came_from="", **changes)
+    return _enter_state(ctx, state, deadline_s=_deadline(ctx, None), remaining_s=None, came_from="", **changes)
 
 
 def _handed_over(ctx: Context, **changes: Any) -> Movement:
     plan = ctx.record.plan
-    return _moved(
+    return _enter_state(
         ctx,
         HANDED_OVER,
         custody=Custody(plan.destination, plan.receiver, ctx.time_ms, ctx.statement.id),
@@ -122,9 +122,9 @@ def _handed_over(ctx: Context, **changes: Any) -> Movement:
 
 def _discharged(ctx: Context, **changes: Any) -> Movement:
     record: Movement = ctx.record
-    if record.state in (ARRIVED, DISCREPANCY) or record.came_from == DISCREPANCY:  # else its end has counted already
+    if record.state in (ARRIVED, DISCREPANCY) or record.came_from == DISCREPANCY:  # otherwise it is already counted
         _count_ended(ctx)
-    return _moved(ctx, DISCHARGED, guarantee_free_ms=ctx.time_ms, came_from="", **changes)
+    return _enter_state(ctx, DISCHARGED, guarantee_free_ms=ctx.time_ms, came_from="", **changes)
 
 
 def _new_seals(ctx: Context, mrn: str) -> tuple[Seal, ...]:
@@ -147,10 +147,10 @@ def _reading(ctx: Context) -> Reading:
     )
 
 
-def _later_position(ctx: Context) -> tuple[int, int, int, int] | None:
-    """The newest fix by the device's own clock: fixes arrive late and out of order.
+def _newest_position(ctx: Context) -> tuple[int, int, int, int] | None:
+    """Return the newest position fix by the device's clock, since fixes can arrive late and out of order.
 
-    One of a time that no device can have seen yet is no position: every true one after it would be older.
+    A fix dated in the future is ignored: otherwise every later genuine fix would appear older.
     """
     known: tuple[int, int, int, int] | None = ctx.record.position
     fix = ctx.payload.get("fix")
@@ -199,49 +199,49 @@ def plan(ctx: Context) -> Movement:
 
 
 def load(ctx: Context) -> Movement:
-    return _moved(ctx, LOADED, loaded_mass_g=ctx.payload["mass_g"])
+    return _enter_state(ctx, LOADED, loaded_mass_g=ctx.payload["mass_g"])
 
 
 def seal(ctx: Context) -> Movement:
-    return _moved(ctx, SEALED, seals=_new_seals(ctx, ctx.record.plan.mrn))
+    return _enter_state(ctx, SEALED, seals=_new_seals(ctx, ctx.record.plan.mrn))
 
 
 def start(ctx: Context) -> Movement:
     _count_open(ctx.working, ctx.record.plan, 1)
-    return _moved(ctx, STARTED, deadline_s=_deadline(ctx, ctx.record.plan.limit_to_border_s))
+    return _enter_state(ctx, STARTED, deadline_s=_deadline(ctx, ctx.record.plan.limit_to_border_s))
 
 
 def refuse_start(ctx: Context) -> Movement:
     _free_containers(ctx.working, ctx.record.plan)
-    return _moved(ctx, REFUSED, reason=ctx.payload["reason"])
+    return _enter_state(ctx, REFUSED, reason=ctx.payload["reason"])
 
 
 def position(ctx: Context) -> Movement:
     record: Movement = ctx.record
     batch = ctx.payload.get("batch")
     return record.amended(
-        position=_later_position(ctx),
+        position=_newest_position(ctx),
         position_count=record.position_count + (1 if batch is None else batch["fixes"]),
         batch_count=record.batch_count + (batch is not None),
     )
 
 
 def reach_border(ctx: Context) -> Movement:
-    """The truck and the gate each say so, in either order; the second brings the movement to the border."""
+    """Record that the truck or the gate reported the border. The second report, in either order, changes the state."""
     record: Movement = ctx.record
     by_truck = record.truck == ctx.issuer.id
     changes = {
         "truck_at_border_ms" if by_truck else "gate_at_border_ms": ctx.time_ms,
-        "position": _later_position(ctx),
+        "position": _newest_position(ctx),
     }
     other = record.gate_at_border_ms if by_truck else record.truck_at_border_ms
     if other is None:
         return record.amended(**changes)
-    return _moved(ctx, AT_BORDER, deadline_s=_deadline(ctx, None), **changes)
+    return _enter_state(ctx, AT_BORDER, deadline_s=_deadline(ctx, None), **changes)
 
 
 def offer(ctx: Context) -> Movement:
-    return _moved(ctx, OFFERED, offer=_reading(ctx), deadline_s=_deadline(ctx, ctx.parameters.offer_lapse_s))
+    return _enter_state(ctx, OFFERED, offer=_reading(ctx), deadline_s=_deadline(ctx, ctx.parameters.offer_lapse_s))
 
 
 def accept(ctx: Context) -> Movement:
@@ -249,7 +249,7 @@ def accept(ctx: Context) -> Movement:
 
 
 def accept_with_differences(ctx: Context) -> Movement:
-    return _moved(
+    return _enter_state(
         ctx,
         DISPUTED,
         acceptance=_reading(ctx),
@@ -259,16 +259,16 @@ def accept_with_differences(ctx: Context) -> Movement:
 
 
 def refuse_handover(ctx: Context) -> Movement:
-    return _moved(ctx, AT_BORDER, reason=ctx.payload["reason"], offer=None, deadline_s=_deadline(ctx, None))
+    return _enter_state(ctx, AT_BORDER, reason=ctx.payload["reason"], offer=None, deadline_s=_deadline(ctx, None))
 
 
 def resolve(ctx: Context) -> Movement:
-    """An officer of each authority decides; when both decide alike it is so. Until then either may decide anew."""
+    """Record one side's decision on a dispute. It takes effect when both sides agree; until then it can be changed."""
     record: Movement = ctx.record
     decision, reason = ctx.payload["decision"], ctx.payload["reason"]
     name = "departure_decision" if ctx.issuer.authority == record.plan.departure else "destination_decision"
     changes: dict[str, Any] = {"reason": reason, name: decision}
-    if "seals" in ctx.payload:  # put on where it stands, whatever is decided in the end
+    if "seals" in ctx.payload:  # new seals apply at once, whatever the final decision
         opened = record.found_open()
         seals = tuple(replace(s, state=REPLACED) if s.id in opened else s for s in record.seals)
         changes["seals"] = (*seals, *_new_seals(ctx, record.plan.mrn))
@@ -280,31 +280,31 @@ def resolve(ctx: Context) -> Movement:
 
 
 def turn_back(ctx: Context) -> Movement:
-    """The other side will not take the goods over: they stay with the side that has custody."""
+    """Turn the truck back at the border. The goods stay with the side that has custody."""
     return _ended_on_the_way(ctx, RETURNED, reason=ctx.payload["reason"])
 
 
 def arrive(ctx: Context) -> Movement:
-    return _moved(ctx, ARRIVED, position=_later_position(ctx), deadline_s=_deadline(ctx, None))
+    return _enter_state(ctx, ARRIVED, position=_newest_position(ctx), deadline_s=_deadline(ctx, None))
 
 
 def unload(ctx: Context) -> Movement:
-    """Unloaded as declared is discharged at once, by the contract itself."""
+    """Record the unloading, and discharge the movement at once if the goods are as declared."""
     _free_containers(ctx.working, ctx.record.plan)
     found = {entry["id"]: entry["state"] for entry in ctx.payload.get("seals", ())}
     becomes = {INTACT: REMOVED, BROKEN: BROKEN, MISSING: MISSING}
     seals = tuple(s.now(becomes[found[s.id]]) if s.state == INTACT else s for s in ctx.record.seals)
     if ctx.payload["as_declared"]:
         return _discharged(ctx, seals=seals)
-    return _moved(ctx, UNLOADED, seals=seals, reason=ctx.payload.get("note", ""))
+    return _enter_state(ctx, UNLOADED, seals=seals, reason=ctx.payload.get("note", ""))
 
 
 def discrepancy(ctx: Context) -> Movement:
-    return _moved(ctx, DISCREPANCY, findings=tuple(ctx.payload["findings"]))
+    return _enter_state(ctx, DISCREPANCY, findings=tuple(ctx.payload["findings"]))
 
 
 def recover(ctx: Context) -> Movement:
-    return _moved(ctx, RECOVERY, reason=ctx.payload["reason"], came_from=ctx.record.state)
+    return _enter_state(ctx, RECOVERY, reason=ctx.payload["reason"], came_from=ctx.record.state)
 
 
 def discharge(ctx: Context) -> Movement:
@@ -320,7 +320,7 @@ def incident(ctx: Context) -> Movement:
     changes: dict[str, Any] = {
         "incidents": (*record.incidents, report)[-MAX_INCIDENTS_KEPT:],
         "incident_count": record.incident_count + 1,
-        "position": _later_position(ctx),
+        "position": _newest_position(ctx),
     }
     if rule.breaks_seal:
         changes["seals"] = tuple(replace(s, state=BROKEN) if s.id == sealed else s for s in record.seals)
@@ -331,7 +331,7 @@ def incident(ctx: Context) -> Movement:
     if rule.consequence == CONSEQUENCE_HELD:
         left_s = None if record.deadline_s is None else record.deadline_s - ceil_s(ctx.time_ms)
         changes.update(came_from=record.state, remaining_s=left_s, deadline_s=_deadline(ctx, None))
-        return _moved(ctx, HELD, **changes)
+        return _enter_state(ctx, HELD, **changes)
     return record.amended(**changes)
 
 
@@ -340,17 +340,15 @@ def resume(ctx: Context) -> Movement:
     state, remaining_s, payload = record.came_from, record.remaining_s, ctx.payload
     seals = tuple(replace(s, state=REPLACED) if s.state == BROKEN else s for s in record.seals)
     changes: dict[str, Any] = {}
-    if guard.vehicle_changes(
-        ctx
-    ):  # what closed the old vehicle closes nothing now, and what was offered is not there now
+    if guard.vehicle_changes(ctx):  # the old vehicle's seals and the offer no longer apply
         seals = tuple(replace(s, state=REMOVED) if s.state == INTACT else s for s in seals)
         changes["loaded_mass_g"] = payload.get("mass_g", record.loaded_mass_g)
         if state == OFFERED:
             state, remaining_s = AT_BORDER, None
             changes["offer"] = None
     if "containers" in payload:
-        changes["plan"] = _in_other_containers(ctx)
-    return _moved(
+        changes["plan"] = _replace_containers(ctx)
+    return _enter_state(
         ctx,
         state,
         came_from="",
@@ -364,7 +362,7 @@ def resume(ctx: Context) -> Movement:
     )
 
 
-def _in_other_containers(ctx: Context) -> Plan:
+def _replace_containers(ctx: Context) -> Plan:
     plan: Plan = ctx.record.plan
     _free_containers(ctx.working, plan)
     for container in ctx.payload["containers"]:
@@ -383,4 +381,4 @@ def resolve_overdue(ctx: Context) -> Movement:
     if ctx.payload["decision"] == "recover":
         return _ended_on_the_way(ctx, RECOVERY, reason=reason).amended(came_from=OVERDUE)
     deadline_s = _deadline(ctx, ctx.payload["limit_s"])
-    return _moved(ctx, ctx.record.came_from, came_from="", deadline_s=deadline_s, reason=reason)
+    return _enter_state(ctx, ctx.record.came_from, came_from="", deadline_s=deadline_s, reason=reason)

@@ -1,4 +1,4 @@
-"""The guards of the contract `escort`, versions 1 and 2. Each checks one fact; if it fails, its outcome is returned."""
+"""Guards of `escort` versions 1 and 2. Each checks one condition, and returns a rejection outcome if it fails."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from comity.contracts.registry.v1_2.contract import load_authority, load_partici
 
 
 def _planned(ctx: Context) -> list[Declaration]:
-    """The declarations that a plan names; `declarations_are_known` came first."""
+    """Load the declarations that a plan names. `declarations_are_known` must have passed."""
     return [cast(Declaration, load_declaration(ctx.working, ucr)) for ucr in ctx.payload["declarations"]]
 
 
@@ -32,9 +32,7 @@ def declarations_are_known(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.DECLARATION_HOME_DIFFERS, Outcome.DECLARATION_PARTNER_DIFFERS)
 def declarations_are_of_one_pair(ctx: Context) -> Outcome | None:
-    """The planning authority has received all declarations, and all name the same partner: the authority where the
-    movement goes.
-    """
+    """All declarations were lodged with the planning authority and name the same partner, which is the destination."""
     declarations = _planned(ctx)
     if any(declaration.home != ctx.issuer.authority for declaration in declarations):
         return Outcome.DECLARATION_HOME_DIFFERS
@@ -45,7 +43,7 @@ def declarations_are_of_one_pair(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.MRN_COUNTRY_DIFFERS)
 def mrn_is_of_departure_country(ctx: Context) -> Outcome | None:
-    """The MRN is of the country of the authority that plans."""
+    """The country code in the MRN is that of the planning authority."""
     return None if ctx.statement.sub[2:4] == ctx.issuer.country else Outcome.MRN_COUNTRY_DIFFERS
 
 
@@ -58,7 +56,7 @@ def declarations_are_released(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.DECLARATION_NOT_RECOGNISED)
 def declarations_are_recognised(ctx: Context) -> Outcome | None:
-    """Every declaration is recognised by the partner, in its present version."""
+    """The partner has recognised the current version of every declaration."""
     recognised = all(declaration.recognised() for declaration in _planned(ctx))
     return None if recognised else Outcome.DECLARATION_NOT_RECOGNISED
 
@@ -70,13 +68,13 @@ def _truck_refusal(ctx: Context, truck: str) -> Outcome | None:
 
 @refuses(Outcome.TRUCK_UNKNOWN)
 def truck_is_known(ctx: Context) -> Outcome | None:
-    """The truck is enrolled as one."""
+    """The vehicle's computer is enrolled with the role `truck`."""
     return _truck_refusal(ctx, ctx.payload["truck"])
 
 
 @refuses(Outcome.CARRIER_UNKNOWN)
 def carrier_is_of_departure(ctx: Context) -> Outcome | None:
-    """The carrier is enrolled as one, by the departure side."""
+    """The departure side has enrolled the carrier with the role `carrier`."""
     carrier = load_participant(ctx.working, ctx.payload["carrier"])
     if carrier is None or CARRIER not in carrier.roles or carrier.authority != ctx.issuer.authority:
         return Outcome.CARRIER_UNKNOWN
@@ -119,7 +117,7 @@ def legs_are_short_enough(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.CONTAINER_NOT_DECLARED)
 def containers_are_declared(ctx: Context) -> Outcome | None:
-    """Every container stands in one of the declarations."""
+    """Every container is listed in one of the declarations."""
     declared = {container for declaration in _planned(ctx) for container in declaration.content.containers}
     return None if declared.issuperset(ctx.payload["containers"]) else Outcome.CONTAINER_NOT_DECLARED
 
@@ -145,7 +143,7 @@ def containers_are_as_planned(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.SEAL_ALREADY_USED)
 def seals_are_new(ctx: Context) -> Outcome | None:
-    """No seal number twice on one movement, not even one that was broken or removed."""
+    """No seal number is used twice on one movement, even if the first seal was broken or removed."""
     used = {seal.id for seal in ctx.record.seals}
     for entry in ctx.payload.get("seals", ()):
         if entry["id"] in used:
@@ -156,7 +154,7 @@ def seals_are_new(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.SEAL_LIMIT_REACHED)
 def seals_are_few_enough(ctx: Context) -> Outcome | None:
-    """The movement has no more seals than a movement may ever have."""
+    """The movement stays within the maximum number of seals."""
     count = len(ctx.record.seals) + len(ctx.payload.get("seals", ()))
     return Outcome.SEAL_LIMIT_REACHED if count > MAX_SEALS else None
 
@@ -173,7 +171,7 @@ def seals_close_its_containers(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.SEAL_DEVICE_UNKNOWN)
 def seal_devices_are_known(ctx: Context) -> Outcome | None:
-    """A seal that names a device names an enrolled electronic seal."""
+    """If a seal names a device, that device is enrolled as an electronic seal."""
     for entry in ctx.payload.get("seals", ()):
         if "device" in entry:
             device = load_participant(ctx.working, entry["device"])
@@ -217,7 +215,7 @@ def _read(ctx: Context) -> list[dict[str, Any]]:
 
 @refuses(Outcome.SEAL_READINGS_DIFFER)
 def every_seal_is_read(ctx: Context) -> Outcome | None:
-    """Exactly the seals in force, each once."""
+    """The readings list exactly the seals in force, each once."""
     read = sorted(entry["id"] for entry in _read(ctx))
     return None if read == sorted(ctx.record.seals_in_force()) else Outcome.SEAL_READINGS_DIFFER
 
@@ -230,7 +228,7 @@ def every_seal_is_intact(ctx: Context) -> Outcome | None:
 
 
 def _weighings(record: Movement) -> list[tuple[str, int]]:
-    """What a weighing is compared with: the offer, if there is one, and the loading."""
+    """Return the earlier weighings to compare with: the offer, if there is one, and the loading."""
     weighings = [] if record.offer is None else [("offer", cast(int, record.offer.mass_g))]
     if record.loaded_mass_g is not None:
         weighings.append(("load", record.loaded_mass_g))
@@ -247,7 +245,7 @@ def mass_is_within_tolerance(ctx: Context) -> Outcome | None:
 
 
 def differences(ctx: Context) -> tuple[str, ...]:
-    """Every difference between what the receiving terminal read and what it was offered, each in a fixed spelling."""
+    """Return every difference between the receiving terminal's reading and the offer, as canonical text."""
     in_force = sorted(ctx.record.seals_in_force())
     read = sorted((entry["id"], entry["state"]) for entry in _read(ctx))
     ids = [seal for seal, _ in read]
@@ -263,13 +261,15 @@ def differences(ctx: Context) -> tuple[str, ...]:
 
 @refuses(Outcome.NO_DIFFERENCE_FOUND)
 def there_is_a_difference(ctx: Context) -> Outcome | None:
-    """There is a difference. Without one, the terminal must accept the handover as it is."""
+    """The reading differs from the offer. Otherwise the terminal must use a plain acceptance."""
     return None if differences(ctx) else Outcome.NO_DIFFERENCE_FOUND
 
 
 @refuses(Outcome.DECLARATION_NOT_RECOGNISED)
 def recognition_stands(ctx: Context) -> Outcome | None:
-    """Recognition gives the handover its effect: a terminal takes nothing over while it is suspended or withdrawn."""
+    """Every declaration is still recognised: a terminal cannot accept goods while recognition is suspended or
+    withdrawn.
+    """
     for ucr, _ in ctx.record.plan.declarations:
         if not cast(Declaration, load_declaration(ctx.working, ucr)).recognised():
             return Outcome.DECLARATION_NOT_RECOGNISED
@@ -277,7 +277,7 @@ def recognition_stands(ctx: Context) -> Outcome | None:
 
 
 def other_decision(ctx: Context) -> str:
-    """What an officer of the other authority decided on the dispute, if one did."""
+    """Return the other authority's decision on the dispute, or an empty string if it has not decided."""
     record: Movement = ctx.record
     by_departure = ctx.issuer.authority == record.plan.departure
     return record.destination_decision if by_departure else record.departure_decision
@@ -285,9 +285,9 @@ def other_decision(ctx: Context) -> str:
 
 @refuses(Outcome.NEW_SEALS_REQUIRED)
 def what_was_open_is_sealed(ctx: Context) -> Outcome | None:
-    """Goods whose seals were not found intact go over only under new ones."""
-    goes_over = ctx.payload["decision"] == HANDED_OVER == other_decision(ctx)
-    needed = goes_over and bool(ctx.record.found_open())
+    """If seals were not found intact, new seals are applied before the handover."""
+    is_handover = ctx.payload["decision"] == HANDED_OVER == other_decision(ctx)
+    needed = is_handover and bool(ctx.record.found_open())
     return Outcome.NEW_SEALS_REQUIRED if needed and not ctx.payload.get("seals") else None
 
 
@@ -303,13 +303,13 @@ def unloading_reads_seals(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.SEAL_NOT_INTACT)
 def as_declared_has_seals_intact(ctx: Context) -> Outcome | None:
-    """Unloading as declared has found every seal intact."""
+    """If the goods are reported as declared, every seal was found intact."""
     return every_seal_is_intact(ctx) if ctx.payload["as_declared"] else None
 
 
 @refuses(Outcome.MASS_OUT_OF_TOLERANCE)
 def as_declared_has_the_mass(ctx: Context) -> Outcome | None:
-    """Unloading as declared finds the mass that the destination side weighed when it took the goods over."""
+    """If the goods are reported as declared, their mass agrees with the destination side's weighing at the handover."""
     mass_g, accepted = ctx.payload.get("mass_g"), ctx.record.acceptance
     if not ctx.payload["as_declared"] or mass_g is None:
         return None
@@ -322,7 +322,7 @@ def as_declared_has_the_mass(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.INCIDENT_NEEDS_SEAL, Outcome.SEAL_OF_OTHER_DEVICE, Outcome.SEAL_NOT_ON_MOVEMENT)
 def incident_names_its_seal(ctx: Context) -> Outcome | None:
-    """A broken seal is named and in force; an electronic seal speaks for itself alone."""
+    """A report of a broken seal names a seal in force. An electronic seal reports only about itself."""
     sealed = ctx.payload.get("seal")
     if sealed is None:
         return Outcome.INCIDENT_NEEDS_SEAL if INCIDENTS_2[ctx.payload["code"]].breaks_seal else None
@@ -334,13 +334,13 @@ def incident_names_its_seal(ctx: Context) -> Outcome | None:
 
 
 def vehicle_from_now(ctx: Context) -> str:
-    """The vehicle that a held movement goes on with: the officer's word, else that of whoever reported the incident."""
+    """Return the vehicle on which a held movement resumes: from the officer, else from the last incident report."""
     record: Movement = ctx.record
     return ctx.payload.get("vehicle") or record.incidents[-1].vehicle or record.vehicle
 
 
 def vehicle_changes(ctx: Context) -> bool:
-    """Whatever the incident was called: goods that go on with another vehicle are on another vehicle."""
+    """Return whether the movement resumes on another vehicle, whatever the incident code was."""
     return bool(ctx.record.vehicle_changed or vehicle_from_now(ctx) != ctx.record.vehicle)
 
 
@@ -353,34 +353,34 @@ def new_vehicle_is_named(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.NEW_SEALS_REQUIRED)
 def new_seals_are_put_on(ctx: Context) -> Outcome | None:
-    """After a seal broke, and on a new vehicle, new seals are put on."""
+    """New seals are applied after a seal was broken or the vehicle changed."""
     needed = vehicle_changes(ctx) or any(seal.state == BROKEN for seal in ctx.record.seals)
     return Outcome.NEW_SEALS_REQUIRED if needed and not ctx.payload.get("seals") else None
 
 
 @refuses(Outcome.TRUCK_UNKNOWN)
 def new_truck_is_known(ctx: Context) -> Outcome | None:
-    """The new vehicle's computer, where one is named, is enrolled as a truck."""
+    """If the new vehicle's computer is named, it is enrolled as a truck."""
     return _truck_refusal(ctx, ctx.payload["truck"]) if "truck" in ctx.payload else None
 
 
 @refuses(Outcome.MASS_CANNOT_CHANGE)
 def new_mass_has_a_cause(ctx: Context) -> Outcome | None:
-    """Another vehicle is weighed anew; the same one weighs what it weighed."""
+    """A new mass is given only if the vehicle has changed."""
     cause = vehicle_changes(ctx) or "mass_g" not in ctx.payload
     return None if cause else Outcome.MASS_CANNOT_CHANGE
 
 
 @refuses(Outcome.CONTAINERS_CANNOT_CHANGE)
 def new_containers_have_a_cause(ctx: Context) -> Outcome | None:
-    """Only a transfer of the goods puts them into other containers."""
+    """The containers change only after a transfer of the goods."""
     moved = INCIDENTS_2[ctx.record.incidents[-1].code].moves_goods
     return None if moved or "containers" not in ctx.payload else Outcome.CONTAINERS_CANNOT_CHANGE
 
 
 @refuses(Outcome.CONTAINER_IN_OTHER_MOVEMENT)
 def new_containers_are_free(ctx: Context) -> Outcome | None:
-    """The containers that the goods are in now are on no other movement."""
+    """The new containers are not on another movement."""
     for container in ctx.payload.get("containers", ()):
         row = ctx.working.row(container_key(container))
         if row is not None and row[0] != ctx.record.plan.mrn:

@@ -1,19 +1,19 @@
-"""Version 2 of `escort`: reports that come after the journey, and weighings of one and the same vehicle.
+"""Additions of `escort` version 2: late position reports, and comparing weighings of the same vehicle only.
 
 **Late reports.** A truck reports its position during its whole journey, also while it is held or waits at the border.
-Without a connection it signs, and sends later: perhaps after the gate has reported its arrival, an officer has turned
-it back, or the goods have moved to another vehicle. Such a report is about a part of the journey that is over. It is
-accepted and counted as late, and changes neither custody nor state nor deadlines. There are two conditions. By the
-device's clock (within the governed soft skew), the report lies in the truck's own part of the journey, so no track
-continues after the goods have left the vehicle. And that part ended at most `late_report_s` ago, in block time, so that
-every record is closed one day, on all validators at the same moment.
+When offline it signs reports and sends them later: perhaps after the gate has reported its arrival, an officer has
+turned it back, or the goods have moved to another vehicle. Such a report is accepted and counted as late, and does not
+change custody, state or deadlines. There are two conditions. By the device's clock (within the governed soft skew), the
+report falls in the truck's own part of the journey, so no track continues after the goods have left the vehicle. And
+that part ended at most `late_report_s` ago in block time, so that every record eventually closes, on all validators at
+the same moment.
 
-**Weighings.** A weighing is of a vehicle with its load. So it is compared only with weighings of the same vehicle.
-After a change of vehicle, it is compared with the mass that the officer states when the goods continue. If the officer
-states none, there is nothing to compare with.
+**Weighings.** A weighing includes the vehicle, so it is compared only with weighings of the same vehicle. After a
+change of vehicle, it is compared with the mass that the officer states when the movement resumes. If the officer states
+none, no comparison is made.
 
-Does not: accept late reports from gates, officers or electronic seals. They decide about the present state, and have
-their own words for what was late (`discrepancy`, `reason`).
+Late reports from gates, officers and electronic seals are not accepted. They act on the current state, and can record
+late information with `discrepancy` or `reason`.
 """
 
 from __future__ import annotations
@@ -42,23 +42,23 @@ from comity.contracts.escort.v1_2.sides import its_truck
 from comity.contracts.kernel.machine import Context, refuses
 from comity.contracts.kernel.outcome import Outcome
 
-# The journey lasts: the truck reports where it is.
+# States in which the journey is in progress and the truck reports its position.
 UNDER_WAY = (STARTED, AT_BORDER, OFFERED, DISPUTED, HELD, HANDED_OVER, OVERDUE)
-# What ends the journey, whatever comes of the movement afterwards.
+# States that end the journey, whatever happens to the movement afterwards.
 _ENDS = (ARRIVED, RETURNED, ABORTED, RECOVERY)
 MAX_FORMER_TRUCKS = 16  # the latest are kept
 
 
-# Whose report it is, and since when its part is over.
+# The reporting truck and its part of the journey.
 
 
 def its_truck_now_or_before(ctx: Context) -> bool:
-    """The truck that the movement is on, or was on before the goods went on with another."""
+    """The movement's current truck, or a truck that carried its goods earlier."""
     return its_truck(ctx) or any(truck == ctx.issuer.id for truck, _ in ctx.record.former_trucks)
 
 
 def part_over_ms(record: Movement, truck: str) -> int | None:
-    """Since when, in block time, the part of a truck is over; None while its journey lasts."""
+    """Return the block time at which a truck's part of the journey ended, or None if it is still in progress."""
     if record.truck == truck:
         if record.state in UNDER_WAY or record.state == SENT_BACK:
             return None
@@ -67,7 +67,7 @@ def part_over_ms(record: Movement, truck: str) -> int | None:
 
 
 def _newest_ms(ctx: Context) -> int:
-    """The last moment that a report is about, by the device's clock."""
+    """Return the latest time that a report covers, by the device's clock."""
     fix = ctx.payload.get("fix")
     return int(ctx.payload["batch"]["until_ms"] if fix is None else fix["at_ms"])
 
@@ -78,25 +78,27 @@ def _newest_ms(ctx: Context) -> int:
 @refuses(Outcome.REPORT_AFTER_JOURNEY)
 def report_is_of_its_journey(ctx: Context) -> Outcome | None:
     """A late report is about a time in the truck's own part of the journey, with a tolerance of `iat_skew_soft_s`."""
-    over_ms = part_over_ms(ctx.record, ctx.issuer.id)
-    if over_ms is None:
+    ended_ms = part_over_ms(ctx.record, ctx.issuer.id)
+    if ended_ms is None:
         return None
-    beyond = _newest_ms(ctx) > over_ms + ctx.parameters.iat_skew_soft_s * 1000
+    beyond = _newest_ms(ctx) > ended_ms + ctx.parameters.iat_skew_soft_s * 1000
     return Outcome.REPORT_AFTER_JOURNEY if beyond else None
 
 
 @refuses(Outcome.REPORT_TOO_LATE)
 def report_is_not_too_late(ctx: Context) -> Outcome | None:
-    """The truck's part of the journey ended no longer than `late_report_s` ago."""
-    over_ms = part_over_ms(ctx.record, ctx.issuer.id)
-    if over_ms is None:
+    """The truck's part of the journey ended at most `late_report_s` ago."""
+    ended_ms = part_over_ms(ctx.record, ctx.issuer.id)
+    if ended_ms is None:
         return None
-    return Outcome.REPORT_TOO_LATE if ctx.time_ms > over_ms + ctx.parameters.late_report_s * 1000 else None
+    return Outcome.REPORT_TOO_LATE if ctx.time_ms > ended_ms + ctx.parameters.late_report_s * 1000 else None
 
 
 @refuses(Outcome.MASS_OUT_OF_TOLERANCE)
 def as_declared_has_the_mass_of_this_vehicle(ctx: Context) -> Outcome | None:
-    """Unloading as declared finds the mass that the destination side weighed last, of the vehicle that is unloaded."""
+    """If the goods are reported as declared, the mass agrees with the destination side's last weighing of this
+    vehicle.
+    """
     mass_g, weighed_g = ctx.payload.get("mass_g"), weighed_since_handover_g(ctx.record)
     if not ctx.payload["as_declared"] or mass_g is None or weighed_g is None:
         return None
@@ -104,7 +106,7 @@ def as_declared_has_the_mass_of_this_vehicle(ctx: Context) -> Outcome | None:
 
 
 def weighed_since_handover_g(record: Movement) -> int | None:
-    """The mass of the vehicle as the destination side knows it; None if it is another and was not weighed."""
+    """Return the mass last known to the destination side, or None if the vehicle changed and was not weighed."""
     if record.vehicle_since_ms is not None and record.vehicle_since_ms >= record.custody.since_ms:
         return record.loaded_mass_g
     return None if record.acceptance is None else record.acceptance.mass_g
@@ -114,14 +116,14 @@ def weighed_since_handover_g(record: Movement) -> int | None:
 
 
 def position(ctx: Context) -> Movement:
-    """As in version 1; of a part of the journey that is over, it is counted as late too."""
+    """Record a position as in version 1, and count it as late if the truck's part of the journey has ended."""
     moved = do.position(ctx)
     late = part_over_ms(ctx.record, ctx.issuer.id) is not None
     return moved.amended(late_reports=moved.late_reports + 1) if late else moved
 
 
 def ending(effect: Callable[[Context], Movement]) -> Callable[[Context], Movement]:
-    """An effect that also notes when the journey ended, where it does: not to be moved by what is decided later."""
+    """Wrap an effect so that it records the end time of the journey, which later decisions do not change."""
 
     def noted(ctx: Context) -> Movement:
         moved = effect(ctx)
@@ -131,14 +133,14 @@ def ending(effect: Callable[[Context], Movement]) -> Callable[[Context], Movemen
 
 
 def resume(ctx: Context) -> Movement:
-    """As in version 1. A truck that is left behind stays on record, and so does since when it is another vehicle."""
+    """Resume as in version 1, and also record the replaced truck and the time of a vehicle change."""
     record: Movement = ctx.record
     moved = do.resume(ctx)
     changes: dict[str, Any] = {}
     if guard.vehicle_changes(ctx):
         changes = {"vehicle_since_ms": ctx.time_ms, "loaded_mass_g": ctx.payload.get("mass_g")}
     if moved.truck != record.truck:
-        # It stood still since it was held: what it reports after that is not of this journey.
+        # The old truck's part ends when the movement was held: its later reports are not about this journey.
         before = tuple(each for each in record.former_trucks if each[0] != record.truck)
         changes["former_trucks"] = (*before, (record.truck, record.since_ms))[-MAX_FORMER_TRUCKS:]
     return moved.amended(**changes)

@@ -1,6 +1,6 @@
-"""The payloads of versions 1 and 2 of `escort`. The subject of a statement is the MRN.
+"""Payload schemas of `escort` versions 1 and 2. The subject of a statement is the MRN.
 
-Do not change them: they are released. The next version has a module of its own.
+These schemas are released and must not change. Each later version has its own module.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ from comity.contracts.kernel.schema import (
 
 MAX_DECLARATIONS = 20
 MAX_CONTAINERS = 10
-MAX_SEALS = 32  # ever put on one movement
+MAX_SEALS = 32  # in total on one movement, including replaced seals
 MAX_ROUTE_PLACES = 50
 MAX_FINDINGS = 20
 MAX_CORRIDOR_M = 100_000
@@ -57,7 +57,7 @@ FIX = Schema(
 )
 BATCH = Schema(
     (
-        Field("sha256", sha256(), meaning="of the telemetry kept elsewhere"),
+        Field("sha256", sha256(), meaning="hash of the telemetry, which is stored off the ledger"),
         Field("fixes", integer(1, MAX_BATCH_FIXES)),
         Field("from_ms", TIME),
         Field("until_ms", TIME),
@@ -67,7 +67,7 @@ NEW_SEAL = Schema(
     (
         Field("id", SEAL),
         Field("class", choice("I", "S", "H"), meaning="ISO 17712: indicative, security, high security"),
-        Field("container", CONTAINER, False, "what it closes, if not the vehicle's own hold"),
+        Field("container", CONTAINER, False, "the sealed container; omit for the vehicle's own load compartment"),
         Field("device", PARTICIPANT, False, "participant id of an electronic seal"),
     )
 )
@@ -92,7 +92,7 @@ _SCHEMAS = {
             Field("truck", PARTICIPANT, meaning="participant id of the vehicle's computer"),
             Field("vehicle", VEHICLE),
             Field("carrier", PARTICIPANT, meaning="liable up to the handover"),
-            Field("receiver", PARTICIPANT, meaning="liable after it"),
+            Field("receiver", PARTICIPANT, meaning="liable after the handover"),
             _CONTAINERS,
             Field("exit_post", PLACE),
             Field("entry_post", PLACE),
@@ -104,15 +104,13 @@ _SCHEMAS = {
         meaning="Customs of departure plans a movement: its goods, truck, containers, posts, route and time limits.",
     ),
     "load": Schema(
-        (_CONTAINERS, _MASS), meaning="The departure terminal has loaded the planned containers, and weighed."
+        (_CONTAINERS, _MASS), meaning="The departure terminal has loaded and weighed the planned containers."
     ),
     "seal": Schema(
         (_SEALS, Field("photo_sha256", sha256())),
         meaning="Customs or the terminal of departure has closed the load with these seals.",
     ),
-    "start": Schema(
-        (_NOTE,), meaning="Customs of departure lets the movement go; the time limit to the border begins."
-    ),
+    "start": Schema((_NOTE,), meaning="Customs of departure starts the movement; the time limit to the border begins."),
     "refuse_start": Schema((_REASON,), meaning="Customs of departure cancels the plan; its containers are free again."),
     "position": Schema(
         (_FIX, Field("batch", map_of(BATCH, name="batch"), False)),
@@ -121,7 +119,8 @@ _SCHEMAS = {
     ),
     "reach_border": Schema(
         (_FIX, _PHOTO),
-        meaning="The truck, or the departure gate, reports that the border is reached; it counts when both have.",
+        meaning="The truck or the departure gate reports arrival at the border. The state changes when both have "
+        "reported.",
     ),
     "offer": Schema(
         (_READINGS, _MASS, Field("photo_sha256", sha256())),
@@ -159,12 +158,15 @@ _SCHEMAS = {
             Field("mass_g", MASS, False),
             _NOTE,
         ),
-        meaning="Customs of destination records the unloading; as declared, it discharges the movement at once.",
+        meaning="Customs of destination records the unloading. If the goods are as declared, this discharges the "
+        "movement.",
     ),
-    "discrepancy": Schema((_FINDINGS,), meaning="Customs of destination records what differs."),
+    "discrepancy": Schema(
+        (_FINDINGS,), meaning="Customs of destination records the differences from the declarations."
+    ),
     "recover": Schema((_REASON,), meaning="Customs of the side that has custody begins to recover what is owed."),
     "discharge": Schema(
-        (_REASON,), meaning="Customs of the side that has custody discharges the movement; the guarantee is free."
+        (_REASON,), meaning="Customs of the side that has custody discharges the movement and releases the guarantee."
     ),
     "incident": Schema(
         (
@@ -175,19 +177,19 @@ _SCHEMAS = {
             _PHOTO,
             _NOTE,
         ),
-        meaning="Someone who can see the movement reports an incident by its code, with the consequence of its table.",
+        meaning="A participant at the movement's location reports an incident. Its code determines the consequence.",
     ),
     "resume": Schema(
         (
             _MAYBE_SEALS,
             Field("vehicle", VEHICLE, False, "the vehicle on which it continues"),
-            Field("truck", PARTICIPANT, False, "participant id of that vehicle's computer, if another"),
-            Field("mass_g", MASS, False, "what it weighs, if the vehicle changed"),
+            Field("truck", PARTICIPANT, False, "participant id of that vehicle's computer, if it has changed"),
+            Field("mass_g", MASS, False, "the new mass, if the vehicle changed"),
             Field(
                 "containers",
                 list_of(CONTAINER, 0, MAX_CONTAINERS, unique=True),
                 False,
-                "all that the goods are in now, if they were transferred",
+                "all current containers, if the goods were transferred",
             ),
             _PHOTO,
             _NOTE,

@@ -1,4 +1,4 @@
-"""Who may send the statements of an escort: the sides of a sender, and the senders that the table names."""
+"""Authorisation rules of `escort` versions 1 and 2: which roles, on which side, may send each event."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def departure(ctx: Context) -> bool:
 
 
 def destination(ctx: Context) -> bool:
-    """The authority where the movement goes."""
+    """The authority at the movement's destination."""
     return bool(ctx.record.plan.destination == ctx.issuer.authority)
 
 
@@ -31,12 +31,12 @@ def custody(ctx: Context) -> bool:
 
 
 def near(ctx: Context) -> bool:
-    """Who can see the movement: at the border both sides, elsewhere the one that has custody."""
+    """The side where the movement is: both sides at the border, otherwise the side that has custody."""
     return either(ctx) if ctx.record.state in (AT_BORDER, OFFERED) else custody(ctx)
 
 
 def its_truck(ctx: Context) -> bool:
-    """The truck that the movement is on."""
+    """The movement's current truck."""
     return bool(ctx.record.truck == ctx.issuer.id)
 
 
@@ -56,17 +56,17 @@ REPORTERS = (Who(TRUCK, its_truck), Who(ESEAL, its_seal), Who(TERMINAL, near), W
 
 
 def _near_as(ctx: Context, role: str) -> bool:
-    """Whether the sender, in one role of those who may report incidents, is near the movement."""
+    """Return whether the sender has `role`, and may report incidents in that role at the movement's location."""
     return role in ctx.issuer.roles and any(who.role == role and who.side(ctx) for who in REPORTERS)
 
 
 @refuses(Outcome.INCIDENT_REPORTER_NOT_ALLOWED)
 def reporter_may_know(ctx: Context) -> Outcome | None:
-    """The code decides who may report it: a seal cannot report an accident, and only an officer can report a total
+    """The sender's role may report this code: a seal cannot report an accident, and only an officer can report a total
     loss.
     """
     rule = INCIDENTS_2[ctx.payload["code"]]
     may = any(_near_as(ctx, role) for role in rule.reporters)
-    if rule.consequence == ABORTED:  # what is in the custody of one side is not for the other to end
+    if rule.consequence == ABORTED:  # only the side with custody may end a movement
         may = may and custody(ctx)
     return None if may else Outcome.INCIDENT_REPORTER_NOT_ALLOWED

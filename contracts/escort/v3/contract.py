@@ -1,27 +1,26 @@
-"""Version 3 of the contract `escort`: what happens at a real border besides sealed trucks with one declaration each.
+"""Version 3 of the `escort` contract: adds empty vehicles, split consignments, outages and corrections.
 
-Half of the trucks return empty. Ten trucks share one declaration. Some goods continue to a third country. Coal gets
-wet, a weighbridge is out of order, roads are closed, and people click on the wrong line. For all of these, the rule of
-version 2 holds: from the plan on, one authority has custody and one party is liable. Custody changes with the handover.
-If goods are sent back, it changes back when the departure side has them, not earlier.
+At a real border, many trucks return empty, ten trucks share one declaration, and some goods continue to a third
+country. Coal gets wet, weighbridges fail, roads close, and users make mistakes. The rule of version 2 applies to all
+these cases: from the plan on, one authority has custody and one party is liable. Custody passes at the handover. If
+goods are sent back, it returns only when the departure side has received them.
 
-Promises, besides those of version 2:
+Guarantees, in addition to those of version 2:
 
 - No more goods cross than were declared, within the tolerances, on any number of vehicles
   (`contracts.declaration.consignment`).
-- A movement that is late can still reach the border, or arrive. What follows from the delay is decided separately.
-- A terminal that is enrolled for a border post decides only about movements over that post. It may always report what
-  it saw. An officer can decide in its place.
-- Whoever could not weigh, seal or scan says so, with the reason. No mass is on record as weighed if nobody has weighed
-  it.
-- The side that made the last decision may take it back, as long as nothing has followed from it and custody has not
-  passed with it. The log and the record keep both.
-- A decision that comes late ends no stop of after it was signed.
-- Nobody waits for ever for a side that does not answer. A plan that never starts does not block a container, a dispute
-  ends by itself, and after a long silence either side may end a movement. What is owed stays with the side that has
-  custody.
+- An overdue movement can still reach the border or arrive. The consequences of the delay are decided separately.
+- A terminal that is enrolled for a border post decides only about movements through that post. It may always report
+  what it saw. An officer can decide in its place.
+- A participant who could not weigh, seal or scan records the reason. An estimate is never recorded as a weighing.
+- The side that made the last decision may undo it, if nothing has followed from it and it did not transfer custody. The
+  log and the record keep both the decision and the undo.
+- A delayed decision cannot lift a stop that began after it was signed.
+- An unresponsive side cannot block the other indefinitely. A plan that never starts releases its containers, a dispute
+  times out, and after long inactivity either side may end a movement. Any debt stays with the side that has custody.
 
-Does not: order the queue at a gate (`priority` is information only), or follow goods beyond the second country.
+The contract does not order the queue at a gate (`priority` is information only), or track goods beyond the second
+country.
 """
 
 from __future__ import annotations
@@ -83,14 +82,14 @@ _NEW_SEALS_FIT = (
 _SEALS_ARE_READ = (guard.every_seal_is_read, guard.every_seal_is_intact)
 _BEFORE_START = (PLANNED, LOADED, SEALED)
 _UNDER_WAY = (STARTED, AT_BORDER, OFFERED, DISPUTED, HELD, HANDED_OVER, OVERDUE, ARRIVED, SENT_BACK)
-_ACCOUNTS = (UNLOADED, DISCREPANCY, RECOVERY, ABORTED, RETURNED)
-_ALL = (*_BEFORE_START, REFUSED, *_UNDER_WAY, *_ACCOUNTS, DISCHARGED)
+_AWAITING_DISCHARGE = (UNLOADED, DISCREPANCY, RECOVERY, ABORTED, RETURNED)
+_ALL = (*_BEFORE_START, REFUSED, *_UNDER_WAY, *_AWAITING_DISCHARGE, DISCHARGED)
 
 
 def _rows(
     states: tuple[str, ...], event: str, who: tuple[Who, ...], effect: Effect, to: tuple[str, ...], *guards: Guard
 ) -> Transitions:
-    """The same row in several states; `to` none: it stays where it is."""
+    """Build the same transition for several states. An empty `to` leaves the state unchanged."""
     return {(state, event): Transition(who, effect, to or (state,), guards) for state in states}
 
 
@@ -165,7 +164,7 @@ _TO_THE_BORDER = {
             (state, AT_BORDER) if state in (STARTED, OVERDUE) else (state,),
             (guard_3.who_stands_in_says_why, guard_3.the_border_is_ahead, guard_3.border_is_not_yet_reported),
         )
-        # Also told while it is stopped, and by a truck for which somebody has spoken.
+        # The border can also be reported while the movement is held, or after an officer stood in for the truck.
         for state in (STARTED, OVERDUE, HELD, AT_BORDER, OFFERED, DISPUTED, HANDED_OVER)
     },
     (AT_BORDER, "offer"): Transition(
@@ -323,10 +322,10 @@ _STOPPED_AND_LATE = {
     },
 }
 
-# What is told beside the way, and leaves the movement where it stands.
-_TOLD = {
+# Reports, which leave the state unchanged.
+_REPORTS = {
     **_rows(
-        (*_UNDER_WAY, *_ACCOUNTS, DISCHARGED),
+        (*_UNDER_WAY, *_AWAITING_DISCHARGE, DISCHARGED),
         "position",
         by_3.TRUCKS,
         do.position,
@@ -335,26 +334,26 @@ _TOLD = {
         reports.report_is_not_too_late,
     ),
     **_rows((LOADED, SEALED, *_UNDER_WAY, UNLOADED), "control", by_3.CONTROLLING, later.control, ()),
-    **_rows((*_BEFORE_START, *_UNDER_WAY, *_ACCOUNTS, DISCHARGED), "seen", by_3.WHO_SEES, later.seen, ()),
+    **_rows((*_BEFORE_START, *_UNDER_WAY, *_AWAITING_DISCHARGE, DISCHARGED), "seen", by_3.WHO_SEES, later.seen, ()),
 }
 
 
-# A machine that saw something is not told no, wherever it stands.
-_SEEN_ANYWHERE = ("incident", "control", "seen")
+# A terminal may report an observation from any post.
+_ALLOWED_AT_ANY_POST = ("incident", "control", "seen")
 
 
-def _at_its_post(event: str, row: Transition) -> Transition:
-    """A row that terminals may use is for those of the movement's way. Officers may use every such row, too."""
-    spoken = event not in _SEEN_ANYWHERE and any(who.role == TERMINAL for who in row.who)
-    return replace(row, guards=(by_3.terminal_is_of_its_way, *row.guards)) if spoken else row
+def _restrict_to_route(event: str, row: Transition) -> Transition:
+    """Restrict a transition that terminals may use to terminals on the movement's route. Officers are not affected."""
+    restricted = event not in _ALLOWED_AT_ANY_POST and any(who.role == TERMINAL for who in row.who)
+    return replace(row, guards=(by_3.terminal_is_of_its_way, *row.guards)) if restricted else row
 
 
-_ROWS = {**_PLANNING, **_TO_THE_BORDER, **_AT_THE_DESTINATION, **_STOPPED_AND_LATE, **_TOLD}
-_FORWARD: Transitions = {place: _at_its_post(place[1], row) for place, row in _ROWS.items()}
+_ROWS = {**_PLANNING, **_TO_THE_BORDER, **_AT_THE_DESTINATION, **_STOPPED_AND_LATE, **_REPORTS}
+_FORWARD: Transitions = {place: _restrict_to_route(place[1], row) for place, row in _ROWS.items()}
 
 
-def _came_from(state: str) -> tuple[str, ...]:
-    """The states from which a decision leads to this one; one that changes no state leads to itself."""
+def _predecessors(state: str) -> tuple[str, ...]:
+    """Return the states that have a transition to `state`, including `state` itself if one leaves it unchanged."""
     return tuple(
         dict.fromkeys(origin for (origin, event), row in _FORWARD.items() if state in row.to and origin != ABSENT)
     )
@@ -366,11 +365,11 @@ TRANSITIONS_3: Transitions = {
         (state, "undo"): Transition(
             by_3.OFFICER_WHO_DECIDED,
             later.undo,
-            _came_from(state),
+            _predecessors(state),
             (guard_later.nothing_has_followed, guard_later.what_it_freed_is_still_free),
         )
         for state in _ALL
-        if _came_from(state)
+        if _predecessors(state)
     },
     **{
         (state, "give_up"): Transition(
@@ -381,7 +380,7 @@ TRANSITIONS_3: Transitions = {
         )
         for state in (*_BEFORE_START, AT_BORDER, DISPUTED, HELD, OVERDUE, ARRIVED, SENT_BACK)
     },
-    # What version 2 has not counted as over, though its goods were unloaded.
+    # Movements that version 2 still counts as open although their goods were unloaded.
     **_rows(
         (UNLOADED, DISCREPANCY, RECOVERY),
         "give_up",
@@ -400,10 +399,10 @@ DEADLINES_3 = {
     DISPUTED: DeadlineRule(RETURNED, "no agreement in time: the goods stay where they are", do.dispute_lapses),
 }
 
-_BEFORE = ESCORT_2.machines[0]
+_MACHINE_2 = ESCORT_2.machines[0]
 STATES_3 = {
-    **_BEFORE.states,
-    PLANNED: "goods or an empty vehicle, route and time limits are fixed; the containers are taken",
+    **_MACHINE_2.states,
+    PLANNED: "goods or an empty vehicle, route and time limits are fixed; the containers are reserved",
     SEALED: "closed with seals, or the record says why there are none",
     AT_BORDER: "both truck and gate have reported the border, or an officer in their place",
     SENT_BACK: "on its way back; the destination side has custody until the departure side has the goods",
@@ -419,8 +418,8 @@ ESCORT_3 = Contract(
         Machine(
             "movement",
             TRANSITIONS_3,
-            _BEFORE.state_of,
-            _BEFORE.not_allowed,
+            _MACHINE_2.state_of,
+            _MACHINE_2.not_allowed,
             STATES_3,
             ends=(REFUSED, DISCHARGED),
             corrections=("undo",),

@@ -1,8 +1,8 @@
-"""The effects of version 3 of `escort` for planning, loading, the road and the border.
+"""Effects of `escort` version 3 for planning, loading, the road and the border.
 
-Decisions go through `decided`. It keeps what a decision replaces, so that the decision can be taken back, and updates
-the containers and declarations. A plan replaces nothing, and a time limit that has passed (`lapsed`) cannot be taken
-back. Mere reports, such as positions, change neither containers nor declarations.
+Decisions go through `apply_decision`, which saves the undo data and updates the containers and declarations. A plan and
+an expired deadline (`apply_expiry`) cannot be undone. Reports, such as positions, change neither containers nor
+declarations.
 """
 
 from __future__ import annotations
@@ -56,17 +56,20 @@ from comity.contracts.kernel.container_types import usual_tare_g
 from comity.contracts.kernel.deadlines import ceil_s, lift_deadline, set_deadline
 from comity.contracts.kernel.machine import DEADLINE, TERMINAL, Context, Lapse
 
-KEEP = -1  # the time limit that runs
-# What ends the journey of its truck, whatever comes of the movement afterwards.
+KEEP = -1  # as `limit_s`: leave the active deadline unchanged
+# States that end the truck's journey, whatever happens to the movement afterwards.
 _ENDS = frozenset((ARRIVED, DISCHARGED, RETURNED, ABORTED, RECOVERY))
-# A loading, a sealing and a way to the border are told anew where they were told wrongly.
-_SAID_AGAIN = frozenset(("escort.load", "escort.seal", "escort.reach_border"))
-# A fix farther from the post than this is not at the post: some twenty kilometres.
+# These events are corrected by sending them again, not by an undo.
+_REPEATABLE = frozenset(("escort.load", "escort.seal", "escort.reach_border"))
+# A fix farther than this from a post (about 20 km) is not at the post.
 FAR_UDEG = 200_000
 
 
 def decided(ctx: Context, state: str, limit_s: int | None = None, **changes: Any) -> Movement:
-    """What a decision makes of the record. `limit_s`: until the deadline that runs from now; none, or the same."""
+    """Move the record to `state`, save the undo data, and update containers and declarations.
+
+    `limit_s` sets a new deadline from now. None cancels the deadline, and `KEEP_DEADLINE` leaves it unchanged.
+    """
     record: Movement = ctx.record
     key = movement_key(record.plan.mrn)
     if limit_s != KEEP:
@@ -77,23 +80,23 @@ def decided(ctx: Context, state: str, limit_s: int | None = None, **changes: Any
     if state in _ENDS and record.journey_ended_ms is None:
         changes["journey_ended_ms"] = ctx.time_ms
     changes.update(state=state, since_ms=ctx.time_ms, since_statement=ctx.statement.id, by=ctx.issuer.id)
-    # Custody that has passed is given back by whoever has it, never taken back. What can be said again is not undone.
-    for_good = "custody" in changes or ctx.statement.kind in _SAID_AGAIN
-    changes["before"] = None if for_good else replaced_by(record, changes)
+    # A transfer of custody cannot be undone: only the new holder can return it. Repeatable events need no undo.
+    irreversible = "custody" in changes or ctx.statement.kind in _REPEATABLE
+    changes["before"] = None if irreversible else replaced_by(record, changes)
     after = record.amended(**changes)
     settle(ctx.working, record, after)
     return after
 
 
 def knowing(record: Movement, **changes: Any) -> Particulars | None:
-    """The particulars with these changes; None if nothing is left of them."""
+    """Return the record extension with these changes, or None if all its fields then have default values."""
     known = record.more.amended(**changes)
-    # What says nothing is false in every field: where one is not, no comparison is needed.
+    # All defaults are falsy, so one truthy change makes the comparison unnecessary.
     return known if any(changes.values()) or known != NOTHING else None
 
 
 def gate_of(ctx: Context) -> dict[str, Any]:
-    """Particulars of the terminal that signed, which may read the movement from then on, whatever is taken back."""
+    """Return the change that records the signing terminal as a gate. It keeps read access even after an undo."""
     gates = ctx.record.more.gates
     if TERMINAL not in ctx.issuer.roles or ctx.issuer.id in gates:
         return {}
@@ -111,7 +114,7 @@ def reading(ctx: Context) -> Reading:
 
 
 def put_on(ctx: Context) -> tuple[Seal, ...]:
-    """The new seals of a statement, each found by its number from now on."""
+    """Create the new seals of a statement, and index each by its number."""
     seals = []
     for entry in new_seals(ctx):
         ctx.working.put(seal_key(entry["id"]), (ctx.statement.sub,))
@@ -122,7 +125,7 @@ def put_on(ctx: Context) -> tuple[Seal, ...]:
 
 
 def later_position(ctx: Context) -> tuple[int, int, int, int] | None:
-    """The newest fix by the device's own clock, as in version 2; a receiver without a position says 0, 0."""
+    """Return the newest position fix by the device's clock. Ignore 0, 0, which receivers send without a signal."""
     fix = ctx.payload.get("fix")
     known: tuple[int, int, int, int] | None = ctx.record.position
     if fix is None or (fix["latitude_udeg"] == 0 and fix["longitude_udeg"] == 0):
@@ -135,7 +138,7 @@ def later_position(ctx: Context) -> tuple[int, int, int, int] | None:
 
 
 def is_odd(ctx: Context, *, at_post: bool = False) -> bool:
-    """Whether a fix is one that no truck of this journey can have: 0, 0, or far from the post that it reports."""
+    """Return whether the statement's fix is implausible: 0, 0, or (with `at_post`) far from the border posts."""
     fix = ctx.payload.get("fix")
     if fix is None:
         return False
@@ -145,7 +148,7 @@ def is_odd(ctx: Context, *, at_post: bool = False) -> bool:
     if not at_post:
         return False
     known = False
-    # The posts face each other: where one of them has no position on record, the other's will do.
+    # The two posts are adjacent, so either position will do if one is unknown.
     for post in (ctx.record.plan.exit_post, ctx.record.plan.entry_post):
         place = place_of(post)
         if place.latitude_udeg is None or place.longitude_udeg is None:
@@ -179,7 +182,7 @@ def plan(ctx: Context) -> Movement:
         planned_ms=ctx.time_ms,
         planned_statement=ctx.statement.id,
     )
-    known = None if _SAID_OF_FEW.isdisjoint(payload) else _particulars_of_plan(payload)
+    known = None if _PLAN_EXTENSION_FIELDS.isdisjoint(payload) else _particulars_of_plan(payload)
     record = Movement(
         plan=planned,
         state=PLANNED,
@@ -196,24 +199,24 @@ def plan(ctx: Context) -> Movement:
     return record
 
 
-_SAID_OF_FEW = frozenset(("empty", "tare_g", "manned", "priority", "guarantee"))
-_SAID_OF_FEW_LOADS = frozenset(("tare_g", "container_types", "not_weighed", "mass_reason"))
+_PLAN_EXTENSION_FIELDS = frozenset(("empty", "tare_g", "manned", "priority", "guarantee"))
+_LOAD_EXTENSION_FIELDS = frozenset(("tare_g", "container_types", "not_weighed", "mass_reason"))
 
 
 def _particulars_of_plan(payload: Mapping[str, Any]) -> Particulars | None:
-    bound = payload.get("guarantee")
+    guarantee = payload.get("guarantee")
     known = Particulars(
         empty=payload.get("empty", False),
         manned=payload.get("manned", False),
         priority=payload.get("priority", ""),
-        guarantee=None if bound is None else (bound["reference"], bound["amount"], bound["currency"]),
+        guarantee=None if guarantee is None else (guarantee["reference"], guarantee["amount"], guarantee["currency"]),
         tare_g=payload.get("tare_g"),
     )
     return known if known != NOTHING else None
 
 
 def _shares_of_load(ctx: Context) -> tuple[tuple[str, int], ...]:
-    """What of a loading counts with which declaration; nothing where that is simply what was weighed."""
+    """Allocate a loading to the declarations. The result is empty if one declaration takes the whole weighed load."""
     payload, mrn, declarations = ctx.payload, ctx.record.plan.mrn, declarations_of(ctx)
     mass_g = payload.get("mass_g")
     if mass_g is None:
@@ -221,21 +224,21 @@ def _shares_of_load(ctx: Context) -> tuple[tuple[str, int], ...]:
         return shared(declarations, None if estimate_g is None else (estimate_g, estimate_g), ctx.parameters, mrn)
     no_tare = "tare_g" not in payload and ctx.record.more.tare_g is None
     if no_tare and len(declarations) == 1 and mass_g <= rest_g(declarations[0], mrn):
-        return ()  # as with most
+        return ()  # the common case
     shares = shared(declarations, goods_g(ctx, mass_g), ctx.parameters, mrn)
     tare_g = payload.get("tare_g", ctx.record.more.tare_g) or 0
     return () if len(shares) == 1 and shares[0][1] == mass_g - tare_g else shares
 
 
 def load(ctx: Context) -> Movement:
-    """Said again it replaces what was said before, also once the movement has started.
+    """Record the loading. A repeated report replaces the previous one, even after the start.
 
-    What the vehicle and its containers weigh themselves holds until somebody says otherwise.
+    The tare masses of the vehicle and the containers are kept unless the statement gives new ones.
     """
     record, payload = cast(Movement, ctx.record), ctx.payload
     changes: dict[str, Any] = {"loaded_mass_g": payload.get("mass_g")}
     shares = _shares_of_load(ctx)
-    if shares or record.particulars is not None or not _SAID_OF_FEW_LOADS.isdisjoint(payload):
+    if shares or record.particulars is not None or not _LOAD_EXTENSION_FIELDS.isdisjoint(payload):
         changes["particulars"] = knowing(
             record,
             tare_g=payload.get("tare_g", record.more.tare_g),
@@ -259,7 +262,7 @@ def seal(ctx: Context) -> Movement:
 
 
 def start(ctx: Context) -> Movement:
-    """A plan that had lapsed takes its containers again."""
+    """Start the movement, and reserve its containers again if the plan had expired."""
     for container in ctx.record.plan.containers:
         if ctx.working.row(container_key(container)) != (ctx.record.plan.mrn,):
             ctx.working.put(container_key(container), (ctx.record.plan.mrn,))
@@ -267,16 +270,16 @@ def start(ctx: Context) -> Movement:
 
 
 def refuse_start(ctx: Context) -> Movement:
-    bound = ctx.record.more.guarantee is not None
-    changes = {"guarantee_free_ms": ctx.time_ms} if bound else {}
+    guarantee = ctx.record.more.guarantee is not None
+    changes = {"guarantee_free_ms": ctx.time_ms} if guarantee else {}
     return decided(ctx, REFUSED, reason=ctx.payload["reason"], **changes)
 
 
 def reroute(ctx: Context) -> Movement:
-    """Over other posts. What stood at a border has a way before it again."""
+    """Change the border posts. A movement that was already at the border returns to `started`."""
     record, payload = cast(Movement, ctx.record), ctx.payload
     before = record.plan
-    way = replace(
+    route_plan = replace(
         before,
         exit_post=payload["exit_post"],
         entry_post=payload["entry_post"],
@@ -284,7 +287,7 @@ def reroute(ctx: Context) -> Movement:
     )
     posts = (before.exit_post, before.entry_post)
     changes: dict[str, Any] = {
-        "plan": way,
+        "plan": route_plan,
         "reason": payload["reason"],
         "particulars": knowing(record, former_posts=latest(record.more.former_posts, posts), stood_in=()),
     }
@@ -298,7 +301,7 @@ def reroute(ctx: Context) -> Movement:
 
 
 def position(ctx: Context) -> Movement:
-    """As in version 2, but for a fix that can be none: it is counted, and moves nothing."""
+    """Record a position as in version 2. A fix at 0, 0 is counted, but does not change the position."""
     fix = ctx.payload.get("fix")
     if fix is not None and fix["latitude_udeg"] == 0 == fix["longitude_udeg"]:
         record: Movement = ctx.record
@@ -308,9 +311,9 @@ def position(ctx: Context) -> Movement:
 
 
 def reach_border(ctx: Context) -> Movement:
-    """Truck and gate each say so, in either order; a vehicle without a computer has only the gate.
+    """Record that the truck or the gate reported the border. Both must report, unless the vehicle has no computer.
 
-    What was late is at the border all the same. By how much stays on record; what comes of that is decided beside it.
+    An overdue movement also reaches the border. The delay is recorded, and its consequences are decided separately.
     """
     record: Movement = ctx.record
     party = "truck" if speaks_for_truck(ctx) else "gate"
@@ -319,8 +322,8 @@ def reach_border(ctx: Context) -> Movement:
     known = gate_of(ctx)
     if record.more.stood_in or "in_place_of" in ctx.payload:
         others = tuple(each for each in record.more.stood_in if each[0] != party)
-        spoke = ((party, ctx.issuer.id, ctx.payload["reason"]),) if "in_place_of" in ctx.payload else ()
-        known["stood_in"] = (*others, *spoke)
+        stand_in = ((party, ctx.issuer.id, ctx.payload["reason"]),) if "in_place_of" in ctx.payload else ()
+        known["stood_in"] = (*others, *stand_in)
     if is_odd(ctx, at_post=True):
         known["odd_fixes"] = record.more.odd_fixes + 1
     truck_is_there = party == "truck" or record.truck_at_border_ms is not None or not record.truck
@@ -333,8 +336,8 @@ def reach_border(ctx: Context) -> Movement:
     return decided(ctx, AT_BORDER, came_from="", **changes) if reached else record.amended(**changes)
 
 
-def _unweighed(ctx: Context) -> dict[str, Any]:
-    """Counts that a weighing was left out; what the first weighing says counts with the declarations from then on."""
+def _weighing_changes(ctx: Context) -> dict[str, Any]:
+    """Return the record changes for a weighing: count a skipped one, and allocate the first one to the declarations."""
     record, mass_g = cast(Movement, ctx.record), ctx.payload.get("mass_g")
     known: dict[str, Any] = {}
     if "not_weighed" in ctx.payload:
@@ -347,24 +350,24 @@ def _unweighed(ctx: Context) -> dict[str, Any]:
 
 
 def offer(ctx: Context) -> Movement:
-    return decided(ctx, OFFERED, ctx.parameters.offer_lapse_s, offer=reading(ctx), **_unweighed(ctx))
+    return decided(ctx, OFFERED, ctx.parameters.offer_lapse_s, offer=reading(ctx), **_weighing_changes(ctx))
 
 
 def handed_over(ctx: Context, **changes: Any) -> Movement:
-    """Custody and liability pass. The journey of an empty vehicle without a second leg is over with it."""
-    way: Plan = ctx.record.plan
-    changes["custody"] = Custody(way.destination, way.receiver, ctx.time_ms, ctx.statement.id)
-    if not way.limit_to_destination_s:
+    """Transfer custody and liability. An empty vehicle without a second leg is discharged at once."""
+    route_plan: Plan = ctx.record.plan
+    changes["custody"] = Custody(route_plan.destination, route_plan.receiver, ctx.time_ms, ctx.statement.id)
+    if not route_plan.limit_to_destination_s:
         return decided(ctx, DISCHARGED, guarantee_free_ms=ctx.time_ms, **changes)
-    return decided(ctx, HANDED_OVER, way.limit_to_destination_s, **changes)
+    return decided(ctx, HANDED_OVER, route_plan.limit_to_destination_s, **changes)
 
 
 def accept(ctx: Context) -> Movement:
-    return handed_over(ctx, acceptance=reading(ctx), **_unweighed(ctx))
+    return handed_over(ctx, acceptance=reading(ctx), **_weighing_changes(ctx))
 
 
 def accept_with_differences(ctx: Context) -> Movement:
-    found = {"acceptance": reading(ctx), "differences": differences(ctx), **_unweighed(ctx)}
+    found = {"acceptance": reading(ctx), "differences": differences(ctx), **_weighing_changes(ctx)}
     return decided(ctx, DISPUTED, ctx.parameters.dispute_s, **found)
 
 
@@ -373,11 +376,11 @@ def refuse_handover(ctx: Context) -> Movement:
 
 
 def turn_back(ctx: Context) -> Movement:
-    """The other side will not take the goods over: they stay with the side that has custody."""
+    """Turn the truck back at the border. The goods stay with the side that has custody."""
     return decided(ctx, RETURNED, reason=ctx.payload["reason"])
 
 
-# What comes by itself.
+# Expired deadlines.
 
 
 def lapsed(lapse: Lapse, **changes: Any) -> Movement:
@@ -399,7 +402,7 @@ def lapsed(lapse: Lapse, **changes: Any) -> Movement:
 
 
 def overdue(lapse: Lapse) -> Movement:
-    """It remembers where it came from, for who sees or decides next."""
+    """Mark the movement overdue, and keep its previous state for the next report or decision."""
     return lapsed(lapse, came_from=lapse.record.state)
 
 

@@ -1,7 +1,6 @@
-"""The effects of version 3 of `escort` for incidents, disputes, the destination, and everything after the arrival.
+"""Effects of `escort` version 3 for incidents, disputes, the destination, controls, sightings and undo.
 
-It also has the effects of controls and of what a gate saw, and those that take a decision back.
-`contracts.escort.v3.effects` has the rest.
+`contracts.escort.v3.effects` has the other effects.
 """
 
 from __future__ import annotations
@@ -62,11 +61,11 @@ from comity.contracts.escort.v3.guards import declarations_of, goods_g, says_how
 from comity.contracts.kernel.deadlines import ceil_s, lift_deadline, set_deadline
 from comity.contracts.kernel.machine import Context
 
-_BECOMES = {INTACT: REMOVED, BROKEN: BROKEN, MISSING: MISSING}
+_STATE_AFTER_UNLOADING = {INTACT: REMOVED, BROKEN: BROKEN, MISSING: MISSING}
 
 
-def _closed(ctx: Context) -> dict[str, Any]:
-    """Particulars of how it is closed from now: with the seals that are put on, or with none, and why."""
+def _unsealed_change(ctx: Context) -> dict[str, Any]:
+    """Return the change to `unsealed`: the stated reason for having no seals, or cleared if seals are applied."""
     if "unsealed" in ctx.payload:
         return {"unsealed": ctx.payload["unsealed"]}
     return {"unsealed": ""} if ctx.record.more.unsealed and put_on_any(ctx) else {}
@@ -80,11 +79,14 @@ def _with_particulars(record: Movement, known: dict[str, Any]) -> dict[str, Any]
     return {"particulars": knowing(record, **known)} if known else {}
 
 
-# Incidents, and going on.
+# Incidents and resuming.
 
 
 def incident(ctx: Context) -> Movement:
-    """By its code. What was stopped already stays so, and what is late and stopped goes on as what it was before."""
+    """Record an incident and apply the consequence of its code.
+
+    A held movement stays held. An overdue movement that is held resumes in the state it had before it became overdue.
+    """
     record: Movement = ctx.record
     code, sealed = ctx.payload["code"], ctx.payload.get("seal")
     rule = INCIDENTS_3[code]
@@ -104,7 +106,7 @@ def incident(ctx: Context) -> Movement:
         return decided(ctx, ABORTED, reason=rule.meaning, remaining_s=None, came_from="", **changes)
     if rule.consequence != CONSEQUENCE_HELD:
         return record.amended(**changes)
-    if record.state == HELD:  # more has happened: what stopped it cannot be taken back as if nothing had
+    if record.state == HELD:  # after a further incident, the stop can no longer be undone
         return record.amended(before=None, **changes)
     if record.state == OVERDUE:
         return decided(ctx, HELD, remaining_s=0, **changes)
@@ -113,7 +115,7 @@ def incident(ctx: Context) -> Movement:
 
 
 def seen_at_border(record: Movement) -> bool:
-    """Whether both have reported the border: the gate, and the truck if it has a computer."""
+    """Return whether the gate has reported the border, and the truck too if it has a computer."""
     return record.gate_at_border_ms is not None and (record.truck_at_border_ms is not None or not record.truck)
 
 
@@ -123,33 +125,33 @@ def resume(ctx: Context) -> Movement:
     if state in (STARTED, HANDED_OVER):
         limit_s = payload.get("limit_s", limit_s)
     gone = (*opened_by_the_change(ctx), *left_behind(ctx))
-    seals = tuple(each.now(REMOVED) if each in gone else _after_going_on(each) for each in record.seals)
+    seals = tuple(each.now(REMOVED) if each in gone else _seal_after_resume(each) for each in record.seals)
     changes: dict[str, Any] = {}
-    known = _closed(ctx)
+    known = _unsealed_change(ctx)
     if vehicle_changes(ctx):
         changes.update(vehicle_since_ms=ctx.time_ms, loaded_mass_g=payload.get("mass_g"))
-        known["shares"] = shares_of(record)  # another vehicle carries the same goods, until it is weighed
+        known["shares"] = shares_of(record)  # keep the allocation until the new vehicle is weighed
         if record.more.empty:
-            known["tare_g"] = None  # that was what the other one weighs, unless this statement says more
+            known["tare_g"] = None  # it was the old vehicle's tare; this statement may give a new one
         if state == OFFERED:
             state, limit_s = AT_BORDER, None
             changes["offer"] = None
     elif "mass_g" in payload or "taken_off" in payload:
         changes["loaded_mass_g"] = payload.get("mass_g")
         if record.custody.authority == record.plan.destination:
-            changes["acceptance"] = None  # it does not weigh that any more
-    if state == OFFERED and "loaded_mass_g" in changes:  # what was offered is not there any more
+            changes["acceptance"] = None  # the accepted mass is out of date
+    if state == OFFERED and "loaded_mass_g" in changes:  # the offered load has changed
         state, limit_s = AT_BORDER, None
         changes["offer"] = None
-    if state == DISPUTED and ("mass_g" in payload or "taken_off" in payload):  # nor is what the dispute was about
+    if state == DISPUTED and ("mass_g" in payload or "taken_off" in payload):  # the disputed load has changed
         state, limit_s = AT_BORDER, None
         changes.update(offer=None, acceptance=None, differences=(), departure_decision="", destination_decision="")
     if state == STARTED and seen_at_border(record):
-        state, limit_s = AT_BORDER, None  # both saw it there while it was stopped
-    changes.update(_other_load(ctx, known))
+        state, limit_s = AT_BORDER, None  # truck and gate both reported the border while it was held
+    changes.update(_load_changes(ctx, known))
     truck = payload.get("truck", record.truck)
     if truck != record.truck:
-        # It stood still since it was held: what it reports after that is not of this journey.
+        # The old truck's part ends when the movement was held: its later reports are not about this journey.
         before = tuple(each for each in record.former_trucks if each[0] != record.truck)
         changes["former_trucks"] = (*before, (record.truck, record.since_ms))[-MAX_FORMER_TRUCKS:]
     return decided(
@@ -167,32 +169,32 @@ def resume(ctx: Context) -> Movement:
     )
 
 
-def _after_going_on(seal: Seal) -> Seal:
-    """What was open is closed anew, or the record says why it is not."""
+def _seal_after_resume(seal: Seal) -> Seal:
+    """Mark a broken or opened seal as replaced, because the movement continues."""
     return seal.now(REPLACED) if seal.state in (BROKEN, OPENED) else seal
 
 
-def _other_load(ctx: Context, known: dict[str, Any]) -> dict[str, Any]:
-    """The plan without what stays behind, and in other containers; what counts with the rest goes to `known`."""
+def _load_changes(ctx: Context, known: dict[str, Any]) -> dict[str, Any]:
+    """Return the plan changes for new containers and removed declarations. Put new mass allocations in `known`."""
     record, payload = cast(Movement, ctx.record), ctx.payload
-    way = record.plan
+    plan = record.plan
     if "containers" in payload:
-        way = replace(way, containers=tuple(payload["containers"]))
-        known["containers_g"] = 0  # nobody has told the types of these
+        plan = replace(plan, containers=tuple(payload["containers"]))
+        known["containers_g"] = 0  # the types of the new containers are unknown
     if "tare_g" in payload:
         known["tare_g"] = payload["tare_g"]
     if "taken_off" in payload:
-        way = _without(record, payload["taken_off"], "taken off", ctx.time_ms, known)
-        way = replace(way, containers=tuple(payload.get("containers", way.containers)))
+        plan = _without_declarations(record, payload["taken_off"], "taken off", ctx.time_ms, known)
+        plan = replace(plan, containers=tuple(payload.get("containers", plan.containers)))
     mass_g = payload.get("mass_g")
     if mass_g is not None:
         ctx_rest = [each for each in declarations_of(ctx) if each.ucr not in payload.get("taken_off", ())]
-        known["shares"] = shared(ctx_rest, goods_g(ctx, mass_g), ctx.parameters, way.mrn)
-    return {} if way is record.plan else {"plan": way}
+        known["shares"] = shared(ctx_rest, goods_g(ctx, mass_g), ctx.parameters, plan.mrn)
+    return {} if plan is record.plan else {"plan": plan}
 
 
-def _without(record: Movement, ucrs: list[str], how: str, time_ms: int, known: dict[str, Any]) -> Any:
-    """The plan without declarations; they stay on record, and what counted with each of the others does, too."""
+def _without_declarations(record: Movement, ucrs: list[str], how: str, time_ms: int, known: dict[str, Any]) -> Any:
+    """Return the plan without the declarations `ucrs`. Record them, and the remaining allocations, in `known`."""
     gone = tuple(each for each in record.plan.declarations if each[0] in ucrs)
     masses = dict(shares_of(record))
     parted = ((ucr, version, how, time_ms, masses.get(ucr, 0)) for ucr, version in gone)
@@ -215,20 +217,20 @@ def resolve_overdue(ctx: Context) -> Movement:
 
 
 def resolve(ctx: Context) -> Movement:
-    """An officer of each authority decides; when both decide alike it is so. Until then either may decide anew.
+    """Record one side's decision on a dispute. It takes effect when both sides agree; until then it can be changed.
 
-    A dispute that began under an earlier version has no time limit: it gets one with the next word about it.
+    A dispute that began under an earlier version has no deadline, and gets one with the next decision.
     """
     record, payload = cast(Movement, ctx.record), ctx.payload
     decision = payload["decision"]
     name = "departure_decision" if ctx.issuer.authority == record.plan.departure else "destination_decision"
     changes: dict[str, Any] = {"reason": payload["reason"], name: decision}
-    if says_how_it_is_closed(ctx):  # where it stands, whatever is decided in the end
+    if says_how_it_is_closed(ctx):  # new seals apply at once, whatever the final decision
         opened = record.found_open()
         becomes = REPLACED if put_on_any(ctx) else REMOVED
         seals = tuple(s.now(becomes) if s.id in opened else s for s in record.seals)
         changes["seals"] = (*seals, *put_on(ctx))
-    changes.update(_with_particulars(record, _closed(ctx)))
+    changes.update(_with_particulars(record, _unsealed_change(ctx)))
     if other_decision(ctx) != decision:
         if record.deadline_s is None:
             due_s = ceil_s(ctx.time_ms) + ctx.parameters.dispute_s
@@ -243,7 +245,7 @@ def resolve(ctx: Context) -> Movement:
 
 
 def arrive(ctx: Context) -> Movement:
-    """What is empty has nothing to unload. By how much it was late stays on record."""
+    """Record the arrival and any delay. An empty vehicle has nothing to unload and is discharged at once."""
     record: Movement = ctx.record
     changes: dict[str, Any] = {"position": later_position(ctx), "came_from": ""}
     known = gate_of(ctx)
@@ -255,15 +257,18 @@ def arrive(ctx: Context) -> Movement:
     return decided(ctx, ARRIVED, **changes)
 
 
-def _read(ctx: Context) -> tuple[Seal, ...]:
+def _seals_after_unloading(ctx: Context) -> tuple[Seal, ...]:
     found = {entry["id"]: entry["state"] for entry in ctx.payload.get("seals", ())}
-    return tuple(s.now(_BECOMES[found[s.id]]) if s.state == INTACT else s for s in ctx.record.seals)
+    return tuple(s.now(_STATE_AFTER_UNLOADING[found[s.id]]) if s.state == INTACT else s for s in ctx.record.seals)
 
 
 def unload(ctx: Context) -> Movement:
-    """Unloaded as declared is discharged at once. Where only some declarations are unloaded, the rest goes on."""
+    """Record the unloading, and discharge the movement if the goods are as declared.
+
+    If only some declarations are unloaded, the movement continues with the others.
+    """
     record, payload = cast(Movement, ctx.record), ctx.payload
-    seals = _read(ctx)
+    seals = _seals_after_unloading(ctx)
     changes: dict[str, Any] = {}
     if "findings" in payload:
         changes["findings"] = (*record.findings, *payload["findings"])
@@ -273,10 +278,10 @@ def unload(ctx: Context) -> Movement:
     elif is_first_weighing(ctx):
         known["shares"] = shared(declarations_of(ctx), goods_g(ctx, payload["mass_g"]), ctx.parameters, record.plan.mrn)
     if goes_on_after_unloading(ctx):
-        known.update(_closed(ctx))
-        changes["plan"] = _without(record, payload["declarations"], UNLOADED, ctx.time_ms, known)
+        known.update(_unsealed_change(ctx))
+        changes["plan"] = _without_declarations(record, payload["declarations"], UNLOADED, ctx.time_ms, known)
         changes.update(acceptance=None, loaded_mass_g=None, journey_ended_ms=None)
-        changes["seals"] = (*map(_after_going_on, seals), *put_on(ctx))
+        changes["seals"] = (*map(_seal_after_resume, seals), *put_on(ctx))
         changes.update(_with_particulars(record, known))
         return decided(ctx, HANDED_OVER, record.plan.limit_to_destination_s, **changes)
     changes["seals"] = seals
@@ -288,7 +293,7 @@ def unload(ctx: Context) -> Movement:
 
 
 def forward(ctx: Context) -> Movement:
-    """It drives on, closed as it came: no seal is removed, and nothing was unloaded."""
+    """Discharge a movement that continues to a third country, without unloading it or removing seals."""
     onward = ctx.payload["onward"]
     known = knowing(ctx.record, onward=(onward["country"], onward["number"]))
     return decided(ctx, DISCHARGED, guarantee_free_ms=ctx.time_ms, particulars=known)
@@ -314,13 +319,13 @@ def discharge(ctx: Context) -> Movement:
     return decided(ctx, DISCHARGED, reason=ctx.payload["reason"], guarantee_free_ms=ctx.time_ms, came_from="")
 
 
-# Back again.
+# Returning goods.
 
 
 def send_back(ctx: Context) -> Movement:
-    """Nothing passes yet: who sends the goods back has custody until the other side has them."""
+    """Send the goods back. The destination side keeps custody until the departure side has received them."""
     record, payload = cast(Movement, ctx.record), ctx.payload
-    known: dict[str, Any] = {**_closed(ctx), "counted_ms": None}
+    known: dict[str, Any] = {**_unsealed_change(ctx), "counted_ms": None}
     truck, vehicle = payload.get("truck", record.truck), payload.get("vehicle", record.vehicle)
     changes: dict[str, Any] = {}
     if vehicle != record.vehicle:
@@ -334,7 +339,7 @@ def send_back(ctx: Context) -> Movement:
         ctx,
         SENT_BACK,
         reason=payload["reason"],
-        seals=(*map(_after_going_on, record.seals), *put_on(ctx)),
+        seals=(*map(_seal_after_resume, record.seals), *put_on(ctx)),
         vehicle=vehicle,
         truck=truck,
         journey_ended_ms=None,
@@ -344,16 +349,16 @@ def send_back(ctx: Context) -> Movement:
 
 
 def take_back(ctx: Context) -> Movement:
-    """Custody and liability pass to where they were before the handover. The goods do not count as an exit.
+    """Return custody and liability to the departure side and the carrier. The goods do not count as an exit.
 
-    What differs from what was sent back is a finding. What is missing has left, unless it is as little as the fuel of a
-    long way.
+    Differences from what was sent back become findings. Missing mass counts as exited, unless it is small enough to be
+    explained, for example by fuel use.
     """
     record: Movement = ctx.record
-    over, way = record.custody, record.plan
+    custody, plan = record.custody, record.plan
     found = {entry["id"]: entry["state"] for entry in ctx.payload["seals"]}
     findings = [f"seal {seal} {state}" for seal, state in sorted(found.items()) if state != INTACT]
-    known: dict[str, Any] = {**gate_of(ctx), "handed_over": over.fields(), "taken_back": reading(ctx).fields()}
+    known: dict[str, Any] = {**gate_of(ctx), "handed_over": custody.fields(), "taken_back": reading(ctx).fields()}
     mass_g, before_g = ctx.payload.get("mass_g"), weighed_last_g(record) or record.loaded_mass_g
     if mass_g is not None and before_g is not None and not ctx.parameters.mass_within_tolerance(mass_g, before_g):
         findings.append(f"mass differs by {mass_g - before_g} g")
@@ -363,7 +368,7 @@ def take_back(ctx: Context) -> Movement:
     return decided(
         ctx,
         RETURNED,
-        custody=Custody(way.departure, way.carrier, ctx.time_ms, ctx.statement.id),
+        custody=Custody(plan.departure, plan.carrier, ctx.time_ms, ctx.statement.id),
         seals=tuple(s.now(found[s.id]) if s.state == INTACT else s for s in record.seals),
         findings=(*record.findings, *findings),
         particulars=knowing(record, **known),
@@ -371,7 +376,7 @@ def take_back(ctx: Context) -> Movement:
 
 
 def _missing(shares: tuple[tuple[str, int], ...], missing_g: int) -> tuple[tuple[str, int], ...]:
-    """What has not come back, by declaration: of the last ones first, as they are filled from the first."""
+    """Allocate missing mass to the declarations in reverse order, since they are filled from the first."""
     left = []
     for ucr, mass_g in reversed(shares):
         left.append((ucr, min(mass_g, missing_g)))
@@ -380,8 +385,9 @@ def _missing(shares: tuple[tuple[str, int], ...], missing_g: int) -> tuple[tuple
 
 
 def reopen_declarations(ctx: Context) -> None:
-    """Goods that are back can leave again: a declaration that was cleared waits for them, or for customs of departure
-    to say that they will not.
+    """Reopen cleared declarations whose goods have come back.
+
+    They then wait for the goods to leave again, or for customs of departure to state that they will not.
     """
     for ucr, _ in ctx.record.plan.declarations:
         declaration = cast(Declaration, load_declaration(ctx.working, ucr))
@@ -391,26 +397,26 @@ def reopen_declarations(ctx: Context) -> None:
             )
 
 
-# Beside the way: told, and moves nothing.
+# Reports, which leave the state unchanged.
 
 
 def control(ctx: Context) -> Movement:
     record, payload = cast(Movement, ctx.record), ctx.payload
     result = payload.get("result", "not done")
-    told = (payload["control"], result, ctx.issuer.id, ctx.time_ms, ctx.statement.id)
-    controls, count = latest(record.more.controls, told), record.more.control_count + 1
+    entry = (payload["control"], result, ctx.issuer.id, ctx.time_ms, ctx.statement.id)
+    controls, count = latest(record.more.controls, entry), record.more.control_count + 1
     return record.amended(particulars=knowing(record, controls=controls, control_count=count))
 
 
 def seen(ctx: Context) -> Movement:
-    """A container that leaves where the goods have arrived is not on this movement any more, whoever forgot to say so.
+    """Record a sighting. After the handover, release the containers that were seen leaving.
 
-    Before the handover it is only told: a movement under way keeps its containers.
+    Before the handover the sighting is only recorded, and the movement keeps its containers.
     """
     record: Movement = ctx.record
-    told = (ctx.issuer.id, ctx.time_ms, ctx.statement.id)
+    entry = (ctx.issuer.id, ctx.time_ms, ctx.statement.id)
     known: dict[str, Any] = {
-        "sightings": latest(record.more.sightings, told),
+        "sightings": latest(record.more.sightings, entry),
         "sighting_count": record.more.sighting_count + 1,
     }
     if record.custody.authority == record.plan.destination and record.state != SENT_BACK:
@@ -422,25 +428,25 @@ def seen(ctx: Context) -> Movement:
     return after
 
 
-# Decisions that are taken back, and movements about which nobody decides.
+# Undo, and movements that nobody decides on.
 
 
 def undo(ctx: Context) -> Movement:
-    """The record as the decision found it, with both on the log and the correction on record.
+    """Restore the record as it was before the last decision, and record the correction.
 
-    While it was held, its time limit stood still. What has been reported at the border meanwhile is there.
+    The deadline does not count the time for which the movement was held. Border reports received meanwhile are kept.
     """
     record: Movement = ctx.record
     key = movement_key(record.plan.mrn)
     if record.deadline_s is not None:
         lift_deadline(ctx.working, record.deadline_s, key)
     before = restored(record)
-    told = (ctx.payload["statement"], ctx.issuer.id, ctx.payload["reason"], ctx.time_ms)
+    entry = (ctx.payload["statement"], ctx.issuer.id, ctx.payload["reason"], ctx.time_ms)
     changes: dict[str, Any] = {
         "journey_ended_ms": None if record.journey_ended_ms == record.since_ms else record.journey_ended_ms,
         "particulars": knowing(
             before,
-            corrections=latest(record.more.corrections, told),
+            corrections=latest(record.more.corrections, entry),
             correction_count=record.more.correction_count + 1,
         ),
     }
@@ -458,14 +464,14 @@ def undo(ctx: Context) -> Movement:
 
 
 def give_up(ctx: Context) -> Movement:
-    """Custody stays where it was, and so does what is owed; nothing else is kept by it any longer."""
+    """End an abandoned movement and release its reservations. Custody and any debt stay where they are."""
     state = REFUSED if ctx.record.state in NOT_STARTED else ABORTED
     known = knowing(ctx.record, counted_ms=ctx.time_ms)
     return decided(ctx, state, reason=ctx.payload["reason"], came_from="", remaining_s=None, particulars=known)
 
 
 def count_as_over(ctx: Context) -> Movement:
-    """Its declarations are free; what is owed stays with the side that has custody."""
+    """Count the movement as ended in its declarations. Any debt stays with the side that has custody."""
     after = ctx.record.amended(particulars=knowing(ctx.record, counted_ms=ctx.time_ms))
     settle(ctx.working, ctx.record, after)
     return cast(Movement, after)

@@ -1,4 +1,4 @@
-"""The guards of version 3 of `escort` for incidents, the destination, and decisions that are taken back."""
+"""Guards of `escort` version 3 for incidents, the destination and undo."""
 
 from __future__ import annotations
 
@@ -27,15 +27,15 @@ from comity.contracts.kernel.machine import ESEAL, OFFICER, TRUCK, Context, refu
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.registry.v1_2.contract import load_participant
 
-# On one record; a statement has at most `MAX_FINDINGS`, and the record keeps them twice while a decision can be undone.
+# Per record. One statement has at most `MAX_FINDINGS`, and the record stores them twice while a decision can be undone.
 MAX_FINDINGS_IN_ALL = 100
 
-# Incidents, and going on after them.
+# Incidents and resuming.
 
 
 @refuses(Outcome.INCIDENT_NEEDS_SEAL, Outcome.SEAL_OF_OTHER_DEVICE, Outcome.SEAL_NOT_ON_MOVEMENT)
 def incident_names_its_seal(ctx: Context) -> Outcome | None:
-    """A broken or opened seal is named, and was on the movement. An electronic seal reports only about itself."""
+    """A report of a broken or opened seal names a seal in force. An electronic seal reports only about itself."""
     rule = INCIDENTS_3[ctx.payload["code"]]
     if "seal" not in ctx.payload and rule.opens_seal:
         return Outcome.INCIDENT_NEEDS_SEAL
@@ -50,7 +50,7 @@ def incident_names_its_seal(ctx: Context) -> Outcome | None:
 
 
 def since_held(record: Movement) -> tuple[IncidentReport, ...]:
-    """What has happened since the movement was stopped, and what stopped it."""
+    """Return the incident that stopped the movement, and all later ones."""
     return tuple(each for each in record.incidents if each.time_ms >= record.since_ms)
 
 
@@ -59,21 +59,21 @@ def _rules(record: Movement) -> list[Incident]:
 
 
 def vehicle_from_now(ctx: Context) -> str:
-    """The vehicle that goes on: the officer's word, else that of whoever reported an incident last."""
+    """Return the vehicle on which the movement resumes: from the officer, else from the last incident report."""
     reported = [each.vehicle for each in since_held(ctx.record) if each.vehicle]
     return str(ctx.payload.get("vehicle") or (reported[-1] if reported else ctx.record.vehicle))
 
 
 def vehicle_changes(ctx: Context) -> bool:
-    """Whatever the incident was called: goods that go on with another vehicle are on another vehicle."""
+    """Return whether the movement resumes on another vehicle, whatever the incident code was."""
     return bool(ctx.record.vehicle_changed or vehicle_from_now(ctx) != ctx.record.vehicle)
 
 
 def opened_by_the_change(ctx: Context) -> tuple[Seal, ...]:
-    """The seals in force that close nothing any more.
+    """Return the seals in force that a change of vehicle makes void.
 
-    A container that another tractor pulls is closed as it was; the hold of the old vehicle is not, nor is anything from
-    which the goods were taken. Whoever puts on new seals after a change puts them in the place of all.
+    A container that moves to another tractor stays sealed. The old vehicle's load compartment does not, nor does
+    anything from which the goods were transferred. New seals applied after a change replace all old ones.
     """
     if not vehicle_changes(ctx):
         return ()
@@ -82,15 +82,15 @@ def opened_by_the_change(ctx: Context) -> tuple[Seal, ...]:
 
 
 def left_behind(ctx: Context) -> tuple[Seal, ...]:
-    """The seals in force of containers that are not on the movement any more."""
+    """Return the seals in force on containers that leave the movement."""
     on_it = (None, *ctx.payload.get("containers", ctx.record.plan.containers))
     return tuple(seal for seal in ctx.record.seals if seal.state == INTACT and seal.container not in on_it)
 
 
 @refuses(Outcome.DECISION_BEFORE_STOP)
 def it_answers_this_stop(ctx: Context) -> Outcome | None:
-    """Signed after the movement was stopped, with a tolerance of `iat_skew_soft_s`. A decision that was under way for
-    hours is about an earlier stop, and nobody has looked at this one.
+    """The decision was signed after the current stop began, with a tolerance of `iat_skew_soft_s`. A delayed decision
+    is about an earlier stop, and must not lift this one.
     """
     before = (ctx.statement.iat_s + ctx.parameters.iat_skew_soft_s) * 1000 < ctx.record.since_ms
     return Outcome.DECISION_BEFORE_STOP if before else None
@@ -105,7 +105,7 @@ def new_vehicle_is_named(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.NEW_SEALS_REQUIRED)
 def what_is_open_is_sealed(ctx: Context) -> Outcome | None:
-    """If a seal was broken or opened, or closes nothing any more, there are new ones, or a reason why not."""
+    """If a seal was broken, opened or made void, new seals are applied, or a reason is given why not."""
     if says_how_it_is_closed(ctx):
         return None
     opened = any(seal.state in (BROKEN, OPENED) for seal in ctx.record.seals) or opened_by_the_change(ctx)
@@ -116,7 +116,7 @@ def what_is_open_is_sealed(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.TRUCK_UNKNOWN)
 def new_truck_is_known(ctx: Context) -> Outcome | None:
-    """The new vehicle's computer, where one is named, is enrolled as a truck."""
+    """If the new vehicle's computer is named, it is enrolled as a truck."""
     if "truck" not in ctx.payload:
         return None
     truck = load_participant(ctx.working, ctx.payload["truck"])
@@ -125,23 +125,21 @@ def new_truck_is_known(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.TARE_MISSING)
 def own_mass_is_of_this_vehicle(ctx: Context) -> Outcome | None:
-    """If an empty vehicle was weighed, somebody has said what it weighs itself; after a change, what the new one
-    weighs.
-    """
+    """If an empty vehicle was weighed, its tare is known. After a change of vehicle, the new tare is given."""
     other = ctx.record.more.empty and "mass_g" in ctx.payload and "tare_g" not in ctx.payload and vehicle_changes(ctx)
     return Outcome.TARE_MISSING if other else own_mass_is_known(ctx)
 
 
 @refuses(Outcome.DECLARED_MASS_EXCEEDED)
 def new_mass_is_within_what_is_declared(ctx: Context) -> Outcome | None:
-    """When it continues, it carries no more than the rest of its declarations."""
+    """The new mass does not exceed the remaining mass of the declarations."""
     mass_g = ctx.payload.get("mass_g")
     return Outcome.DECLARED_MASS_EXCEEDED if mass_g is not None and exceeds(ctx, mass_g) else None
 
 
 @refuses(Outcome.CONTAINERS_CANNOT_CHANGE)
 def new_containers_have_a_cause(ctx: Context) -> Outcome | None:
-    """Only a transfer of the goods puts them into other containers. Those of declarations that are taken off may stay
+    """The containers change only after a transfer of the goods. Containers of declarations that are taken off may stay
     behind.
     """
     if "containers" not in ctx.payload or any(rule.moves_goods for rule in _rules(ctx.record)):
@@ -156,10 +154,10 @@ def new_containers_have_a_cause(ctx: Context) -> Outcome | None:
 @refuses(Outcome.DECLARATION_NOT_ON_MOVEMENT, Outcome.LAST_DECLARATION)
 def what_is_taken_off_is_on_it(ctx: Context) -> Outcome | None:
     """Declarations that are taken off are on the movement, and at least one stays on it."""
-    return _some_of_them(ctx, "taken_off")
+    return _check_proper_subset(ctx, "taken_off")
 
 
-def _some_of_them(ctx: Context, name: str) -> Outcome | None:
+def _check_proper_subset(ctx: Context, name: str) -> Outcome | None:
     if name not in ctx.payload:
         return None
     on_it = {ucr for ucr, _ in ctx.record.plan.declarations}
@@ -178,7 +176,7 @@ def limit_is_short_enough(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.LEG_LIMIT_MISSING)
 def what_is_under_way_has_a_new_limit(ctx: Context) -> Outcome | None:
-    """A movement that has started gets a new time limit for the new way."""
+    """A movement that has started gets a new time limit for the new route."""
     missing = ctx.record.state not in NOT_STARTED and "limit_s" not in ctx.payload
     return Outcome.LEG_LIMIT_MISSING if missing else None
 
@@ -190,18 +188,18 @@ def an_officer_ends_it(ctx: Context) -> Outcome | None:
     return Outcome.OFFICER_NEEDED if alone else None
 
 
-# At its destination.
+# At the destination.
 
 
 @refuses(Outcome.DECLARATION_NOT_ON_MOVEMENT)
 def unloaded_declarations_are_on_it(ctx: Context) -> Outcome | None:
     """Declarations that are unloaded here are on the movement."""
-    refusal = _some_of_them(ctx, "declarations")
+    refusal = _check_proper_subset(ctx, "declarations")
     return refusal if refusal is Outcome.DECLARATION_NOT_ON_MOVEMENT else None
 
 
 def weighed_last_g(record: Movement) -> int | None:
-    """The mass of the vehicle and its load as the destination side knows it, if they were weighed as they are."""
+    """Return the mass of the current vehicle and load as last known to the destination side, or None."""
     since_ms = record.vehicle_since_ms
     if record.acceptance is None or (since_ms is not None and since_ms >= record.acceptance.time_ms):
         return record.loaded_mass_g
@@ -209,7 +207,7 @@ def weighed_last_g(record: Movement) -> int | None:
 
 
 def is_first_weighing(ctx: Context) -> bool:
-    """Whether nobody has weighed the goods before, though somebody should have."""
+    """Return whether this statement has the first weighing of the goods, after earlier ones were skipped."""
     record: Movement = ctx.record
     readings = (record.offer, record.acceptance)
     weighed = record.loaded_mass_g is not None or any(each is not None and each.mass_g is not None for each in readings)
@@ -218,8 +216,8 @@ def is_first_weighing(ctx: Context) -> bool:
 
 @refuses(Outcome.MASS_OUT_OF_TOLERANCE, Outcome.DECLARED_MASS_EXCEEDED)
 def as_declared_has_the_mass(ctx: Context) -> Outcome | None:
-    """Unloading as declared finds the mass that the destination side weighed last, of the vehicle that is unloaded. The
-    first weighing is compared with the declarations.
+    """If the goods are reported as declared, the mass agrees with the destination side's last weighing of this vehicle.
+    A first weighing is compared with the declarations.
     """
     mass_g, before_g = ctx.payload.get("mass_g"), weighed_last_g(ctx.record)
     if not ctx.payload["as_declared"] or mass_g is None:
@@ -230,7 +228,7 @@ def as_declared_has_the_mass(ctx: Context) -> Outcome | None:
 
 
 def goes_on_after_unloading(ctx: Context) -> bool:
-    """Whether only some of its declarations are unloaded here."""
+    """Return whether only some of the movement's declarations are unloaded here."""
     named = ctx.payload.get("declarations")
     return named is not None and len(named) < len(ctx.record.plan.declarations)
 
@@ -244,7 +242,7 @@ def what_goes_on_is_sealed(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.FINDINGS_ON_RECORD)
 def as_declared_has_no_findings(ctx: Context) -> Outcome | None:
-    """If something differed earlier, the movement is not unloaded as declared."""
+    """The goods are reported as declared only if there are no findings."""
     found = ctx.payload["as_declared"] and (ctx.record.findings or "findings" in ctx.payload)
     return Outcome.FINDINGS_ON_RECORD if found else None
 
@@ -259,7 +257,7 @@ def findings_are_about_its_declarations(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.FINDING_LIMIT_REACHED)
 def findings_are_few_enough(ctx: Context) -> Outcome | None:
-    """The movement has no more findings than its record holds, in words and by declaration."""
+    """The movement stays within the maximum number of findings, both as text and by declaration."""
     record, payload = cast(Movement, ctx.record), ctx.payload
     in_words = len(record.findings) + len(payload.get("findings", ()))
     by_declaration = len(record.more.found) + len(payload.get("by_declaration", ()))
@@ -273,12 +271,12 @@ def what_was_opened_goes_back_closed(ctx: Context) -> Outcome | None:
     return None if closed else Outcome.NEW_SEALS_REQUIRED
 
 
-# Decisions that are taken back, and movements about which nobody decides.
+# Undo, and movements that nobody decides on.
 
 
 @refuses(Outcome.DECISION_STANDS)
 def nothing_has_followed(ctx: Context) -> Outcome | None:
-    """It was the last decision about the movement, and custody did not pass with it."""
+    """The statement to undo is the last decision about the movement, and did not transfer custody."""
     record: Movement = ctx.record
     last = record.before is not None and record.since_statement == ctx.payload["statement"]
     return None if last else Outcome.DECISION_STANDS
@@ -295,12 +293,12 @@ def what_it_freed_is_still_free(ctx: Context) -> Outcome | None:
     record = restored(ctx.record)
     if not all(is_free(ctx.working, container, ctx) for container in containers_held(record)):
         return Outcome.CONTAINER_IN_OTHER_MOVEMENT
-    for ucr, stood, stands, mass_g in standings_changed(ctx.record, record):
+    for ucr, old_status, new_status, mass_g in standings_changed(ctx.record, record):
         declaration = cast(Declaration, load_declaration(ctx.working, ucr))
-        # Goods that have left again, as before they were sent back, may have been cleared since.
-        if declaration.status != RELEASED and (stands == UNDER_WAY or stood == FREE):
+        # If the undo makes the goods count as exited again, the declaration may already be cleared.
+        if declaration.status != RELEASED and (new_status == UNDER_WAY or old_status == FREE):
             return Outcome.DECLARATION_NOT_RELEASED
-        if stood != FREE:
+        if old_status != FREE:
             continue
         if not consignment.has_room(declaration, record.plan.mrn):
             return Outcome.MOVEMENT_LIMIT_REACHED
@@ -319,5 +317,5 @@ def nobody_has_decided_for_long(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
 def it_still_counts_as_under_way(ctx: Context) -> Outcome | None:
-    """Its declarations still wait for it, as in version 2."""
+    """The declarations still count the movement as open, as they do under version 2."""
     return None if standing(ctx.record) == UNDER_WAY else Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED

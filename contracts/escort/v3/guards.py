@@ -1,4 +1,4 @@
-"""The guards of version 3 of `escort` for planning, loading and the border, where they differ from version 2."""
+"""Guards of `escort` version 3 for planning, loading and the border, where they differ from version 2."""
 
 from __future__ import annotations
 
@@ -19,22 +19,22 @@ from comity.contracts.kernel.working_set import Working
 from comity.contracts.registry.v1_2.contract import load_authority, load_participant
 
 MAX_REMEMBERED_PLACES = 1024
-# Posts are few, and every plan and arrival names them.
+# Cached, because there are few posts and every plan and arrival names them.
 place_of = lru_cache(MAX_REMEMBERED_PLACES)(parse_place)
 
 # Planning.
 
 
 def destination_of(ctx: Context) -> str:
-    """The authority that a plan leads to: that of its declarations, or the one that an empty vehicle names."""
+    """Return a plan's destination authority: the partner of its declarations, or the one named for an empty vehicle."""
     named = ctx.payload["declarations"]
     return cast(Declaration, load_declaration(ctx.working, named[0])).partner if named else str(ctx.payload["partner"])
 
 
 @refuses(Outcome.GOODS_OR_EMPTY)
 def it_has_goods_or_is_empty(ctx: Context) -> Outcome | None:
-    """A plan names declarations, or says that the vehicle is empty and to whom it goes. Only what is empty has its own
-    mass in the plan.
+    """A plan either names declarations, or marks the vehicle as empty and names the partner. Only the plan of an empty
+    vehicle gives a tare.
     """
     payload = ctx.payload
     empty = payload.get("empty", False)
@@ -55,9 +55,7 @@ def partner_is_known(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.DECLARATION_HOME_DIFFERS, Outcome.DECLARATION_PARTNER_DIFFERS)
 def declarations_are_of_one_pair(ctx: Context) -> Outcome | None:
-    """The planning authority has received all declarations, and all name the same partner: the authority where the
-    movement goes.
-    """
+    """All declarations were lodged with the planning authority and name the same partner, which is the destination."""
     return guard.declarations_are_of_one_pair(ctx) if ctx.payload["declarations"] else None
 
 
@@ -130,7 +128,7 @@ def containers_are_declared(ctx: Context) -> Outcome | None:
 
 
 def is_free(working: Working, container: str, ctx: Context) -> bool:
-    """Whether no other movement keeps a container. A plan that never started keeps it for a governed time only."""
+    """Return whether no other movement has reserved a container. An unstarted plan expires after `plan_lapse_s`."""
     row = working.row(container_key(container))
     if row is None or row[0] == ctx.statement.sub:
         return True
@@ -142,7 +140,7 @@ def is_free(working: Working, container: str, ctx: Context) -> bool:
 
 @refuses(Outcome.CONTAINER_IN_OTHER_MOVEMENT)
 def containers_are_free(ctx: Context) -> Outcome | None:
-    """No container is on another movement, but for a plan that lapsed."""
+    """No container is on another movement, unless that movement's plan has expired."""
     free = all(is_free(ctx.working, container, ctx) for container in ctx.payload.get("containers", ()))
     return None if free else Outcome.CONTAINER_IN_OTHER_MOVEMENT
 
@@ -151,7 +149,7 @@ def containers_are_free(ctx: Context) -> Outcome | None:
 
 
 def declarations_of(ctx: Context) -> list[Declaration]:
-    """Those that the movement is with now, as they stood before this statement."""
+    """Return the movement's current declarations, as they were before this statement."""
     found: list[Declaration] | None = ctx.looked_up
     if found is None:
         working = ctx.working
@@ -161,9 +159,9 @@ def declarations_of(ctx: Context) -> list[Declaration]:
 
 
 def goods_g(ctx: Context, mass_g: int) -> tuple[int, int]:
-    """What of a weighing is goods, at least and at most: the same where the mass without goods is known.
+    """Return the minimum and maximum mass of the goods in a weighing. The two are equal if the tare is known.
 
-    A vehicle that weighs no more with its goods than without them is not known: else it would count as nothing.
+    A tare that is not below the weighed mass is ignored, because the goods would otherwise count as nothing.
     """
     tare_g = ctx.payload.get("tare_g", ctx.record.more.tare_g)
     if tare_g is not None and tare_g < mass_g:
@@ -172,7 +170,7 @@ def goods_g(ctx: Context, mass_g: int) -> tuple[int, int]:
 
 
 def containers_g(ctx: Context) -> int:
-    """What the containers may weigh themselves: by their types, where somebody told them."""
+    """Return the assumed tare of the containers: from their types if known, else from `container_tare_g`."""
     payload, record = ctx.payload, ctx.record
     if "container_types" in payload:
         return sum(map(usual_tare_g, payload["container_types"]))
@@ -192,9 +190,9 @@ def containers_are_as_planned(ctx: Context) -> Outcome | None:
 
 
 def exceeds(ctx: Context, mass_g: int, explained_permille: int = 0) -> bool:
-    """Whether a weighing is more than its declarations have left, with the tolerance.
+    """Return whether a weighing exceeds the remaining mass of the declarations, including the tolerance.
 
-    On an empty vehicle, whether there are goods: that is known where the vehicle's own mass is (`own_mass_is_known`).
+    For an empty vehicle, return whether it carries goods. That requires its tare (`tare_is_known`).
     """
     if ctx.record.more.empty:
         tare_g = ctx.payload.get("tare_g", ctx.record.more.tare_g)
@@ -202,7 +200,7 @@ def exceeds(ctx: Context, mass_g: int, explained_permille: int = 0) -> bool:
         return mass_g > own_g and not ctx.parameters.mass_within_tolerance(mass_g, own_g)
     declarations, mrn = declarations_of(ctx), ctx.record.plan.mrn
     if len(declarations) == 1 and mass_g <= rest_g(declarations[0], mrn):
-        return False  # as with most: there is enough, whatever of the weighing is not goods
+        return False  # the common case: enough remains even without subtracting the tare
     most = most_g(declarations, ctx.parameters, mrn)
     if most is None:
         return False
@@ -212,20 +210,20 @@ def exceeds(ctx: Context, mass_g: int, explained_permille: int = 0) -> bool:
 @refuses(Outcome.WEIGHING_MISSING)
 def it_is_weighed_or_says_why(ctx: Context) -> Outcome | None:
     """There is either a mass or a reason why there is none."""
-    said = ("mass_g" in ctx.payload) + ("not_weighed" in ctx.payload)
-    return None if said == 1 else Outcome.WEIGHING_MISSING
+    given = ("mass_g" in ctx.payload) + ("not_weighed" in ctx.payload)
+    return None if given == 1 else Outcome.WEIGHING_MISSING
 
 
 @refuses(Outcome.WEIGHING_MISSING)
 def goods_are_weighed_or_it_says_why(ctx: Context) -> Outcome | None:
-    """There is either a mass or a reason why there is none. Of an empty vehicle, both may be left out."""
-    nothing_said = "mass_g" not in ctx.payload and "not_weighed" not in ctx.payload
-    return None if nothing_said and ctx.record.more.empty else it_is_weighed_or_says_why(ctx)
+    """There is either a mass or a reason why there is none. For an empty vehicle, both may be omitted."""
+    both_omitted = "mass_g" not in ctx.payload and "not_weighed" not in ctx.payload
+    return None if both_omitted and ctx.record.more.empty else it_is_weighed_or_says_why(ctx)
 
 
 @refuses(Outcome.TARE_EXCEEDS_MASS)
 def goods_weigh_something(ctx: Context) -> Outcome | None:
-    """If goods were weighed with their vehicle, both weigh more than the vehicle itself."""
+    """The mass of the loaded vehicle is greater than its tare."""
     mass_g, tare_g = ctx.payload.get("mass_g"), ctx.payload.get("tare_g", ctx.record.more.tare_g)
     if ctx.record.more.empty or mass_g is None or tare_g is None or mass_g > tare_g:
         return None
@@ -233,19 +231,19 @@ def goods_weigh_something(ctx: Context) -> Outcome | None:
 
 
 def is_compared_with_nothing(ctx: Context) -> bool:
-    """Whether an empty vehicle was weighed, and nobody has said what it weighs itself: it may as well be full."""
+    """Return whether an empty vehicle was weighed without a known tare, so that hidden goods cannot be detected."""
     more = ctx.record.more
     return more.empty and "mass_g" in ctx.payload and ctx.payload.get("tare_g", more.tare_g) is None
 
 
 @refuses(Outcome.TARE_MISSING)
 def own_mass_is_known(ctx: Context) -> Outcome | None:
-    """If an empty vehicle was weighed, somebody has said what it weighs itself."""
+    """If an empty vehicle was weighed, its tare is known."""
     return Outcome.TARE_MISSING if is_compared_with_nothing(ctx) else None
 
 
 def nothing_is_left(ctx: Context) -> bool:
-    """Whether others have taken all goods of all its declarations, up to what weighings may be off."""
+    """Return whether other movements have taken all goods of all the declarations, within the weighing tolerance."""
     for declaration in declarations_of(ctx):
         declared_g = declaration.may_carry_g()
         left_g = consignment.left_g(declaration, ctx.record.plan.mrn)
@@ -255,9 +253,9 @@ def nothing_is_left(ctx: Context) -> bool:
 
 
 def unweighed_exceeds(ctx: Context, estimate_g: int) -> bool:
-    """The same as `exceeds`, of a load that nobody weighed; 0 if nobody has estimated it either.
+    """Return whether an unweighed load exceeds the remaining mass. `estimate_g` is 0 if there is no estimate.
 
-    The tolerance is for what weighings may differ by. Of a load that only an estimate calls small, nobody knows.
+    The tolerance covers weighing errors only, so an estimated load is too large once no declared mass remains.
     """
     if not estimate_g:
         return nothing_is_left(ctx)
@@ -267,8 +265,8 @@ def unweighed_exceeds(ctx: Context, estimate_g: int) -> bool:
 
 @refuses(Outcome.DECLARED_MASS_EXCEEDED)
 def load_is_within_what_is_declared(ctx: Context) -> Outcome | None:
-    """The vehicle carries no more than the rest of its declarations, with the tolerance. Where nothing is left, nothing
-    is loaded that nobody has weighed.
+    """The load does not exceed the remaining mass of its declarations, including the tolerance. If nothing remains, an
+    unweighed load is rejected.
     """
     mass_g = ctx.payload.get("mass_g")
     over = unweighed_exceeds(ctx, ctx.payload.get("estimate_g", 0)) if mass_g is None else exceeds(ctx, mass_g)
@@ -286,7 +284,7 @@ def what_is_loaded_is_still_left(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.MOVEMENT_LIMIT_REACHED)
 def declarations_take_another_movement(ctx: Context) -> Outcome | None:
-    """Each declaration has fewer movements under way than one may have."""
+    """Each declaration is below the maximum number of open movements."""
     for declaration in declarations_of(ctx):
         if not consignment.has_room(declaration, ctx.record.plan.mrn):
             return Outcome.MOVEMENT_LIMIT_REACHED
@@ -303,23 +301,23 @@ def declarations_still_carry_it(ctx: Context) -> Outcome | None:
         return Outcome.DECLARATION_NOT_RELEASED
     if not all(each.recognised_under_way() for each in declarations):
         return Outcome.DECLARATION_NOT_RECOGNISED
-    way: Plan = ctx.record.plan
-    if all(each.version == version for each, (_, version) in zip(declarations, way.declarations, strict=True)):
+    plan: Plan = ctx.record.plan
+    if all(each.version == version for each, (_, version) in zip(declarations, plan.declarations, strict=True)):
         return None
     declared = {container for each in declarations for container in each.content.containers}
-    return None if declared.issuperset(way.containers) else Outcome.DECLARATION_VERSION_CHANGED
+    return None if declared.issuperset(plan.containers) else Outcome.DECLARATION_VERSION_CHANGED
 
 
 @refuses(Outcome.MASS_UNEXPLAINED)
 def a_later_loading_says_why(ctx: Context) -> Outcome | None:
-    """A new report about the loading after the start replaces the earlier one, and gives a reason."""
+    """A loading report sent after the start gives a reason for replacing the earlier one."""
     late = ctx.record.state not in NOT_STARTED
     return Outcome.MASS_UNEXPLAINED if late and "mass_reason" not in ctx.payload else None
 
 
 @refuses(Outcome.SEAL_ALREADY_USED)
 def seals_are_new(ctx: Context) -> Outcome | None:
-    """No seal number twice on one movement, not even one that was broken or removed."""
+    """No seal number is used twice on one movement, even if the first seal was broken or removed."""
     entries = new_seals(ctx)
     used = {seal.id for seal in ctx.record.seals} if entries else set()
     for entry in entries:
@@ -330,7 +328,7 @@ def seals_are_new(ctx: Context) -> Outcome | None:
 
 
 def new_seals(ctx: Context) -> list[dict[str, Any]]:
-    """The seals that a statement puts on; elsewhere `seals` are readings."""
+    """Return the seals that a statement applies. In some events `seals` has readings instead, which are ignored."""
     named: list[dict[str, Any]] = ctx.payload.get("seals", [])
     new = named if named and "class" in named[0] else []
     return [*new, *ctx.payload["new_seals"]] if "new_seals" in ctx.payload else new
@@ -338,7 +336,7 @@ def new_seals(ctx: Context) -> list[dict[str, Any]]:
 
 @refuses(Outcome.SEAL_LIMIT_REACHED)
 def seals_are_few_enough(ctx: Context) -> Outcome | None:
-    """The movement has no more seals than a movement may ever have."""
+    """The movement stays within the maximum number of seals."""
     return Outcome.SEAL_LIMIT_REACHED if len(ctx.record.seals) + len(new_seals(ctx)) > MAX_SEALS else None
 
 
@@ -354,7 +352,7 @@ def seals_close_its_containers(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.SEAL_DEVICE_UNKNOWN)
 def seal_devices_are_known(ctx: Context) -> Outcome | None:
-    """A seal that names a device names an enrolled electronic seal."""
+    """If a seal names a device, that device is enrolled as an electronic seal."""
     for entry in new_seals(ctx):
         if "device" in entry:
             device = load_participant(ctx.working, entry["device"])
@@ -365,13 +363,13 @@ def seal_devices_are_known(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
 def only_what_is_empty_starts_as_it_is(ctx: Context) -> Outcome | None:
-    """Goods are loaded and sealed before the start; what is empty has nothing to load."""
+    """The vehicle is empty. Goods must be loaded and sealed before the start."""
     return None if ctx.record.more.empty else Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
 
 
 @refuses(Outcome.CONTAINER_IN_OTHER_MOVEMENT)
 def containers_are_free_to_start(ctx: Context) -> Outcome | None:
-    """No other movement has its containers, though this plan may have lapsed."""
+    """No other movement has taken the containers, which can happen after this plan has expired."""
     free = all(is_free(ctx.working, container, ctx) for container in ctx.record.plan.containers)
     return None if free else Outcome.CONTAINER_IN_OTHER_MOVEMENT
 
@@ -385,8 +383,8 @@ def who_stands_in_says_why(ctx: Context) -> Outcome | None:
     themselves.
     """
     machine = not {"truck", "terminal"}.isdisjoint(ctx.issuer.roles)
-    said = ("in_place_of" in ctx.payload, "reason" in ctx.payload)
-    return None if said == (not machine, not machine) else Outcome.REASON_MISSING
+    given = ("in_place_of" in ctx.payload, "reason" in ctx.payload)
+    return None if given == (not machine, not machine) else Outcome.REASON_MISSING
 
 
 def speaks_for_truck(ctx: Context) -> bool:
@@ -424,9 +422,9 @@ def it_was_handed_over(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.MASS_UNEXPLAINED, Outcome.MASS_OUT_OF_TOLERANCE, Outcome.DECLARED_MASS_EXCEEDED)
 def mass_at_border_is_explained(ctx: Context) -> Outcome | None:
-    """The mass is that of the loading; or the departure side explains the difference, and it is not much more.
+    """The mass agrees with the loaded mass, or the departure side explains the difference and any increase is small.
 
-    One that was not weighed before is held against its declarations.
+    A load that was not weighed before is compared with its declarations.
     """
     mass_g, loaded_g = ctx.payload.get("mass_g"), ctx.record.loaded_mass_g
     if mass_g is None:
@@ -442,7 +440,7 @@ def mass_at_border_is_explained(ctx: Context) -> Outcome | None:
 
 
 def weighed_before(record: Movement) -> tuple[str, int] | None:
-    """What a weighing at the border is compared with: the offer, or the loading if that was not weighed."""
+    """Return the weighing to compare with at the border: the offer, or the loading if the offer has no mass."""
     if record.offer is not None and record.offer.mass_g is not None:
         return "offer", record.offer.mass_g
     return None if record.loaded_mass_g is None else ("load", record.loaded_mass_g)
@@ -462,7 +460,7 @@ def mass_is_as_offered(ctx: Context) -> Outcome | None:
 
 
 def differences(ctx: Context) -> tuple[str, ...]:
-    """Every difference between what the receiving side found and what it was offered, each in a fixed spelling."""
+    """Return every difference between the receiving side's findings and the offer, as canonical text."""
     in_force = sorted(ctx.record.seals_in_force())
     read = sorted((entry["id"], entry["state"]) for entry in ctx.payload["seals"])
     ids = [seal for seal, _ in read]
@@ -482,7 +480,7 @@ def differences(ctx: Context) -> tuple[str, ...]:
 
 @refuses(Outcome.NO_DIFFERENCE_FOUND)
 def there_is_a_difference(ctx: Context) -> Outcome | None:
-    """There is a difference. Without one, the terminal must accept the handover as it is."""
+    """The reading differs from the offer. Otherwise the terminal must use a plain acceptance."""
     return None if differences(ctx) else Outcome.NO_DIFFERENCE_FOUND
 
 
@@ -495,15 +493,15 @@ def recognition_stands(ctx: Context) -> Outcome | None:
     return None if stands else Outcome.DECLARATION_NOT_RECOGNISED
 
 
-def _goes_over(ctx: Context) -> bool:
-    """Whether this decision ends the dispute with the handover."""
+def _results_in_handover(ctx: Context) -> bool:
+    """Return whether this decision ends the dispute with a handover."""
     return bool(ctx.payload["decision"] == HANDED_OVER == guard.other_decision(ctx))
 
 
 @refuses(Outcome.DECLARATION_NOT_RECOGNISED, Outcome.DECLARED_MASS_EXCEEDED)
 def what_goes_over_is_recognised_and_declared(ctx: Context) -> Outcome | None:
-    """Goods that go over are recognised, and no more than was declared, even if both officers agree."""
-    if not _goes_over(ctx):
+    """Goods that are handed over are recognised and do not exceed the declared mass, even if both officers agree."""
+    if not _results_in_handover(ctx):
         return None
     if recognition_stands(ctx) is not None:
         return Outcome.DECLARATION_NOT_RECOGNISED
@@ -517,7 +515,7 @@ def what_was_open_is_sealed(ctx: Context) -> Outcome | None:
     """If seals were not intact, the goods get new seals before the handover, or a reason is given why there are
     none.
     """
-    needed = _goes_over(ctx) and bool(ctx.record.found_open())
+    needed = _results_in_handover(ctx) and bool(ctx.record.found_open())
     return Outcome.NEW_SEALS_REQUIRED if needed and not says_how_it_is_closed(ctx) else None
 
 

@@ -1,7 +1,7 @@
-"""The payloads of version 3 of `escort`: those of version 2, with additions for a real border.
+"""Payload schemas of `escort` version 3, which extend those of version 2.
 
-Promises: it accepts everything that version 2 accepts. So a movement that began under version 2 can be read with this
-one table.
+They accept everything that version 2 accepts, so they can also parse the statements of a movement that began under
+version 2.
 """
 
 from __future__ import annotations
@@ -42,27 +42,32 @@ from comity.contracts.kernel.schema import (
 )
 
 UCR = identifier(parse_ucr, "UCR")
-MAX_TARE_G = 100_000_000  # 100 t: without goods, trucks weigh far less
+MAX_TARE_G = 100_000_000  # 100 t, far more than any empty truck
 PRIORITIES = ("live_animals", "perishable", "aid")
 
 GUARANTEE = Schema(
     (
-        Field("reference", text(35), meaning="the guarantee's number with whoever gave it"),
+        Field("reference", text(35), meaning="the guarantor's reference number"),
         *INVOICE_VALUE.fields,
     )
 )
 ONWARD = Schema(
     (
         Field("country", identifier(parse_country, "country"), meaning="the country to which it continues"),
-        Field("number", text(35), meaning="of the transit declaration under which it continues"),
+        Field("number", text(35), meaning="number of the onward transit declaration"),
     )
 )
 FOUND = Schema(
     (
         Field("ucr", UCR),
         Field("hs", identifier(parse_hs, "HS code"), False),
-        Field("mass_g", MASS, False, "by how much it differs"),
-        Field("missing", boolean(), False, "true: nothing of this declaration was there, so it has not left"),
+        Field("mass_g", MASS, False, "the difference in mass"),
+        Field(
+            "missing",
+            boolean(),
+            False,
+            "true: all goods of this declaration are missing, so they do not count as exited",
+        ),
     )
 )
 
@@ -72,7 +77,7 @@ _PHOTO = Field("photo_sha256", sha256(), False)
 _FIX = Field("fix", map_of(FIX, name="fix"), False)
 _READINGS = Field("seals", list_of(map_of(READING, name="seal reading"), 0, MAX_SEALS), meaning="every seal in force")
 _NEW_SEALS = Field("seals", list_of(map_of(NEW_SEAL, name="new seal"), 1, MAX_SEALS), False, "new seals")
-_UNSEALED = Field("unsealed", text(), False, "why there is no seal to put on")
+_UNSEALED = Field("unsealed", text(), False, "why no seal is applied")
 _MASS = Field("mass_g", MASS, False)
 _TARE = integer(1, MAX_TARE_G)
 _NOT_WEIGHED = Field("not_weighed", text(), False, "why there is no mass")
@@ -83,7 +88,7 @@ _UCRS = list_of(UCR, 1, MAX_DECLARATIONS, unique=True)
 
 
 def _with(event: str, *others: Field, meaning: str = "") -> Schema:
-    """The payload of version 2 with these fields: in the place of those of the same name, or after them."""
+    """Extend a version 2 schema: replace the fields of the same name, and append the others."""
     before = SCHEMAS_2[event]
     named = {each.name: each for each in (*before.fields, *others)}
     return Schema(tuple(named.values()), before.exactly_one, meaning=meaning or before.meaning)
@@ -97,18 +102,21 @@ _SCHEMAS = {
     **SCHEMAS_2,
     "plan": _with(
         "plan",
-        Field("declarations", list_of(UCR, 0, MAX_DECLARATIONS, unique=True), meaning="none if it is empty"),
+        Field("declarations", list_of(UCR, 0, MAX_DECLARATIONS, unique=True), meaning="none for an empty vehicle"),
         _optional("plan", "truck"),
-        replace(_optional("plan", "receiver"), meaning="liable after the handover; of an empty vehicle, the carrier"),
         replace(
-            _optional("plan", "limit_to_destination_s"), meaning="none: an empty vehicle's journey ends at the line"
+            _optional("plan", "receiver"),
+            meaning="liable after the handover; for an empty vehicle, the carrier by default",
+        ),
+        replace(
+            _optional("plan", "limit_to_destination_s"), meaning="omit if an empty vehicle's journey ends at the border"
         ),
         Field("empty", boolean(), False, "true: a vehicle or containers without goods"),
-        Field("partner", text(64), False, "the authority it goes to, if it is empty"),
-        Field("tare_g", _TARE, False, "of an empty vehicle: what it weighs itself, without containers"),
+        Field("partner", text(64), False, "the destination authority of an empty vehicle"),
+        Field("tare_g", _TARE, False, "mass of an empty vehicle, without containers"),
         Field("manned", boolean(), False, "true: somebody is on board; the vehicle may then have no computer"),
-        Field("priority", choice(*PRIORITIES), False, "what cannot wait in a queue"),
-        Field("guarantee", map_of(GUARANTEE, name="guarantee"), False, "what is free once it is discharged"),
+        Field("priority", choice(*PRIORITIES), False, "the kind of urgent goods"),
+        Field("guarantee", map_of(GUARANTEE, name="guarantee"), False, "released when the movement is discharged"),
         meaning="Customs of departure plans a movement: its goods, or that it is empty; vehicle, posts, route and time "
         "limits.",
     ),
@@ -116,15 +124,20 @@ _SCHEMAS = {
         "load",
         _MASS,
         _NOT_WEIGHED,
-        Field("tare_g", _TARE, False, "the vehicle without goods, if the mass is of both"),
+        Field("tare_g", _TARE, False, "mass of the vehicle without goods, if `mass_g` includes the vehicle"),
         Field(
             "container_types",
             list_of(identifier(parse_container_type, "container type"), 1, MAX_CONTAINERS),
             False,
-            "in the order of the containers, as written on each: what it weighs itself is no goods",
+            "as marked on each container, in the same order; their tare does not count as goods",
         ),
-        Field("estimate_g", MASS, False, "by papers or volume, if it was not weighed; else all that is left counts"),
-        Field("mass_reason", text(), False, "why it is told anew, once the movement has started"),
+        Field(
+            "estimate_g",
+            MASS,
+            False,
+            "from documents or volume, if not weighed; by default the whole remaining mass counts",
+        ),
+        Field("mass_reason", text(), False, "why the loading is reported again after the start"),
         meaning="The departure side has loaded the planned containers, and has weighed them or says why not. A "
         "second report replaces the first.",
     ),
@@ -136,15 +149,15 @@ _SCHEMAS = {
     ),
     "reach_border": _with(
         "reach_border",
-        Field("in_place_of", choice("truck", "gate"), False, "for whom an officer speaks"),
-        Field("reason", text(), False, "why it does not speak itself"),
+        Field("in_place_of", choice("truck", "gate"), False, "the device for which an officer reports"),
+        Field("reason", text(), False, "why the device cannot report"),
     ),
     "offer": _with(
         "offer",
         _READINGS,
         _MASS,
         _NOT_WEIGHED,
-        Field("mass_reason", text(), False, "why it weighs something else than at the loading, as rain on coal"),
+        Field("mass_reason", text(), False, "why the mass differs from the loaded mass, such as rain on coal"),
     ),
     "accept": _with("accept", _READINGS, _MASS, _NOT_WEIGHED),
     "accept_with_differences": _with(
@@ -152,16 +165,16 @@ _SCHEMAS = {
         _READINGS,
         _MASS,
         _NOT_WEIGHED,
-        Field("found", list_of(text(), 1, MAX_FINDINGS), False, "what else differs, as goods on an empty truck"),
+        Field("found", list_of(text(), 1, MAX_FINDINGS), False, "other differences, such as goods on an empty truck"),
     ),
     "resolve": _with("resolve", _UNSEALED),
     "unload": _with(
         "unload",
         _NOT_WEIGHED,
-        Field("declarations", _UCRS, False, "those unloaded here, if the others go on to another place"),
+        Field("declarations", _UCRS, False, "the declarations unloaded here, if the others continue to another place"),
         Field("new_seals", _NEW_SEALS.type, False, "for the goods that continue"),
         _UNSEALED,
-        Field("findings", list_of(text(), 1, MAX_FINDINGS), False, "what differs, of what was unloaded here"),
+        Field("findings", list_of(text(), 1, MAX_FINDINGS), False, "differences in the goods unloaded here"),
     ),
     "forward": Schema(
         (_READINGS, _MASS, _NOT_WEIGHED, Field("onward", map_of(ONWARD, name="onward transit")), _NOTE),
@@ -178,18 +191,21 @@ _SCHEMAS = {
     "discrepancy": _with(
         "discrepancy",
         Field(
-            "by_declaration", list_of(map_of(FOUND, name="finding"), 1, MAX_FINDINGS), False, "what differs of which"
+            "by_declaration",
+            list_of(map_of(FOUND, name="finding"), 1, MAX_FINDINGS),
+            False,
+            "the differences for each declaration",
         ),
     ),
     "incident": _with("incident", Field("code", choice(*INCIDENTS_3))),
     "resume": _with(
         "resume",
         _UNSEALED,
-        Field("mass_g", MASS, False, "what it weighs now"),
-        Field("tare_g", _TARE, False, "the vehicle without goods, if it is another"),
+        Field("mass_g", MASS, False, "the current mass"),
+        Field("tare_g", _TARE, False, "mass of the new vehicle without goods"),
         replace(
             _optional("resume", "containers"),
-            meaning="all that the goods are in now, if they were transferred, or some stay behind",
+            meaning="all current containers, if the goods were transferred or some stay behind",
         ),
         Field("taken_off", _UCRS, False, "declarations whose goods stay behind"),
         _LIMIT,
@@ -199,17 +215,17 @@ _SCHEMAS = {
             Field("exit_post", PLACE),
             Field("entry_post", PLACE),
             Field("route", list_of(PLACE, 0, MAX_ROUTE_PLACES), False),
-            replace(_LIMIT, meaning="from now, to the new post; needed once it has started"),
+            replace(_LIMIT, meaning="time limit from now to the new post; required after the start"),
             _REASON,
         ),
-        meaning="Customs of departure sends a movement over other posts, for example if one is closed.",
+        meaning="Customs of departure reroutes a movement through other posts, for example if one is closed.",
     ),
     "control": Schema(
         (
             Field("control", choice("documentary", "physical", "scan")),
             Field("result", choice("satisfactory", "findings"), False),
             Field("not_done", text(), False, "why it could not be done"),
-            Field("sha256", sha256(), False, "of the picture or report, kept elsewhere"),
+            Field("sha256", sha256(), False, "hash of the picture or report, which is stored off the ledger"),
             _NOTE,
         ),
         ("result", "not_done"),
@@ -218,7 +234,12 @@ _SCHEMAS = {
     ),
     "seen": Schema(
         (
-            Field("containers", list_of(CONTAINER, 1, MAX_CONTAINERS, unique=True), False, "that go another way now"),
+            Field(
+                "containers",
+                list_of(CONTAINER, 1, MAX_CONTAINERS, unique=True),
+                False,
+                "containers seen leaving on another journey",
+            ),
             _FIX,
             _PHOTO,
             _NOTE,
@@ -227,8 +248,8 @@ _SCHEMAS = {
         "that leave after the handover are free for the next movement.",
     ),
     "undo": Schema(
-        (Field("statement", sha256(), meaning="the decision that is taken back"), _REASON),
-        meaning="The side that made the last decision takes it back, if nothing has followed from it.",
+        (Field("statement", sha256(), meaning="the decision to undo"), _REASON),
+        meaning="The side that made the last decision undoes it, if nothing has followed from it.",
     ),
     "give_up": Schema(
         (_REASON,),

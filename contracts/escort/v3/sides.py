@@ -1,4 +1,4 @@
-"""Who may send the statements of version 3 of `escort`: as in version 2, and officers where no machine can."""
+"""Authorisation rules of `escort` version 3: as in version 2, but officers may stand in for devices."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def decided(ctx: Context) -> bool:
 
 
 def answers_for_the_decision(ctx: Context) -> bool:
-    """The side that decided last; for what a truck or an electronic seal has stopped, the side that has custody."""
+    """The side that decided last; if a truck or an electronic seal stopped the movement, the side that has custody."""
     last = load_participant(ctx.working, ctx.record.by)
     by_device = last is not None and not {TRUCK, ESEAL}.isdisjoint(last.roles)
     return by.custody(ctx) if by_device else decided(ctx)
@@ -42,7 +42,7 @@ def custody_or_stopped_it(ctx: Context) -> bool:
     return by.custody(ctx) or (ctx.record.came_from in _BOTH_SEE and decided(ctx))
 
 
-# A terminal can be out of order, and people are there who read a seal and write down a mass.
+# If a terminal is out of order, an officer can read the seals and record the mass.
 LOADING = (Who(TERMINAL, by.departure), Who(OFFICER, by.departure))
 RECEIVING = (Who(TERMINAL, by.destination), Who(OFFICER, by.destination))
 REACHING = (Who(TRUCK, by.its_truck), *LOADING)
@@ -61,26 +61,26 @@ def terminal_is_of_its_way(ctx: Context) -> Outcome | None:
     """A terminal that is enrolled for one post may sign only if the plan names that post, as exit, as entry or on the
     route.
 
-    A post that it was sent away from does not count, though the route may still name it.
+    A post that the movement was rerouted away from does not count, even if the route still names it.
     """
     post = ctx.issuer.post
     if not post or not {OFFICER, SYSTEM}.isdisjoint(ctx.issuer.roles):
         return None
-    way, own = ctx.record.plan, place_of(post).code
-    if own in (place_of(way.exit_post).code, place_of(way.entry_post).code):
+    plan, own = ctx.record.plan, place_of(post).code
+    if own in (place_of(plan.exit_post).code, place_of(plan.entry_post).code):
         return None
     left = {place_of(each).code for posts in ctx.record.more.former_posts for each in posts}
-    on_route = own not in left and any(place_of(each).code == own for each in way.route)
+    on_route = own not in left and any(place_of(each).code == own for each in plan.route)
     return None if on_route else Outcome.TERMINAL_OF_OTHER_POST
 
 
 @refuses(Outcome.INCIDENT_REPORTER_NOT_ALLOWED)
 def reporter_may_know(ctx: Context) -> Outcome | None:
-    """The code decides who may report it: a seal cannot report an accident, and only an officer can report a total
+    """The sender's role may report this code: a seal cannot report an accident, and only an officer can report a total
     loss.
     """
     rule, roles = INCIDENTS_3[ctx.payload["code"]], ctx.issuer.roles
     may = any(who.role in roles and who.role in rule.reporters and who.side(ctx) for who in REPORTERS)
-    if rule.consequence == ABORTED:  # what is in the custody of one side is not for the other to end
+    if rule.consequence == ABORTED:  # only the side with custody may end a movement
         may = may and by.custody(ctx)
     return None if may else Outcome.INCIDENT_REPORTER_NOT_ALLOWED
