@@ -41,7 +41,7 @@ from comity.api.problems import Problem
 from comity.api.tokens import UnverifiedToken, audience_of, parse_token, verify_token
 from comity.contracts.catalogue import CONTRACTS, contract_of, kind_parts, read_record
 from comity.contracts.declaration.record import Declaration
-from comity.contracts.escort.record import Movement, movement_members, movement_speakers, terminals_at_work
+from comity.contracts.escort.record import Movement, active_terminal_authorities, movement_authors, movement_members
 from comity.contracts.governance.v4.binding import REQUIRED_ROLES_KEYS, must_bind, required_roles
 from comity.contracts.registry.succession import MAX_SUCCESSIONS, successor_in_row, successor_key
 from comity.contracts.registry.v1_2.contract import Participant, key_refusal
@@ -366,8 +366,8 @@ def _and(viewers: Viewers, ids: frozenset[str]) -> Viewers:
 
 
 def _named_by_movement(movement: Movement) -> Viewers:
-    members, speakers = movement_members(movement), movement_speakers(movement)
-    return Viewers(members, terminals_at_work(movement), speakers, parted(movement))
+    members, speakers = movement_members(movement), movement_authors(movement)
+    return Viewers(members, active_terminal_authorities(movement), speakers, parted(movement))
 
 
 def _named_by_declaration(declaration: Declaration) -> Viewers:

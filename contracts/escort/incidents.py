@@ -25,8 +25,8 @@ SAME = "same"
 HELD = "held"
 ABORTED = "aborted"
 
-ANYBODY = (TRUCK, ESEAL, TERMINAL, OFFICER)
-WITH_EYES = (TRUCK, TERMINAL, OFFICER)
+ALL_REPORTERS = (TRUCK, ESEAL, TERMINAL, OFFICER)
+OBSERVER_ROLES = (TRUCK, TERMINAL, OFFICER)
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,19 +36,19 @@ class Incident:
     breaks_seal: bool = False  # the report must name the seal, which is then no longer in force
     changes_vehicle: bool = False  # resuming requires the new vehicle's identity and new seals
     moves_goods: bool = False  # the goods may be in other containers when the movement resumes
-    reporters: tuple[str, ...] = WITH_EYES  # the roles that may report this incident
+    reporters: tuple[str, ...] = OBSERVER_ROLES  # the roles that may report this incident
     opens_seal: bool = False  # the report names a seal that customs removes and will replace
 
 
 # The incidents of versions 1 and 2.
 _INCIDENTS_2 = {
-    "01": Incident(HELD, "seal broken", breaks_seal=True, reporters=ANYBODY),
-    "02": Incident(HELD, "housing of the seal broken", breaks_seal=True, reporters=ANYBODY),
-    "03": Incident(SAME, "left the corridor", reporters=ANYBODY),
-    "04": Incident(SAME, "fault of the seal's electronics", reporters=ANYBODY),
-    "05": Incident(SAME, "battery under 15 %", reporters=ANYBODY),
-    "06": Incident(SAME, "two reports missed", reporters=ANYBODY),
-    "07": Incident(HELD, "unauthorised act", reporters=ANYBODY),
+    "01": Incident(HELD, "seal broken", breaks_seal=True, reporters=ALL_REPORTERS),
+    "02": Incident(HELD, "housing of the seal broken", breaks_seal=True, reporters=ALL_REPORTERS),
+    "03": Incident(SAME, "left the corridor", reporters=ALL_REPORTERS),
+    "04": Incident(SAME, "fault of the seal's electronics", reporters=ALL_REPORTERS),
+    "05": Incident(SAME, "battery under 15 %", reporters=ALL_REPORTERS),
+    "06": Incident(SAME, "two reports missed", reporters=ALL_REPORTERS),
+    "07": Incident(HELD, "unauthorised act", reporters=ALL_REPORTERS),
     "deviation": Incident(SAME, "deviation from the itinerary"),
     "seal_broken": Incident(HELD, "seal broken or tampered with", breaks_seal=True),
     "goods_transferred": Incident(HELD, "goods transferred to another vehicle", changes_vehicle=True, moves_goods=True),

@@ -17,13 +17,13 @@ from functools import lru_cache
 from operator import attrgetter
 from typing import Any, cast
 
-from comity.contracts.escort.record_extension import NOTHING, REPORTED, Particulars, particulars_of
+from comity.contracts.escort.record_extension import EMPTY_EXTENSION, REPORT_FIELDS, MovementExtension, decode_extension
 from comity.contracts.kernel.fast_replace import amender
 from comity.contracts.kernel.working_set import Working, record_fields
 from comity.ledger.cbor import decode, encode, encode_sequence, head
 
 TAG = "movement.v1"
-MAX_REMEMBERED_ROWS = 4096
+ENCODING_CACHE_SIZE = 4096
 _PART_COUNT = 8
 _START = head(4, _PART_COUNT + 1) + encode(TAG)
 _START_WITH_EXTENSION = head(4, _PART_COUNT + 2) + encode(TAG)
@@ -219,7 +219,7 @@ class Movement:
     vehicle_since_ms: int | None = None  # when the vehicle was last changed
     former_trucks: tuple[tuple[str, int], ...] = ()  # each with the time until which it carried the goods
     # Since version 3.
-    particulars: Particulars | None = None
+    particulars: MovementExtension | None = None
     before: bytes | None = None  # undo data of the last decision, while it can be undone
 
     def seals_in_force(self) -> tuple[str, ...]:
@@ -235,9 +235,9 @@ class Movement:
         return tuple(seal for seal in self.seals_in_force() if any(i == seal and s != INTACT for i, s in read))
 
     @property
-    def more(self) -> Particulars:
+    def more(self) -> MovementExtension:
         """The fields added by version 3, with default values if the record has none."""
-        return NOTHING if self.particulars is None else self.particulars
+        return EMPTY_EXTENSION if self.particulars is None else self.particulars
 
     def custody_passages(self) -> tuple[Custody, ...]:
         """Return the custody history in order, starting with the plan.
@@ -293,10 +293,10 @@ _encoded = attrgetter("encoded")
 # The progress fields from this index on rarely change, so their encoding is cached separately.
 _STABLE_INDEX = _PROGRESS_NAMES.index("differences")
 _PROGRESS_START = head(4, len(_PROGRESS_NAMES))
-_encode_stable = lru_cache(MAX_REMEMBERED_ROWS)(encode_sequence)
+_encode_stable = lru_cache(ENCODING_CACHE_SIZE)(encode_sequence)
 
 
-@lru_cache(MAX_REMEMBERED_ROWS)
+@lru_cache(ENCODING_CACHE_SIZE)
 def _encode_progress(progress: tuple[Any, ...]) -> bytes:
     """Encode the progress part. Caching is safe because no field mixes booleans and integers (`True == 1`)."""
     return _PROGRESS_START + encode_sequence(progress[:_STABLE_INDEX]) + _encode_stable(progress[_STABLE_INDEX:])
@@ -345,7 +345,7 @@ def decode_movement(raw: bytes) -> Movement:
         offer=_reading(offer),
         acceptance=_reading(acceptance),
         incidents=tuple(IncidentReport(*incident) for incident in incidents),
-        particulars=None if particulars is None else particulars_of(particulars),
+        particulars=None if particulars is None else decode_extension(particulars),
         before=before,
         **values,
     )
@@ -363,7 +363,7 @@ _UNCHANGED = encode(False)
 _UNDO_START = head(4, len(_REPLACED) + 2)
 
 
-def replaced_by(record: Movement, changes: Mapping[str, Any]) -> bytes:
+def encode_undo_data(record: Movement, changes: Mapping[str, Any]) -> bytes:
     """Encode the undo data that `restore_previous` needs to revert `changes` to this record."""
     parts = [_UNDO_START, _encode_progress(_progress(record))]
     if "seals" in changes:
@@ -380,10 +380,10 @@ def replaced_by(record: Movement, changes: Mapping[str, Any]) -> bytes:
 
 
 # Fields that come from reports, not decisions. Undoing a decision leaves them unchanged.
-_REPORTED = attrgetter(*REPORTED)
+_REPORTED = attrgetter(*REPORT_FIELDS)
 
 
-def restored(record: Movement) -> Movement:
+def restore_previous(record: Movement) -> Movement:
     """Return the record as it was before the last decision.
 
     Later reports are kept: positions, incidents, controls, sightings and arrivals at the border.
@@ -403,10 +403,10 @@ def restored(record: Movement) -> Movement:
     if acceptance is not False:
         changes["acceptance"] = _reading(acceptance)
     if particulars is not False:
-        known = NOTHING if particulars is None else particulars_of(particulars)
-        reported = dict(zip(REPORTED, _REPORTED(record.more), strict=True))
+        known = EMPTY_EXTENSION if particulars is None else decode_extension(particulars)
+        reported = dict(zip(REPORT_FIELDS, _REPORTED(record.more), strict=True))
         known = known.amended(**reported, stood_in=record.more.stood_in or known.stood_in)
-        changes["particulars"] = None if known == NOTHING else known
+        changes["particulars"] = None if known == EMPTY_EXTENSION else known
     return record.amended(before=None, **changes)
 
 
@@ -441,13 +441,13 @@ _TERMINALS_AT_WORK = {
 }
 
 
-def terminals_at_work(movement: Movement) -> frozenset[str]:
+def active_terminal_authorities(movement: Movement) -> frozenset[str]:
     """Return the authorities whose terminals may act next. An overdue movement counts as in its previous state."""
     state = movement.came_from if movement.state == OVERDUE else movement.state
     return frozenset(getattr(movement.plan, side) for side in _TERMINALS_AT_WORK.get(state, ()))
 
 
-def movement_speakers(movement: Movement) -> frozenset[str]:
+def movement_authors(movement: Movement) -> frozenset[str]:
     """Return the participants recorded as authors of a reading, a seal, a report or the last decision."""
     readings = [reading.by for reading in (movement.offer, movement.acceptance) if reading is not None]
     seals = [seal.by for seal in movement.seals]
@@ -468,4 +468,4 @@ def movement_members(movement: Movement) -> frozenset[str]:
 
 def movement_parties(movement: Movement) -> frozenset[str]:
     """Return all participants that the record names as members or as authors."""
-    return movement_members(movement) | movement_speakers(movement)
+    return movement_members(movement) | movement_authors(movement)

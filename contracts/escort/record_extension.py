@@ -16,11 +16,11 @@ from comity.contracts.kernel.fast_replace import amender
 from comity.ledger.cbor import encode
 
 MAX_KEPT = 16  # most recent controls, sightings, corrections and gates kept per movement
-MAX_REMEMBERED = 4096  # position reports leave this part unchanged, so its encoding is cached
+ENCODING_CACHE_SIZE = 4096  # position reports leave this part unchanged, so its encoding is cached
 
 
 @dataclass(frozen=True, slots=True)
-class Particulars:
+class MovementExtension:
     empty: bool = False  # a vehicle or containers without goods
     manned: bool = False  # somebody is on board
     priority: str = ""
@@ -54,7 +54,7 @@ class Particulars:
     taken_back: tuple[Any, ...] | None = None
     not_back: bool = False  # some goods were missing on return; `shares` has the amounts
 
-    def amended(self, **changes: Any) -> Particulars:
+    def amended(self, **changes: Any) -> MovementExtension:
         return _amend(self, changes)
 
     @property
@@ -63,7 +63,7 @@ class Particulars:
 
 
 # Fields that come from reports, not decisions.
-REPORTED = (
+REPORT_FIELDS = (
     "odd_fixes",
     "controls",
     "control_count",
@@ -74,14 +74,14 @@ REPORTED = (
     "correction_count",
     "gates",
 )
-_NAMES = tuple(each.name for each in fields(Particulars))
-_DEFAULTS = tuple(each.default for each in fields(Particulars))
-_amend = amender(Particulars)
+_NAMES = tuple(each.name for each in fields(MovementExtension))
+_DEFAULTS = tuple(each.default for each in fields(MovementExtension))
+_amend = amender(MovementExtension)
 _values_of = attrgetter(*_NAMES)
-NOTHING = Particulars()
+EMPTY_EXTENSION = MovementExtension()
 
 
-@lru_cache(MAX_REMEMBERED)
+@lru_cache(ENCODING_CACHE_SIZE)
 def _encode_values(values: tuple[Any, ...]) -> bytes:
     """Encode the non-default fields. Caching is safe because no field mixes booleans and integers (`True == 1`)."""
     said: list[Any] = []
@@ -91,15 +91,15 @@ def _encode_values(values: tuple[Any, ...]) -> bytes:
     return encode(said)
 
 
-def particulars_of(said: list[Any]) -> Particulars:
+def decode_extension(said: list[Any]) -> MovementExtension:
     """Build the record extension from its decoded array of field numbers and values."""
     values = {_NAMES[number]: _as_tuples(value) for number, value in zip(said[::2], said[1::2], strict=True)}
-    return Particulars(**values)
+    return MovementExtension(**values)
 
 
 def _as_tuples(value: Any) -> Any:
     return tuple(_as_tuples(entry) for entry in value) if isinstance(value, list) else value
 
 
-def latest(entries: tuple[Any, ...], entry: Any) -> tuple[Any, ...]:
+def append_bounded(entries: tuple[Any, ...], entry: Any) -> tuple[Any, ...]:
     return (*entries, entry)[-MAX_KEPT:]

@@ -54,7 +54,7 @@ _RESERVES_NO_GOODS = frozenset((PLANNED, LOADED, SEALED, REFUSED, RETURNED))
 _reservation_fields = attrgetter("shares", "tare_g", "containers_left", "found", "parted", "counted_ms")
 
 
-def standing(record: Movement) -> int:
+def reservation_status(record: Movement) -> int:
     """Return the reservation status of a movement's goods: `FREE`, `UNDER_WAY` or `GONE`."""
     state = record.state
     if state in _JOURNEY:
@@ -69,7 +69,7 @@ def standing(record: Movement) -> int:
     return GONE if record.custody.authority == record.plan.destination or record.more.not_back else FREE
 
 
-def containers_held(record: Movement) -> tuple[str, ...]:
+def reserved_containers(record: Movement) -> tuple[str, ...]:
     if record.state not in _HOLDS_CONTAINERS:
         return ()
     left = record.more.containers_left
@@ -87,20 +87,20 @@ def shares_of(record: Movement) -> tuple[tuple[str, int], ...]:
 # Load limits.
 
 
-def rest_g(declaration: Declaration, mrn: str) -> int:
+def remaining_mass_g(declaration: Declaration, mrn: str) -> int:
     """Return the mass still available to this movement, without tolerance; the declared mass if it is not tracked."""
     left_g = consignment.left_g(declaration, mrn)
     return declaration.may_carry_g() if left_g is None else max(0, left_g)
 
 
-def most_g(declarations: list[Declaration], parameters: Parameters, mrn: str) -> int | None:
+def max_load_g(declarations: list[Declaration], parameters: Parameters, mrn: str) -> int | None:
     """Return the largest load that the declarations together allow, or None if there is no limit."""
     left = [consignment.left_to_take_g(each, parameters, mrn) for each in declarations]
     known = [each for each in left if each is not None]
     return sum(known) if known and len(known) == len(left) else None
 
 
-def shared(
+def allocate_mass(
     declarations: list[Declaration], goods: tuple[int, int] | None, parameters: Parameters, mrn: str
 ) -> tuple[tuple[str, int], ...]:
     """Allocate the mass of a load to its declarations.
@@ -112,7 +112,7 @@ def shared(
     """
     if len(declarations) == 1 and goods is not None and goods[0] == goods[1]:
         return ((declarations[0].ucr, goods[0]),)
-    remaining = [rest_g(each, mrn) for each in declarations]
+    remaining = [remaining_mass_g(each, mrn) for each in declarations]
     goods_g = None if goods is None else max(goods[0], min(goods[1], sum(remaining) or goods[1]))
     if len(declarations) > 1 and goods_g is not None and not parameters.mass_within_tolerance(goods_g, sum(remaining)):
         for at, rest in enumerate(remaining):
@@ -127,7 +127,7 @@ def shared(
 # Updates after a decision.
 
 
-def settle(working: Working, before: Movement, after: Movement) -> None:
+def update_reservations(working: Working, before: Movement, after: Movement) -> None:
     """Update the container index and the declarations for a change of the movement record."""
     same_load = before.plan is after.plan
     if same_load and before.state in NOT_STARTED and after.state in NOT_STARTED:
@@ -138,8 +138,8 @@ def settle(working: Working, before: Movement, after: Movement) -> None:
     )
     if same_load and before.state in _JOURNEY and after.state in _JOURNEY:
         return  # the common case
-    was, now = standing(before), standing(after)
-    old_containers, new_containers = containers_held(before), containers_held(after)
+    was, now = reservation_status(before), reservation_status(after)
+    old_containers, new_containers = reserved_containers(before), reserved_containers(after)
     if was == now and old_containers == new_containers and same_load:
         return
     mrn = after.plan.mrn
@@ -165,9 +165,9 @@ def settle(working: Working, before: Movement, after: Movement) -> None:
             _recount(working, mrn, ucr, (old_status, stands), has_g)
 
 
-def standings_changed(before: Movement, after: Movement) -> Iterator[tuple[str, int, int, int]]:
+def reservation_changes(before: Movement, after: Movement) -> Iterator[tuple[str, int, int, int]]:
     """Yield UCR, old status, new status and allocated mass for each declaration whose reservation status changes."""
-    was, now, masses = standing(before), standing(after), _masses(after)
+    was, now, masses = reservation_status(before), reservation_status(after), _masses(after)
     for ucr in after.came_with():
         old_status, stands = _status_for(before, ucr, was), _status_for(after, ucr, now)
         if old_status != stands:

@@ -27,7 +27,7 @@ from typing import Any, NamedTuple
 from comity.contracts.declaration.record import ACCEPTED, CLEARED, RELEASED, UNDER_CONTROL, Declaration
 from comity.contracts.declaration.v3.net_mass import net_masses
 from comity.contracts.declaration.views import declaration_pending
-from comity.contracts.escort.record import DISCHARGED, REFUSED, Movement, movement_parties, terminals_at_work
+from comity.contracts.escort.record import DISCHARGED, REFUSED, Movement, active_terminal_authorities, movement_parties
 from comity.contracts.escort.views import movement_pending
 from comity.contracts.kernel.machine import DECLARANT, OFFICER, SYSTEM, TERMINAL, TRUCK
 from comity.contracts.kernel.plain_view import View
@@ -117,7 +117,7 @@ def _of_movement(record: Movement, declarant_of: DeclarantOf) -> Iterator[Row]:
         declarant = declarant_of(ucr)
         if declarant is not None:
             yield Row(MOVEMENTS, (declarant, phase))
-    for authority in terminals_at_work(record):
+    for authority in active_terminal_authorities(record):
         yield Row(MOVEMENTS, (all_terminals(authority), phase))
     yield from _work("escort", record, record.since_ms, movement_pending(record))
     if record.deadline_s is not None:

@@ -49,7 +49,7 @@ def _context(seals: list[dict[str, str]], mass_g: int, before_g: int | None, *, 
 
 def _differences(monkeypatch: pytest.MonkeyPatch) -> set[str]:
     """Each that a version of the contract can spell."""
-    monkeypatch.setattr(guards_3, "exceeds", lambda *_: True)
+    monkeypatch.setattr(guards_3, "exceeds_declared_mass", lambda *_: True)
     read = [{"id": seal, "state": state} for seal, state in (("HS1", "broken"), ("HS1", "missing"), ("HS9", "intact"))]
     found = {*guards_3.differences(_context(read, 33_000_000, 33_400_000))}
     found |= {*guards_3.differences(_context(read, 33_400_000, None, empty=True))}

@@ -48,7 +48,7 @@ from comity.api.gateway.routes.subjects import (
 from comity.api.gateway.viewers import parted
 from comity.api.problems import Problem
 from comity.contracts.catalogue import read_record
-from comity.contracts.escort.record import Movement, movement_speakers
+from comity.contracts.escort.record import Movement, movement_authors
 from comity.contracts.queries.lists import ALL, DUE, FLAGGED, MOVEMENTS, OPEN, PARTICIPANTS, phase_of
 from comity.contracts.registry.v1_2.contract import Participant
 
@@ -217,7 +217,7 @@ async def _still_theirs(
     """
 
     def is_doubtful(movement: Movement) -> bool:
-        return caller.id in movement_speakers(movement) or caller.id in parted(movement)
+        return caller.id in movement_authors(movement) or caller.id in parted(movement)
 
     doubtful = [] if caller.sees_all else [each for _, each, _ in found if is_doubtful(each)]
     seen = await _visible(gateway, caller, doubtful) if doubtful else []

@@ -230,7 +230,7 @@ TRANSITIONS: Transitions = {
     (RETURNED, "discharge"): _DISCHARGE,
     **{(state, "incident"): _incident(state) for state in (STARTED, AT_BORDER, OFFERED, HANDED_OVER)},
     (HELD, "resume"): Transition(
-        by.OFFICER_WHERE_IT_STANDS,
+        by.OFFICER_WITH_CUSTODY,
         do.resume,
         (STARTED, AT_BORDER, OFFERED, HANDED_OVER),
         (
@@ -243,9 +243,9 @@ TRANSITIONS: Transitions = {
             *_NEW_SEALS_FIT,
         ),
     ),
-    (HELD, "abort"): Transition(by.OFFICER_WHERE_IT_STANDS, do.abort, (ABORTED,)),
+    (HELD, "abort"): Transition(by.OFFICER_WITH_CUSTODY, do.abort, (ABORTED,)),
     (OVERDUE, "resolve_overdue"): Transition(
-        by.OFFICER_WHERE_IT_STANDS,
+        by.OFFICER_WITH_CUSTODY,
         do.resolve_overdue,
         (STARTED, HANDED_OVER, ABORTED, RECOVERY),
         (guard.new_limit_is_given,),
@@ -271,7 +271,7 @@ def _unload_2(row: Transition) -> Transition:
 
 TRANSITIONS_2: Transitions = {
     **{
-        key: replace(row, effect=reports.ending(row.effect)) if key[1] in _ENDING else row
+        key: replace(row, effect=reports.with_journey_end(row.effect)) if key[1] in _ENDING else row
         for key, row in TRANSITIONS.items()
     },
     **{(state, "position"): _report(state) for state in (*reports.UNDER_WAY, *LATE)},

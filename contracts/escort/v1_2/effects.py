@@ -355,7 +355,7 @@ def resume(ctx: Context) -> Movement:
         remaining_s=None,
         deadline_s=_deadline(ctx, remaining_s),
         seals=(*seals, *_new_seals(ctx, record.plan.mrn)),
-        vehicle=guard.vehicle_from_now(ctx),
+        vehicle=guard.resuming_vehicle(ctx),
         truck=payload.get("truck", record.truck),
         vehicle_changed=False,
         **changes,

@@ -333,7 +333,7 @@ def incident_names_its_seal(ctx: Context) -> Outcome | None:
     return Outcome.SEAL_NOT_ON_MOVEMENT
 
 
-def vehicle_from_now(ctx: Context) -> str:
+def resuming_vehicle(ctx: Context) -> str:
     """Return the vehicle on which a held movement resumes: from the officer, else from the last incident report."""
     record: Movement = ctx.record
     return ctx.payload.get("vehicle") or record.incidents[-1].vehicle or record.vehicle
@@ -341,7 +341,7 @@ def vehicle_from_now(ctx: Context) -> str:
 
 def vehicle_changes(ctx: Context) -> bool:
     """Return whether the movement resumes on another vehicle, whatever the incident code was."""
-    return bool(ctx.record.vehicle_changed or vehicle_from_now(ctx) != ctx.record.vehicle)
+    return bool(ctx.record.vehicle_changed or resuming_vehicle(ctx) != ctx.record.vehicle)
 
 
 @refuses(Outcome.NEW_VEHICLE_REQUIRED)

@@ -57,7 +57,7 @@ def its_truck_now_or_before(ctx: Context) -> bool:
     return its_truck(ctx) or any(truck == ctx.issuer.id for truck, _ in ctx.record.former_trucks)
 
 
-def part_over_ms(record: Movement, truck: str) -> int | None:
+def truck_part_ended_ms(record: Movement, truck: str) -> int | None:
     """Return the block time at which a truck's part of the journey ended, or None if it is still in progress."""
     if record.truck == truck:
         if record.state in UNDER_WAY or record.state == SENT_BACK:
@@ -78,7 +78,7 @@ def _newest_ms(ctx: Context) -> int:
 @refuses(Outcome.REPORT_AFTER_JOURNEY)
 def report_is_of_its_journey(ctx: Context) -> Outcome | None:
     """A late report is about a time in the truck's own part of the journey, with a tolerance of `iat_skew_soft_s`."""
-    ended_ms = part_over_ms(ctx.record, ctx.issuer.id)
+    ended_ms = truck_part_ended_ms(ctx.record, ctx.issuer.id)
     if ended_ms is None:
         return None
     beyond = _newest_ms(ctx) > ended_ms + ctx.parameters.iat_skew_soft_s * 1000
@@ -88,7 +88,7 @@ def report_is_of_its_journey(ctx: Context) -> Outcome | None:
 @refuses(Outcome.REPORT_TOO_LATE)
 def report_is_not_too_late(ctx: Context) -> Outcome | None:
     """The truck's part of the journey ended at most `late_report_s` ago."""
-    ended_ms = part_over_ms(ctx.record, ctx.issuer.id)
+    ended_ms = truck_part_ended_ms(ctx.record, ctx.issuer.id)
     if ended_ms is None:
         return None
     return Outcome.REPORT_TOO_LATE if ctx.time_ms > ended_ms + ctx.parameters.late_report_s * 1000 else None
@@ -118,11 +118,11 @@ def weighed_since_handover_g(record: Movement) -> int | None:
 def position(ctx: Context) -> Movement:
     """Record a position as in version 1, and count it as late if the truck's part of the journey has ended."""
     moved = do.position(ctx)
-    late = part_over_ms(ctx.record, ctx.issuer.id) is not None
+    late = truck_part_ended_ms(ctx.record, ctx.issuer.id) is not None
     return moved.amended(late_reports=moved.late_reports + 1) if late else moved
 
 
-def ending(effect: Callable[[Context], Movement]) -> Callable[[Context], Movement]:
+def with_journey_end(effect: Callable[[Context], Movement]) -> Callable[[Context], Movement]:
     """Wrap an effect so that it records the end time of the journey, which later decisions do not change."""
 
     def noted(ctx: Context) -> Movement:

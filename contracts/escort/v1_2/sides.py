@@ -50,7 +50,7 @@ DEPARTURE_TERMINAL = (Who(TERMINAL, departure),)
 DESTINATION = (Who(OFFICER, destination), Who(SYSTEM, destination))
 DESTINATION_TERMINAL = (Who(TERMINAL, destination),)
 ITS_TRUCK = (Who(TRUCK, its_truck),)
-OFFICER_WHERE_IT_STANDS = (Who(OFFICER, custody),)
+OFFICER_WITH_CUSTODY = (Who(OFFICER, custody),)
 CUSTOMS_WITH_CUSTODY = (Who(OFFICER, custody), Who(SYSTEM, custody))
 REPORTERS = (Who(TRUCK, its_truck), Who(ESEAL, its_seal), Who(TERMINAL, near), Who(OFFICER, near))
 

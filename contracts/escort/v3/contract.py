@@ -99,7 +99,7 @@ _PLANNING = {
         do.plan,
         (PLANNED,),
         (
-            guard_3.it_has_goods_or_is_empty,
+            guard_3.plan_has_goods_or_is_empty,
             guard.declarations_are_known,
             guard_3.declarations_are_of_one_pair,
             guard_3.partner_is_known,
@@ -123,11 +123,11 @@ _PLANNING = {
             (LOADED if state == PLANNED else state,),
             (
                 guard_3.containers_are_as_planned,
-                guard_3.goods_are_weighed_or_it_says_why,
-                guard_3.own_mass_is_known,
-                guard_3.goods_weigh_something,
-                guard_3.a_later_loading_says_why,
-                guard_3.load_is_within_what_is_declared,
+                guard_3.goods_have_mass_or_reason,
+                guard_3.tare_is_known,
+                guard_3.mass_exceeds_tare,
+                guard_3.late_loading_gives_reason,
+                guard_3.load_is_within_declared_mass,
             ),
         )
         for state in (*_BEFORE_START, STARTED, AT_BORDER)
@@ -138,10 +138,10 @@ _PLANNING = {
         do.start,
         (STARTED,),
         (
-            guard_3.declarations_still_carry_it,
+            guard_3.declarations_are_still_valid,
             guard_3.containers_are_free_to_start,
-            guard_3.declarations_take_another_movement,
-            guard_3.what_is_loaded_is_still_left,
+            guard_3.declarations_allow_another_movement,
+            guard_3.loaded_goods_are_still_available,
         ),
     ),
     **_rows(
@@ -150,7 +150,7 @@ _PLANNING = {
         by.DEPARTURE,
         do.start,
         (STARTED,),
-        guard_3.only_what_is_empty_starts_as_it_is,
+        guard_3.vehicle_is_empty,
         guard_3.containers_are_free_to_start,
     ),
     **_rows(_BEFORE_START, "refuse_start", by.DEPARTURE, do.refuse_start, (REFUSED,)),
@@ -162,7 +162,7 @@ _TO_THE_BORDER = {
             by_3.REACHING,
             do.reach_border,
             (state, AT_BORDER) if state in (STARTED, OVERDUE) else (state,),
-            (guard_3.who_stands_in_says_why, guard_3.the_border_is_ahead, guard_3.border_is_not_yet_reported),
+            (guard_3.stand_in_gives_reason, guard_3.the_border_is_ahead, guard_3.border_is_not_yet_reported),
         )
         # The border can also be reported while the movement is held, or after an officer stood in for the truck.
         for state in (STARTED, OVERDUE, HELD, AT_BORDER, OFFERED, DISPUTED, HANDED_OVER)
@@ -173,8 +173,8 @@ _TO_THE_BORDER = {
         (OFFERED,),
         (
             *_SEALS_ARE_READ,
-            guard_3.it_is_weighed_or_says_why,
-            guard_3.own_mass_is_known,
+            guard_3.mass_or_reason_is_given,
+            guard_3.tare_is_known,
             guard_3.mass_at_border_is_explained,
         ),
     ),
@@ -185,8 +185,8 @@ _TO_THE_BORDER = {
         (
             guard_3.recognition_stands,
             *_SEALS_ARE_READ,
-            guard_3.it_is_weighed_or_says_why,
-            guard_3.own_mass_is_known,
+            guard_3.mass_or_reason_is_given,
+            guard_3.tare_is_known,
             guard_3.mass_is_as_offered,
         ),
     ),
@@ -194,7 +194,7 @@ _TO_THE_BORDER = {
         by_3.RECEIVING,
         do.accept_with_differences,
         (DISPUTED,),
-        (guard_3.goods_are_weighed_or_it_says_why, guard_3.there_is_a_difference),
+        (guard_3.goods_have_mass_or_reason, guard_3.there_is_a_difference),
     ),
     (OFFERED, "refuse_handover"): Transition(
         (*by.DESTINATION, *by.DESTINATION_TERMINAL), do.refuse_handover, (AT_BORDER,)
@@ -205,9 +205,9 @@ _TO_THE_BORDER = {
         later.resolve,
         (DISPUTED, HANDED_OVER, DISCHARGED, RETURNED),
         (
-            guard_later.it_answers_this_stop,
-            guard_3.what_goes_over_is_recognised_and_declared,
-            guard_3.what_was_open_is_sealed,
+            guard_later.decision_follows_the_stop,
+            guard_3.handover_is_recognised_and_declared,
+            guard_3.open_seals_are_replaced_for_handover,
             *_NEW_SEALS_FIT,
         ),
     ),
@@ -219,7 +219,7 @@ _AT_THE_DESTINATION = {
         by_3.RECEIVING,
         later.arrive,
         (ARRIVED, DISCHARGED),
-        guard_3.it_was_handed_over,
+        guard_3.movement_was_handed_over,
     ),
     (ARRIVED, "unload"): Transition(
         by.DESTINATION,
@@ -230,10 +230,10 @@ _AT_THE_DESTINATION = {
             guard.every_seal_is_read,
             guard.as_declared_has_seals_intact,
             guard_later.as_declared_has_the_mass,
-            guard_later.unloaded_declarations_are_on_it,
+            guard_later.unloaded_declarations_are_on_movement,
             guard_later.as_declared_has_no_findings,
             guard_later.findings_are_few_enough,
-            guard_later.what_goes_on_is_sealed,
+            guard_later.remaining_goods_are_sealed,
             *_NEW_SEALS_FIT,
         ),
     ),
@@ -261,7 +261,7 @@ _AT_THE_DESTINATION = {
         by.DESTINATION,
         later.send_back,
         (SENT_BACK,),
-        guard_later.what_was_opened_goes_back_closed,
+        guard_later.returned_goods_are_sealed,
         guard_later.new_truck_is_known,
         *_NEW_SEALS_FIT,
     ),
@@ -279,32 +279,32 @@ _STOPPED_AND_LATE = {
         for state in _UNDER_WAY
     },
     (HELD, "resume"): Transition(
-        by_3.LETTING_GO_ON,
+        by_3.RESUMING,
         later.resume,
         (STARTED, AT_BORDER, OFFERED, DISPUTED, HANDED_OVER, ARRIVED, SENT_BACK),
         (
-            guard_later.it_answers_this_stop,
+            guard_later.decision_follows_the_stop,
             guard_later.new_vehicle_is_named,
-            guard_later.what_is_open_is_sealed,
+            guard_later.open_seals_are_replaced,
             guard_later.new_truck_is_known,
-            guard_later.own_mass_is_of_this_vehicle,
-            guard_3.goods_weigh_something,
-            guard_later.new_mass_is_within_what_is_declared,
+            guard_later.tare_is_of_current_vehicle,
+            guard_3.mass_exceeds_tare,
+            guard_later.new_mass_is_within_declared_mass,
             guard_later.new_containers_have_a_cause,
             guard_3.containers_are_free,
-            guard_later.what_is_taken_off_is_on_it,
+            guard_later.removed_declarations_are_on_movement,
             guard_later.limit_is_short_enough,
             *_NEW_SEALS_FIT,
         ),
     ),
     (HELD, "abort"): Transition(
-        by.OFFICER_WHERE_IT_STANDS, later.abort, (ABORTED,), (guard_later.it_answers_this_stop,)
+        by.OFFICER_WITH_CUSTODY, later.abort, (ABORTED,), (guard_later.decision_follows_the_stop,)
     ),
     (OVERDUE, "resolve_overdue"): Transition(
         by.CUSTOMS_WITH_CUSTODY,
         later.resolve_overdue,
         (STARTED, HANDED_OVER, ABORTED, RECOVERY),
-        (guard_later.it_answers_this_stop, guard_later.an_officer_ends_it, guard.new_limit_is_given),
+        (guard_later.decision_follows_the_stop, guard_later.only_an_officer_ends_movement, guard.new_limit_is_given),
     ),
     **{
         (state, "reroute"): Transition(
@@ -314,7 +314,7 @@ _STOPPED_AND_LATE = {
             (
                 guard_3.the_border_is_ahead,
                 guard_3.new_posts_are_allowed,
-                guard_later.what_is_under_way_has_a_new_limit,
+                guard_later.started_movement_has_new_limit,
                 guard_later.limit_is_short_enough,
             ),
         )
@@ -334,7 +334,7 @@ _REPORTS = {
         reports.report_is_not_too_late,
     ),
     **_rows((LOADED, SEALED, *_UNDER_WAY, UNLOADED), "control", by_3.CONTROLLING, later.control, ()),
-    **_rows((*_BEFORE_START, *_UNDER_WAY, *_AWAITING_DISCHARGE, DISCHARGED), "seen", by_3.WHO_SEES, later.seen, ()),
+    **_rows((*_BEFORE_START, *_UNDER_WAY, *_AWAITING_DISCHARGE, DISCHARGED), "seen", by_3.OBSERVERS, later.seen, ()),
 }
 
 
@@ -345,7 +345,7 @@ _ALLOWED_AT_ANY_POST = ("incident", "control", "seen")
 def _restrict_to_route(event: str, row: Transition) -> Transition:
     """Restrict a transition that terminals may use to terminals on the movement's route. Officers are not affected."""
     restricted = event not in _ALLOWED_AT_ANY_POST and any(who.role == TERMINAL for who in row.who)
-    return replace(row, guards=(by_3.terminal_is_of_its_way, *row.guards)) if restricted else row
+    return replace(row, guards=(by_3.terminal_is_on_route, *row.guards)) if restricted else row
 
 
 _ROWS = {**_PLANNING, **_TO_THE_BORDER, **_AT_THE_DESTINATION, **_STOPPED_AND_LATE, **_REPORTS}
@@ -366,7 +366,7 @@ TRANSITIONS_3: Transitions = {
             by_3.OFFICER_WHO_DECIDED,
             later.undo,
             _predecessors(state),
-            (guard_later.nothing_has_followed, guard_later.what_it_freed_is_still_free),
+            (guard_later.decision_can_be_undone, guard_later.released_reservations_are_still_free),
         )
         for state in _ALL
         if _predecessors(state)
@@ -376,7 +376,7 @@ TRANSITIONS_3: Transitions = {
             by_3.OFFICER_OF_EITHER,
             later.give_up,
             (REFUSED if state in _BEFORE_START else ABORTED,),
-            (guard_later.nobody_has_decided_for_long,),
+            (guard_later.movement_is_abandoned,),
         )
         for state in (*_BEFORE_START, AT_BORDER, DISPUTED, HELD, OVERDUE, ARRIVED, SENT_BACK)
     },
@@ -387,8 +387,8 @@ TRANSITIONS_3: Transitions = {
         by_3.OFFICER_OF_EITHER,
         later.count_as_over,
         (),
-        guard_later.it_still_counts_as_under_way,
-        guard_later.nobody_has_decided_for_long,
+        guard_later.movement_still_counts_as_open,
+        guard_later.movement_is_abandoned,
     ),
 }
 

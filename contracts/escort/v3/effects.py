@@ -36,12 +36,12 @@ from comity.contracts.escort.record import (
     Reading,
     Seal,
     container_key,
+    encode_undo_data,
     movement_key,
-    replaced_by,
     seal_key,
 )
-from comity.contracts.escort.record_extension import NOTHING, Particulars, latest
-from comity.contracts.escort.reservations import NOT_STARTED, rest_g, settle, shared
+from comity.contracts.escort.record_extension import EMPTY_EXTENSION, MovementExtension, append_bounded
+from comity.contracts.escort.reservations import NOT_STARTED, allocate_mass, remaining_mass_g, update_reservations
 from comity.contracts.escort.v1_2 import late_reports as reports
 from comity.contracts.escort.v3.guards import (
     declarations_of,
@@ -50,29 +50,29 @@ from comity.contracts.escort.v3.guards import (
     goods_g,
     new_seals,
     place_of,
-    speaks_for_truck,
+    reports_for_truck,
 )
 from comity.contracts.kernel.container_types import usual_tare_g
 from comity.contracts.kernel.deadlines import ceil_s, lift_deadline, set_deadline
 from comity.contracts.kernel.machine import DEADLINE, TERMINAL, Context, Lapse
 
-KEEP = -1  # as `limit_s`: leave the active deadline unchanged
+KEEP_DEADLINE = -1  # as `limit_s`: leave the active deadline unchanged
 # States that end the truck's journey, whatever happens to the movement afterwards.
 _ENDS = frozenset((ARRIVED, DISCHARGED, RETURNED, ABORTED, RECOVERY))
 # These events are corrected by sending them again, not by an undo.
 _REPEATABLE = frozenset(("escort.load", "escort.seal", "escort.reach_border"))
 # A fix farther than this from a post (about 20 km) is not at the post.
-FAR_UDEG = 200_000
+POST_RADIUS_UDEG = 200_000
 
 
-def decided(ctx: Context, state: str, limit_s: int | None = None, **changes: Any) -> Movement:
+def apply_decision(ctx: Context, state: str, limit_s: int | None = None, **changes: Any) -> Movement:
     """Move the record to `state`, save the undo data, and update containers and declarations.
 
     `limit_s` sets a new deadline from now. None cancels the deadline, and `KEEP_DEADLINE` leaves it unchanged.
     """
     record: Movement = ctx.record
     key = movement_key(record.plan.mrn)
-    if limit_s != KEEP:
+    if limit_s != KEEP_DEADLINE:
         if record.deadline_s is not None:
             lift_deadline(ctx.working, record.deadline_s, key)
         due_s = None if limit_s is None else set_deadline(ctx.working, ceil_s(ctx.time_ms) + limit_s, key)
@@ -82,25 +82,25 @@ def decided(ctx: Context, state: str, limit_s: int | None = None, **changes: Any
     changes.update(state=state, since_ms=ctx.time_ms, since_statement=ctx.statement.id, by=ctx.issuer.id)
     # A transfer of custody cannot be undone: only the new holder can return it. Repeatable events need no undo.
     irreversible = "custody" in changes or ctx.statement.kind in _REPEATABLE
-    changes["before"] = None if irreversible else replaced_by(record, changes)
+    changes["before"] = None if irreversible else encode_undo_data(record, changes)
     after = record.amended(**changes)
-    settle(ctx.working, record, after)
+    update_reservations(ctx.working, record, after)
     return after
 
 
-def knowing(record: Movement, **changes: Any) -> Particulars | None:
+def amend_extension(record: Movement, **changes: Any) -> MovementExtension | None:
     """Return the record extension with these changes, or None if all its fields then have default values."""
     known = record.more.amended(**changes)
     # All defaults are falsy, so one truthy change makes the comparison unnecessary.
-    return known if any(changes.values()) or known != NOTHING else None
+    return known if any(changes.values()) or known != EMPTY_EXTENSION else None
 
 
-def gate_of(ctx: Context) -> dict[str, Any]:
+def gate_change(ctx: Context) -> dict[str, Any]:
     """Return the change that records the signing terminal as a gate. It keeps read access even after an undo."""
     gates = ctx.record.more.gates
     if TERMINAL not in ctx.issuer.roles or ctx.issuer.id in gates:
         return {}
-    return {"gates": latest(gates, ctx.issuer.id)}
+    return {"gates": append_bounded(gates, ctx.issuer.id)}
 
 
 def reading(ctx: Context) -> Reading:
@@ -113,7 +113,7 @@ def reading(ctx: Context) -> Reading:
     )
 
 
-def put_on(ctx: Context) -> tuple[Seal, ...]:
+def apply_seals(ctx: Context) -> tuple[Seal, ...]:
     """Create the new seals of a statement, and index each by its number."""
     seals = []
     for entry in new_seals(ctx):
@@ -124,7 +124,7 @@ def put_on(ctx: Context) -> tuple[Seal, ...]:
     return tuple(seals)
 
 
-def later_position(ctx: Context) -> tuple[int, int, int, int] | None:
+def newest_position(ctx: Context) -> tuple[int, int, int, int] | None:
     """Return the newest position fix by the device's clock. Ignore 0, 0, which receivers send without a signal."""
     fix = ctx.payload.get("fix")
     known: tuple[int, int, int, int] | None = ctx.record.position
@@ -137,7 +137,7 @@ def later_position(ctx: Context) -> tuple[int, int, int, int] | None:
     return (fix["at_ms"], fix["latitude_udeg"], fix["longitude_udeg"], fix.get("speed_mm_s", 0))
 
 
-def is_odd(ctx: Context, *, at_post: bool = False) -> bool:
+def is_implausible_fix(ctx: Context, *, at_post: bool = False) -> bool:
     """Return whether the statement's fix is implausible: 0, 0, or (with `at_post`) far from the border posts."""
     fix = ctx.payload.get("fix")
     if fix is None:
@@ -154,7 +154,7 @@ def is_odd(ctx: Context, *, at_post: bool = False) -> bool:
         if place.latitude_udeg is None or place.longitude_udeg is None:
             continue
         known = True
-        if max(abs(at[0] - place.latitude_udeg), abs(at[1] - place.longitude_udeg)) <= FAR_UDEG:
+        if max(abs(at[0] - place.latitude_udeg), abs(at[1] - place.longitude_udeg)) <= POST_RADIUS_UDEG:
             return False
     return known
 
@@ -203,16 +203,16 @@ _PLAN_EXTENSION_FIELDS = frozenset(("empty", "tare_g", "manned", "priority", "gu
 _LOAD_EXTENSION_FIELDS = frozenset(("tare_g", "container_types", "not_weighed", "mass_reason"))
 
 
-def _particulars_of_plan(payload: Mapping[str, Any]) -> Particulars | None:
+def _particulars_of_plan(payload: Mapping[str, Any]) -> MovementExtension | None:
     guarantee = payload.get("guarantee")
-    known = Particulars(
+    known = MovementExtension(
         empty=payload.get("empty", False),
         manned=payload.get("manned", False),
         priority=payload.get("priority", ""),
         guarantee=None if guarantee is None else (guarantee["reference"], guarantee["amount"], guarantee["currency"]),
         tare_g=payload.get("tare_g"),
     )
-    return known if known != NOTHING else None
+    return known if known != EMPTY_EXTENSION else None
 
 
 def _shares_of_load(ctx: Context) -> tuple[tuple[str, int], ...]:
@@ -221,11 +221,13 @@ def _shares_of_load(ctx: Context) -> tuple[tuple[str, int], ...]:
     mass_g = payload.get("mass_g")
     if mass_g is None:
         estimate_g = payload.get("estimate_g")
-        return shared(declarations, None if estimate_g is None else (estimate_g, estimate_g), ctx.parameters, mrn)
+        return allocate_mass(
+            declarations, None if estimate_g is None else (estimate_g, estimate_g), ctx.parameters, mrn
+        )
     no_tare = "tare_g" not in payload and ctx.record.more.tare_g is None
-    if no_tare and len(declarations) == 1 and mass_g <= rest_g(declarations[0], mrn):
+    if no_tare and len(declarations) == 1 and mass_g <= remaining_mass_g(declarations[0], mrn):
         return ()  # the common case
-    shares = shared(declarations, goods_g(ctx, mass_g), ctx.parameters, mrn)
+    shares = allocate_mass(declarations, goods_g(ctx, mass_g), ctx.parameters, mrn)
     tare_g = payload.get("tare_g", ctx.record.more.tare_g) or 0
     return () if len(shares) == 1 and shares[0][1] == mass_g - tare_g else shares
 
@@ -239,7 +241,7 @@ def load(ctx: Context) -> Movement:
     changes: dict[str, Any] = {"loaded_mass_g": payload.get("mass_g")}
     shares = _shares_of_load(ctx)
     if shares or record.particulars is not None or not _LOAD_EXTENSION_FIELDS.isdisjoint(payload):
-        changes["particulars"] = knowing(
+        changes["particulars"] = amend_extension(
             record,
             tare_g=payload.get("tare_g", record.more.tare_g),
             containers_g=sum(map(usual_tare_g, payload.get("container_types", ()))) or record.more.containers_g,
@@ -248,17 +250,17 @@ def load(ctx: Context) -> Movement:
             mass_reason=payload.get("mass_reason", ""),
         )
     state = LOADED if record.state == PLANNED else record.state
-    return decided(ctx, state, KEEP, **changes)
+    return apply_decision(ctx, state, KEEP_DEADLINE, **changes)
 
 
 def seal(ctx: Context) -> Movement:
     record: Movement = ctx.record
     before = tuple(each.now(REPLACED) if each.state == INTACT else each for each in record.seals)
-    changes: dict[str, Any] = {"seals": (*before, *put_on(ctx))}
+    changes: dict[str, Any] = {"seals": (*before, *apply_seals(ctx))}
     unsealed = ctx.payload.get("unsealed", "")
     if unsealed != record.more.unsealed:
-        changes["particulars"] = knowing(record, unsealed=unsealed)
-    return decided(ctx, SEALED, **changes)
+        changes["particulars"] = amend_extension(record, unsealed=unsealed)
+    return apply_decision(ctx, SEALED, **changes)
 
 
 def start(ctx: Context) -> Movement:
@@ -266,13 +268,13 @@ def start(ctx: Context) -> Movement:
     for container in ctx.record.plan.containers:
         if ctx.working.row(container_key(container)) != (ctx.record.plan.mrn,):
             ctx.working.put(container_key(container), (ctx.record.plan.mrn,))
-    return decided(ctx, STARTED, ctx.record.plan.limit_to_border_s)
+    return apply_decision(ctx, STARTED, ctx.record.plan.limit_to_border_s)
 
 
 def refuse_start(ctx: Context) -> Movement:
     guarantee = ctx.record.more.guarantee is not None
     changes = {"guarantee_free_ms": ctx.time_ms} if guarantee else {}
-    return decided(ctx, REFUSED, reason=ctx.payload["reason"], **changes)
+    return apply_decision(ctx, REFUSED, reason=ctx.payload["reason"], **changes)
 
 
 def reroute(ctx: Context) -> Movement:
@@ -289,12 +291,14 @@ def reroute(ctx: Context) -> Movement:
     changes: dict[str, Any] = {
         "plan": route_plan,
         "reason": payload["reason"],
-        "particulars": knowing(record, former_posts=latest(record.more.former_posts, posts), stood_in=()),
+        "particulars": amend_extension(
+            record, former_posts=append_bounded(record.more.former_posts, posts), stood_in=()
+        ),
     }
     if record.state in NOT_STARTED:
-        return decided(ctx, record.state, **changes)
+        return apply_decision(ctx, record.state, **changes)
     changes.update(came_from="", truck_at_border_ms=None, gate_at_border_ms=None)
-    return decided(ctx, STARTED, payload["limit_s"], **changes)
+    return apply_decision(ctx, STARTED, payload["limit_s"], **changes)
 
 
 # The road and the border.
@@ -305,7 +309,7 @@ def position(ctx: Context) -> Movement:
     fix = ctx.payload.get("fix")
     if fix is not None and fix["latitude_udeg"] == 0 == fix["longitude_udeg"]:
         record: Movement = ctx.record
-        known = knowing(record, odd_fixes=record.more.odd_fixes + 1)
+        known = amend_extension(record, odd_fixes=record.more.odd_fixes + 1)
         return record.amended(position_count=record.position_count + 1, particulars=known)
     return reports.position(ctx)
 
@@ -316,15 +320,15 @@ def reach_border(ctx: Context) -> Movement:
     An overdue movement also reaches the border. The delay is recorded, and its consequences are decided separately.
     """
     record: Movement = ctx.record
-    party = "truck" if speaks_for_truck(ctx) else "gate"
+    party = "truck" if reports_for_truck(ctx) else "gate"
     name = f"{party}_at_border_ms"
-    changes: dict[str, Any] = {name: getattr(record, name) or ctx.time_ms, "position": later_position(ctx)}
-    known = gate_of(ctx)
+    changes: dict[str, Any] = {name: getattr(record, name) or ctx.time_ms, "position": newest_position(ctx)}
+    known = gate_change(ctx)
     if record.more.stood_in or "in_place_of" in ctx.payload:
         others = tuple(each for each in record.more.stood_in if each[0] != party)
         stand_in = ((party, ctx.issuer.id, ctx.payload["reason"]),) if "in_place_of" in ctx.payload else ()
         known["stood_in"] = (*others, *stand_in)
-    if is_odd(ctx, at_post=True):
+    if is_implausible_fix(ctx, at_post=True):
         known["odd_fixes"] = record.more.odd_fixes + 1
     truck_is_there = party == "truck" or record.truck_at_border_ms is not None or not record.truck
     gate_is_there = party == "gate" or record.gate_at_border_ms is not None
@@ -332,8 +336,8 @@ def reach_border(ctx: Context) -> Movement:
     if reached and record.state == OVERDUE:
         known["late_s"] = record.more.late_s + (ctx.time_ms - record.since_ms) // 1000
     if known:
-        changes["particulars"] = knowing(record, **known)
-    return decided(ctx, AT_BORDER, came_from="", **changes) if reached else record.amended(**changes)
+        changes["particulars"] = amend_extension(record, **known)
+    return apply_decision(ctx, AT_BORDER, came_from="", **changes) if reached else record.amended(**changes)
 
 
 def _weighing_changes(ctx: Context) -> dict[str, Any]:
@@ -343,47 +347,47 @@ def _weighing_changes(ctx: Context) -> dict[str, Any]:
     if "not_weighed" in ctx.payload:
         known["not_weighed"] = record.more.not_weighed + 1
     elif mass_g is not None and record.more.shares and record.loaded_mass_g is None:
-        known["shares"] = shared(declarations_of(ctx), goods_g(ctx, mass_g), ctx.parameters, record.plan.mrn)
+        known["shares"] = allocate_mass(declarations_of(ctx), goods_g(ctx, mass_g), ctx.parameters, record.plan.mrn)
     if "mass_reason" in ctx.payload:
         known["mass_reason"] = ctx.payload["mass_reason"]
-    return {"particulars": knowing(record, **known)} if known else {}
+    return {"particulars": amend_extension(record, **known)} if known else {}
 
 
 def offer(ctx: Context) -> Movement:
-    return decided(ctx, OFFERED, ctx.parameters.offer_lapse_s, offer=reading(ctx), **_weighing_changes(ctx))
+    return apply_decision(ctx, OFFERED, ctx.parameters.offer_lapse_s, offer=reading(ctx), **_weighing_changes(ctx))
 
 
-def handed_over(ctx: Context, **changes: Any) -> Movement:
+def hand_over(ctx: Context, **changes: Any) -> Movement:
     """Transfer custody and liability. An empty vehicle without a second leg is discharged at once."""
     route_plan: Plan = ctx.record.plan
     changes["custody"] = Custody(route_plan.destination, route_plan.receiver, ctx.time_ms, ctx.statement.id)
     if not route_plan.limit_to_destination_s:
-        return decided(ctx, DISCHARGED, guarantee_free_ms=ctx.time_ms, **changes)
-    return decided(ctx, HANDED_OVER, route_plan.limit_to_destination_s, **changes)
+        return apply_decision(ctx, DISCHARGED, guarantee_free_ms=ctx.time_ms, **changes)
+    return apply_decision(ctx, HANDED_OVER, route_plan.limit_to_destination_s, **changes)
 
 
 def accept(ctx: Context) -> Movement:
-    return handed_over(ctx, acceptance=reading(ctx), **_weighing_changes(ctx))
+    return hand_over(ctx, acceptance=reading(ctx), **_weighing_changes(ctx))
 
 
 def accept_with_differences(ctx: Context) -> Movement:
     found = {"acceptance": reading(ctx), "differences": differences(ctx), **_weighing_changes(ctx)}
-    return decided(ctx, DISPUTED, ctx.parameters.dispute_s, **found)
+    return apply_decision(ctx, DISPUTED, ctx.parameters.dispute_s, **found)
 
 
 def refuse_handover(ctx: Context) -> Movement:
-    return decided(ctx, AT_BORDER, reason=ctx.payload["reason"], offer=None)
+    return apply_decision(ctx, AT_BORDER, reason=ctx.payload["reason"], offer=None)
 
 
 def turn_back(ctx: Context) -> Movement:
     """Turn the truck back at the border. The goods stay with the side that has custody."""
-    return decided(ctx, RETURNED, reason=ctx.payload["reason"])
+    return apply_decision(ctx, RETURNED, reason=ctx.payload["reason"])
 
 
 # Expired deadlines.
 
 
-def lapsed(lapse: Lapse, **changes: Any) -> Movement:
+def apply_expiry(lapse: Lapse, **changes: Any) -> Movement:
     record: Movement = lapse.record
     if lapse.rule.to in _ENDS and record.journey_ended_ms is None:
         changes["journey_ended_ms"] = lapse.time_ms
@@ -397,18 +401,18 @@ def lapsed(lapse: Lapse, **changes: Any) -> Movement:
         before=None,
         **changes,
     )
-    settle(lapse.working, record, after)
+    update_reservations(lapse.working, record, after)
     return after
 
 
 def overdue(lapse: Lapse) -> Movement:
     """Mark the movement overdue, and keep its previous state for the next report or decision."""
-    return lapsed(lapse, came_from=lapse.record.state)
+    return apply_expiry(lapse, came_from=lapse.record.state)
 
 
 def offer_lapses(lapse: Lapse) -> Movement:
-    return lapsed(lapse, came_from="", offer=None)
+    return apply_expiry(lapse, came_from="", offer=None)
 
 
 def dispute_lapses(lapse: Lapse) -> Movement:
-    return lapsed(lapse, came_from="")
+    return apply_expiry(lapse, came_from="")

@@ -40,24 +40,32 @@ from comity.contracts.escort.record import (
     Movement,
     Seal,
     movement_key,
-    restored,
+    restore_previous,
 )
-from comity.contracts.escort.record_extension import latest
-from comity.contracts.escort.reservations import NOT_STARTED, settle, shared, shares_of
+from comity.contracts.escort.record_extension import append_bounded
+from comity.contracts.escort.reservations import NOT_STARTED, allocate_mass, shares_of, update_reservations
 from comity.contracts.escort.v1_2.effects import MAX_INCIDENTS_KEPT
 from comity.contracts.escort.v1_2.guards import other_decision
 from comity.contracts.escort.v1_2.late_reports import MAX_FORMER_TRUCKS
-from comity.contracts.escort.v3.effects import decided, gate_of, handed_over, knowing, later_position, put_on, reading
+from comity.contracts.escort.v3.effects import (
+    amend_extension,
+    apply_decision,
+    apply_seals,
+    gate_change,
+    hand_over,
+    newest_position,
+    reading,
+)
 from comity.contracts.escort.v3.exception_guards import (
-    goes_on_after_unloading,
     is_first_weighing,
-    left_behind,
-    opened_by_the_change,
+    is_partial_unloading,
+    resuming_vehicle,
+    seals_left_behind,
+    seals_voided_by_vehicle_change,
     vehicle_changes,
-    vehicle_from_now,
     weighed_last_g,
 )
-from comity.contracts.escort.v3.guards import declarations_of, goods_g, says_how_it_is_closed
+from comity.contracts.escort.v3.guards import declarations_of, goods_g, has_seals_or_reason
 from comity.contracts.kernel.deadlines import ceil_s, lift_deadline, set_deadline
 from comity.contracts.kernel.machine import Context
 
@@ -68,15 +76,15 @@ def _unsealed_change(ctx: Context) -> dict[str, Any]:
     """Return the change to `unsealed`: the stated reason for having no seals, or cleared if seals are applied."""
     if "unsealed" in ctx.payload:
         return {"unsealed": ctx.payload["unsealed"]}
-    return {"unsealed": ""} if ctx.record.more.unsealed and put_on_any(ctx) else {}
+    return {"unsealed": ""} if ctx.record.more.unsealed and applies_seals(ctx) else {}
 
 
-def put_on_any(ctx: Context) -> bool:
+def applies_seals(ctx: Context) -> bool:
     return any("class" in each for name in ("seals", "new_seals") for each in ctx.payload.get(name, ()))
 
 
 def _with_particulars(record: Movement, known: dict[str, Any]) -> dict[str, Any]:
-    return {"particulars": knowing(record, **known)} if known else {}
+    return {"particulars": amend_extension(record, **known)} if known else {}
 
 
 # Incidents and resuming.
@@ -95,7 +103,7 @@ def incident(ctx: Context) -> Movement:
     changes: dict[str, Any] = {
         "incidents": (*record.incidents, report)[-MAX_INCIDENTS_KEPT:],
         "incident_count": record.incident_count + 1,
-        "position": later_position(ctx),
+        "position": newest_position(ctx),
     }
     if rule.breaks_seal or rule.opens_seal:
         becomes = BROKEN if rule.breaks_seal else OPENED
@@ -103,15 +111,15 @@ def incident(ctx: Context) -> Movement:
     if rule.changes_vehicle:
         changes["vehicle_changed"] = True
     if rule.consequence == CONSEQUENCE_ABORTED:
-        return decided(ctx, ABORTED, reason=rule.meaning, remaining_s=None, came_from="", **changes)
+        return apply_decision(ctx, ABORTED, reason=rule.meaning, remaining_s=None, came_from="", **changes)
     if rule.consequence != CONSEQUENCE_HELD:
         return record.amended(**changes)
     if record.state == HELD:  # after a further incident, the stop can no longer be undone
         return record.amended(before=None, **changes)
     if record.state == OVERDUE:
-        return decided(ctx, HELD, remaining_s=0, **changes)
+        return apply_decision(ctx, HELD, remaining_s=0, **changes)
     left_s = None if record.deadline_s is None else record.deadline_s - ceil_s(ctx.time_ms)
-    return decided(ctx, HELD, came_from=record.state, remaining_s=left_s, **changes)
+    return apply_decision(ctx, HELD, came_from=record.state, remaining_s=left_s, **changes)
 
 
 def seen_at_border(record: Movement) -> bool:
@@ -124,7 +132,7 @@ def resume(ctx: Context) -> Movement:
     state, limit_s = record.came_from, record.remaining_s
     if state in (STARTED, HANDED_OVER):
         limit_s = payload.get("limit_s", limit_s)
-    gone = (*opened_by_the_change(ctx), *left_behind(ctx))
+    gone = (*seals_voided_by_vehicle_change(ctx), *seals_left_behind(ctx))
     seals = tuple(each.now(REMOVED) if each in gone else _seal_after_resume(each) for each in record.seals)
     changes: dict[str, Any] = {}
     known = _unsealed_change(ctx)
@@ -154,14 +162,14 @@ def resume(ctx: Context) -> Movement:
         # The old truck's part ends when the movement was held: its later reports are not about this journey.
         before = tuple(each for each in record.former_trucks if each[0] != record.truck)
         changes["former_trucks"] = (*before, (record.truck, record.since_ms))[-MAX_FORMER_TRUCKS:]
-    return decided(
+    return apply_decision(
         ctx,
         state,
         limit_s,
         came_from="",
         remaining_s=None,
-        seals=(*seals, *put_on(ctx)),
-        vehicle=vehicle_from_now(ctx),
+        seals=(*seals, *apply_seals(ctx)),
+        vehicle=resuming_vehicle(ctx),
         truck=truck,
         vehicle_changed=False,
         **changes,
@@ -189,7 +197,7 @@ def _load_changes(ctx: Context, known: dict[str, Any]) -> dict[str, Any]:
     mass_g = payload.get("mass_g")
     if mass_g is not None:
         ctx_rest = [each for each in declarations_of(ctx) if each.ucr not in payload.get("taken_off", ())]
-        known["shares"] = shared(ctx_rest, goods_g(ctx, mass_g), ctx.parameters, plan.mrn)
+        known["shares"] = allocate_mass(ctx_rest, goods_g(ctx, mass_g), ctx.parameters, plan.mrn)
     return {} if plan is record.plan else {"plan": plan}
 
 
@@ -204,16 +212,16 @@ def _without_declarations(record: Movement, ucrs: list[str], how: str, time_ms: 
 
 
 def abort(ctx: Context) -> Movement:
-    return decided(ctx, ABORTED, reason=ctx.payload["reason"], remaining_s=None, came_from="")
+    return apply_decision(ctx, ABORTED, reason=ctx.payload["reason"], remaining_s=None, came_from="")
 
 
 def resolve_overdue(ctx: Context) -> Movement:
     reason = ctx.payload["reason"]
     if ctx.payload["decision"] == "abort":
-        return decided(ctx, ABORTED, reason=reason, came_from="")
+        return apply_decision(ctx, ABORTED, reason=reason, came_from="")
     if ctx.payload["decision"] == "recover":
-        return decided(ctx, RECOVERY, reason=reason, came_from=OVERDUE)
-    return decided(ctx, ctx.record.came_from, ctx.payload["limit_s"], came_from="", reason=reason)
+        return apply_decision(ctx, RECOVERY, reason=reason, came_from=OVERDUE)
+    return apply_decision(ctx, ctx.record.came_from, ctx.payload["limit_s"], came_from="", reason=reason)
 
 
 def resolve(ctx: Context) -> Movement:
@@ -225,11 +233,11 @@ def resolve(ctx: Context) -> Movement:
     decision = payload["decision"]
     name = "departure_decision" if ctx.issuer.authority == record.plan.departure else "destination_decision"
     changes: dict[str, Any] = {"reason": payload["reason"], name: decision}
-    if says_how_it_is_closed(ctx):  # new seals apply at once, whatever the final decision
+    if has_seals_or_reason(ctx):  # new seals apply at once, whatever the final decision
         opened = record.found_open()
-        becomes = REPLACED if put_on_any(ctx) else REMOVED
+        becomes = REPLACED if applies_seals(ctx) else REMOVED
         seals = tuple(s.now(becomes) if s.id in opened else s for s in record.seals)
-        changes["seals"] = (*seals, *put_on(ctx))
+        changes["seals"] = (*seals, *apply_seals(ctx))
     changes.update(_with_particulars(record, _unsealed_change(ctx)))
     if other_decision(ctx) != decision:
         if record.deadline_s is None:
@@ -237,8 +245,8 @@ def resolve(ctx: Context) -> Movement:
             changes["deadline_s"] = set_deadline(ctx.working, due_s, movement_key(record.plan.mrn))
         return record.amended(before=None, **changes)
     if decision == HANDED_OVER:
-        return handed_over(ctx, **changes)
-    return decided(ctx, RETURNED, **changes)
+        return hand_over(ctx, **changes)
+    return apply_decision(ctx, RETURNED, **changes)
 
 
 # At the destination.
@@ -247,14 +255,14 @@ def resolve(ctx: Context) -> Movement:
 def arrive(ctx: Context) -> Movement:
     """Record the arrival and any delay. An empty vehicle has nothing to unload and is discharged at once."""
     record: Movement = ctx.record
-    changes: dict[str, Any] = {"position": later_position(ctx), "came_from": ""}
-    known = gate_of(ctx)
+    changes: dict[str, Any] = {"position": newest_position(ctx), "came_from": ""}
+    known = gate_change(ctx)
     if record.state == OVERDUE:
         known["late_s"] = record.more.late_s + (ctx.time_ms - record.since_ms) // 1000
     changes.update(_with_particulars(record, known))
     if record.more.empty:
-        return decided(ctx, DISCHARGED, guarantee_free_ms=ctx.time_ms, **changes)
-    return decided(ctx, ARRIVED, **changes)
+        return apply_decision(ctx, DISCHARGED, guarantee_free_ms=ctx.time_ms, **changes)
+    return apply_decision(ctx, ARRIVED, **changes)
 
 
 def _seals_after_unloading(ctx: Context) -> tuple[Seal, ...]:
@@ -276,27 +284,29 @@ def unload(ctx: Context) -> Movement:
     if "not_weighed" in payload:
         known["not_weighed"] = record.more.not_weighed + 1
     elif is_first_weighing(ctx):
-        known["shares"] = shared(declarations_of(ctx), goods_g(ctx, payload["mass_g"]), ctx.parameters, record.plan.mrn)
-    if goes_on_after_unloading(ctx):
+        known["shares"] = allocate_mass(
+            declarations_of(ctx), goods_g(ctx, payload["mass_g"]), ctx.parameters, record.plan.mrn
+        )
+    if is_partial_unloading(ctx):
         known.update(_unsealed_change(ctx))
         changes["plan"] = _without_declarations(record, payload["declarations"], UNLOADED, ctx.time_ms, known)
         changes.update(acceptance=None, loaded_mass_g=None, journey_ended_ms=None)
-        changes["seals"] = (*map(_seal_after_resume, seals), *put_on(ctx))
+        changes["seals"] = (*map(_seal_after_resume, seals), *apply_seals(ctx))
         changes.update(_with_particulars(record, known))
-        return decided(ctx, HANDED_OVER, record.plan.limit_to_destination_s, **changes)
+        return apply_decision(ctx, HANDED_OVER, record.plan.limit_to_destination_s, **changes)
     changes["seals"] = seals
     if payload["as_declared"]:
         changes.update(_with_particulars(record, known))
-        return decided(ctx, DISCHARGED, guarantee_free_ms=ctx.time_ms, **changes)
-    changes["particulars"] = knowing(record, counted_ms=ctx.time_ms, **known)
-    return decided(ctx, UNLOADED, reason=payload.get("note", ""), **changes)
+        return apply_decision(ctx, DISCHARGED, guarantee_free_ms=ctx.time_ms, **changes)
+    changes["particulars"] = amend_extension(record, counted_ms=ctx.time_ms, **known)
+    return apply_decision(ctx, UNLOADED, reason=payload.get("note", ""), **changes)
 
 
 def forward(ctx: Context) -> Movement:
     """Discharge a movement that continues to a third country, without unloading it or removing seals."""
     onward = ctx.payload["onward"]
-    known = knowing(ctx.record, onward=(onward["country"], onward["number"]))
-    return decided(ctx, DISCHARGED, guarantee_free_ms=ctx.time_ms, particulars=known)
+    known = amend_extension(ctx.record, onward=(onward["country"], onward["number"]))
+    return apply_decision(ctx, DISCHARGED, guarantee_free_ms=ctx.time_ms, particulars=known)
 
 
 def discrepancy(ctx: Context) -> Movement:
@@ -307,16 +317,16 @@ def discrepancy(ctx: Context) -> Movement:
     )
     changes: dict[str, Any] = {"findings": (*record.findings, *payload["findings"])}
     if found:
-        changes["particulars"] = knowing(record, found=(*record.more.found, *found))
-    return decided(ctx, DISCREPANCY, **changes)
+        changes["particulars"] = amend_extension(record, found=(*record.more.found, *found))
+    return apply_decision(ctx, DISCREPANCY, **changes)
 
 
 def recover(ctx: Context) -> Movement:
-    return decided(ctx, RECOVERY, reason=ctx.payload["reason"], came_from=ctx.record.state)
+    return apply_decision(ctx, RECOVERY, reason=ctx.payload["reason"], came_from=ctx.record.state)
 
 
 def discharge(ctx: Context) -> Movement:
-    return decided(ctx, DISCHARGED, reason=ctx.payload["reason"], guarantee_free_ms=ctx.time_ms, came_from="")
+    return apply_decision(ctx, DISCHARGED, reason=ctx.payload["reason"], guarantee_free_ms=ctx.time_ms, came_from="")
 
 
 # Returning goods.
@@ -335,15 +345,15 @@ def send_back(ctx: Context) -> Movement:
         before = tuple(each for each in record.former_trucks if each[0] != record.truck)
         until_ms = record.journey_ended_ms or ctx.time_ms
         changes["former_trucks"] = (*before, (record.truck, until_ms))[-MAX_FORMER_TRUCKS:]
-    return decided(
+    return apply_decision(
         ctx,
         SENT_BACK,
         reason=payload["reason"],
-        seals=(*map(_seal_after_resume, record.seals), *put_on(ctx)),
+        seals=(*map(_seal_after_resume, record.seals), *apply_seals(ctx)),
         vehicle=vehicle,
         truck=truck,
         journey_ended_ms=None,
-        particulars=knowing(record, **known),
+        particulars=amend_extension(record, **known),
         **changes,
     )
 
@@ -358,20 +368,20 @@ def take_back(ctx: Context) -> Movement:
     custody, plan = record.custody, record.plan
     found = {entry["id"]: entry["state"] for entry in ctx.payload["seals"]}
     findings = [f"seal {seal} {state}" for seal, state in sorted(found.items()) if state != INTACT]
-    known: dict[str, Any] = {**gate_of(ctx), "handed_over": custody.fields(), "taken_back": reading(ctx).fields()}
+    known: dict[str, Any] = {**gate_change(ctx), "handed_over": custody.fields(), "taken_back": reading(ctx).fields()}
     mass_g, before_g = ctx.payload.get("mass_g"), weighed_last_g(record) or record.loaded_mass_g
     if mass_g is not None and before_g is not None and not ctx.parameters.mass_within_tolerance(mass_g, before_g):
         findings.append(f"mass differs by {mass_g - before_g} g")
         if (before_g - mass_g) * 1000 > before_g * ctx.parameters.explained_mass_permille:
             known.update(shares=_missing(shares_of(record), before_g - mass_g), not_back=True)
     reopen_declarations(ctx)
-    return decided(
+    return apply_decision(
         ctx,
         RETURNED,
         custody=Custody(plan.departure, plan.carrier, ctx.time_ms, ctx.statement.id),
         seals=tuple(s.now(found[s.id]) if s.state == INTACT else s for s in record.seals),
         findings=(*record.findings, *findings),
-        particulars=knowing(record, **known),
+        particulars=amend_extension(record, **known),
     )
 
 
@@ -404,8 +414,8 @@ def control(ctx: Context) -> Movement:
     record, payload = cast(Movement, ctx.record), ctx.payload
     result = payload.get("result", "not done")
     entry = (payload["control"], result, ctx.issuer.id, ctx.time_ms, ctx.statement.id)
-    controls, count = latest(record.more.controls, entry), record.more.control_count + 1
-    return record.amended(particulars=knowing(record, controls=controls, control_count=count))
+    controls, count = append_bounded(record.more.controls, entry), record.more.control_count + 1
+    return record.amended(particulars=amend_extension(record, controls=controls, control_count=count))
 
 
 def seen(ctx: Context) -> Movement:
@@ -416,15 +426,15 @@ def seen(ctx: Context) -> Movement:
     record: Movement = ctx.record
     entry = (ctx.issuer.id, ctx.time_ms, ctx.statement.id)
     known: dict[str, Any] = {
-        "sightings": latest(record.more.sightings, entry),
+        "sightings": append_bounded(record.more.sightings, entry),
         "sighting_count": record.more.sighting_count + 1,
     }
     if record.custody.authority == record.plan.destination and record.state != SENT_BACK:
         left = tuple(each for each in record.more.containers_left if each in record.plan.containers)
         seen_now = tuple(each for each in ctx.payload.get("containers", ()) if each in record.plan.containers)
         known["containers_left"] = tuple(dict.fromkeys((*left, *seen_now)))
-    after = record.amended(position=later_position(ctx), particulars=knowing(record, **known))
-    settle(ctx.working, record, after)
+    after = record.amended(position=newest_position(ctx), particulars=amend_extension(record, **known))
+    update_reservations(ctx.working, record, after)
     return after
 
 
@@ -440,13 +450,13 @@ def undo(ctx: Context) -> Movement:
     key = movement_key(record.plan.mrn)
     if record.deadline_s is not None:
         lift_deadline(ctx.working, record.deadline_s, key)
-    before = restored(record)
+    before = restore_previous(record)
     entry = (ctx.payload["statement"], ctx.issuer.id, ctx.payload["reason"], ctx.time_ms)
     changes: dict[str, Any] = {
         "journey_ended_ms": None if record.journey_ended_ms == record.since_ms else record.journey_ended_ms,
-        "particulars": knowing(
+        "particulars": amend_extension(
             before,
-            corrections=latest(record.more.corrections, entry),
+            corrections=append_bounded(record.more.corrections, entry),
             correction_count=record.more.correction_count + 1,
         ),
     }
@@ -459,19 +469,19 @@ def undo(ctx: Context) -> Movement:
         due_s = before.deadline_s if record.remaining_s is None else now_s + record.remaining_s
         changes["deadline_s"] = set_deadline(ctx.working, max(due_s, now_s), key)
     after = before.amended(**changes)
-    settle(ctx.working, record, after)
+    update_reservations(ctx.working, record, after)
     return after
 
 
 def give_up(ctx: Context) -> Movement:
     """End an abandoned movement and release its reservations. Custody and any debt stay where they are."""
     state = REFUSED if ctx.record.state in NOT_STARTED else ABORTED
-    known = knowing(ctx.record, counted_ms=ctx.time_ms)
-    return decided(ctx, state, reason=ctx.payload["reason"], came_from="", remaining_s=None, particulars=known)
+    known = amend_extension(ctx.record, counted_ms=ctx.time_ms)
+    return apply_decision(ctx, state, reason=ctx.payload["reason"], came_from="", remaining_s=None, particulars=known)
 
 
 def count_as_over(ctx: Context) -> Movement:
     """Count the movement as ended in its declarations. Any debt stays with the side that has custody."""
-    after = ctx.record.amended(particulars=knowing(ctx.record, counted_ms=ctx.time_ms))
-    settle(ctx.working, ctx.record, after)
+    after = ctx.record.amended(particulars=amend_extension(ctx.record, counted_ms=ctx.time_ms))
+    update_reservations(ctx.working, ctx.record, after)
     return cast(Movement, after)

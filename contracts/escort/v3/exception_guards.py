@@ -7,21 +7,21 @@ from typing import cast
 from comity.contracts.declaration import consignment
 from comity.contracts.declaration.record import RELEASED, Declaration, load_declaration
 from comity.contracts.escort.incidents import INCIDENTS_3, Incident
-from comity.contracts.escort.record import BROKEN, INTACT, OPENED, IncidentReport, Movement, Seal, restored
+from comity.contracts.escort.record import BROKEN, INTACT, OPENED, IncidentReport, Movement, Seal, restore_previous
 from comity.contracts.escort.reservations import (
     FREE,
     NOT_STARTED,
     UNDER_WAY,
-    containers_held,
-    standing,
-    standings_changed,
+    reservation_changes,
+    reservation_status,
+    reserved_containers,
 )
 from comity.contracts.escort.v3.guards import (
     declarations_of,
-    exceeds,
-    is_free,
-    own_mass_is_known,
-    says_how_it_is_closed,
+    exceeds_declared_mass,
+    has_seals_or_reason,
+    is_container_free,
+    tare_is_known,
 )
 from comity.contracts.kernel.machine import ESEAL, OFFICER, TRUCK, Context, refuses
 from comity.contracts.kernel.outcome import Outcome
@@ -49,27 +49,27 @@ def incident_names_its_seal(ctx: Context) -> Outcome | None:
     return Outcome.SEAL_NOT_ON_MOVEMENT
 
 
-def since_held(record: Movement) -> tuple[IncidentReport, ...]:
+def incidents_since_stop(record: Movement) -> tuple[IncidentReport, ...]:
     """Return the incident that stopped the movement, and all later ones."""
     return tuple(each for each in record.incidents if each.time_ms >= record.since_ms)
 
 
 def _rules(record: Movement) -> list[Incident]:
-    return [INCIDENTS_3[each.code] for each in since_held(record)]
+    return [INCIDENTS_3[each.code] for each in incidents_since_stop(record)]
 
 
-def vehicle_from_now(ctx: Context) -> str:
+def resuming_vehicle(ctx: Context) -> str:
     """Return the vehicle on which the movement resumes: from the officer, else from the last incident report."""
-    reported = [each.vehicle for each in since_held(ctx.record) if each.vehicle]
+    reported = [each.vehicle for each in incidents_since_stop(ctx.record) if each.vehicle]
     return str(ctx.payload.get("vehicle") or (reported[-1] if reported else ctx.record.vehicle))
 
 
 def vehicle_changes(ctx: Context) -> bool:
     """Return whether the movement resumes on another vehicle, whatever the incident code was."""
-    return bool(ctx.record.vehicle_changed or vehicle_from_now(ctx) != ctx.record.vehicle)
+    return bool(ctx.record.vehicle_changed or resuming_vehicle(ctx) != ctx.record.vehicle)
 
 
-def opened_by_the_change(ctx: Context) -> tuple[Seal, ...]:
+def seals_voided_by_vehicle_change(ctx: Context) -> tuple[Seal, ...]:
     """Return the seals in force that a change of vehicle makes void.
 
     A container that moves to another tractor stays sealed. The old vehicle's load compartment does not, nor does
@@ -77,18 +77,18 @@ def opened_by_the_change(ctx: Context) -> tuple[Seal, ...]:
     """
     if not vehicle_changes(ctx):
         return ()
-    all_gone = says_how_it_is_closed(ctx) or any(rule.moves_goods for rule in _rules(ctx.record))
+    all_gone = has_seals_or_reason(ctx) or any(rule.moves_goods for rule in _rules(ctx.record))
     return tuple(s for s in ctx.record.seals if s.state == INTACT and (all_gone or s.container is None))
 
 
-def left_behind(ctx: Context) -> tuple[Seal, ...]:
+def seals_left_behind(ctx: Context) -> tuple[Seal, ...]:
     """Return the seals in force on containers that leave the movement."""
     on_it = (None, *ctx.payload.get("containers", ctx.record.plan.containers))
     return tuple(seal for seal in ctx.record.seals if seal.state == INTACT and seal.container not in on_it)
 
 
 @refuses(Outcome.DECISION_BEFORE_STOP)
-def it_answers_this_stop(ctx: Context) -> Outcome | None:
+def decision_follows_the_stop(ctx: Context) -> Outcome | None:
     """The decision was signed after the current stop began, with a tolerance of `iat_skew_soft_s`. A delayed decision
     is about an earlier stop, and must not lift this one.
     """
@@ -99,17 +99,17 @@ def it_answers_this_stop(ctx: Context) -> Outcome | None:
 @refuses(Outcome.NEW_VEHICLE_REQUIRED)
 def new_vehicle_is_named(ctx: Context) -> Outcome | None:
     """After a change of the vehicle, the new one is named, by the officer or in the report of the change."""
-    named = "vehicle" in ctx.payload or any(each.vehicle for each in since_held(ctx.record))
+    named = "vehicle" in ctx.payload or any(each.vehicle for each in incidents_since_stop(ctx.record))
     return Outcome.NEW_VEHICLE_REQUIRED if ctx.record.vehicle_changed and not named else None
 
 
 @refuses(Outcome.NEW_SEALS_REQUIRED)
-def what_is_open_is_sealed(ctx: Context) -> Outcome | None:
+def open_seals_are_replaced(ctx: Context) -> Outcome | None:
     """If a seal was broken, opened or made void, new seals are applied, or a reason is given why not."""
-    if says_how_it_is_closed(ctx):
+    if has_seals_or_reason(ctx):
         return None
-    opened = any(seal.state in (BROKEN, OPENED) for seal in ctx.record.seals) or opened_by_the_change(ctx)
-    gone = left_behind(ctx)
+    opened = any(seal.state in (BROKEN, OPENED) for seal in ctx.record.seals) or seals_voided_by_vehicle_change(ctx)
+    gone = seals_left_behind(ctx)
     none_stays = gone and len(gone) == len(ctx.record.seals_in_force())
     return Outcome.NEW_SEALS_REQUIRED if opened or none_stays else None
 
@@ -124,17 +124,17 @@ def new_truck_is_known(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.TARE_MISSING)
-def own_mass_is_of_this_vehicle(ctx: Context) -> Outcome | None:
+def tare_is_of_current_vehicle(ctx: Context) -> Outcome | None:
     """If an empty vehicle was weighed, its tare is known. After a change of vehicle, the new tare is given."""
     other = ctx.record.more.empty and "mass_g" in ctx.payload and "tare_g" not in ctx.payload and vehicle_changes(ctx)
-    return Outcome.TARE_MISSING if other else own_mass_is_known(ctx)
+    return Outcome.TARE_MISSING if other else tare_is_known(ctx)
 
 
 @refuses(Outcome.DECLARED_MASS_EXCEEDED)
-def new_mass_is_within_what_is_declared(ctx: Context) -> Outcome | None:
+def new_mass_is_within_declared_mass(ctx: Context) -> Outcome | None:
     """The new mass does not exceed the remaining mass of the declarations."""
     mass_g = ctx.payload.get("mass_g")
-    return Outcome.DECLARED_MASS_EXCEEDED if mass_g is not None and exceeds(ctx, mass_g) else None
+    return Outcome.DECLARED_MASS_EXCEEDED if mass_g is not None and exceeds_declared_mass(ctx, mass_g) else None
 
 
 @refuses(Outcome.CONTAINERS_CANNOT_CHANGE)
@@ -152,7 +152,7 @@ def new_containers_have_a_cause(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.DECLARATION_NOT_ON_MOVEMENT, Outcome.LAST_DECLARATION)
-def what_is_taken_off_is_on_it(ctx: Context) -> Outcome | None:
+def removed_declarations_are_on_movement(ctx: Context) -> Outcome | None:
     """Declarations that are taken off are on the movement, and at least one stays on it."""
     return _check_proper_subset(ctx, "taken_off")
 
@@ -175,14 +175,14 @@ def limit_is_short_enough(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.LEG_LIMIT_MISSING)
-def what_is_under_way_has_a_new_limit(ctx: Context) -> Outcome | None:
+def started_movement_has_new_limit(ctx: Context) -> Outcome | None:
     """A movement that has started gets a new time limit for the new route."""
     missing = ctx.record.state not in NOT_STARTED and "limit_s" not in ctx.payload
     return Outcome.LEG_LIMIT_MISSING if missing else None
 
 
 @refuses(Outcome.OFFICER_NEEDED)
-def an_officer_ends_it(ctx: Context) -> Outcome | None:
+def only_an_officer_ends_movement(ctx: Context) -> Outcome | None:
     """A system may let a late movement continue; only an officer may end it."""
     alone = OFFICER not in ctx.issuer.roles and ctx.payload["decision"] != "continue"
     return Outcome.OFFICER_NEEDED if alone else None
@@ -192,7 +192,7 @@ def an_officer_ends_it(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.DECLARATION_NOT_ON_MOVEMENT)
-def unloaded_declarations_are_on_it(ctx: Context) -> Outcome | None:
+def unloaded_declarations_are_on_movement(ctx: Context) -> Outcome | None:
     """Declarations that are unloaded here are on the movement."""
     refusal = _check_proper_subset(ctx, "declarations")
     return refusal if refusal is Outcome.DECLARATION_NOT_ON_MOVEMENT else None
@@ -223,20 +223,20 @@ def as_declared_has_the_mass(ctx: Context) -> Outcome | None:
     if not ctx.payload["as_declared"] or mass_g is None:
         return None
     if before_g is None:
-        return Outcome.DECLARED_MASS_EXCEEDED if is_first_weighing(ctx) and exceeds(ctx, mass_g) else None
+        return Outcome.DECLARED_MASS_EXCEEDED if is_first_weighing(ctx) and exceeds_declared_mass(ctx, mass_g) else None
     return None if ctx.parameters.mass_within_tolerance(mass_g, before_g) else Outcome.MASS_OUT_OF_TOLERANCE
 
 
-def goes_on_after_unloading(ctx: Context) -> bool:
+def is_partial_unloading(ctx: Context) -> bool:
     """Return whether only some of the movement's declarations are unloaded here."""
     named = ctx.payload.get("declarations")
     return named is not None and len(named) < len(ctx.record.plan.declarations)
 
 
 @refuses(Outcome.NEW_SEALS_REQUIRED)
-def what_goes_on_is_sealed(ctx: Context) -> Outcome | None:
+def remaining_goods_are_sealed(ctx: Context) -> Outcome | None:
     """Goods that are not unloaded here get new seals, or a reason is given why there are none."""
-    open_now = goes_on_after_unloading(ctx) and not says_how_it_is_closed(ctx)
+    open_now = is_partial_unloading(ctx) and not has_seals_or_reason(ctx)
     return Outcome.NEW_SEALS_REQUIRED if open_now else None
 
 
@@ -265,9 +265,9 @@ def findings_are_few_enough(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.NEW_SEALS_REQUIRED)
-def what_was_opened_goes_back_closed(ctx: Context) -> Outcome | None:
+def returned_goods_are_sealed(ctx: Context) -> Outcome | None:
     """Goods that go back are sealed, with the old seals or new ones, or a reason is given why not."""
-    closed = ctx.record.seals_in_force() or ctx.record.more.unsealed or says_how_it_is_closed(ctx)
+    closed = ctx.record.seals_in_force() or ctx.record.more.unsealed or has_seals_or_reason(ctx)
     return None if closed else Outcome.NEW_SEALS_REQUIRED
 
 
@@ -275,7 +275,7 @@ def what_was_opened_goes_back_closed(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.DECISION_STANDS)
-def nothing_has_followed(ctx: Context) -> Outcome | None:
+def decision_can_be_undone(ctx: Context) -> Outcome | None:
     """The statement to undo is the last decision about the movement, and did not transfer custody."""
     record: Movement = ctx.record
     last = record.before is not None and record.since_statement == ctx.payload["statement"]
@@ -288,12 +288,12 @@ def nothing_has_followed(ctx: Context) -> Outcome | None:
     Outcome.MOVEMENT_LIMIT_REACHED,
     Outcome.DECLARED_MASS_EXCEEDED,
 )
-def what_it_freed_is_still_free(ctx: Context) -> Outcome | None:
+def released_reservations_are_still_free(ctx: Context) -> Outcome | None:
     """The containers, declarations and goods that the movement needs again are still free."""
-    record = restored(ctx.record)
-    if not all(is_free(ctx.working, container, ctx) for container in containers_held(record)):
+    record = restore_previous(ctx.record)
+    if not all(is_container_free(ctx.working, container, ctx) for container in reserved_containers(record)):
         return Outcome.CONTAINER_IN_OTHER_MOVEMENT
-    for ucr, old_status, new_status, mass_g in standings_changed(ctx.record, record):
+    for ucr, old_status, new_status, mass_g in reservation_changes(ctx.record, record):
         declaration = cast(Declaration, load_declaration(ctx.working, ucr))
         # If the undo makes the goods count as exited again, the declaration may already be cleared.
         if declaration.status != RELEASED and (new_status == UNDER_WAY or old_status == FREE):
@@ -309,13 +309,13 @@ def what_it_freed_is_still_free(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.DECISION_STILL_AWAITED)
-def nobody_has_decided_for_long(ctx: Context) -> Outcome | None:
+def movement_is_abandoned(ctx: Context) -> Outcome | None:
     """Nothing was decided about the movement for longer than `silence_s`."""
     silent_ms = ctx.time_ms - ctx.record.since_ms
     return None if silent_ms > ctx.parameters.silence_s * 1000 else Outcome.DECISION_STILL_AWAITED
 
 
 @refuses(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
-def it_still_counts_as_under_way(ctx: Context) -> Outcome | None:
+def movement_still_counts_as_open(ctx: Context) -> Outcome | None:
     """The declarations still count the movement as open, as they do under version 2."""
-    return None if standing(ctx.record) == UNDER_WAY else Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
+    return None if reservation_status(ctx.record) == UNDER_WAY else Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED

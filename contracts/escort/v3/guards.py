@@ -8,7 +8,7 @@ from typing import Any, cast
 from comity.contracts.declaration import consignment
 from comity.contracts.declaration.record import RELEASED, Declaration, load_declaration
 from comity.contracts.escort.record import HANDED_OVER, INTACT, OVERDUE, Movement, Plan, container_key, load_movement
-from comity.contracts.escort.reservations import NOT_STARTED, most_g, rest_g
+from comity.contracts.escort.reservations import NOT_STARTED, max_load_g, remaining_mass_g
 from comity.contracts.escort.v1_2 import guards as guard
 from comity.contracts.escort.v1_2.payloads import MAX_SEALS
 from comity.contracts.kernel.container_types import usual_tare_g
@@ -18,9 +18,9 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.working_set import Working
 from comity.contracts.registry.v1_2.contract import load_authority, load_participant
 
-MAX_REMEMBERED_PLACES = 1024
+PLACE_CACHE_SIZE = 1024
 # Cached, because there are few posts and every plan and arrival names them.
-place_of = lru_cache(MAX_REMEMBERED_PLACES)(parse_place)
+place_of = lru_cache(PLACE_CACHE_SIZE)(parse_place)
 
 # Planning.
 
@@ -32,7 +32,7 @@ def destination_of(ctx: Context) -> str:
 
 
 @refuses(Outcome.GOODS_OR_EMPTY)
-def it_has_goods_or_is_empty(ctx: Context) -> Outcome | None:
+def plan_has_goods_or_is_empty(ctx: Context) -> Outcome | None:
     """A plan either names declarations, or marks the vehicle as empty and names the partner. Only the plan of an empty
     vehicle gives a tare.
     """
@@ -127,7 +127,7 @@ def containers_are_declared(ctx: Context) -> Outcome | None:
     return None if ctx.payload.get("empty") else guard.containers_are_declared(ctx)
 
 
-def is_free(working: Working, container: str, ctx: Context) -> bool:
+def is_container_free(working: Working, container: str, ctx: Context) -> bool:
     """Return whether no other movement has reserved a container. An unstarted plan expires after `plan_lapse_s`."""
     row = working.row(container_key(container))
     if row is None or row[0] == ctx.statement.sub:
@@ -141,7 +141,7 @@ def is_free(working: Working, container: str, ctx: Context) -> bool:
 @refuses(Outcome.CONTAINER_IN_OTHER_MOVEMENT)
 def containers_are_free(ctx: Context) -> Outcome | None:
     """No container is on another movement, unless that movement's plan has expired."""
-    free = all(is_free(ctx.working, container, ctx) for container in ctx.payload.get("containers", ()))
+    free = all(is_container_free(ctx.working, container, ctx) for container in ctx.payload.get("containers", ()))
     return None if free else Outcome.CONTAINER_IN_OTHER_MOVEMENT
 
 
@@ -189,7 +189,7 @@ def containers_are_as_planned(ctx: Context) -> Outcome | None:
     return guard.containers_are_as_planned(ctx)
 
 
-def exceeds(ctx: Context, mass_g: int, explained_permille: int = 0) -> bool:
+def exceeds_declared_mass(ctx: Context, mass_g: int, explained_permille: int = 0) -> bool:
     """Return whether a weighing exceeds the remaining mass of the declarations, including the tolerance.
 
     For an empty vehicle, return whether it carries goods. That requires its tare (`tare_is_known`).
@@ -199,30 +199,30 @@ def exceeds(ctx: Context, mass_g: int, explained_permille: int = 0) -> bool:
         own_g = mass_g if tare_g is None else tare_g + containers_g(ctx)
         return mass_g > own_g and not ctx.parameters.mass_within_tolerance(mass_g, own_g)
     declarations, mrn = declarations_of(ctx), ctx.record.plan.mrn
-    if len(declarations) == 1 and mass_g <= rest_g(declarations[0], mrn):
+    if len(declarations) == 1 and mass_g <= remaining_mass_g(declarations[0], mrn):
         return False  # the common case: enough remains even without subtracting the tare
-    most = most_g(declarations, ctx.parameters, mrn)
+    most = max_load_g(declarations, ctx.parameters, mrn)
     if most is None:
         return False
     return goods_g(ctx, mass_g)[0] * 1000 > most * (1000 + explained_permille)
 
 
 @refuses(Outcome.WEIGHING_MISSING)
-def it_is_weighed_or_says_why(ctx: Context) -> Outcome | None:
+def mass_or_reason_is_given(ctx: Context) -> Outcome | None:
     """There is either a mass or a reason why there is none."""
     given = ("mass_g" in ctx.payload) + ("not_weighed" in ctx.payload)
     return None if given == 1 else Outcome.WEIGHING_MISSING
 
 
 @refuses(Outcome.WEIGHING_MISSING)
-def goods_are_weighed_or_it_says_why(ctx: Context) -> Outcome | None:
+def goods_have_mass_or_reason(ctx: Context) -> Outcome | None:
     """There is either a mass or a reason why there is none. For an empty vehicle, both may be omitted."""
     both_omitted = "mass_g" not in ctx.payload and "not_weighed" not in ctx.payload
-    return None if both_omitted and ctx.record.more.empty else it_is_weighed_or_says_why(ctx)
+    return None if both_omitted and ctx.record.more.empty else mass_or_reason_is_given(ctx)
 
 
 @refuses(Outcome.TARE_EXCEEDS_MASS)
-def goods_weigh_something(ctx: Context) -> Outcome | None:
+def mass_exceeds_tare(ctx: Context) -> Outcome | None:
     """The mass of the loaded vehicle is greater than its tare."""
     mass_g, tare_g = ctx.payload.get("mass_g"), ctx.payload.get("tare_g", ctx.record.more.tare_g)
     if ctx.record.more.empty or mass_g is None or tare_g is None or mass_g > tare_g:
@@ -230,19 +230,19 @@ def goods_weigh_something(ctx: Context) -> Outcome | None:
     return Outcome.TARE_EXCEEDS_MASS
 
 
-def is_compared_with_nothing(ctx: Context) -> bool:
+def is_tare_missing(ctx: Context) -> bool:
     """Return whether an empty vehicle was weighed without a known tare, so that hidden goods cannot be detected."""
     more = ctx.record.more
     return more.empty and "mass_g" in ctx.payload and ctx.payload.get("tare_g", more.tare_g) is None
 
 
 @refuses(Outcome.TARE_MISSING)
-def own_mass_is_known(ctx: Context) -> Outcome | None:
+def tare_is_known(ctx: Context) -> Outcome | None:
     """If an empty vehicle was weighed, its tare is known."""
-    return Outcome.TARE_MISSING if is_compared_with_nothing(ctx) else None
+    return Outcome.TARE_MISSING if is_tare_missing(ctx) else None
 
 
-def nothing_is_left(ctx: Context) -> bool:
+def declarations_are_exhausted(ctx: Context) -> bool:
     """Return whether other movements have taken all goods of all the declarations, within the weighing tolerance."""
     for declaration in declarations_of(ctx):
         declared_g = declaration.may_carry_g()
@@ -258,32 +258,36 @@ def unweighed_exceeds(ctx: Context, estimate_g: int) -> bool:
     The tolerance covers weighing errors only, so an estimated load is too large once no declared mass remains.
     """
     if not estimate_g:
-        return nothing_is_left(ctx)
-    some_is_left = any(rest_g(each, ctx.record.plan.mrn) for each in declarations_of(ctx))
-    return not some_is_left or exceeds(ctx, estimate_g)
+        return declarations_are_exhausted(ctx)
+    some_is_left = any(remaining_mass_g(each, ctx.record.plan.mrn) for each in declarations_of(ctx))
+    return not some_is_left or exceeds_declared_mass(ctx, estimate_g)
 
 
 @refuses(Outcome.DECLARED_MASS_EXCEEDED)
-def load_is_within_what_is_declared(ctx: Context) -> Outcome | None:
+def load_is_within_declared_mass(ctx: Context) -> Outcome | None:
     """The load does not exceed the remaining mass of its declarations, including the tolerance. If nothing remains, an
     unweighed load is rejected.
     """
     mass_g = ctx.payload.get("mass_g")
-    over = unweighed_exceeds(ctx, ctx.payload.get("estimate_g", 0)) if mass_g is None else exceeds(ctx, mass_g)
+    over = (
+        unweighed_exceeds(ctx, ctx.payload.get("estimate_g", 0))
+        if mass_g is None
+        else exceeds_declared_mass(ctx, mass_g)
+    )
     return Outcome.DECLARED_MASS_EXCEEDED if over else None
 
 
 @refuses(Outcome.DECLARED_MASS_EXCEEDED)
-def what_is_loaded_is_still_left(ctx: Context) -> Outcome | None:
+def loaded_goods_are_still_available(ctx: Context) -> Outcome | None:
     """No other movement has taken the goods since they were loaded."""
     mass_g = ctx.record.loaded_mass_g
     counted_g = sum(share_g for _, share_g in ctx.record.more.shares)
-    over = unweighed_exceeds(ctx, counted_g) if mass_g is None else exceeds(ctx, mass_g)
+    over = unweighed_exceeds(ctx, counted_g) if mass_g is None else exceeds_declared_mass(ctx, mass_g)
     return Outcome.DECLARED_MASS_EXCEEDED if over else None
 
 
 @refuses(Outcome.MOVEMENT_LIMIT_REACHED)
-def declarations_take_another_movement(ctx: Context) -> Outcome | None:
+def declarations_allow_another_movement(ctx: Context) -> Outcome | None:
     """Each declaration is below the maximum number of open movements."""
     for declaration in declarations_of(ctx):
         if not consignment.has_room(declaration, ctx.record.plan.mrn):
@@ -292,7 +296,7 @@ def declarations_take_another_movement(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.DECLARATION_NOT_RELEASED, Outcome.DECLARATION_NOT_RECOGNISED, Outcome.DECLARATION_VERSION_CHANGED)
-def declarations_still_carry_it(ctx: Context) -> Outcome | None:
+def declarations_are_still_valid(ctx: Context) -> Outcome | None:
     """Every declaration is still released and recognised. After a correction since the plan, the earlier recognition is
     enough until the partner has decided, and the containers are still declared.
     """
@@ -309,7 +313,7 @@ def declarations_still_carry_it(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.MASS_UNEXPLAINED)
-def a_later_loading_says_why(ctx: Context) -> Outcome | None:
+def late_loading_gives_reason(ctx: Context) -> Outcome | None:
     """A loading report sent after the start gives a reason for replacing the earlier one."""
     late = ctx.record.state not in NOT_STARTED
     return Outcome.MASS_UNEXPLAINED if late and "mass_reason" not in ctx.payload else None
@@ -362,7 +366,7 @@ def seal_devices_are_known(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
-def only_what_is_empty_starts_as_it_is(ctx: Context) -> Outcome | None:
+def vehicle_is_empty(ctx: Context) -> Outcome | None:
     """The vehicle is empty. Goods must be loaded and sealed before the start."""
     return None if ctx.record.more.empty else Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
 
@@ -370,7 +374,7 @@ def only_what_is_empty_starts_as_it_is(ctx: Context) -> Outcome | None:
 @refuses(Outcome.CONTAINER_IN_OTHER_MOVEMENT)
 def containers_are_free_to_start(ctx: Context) -> Outcome | None:
     """No other movement has taken the containers, which can happen after this plan has expired."""
-    free = all(is_free(ctx.working, container, ctx) for container in ctx.record.plan.containers)
+    free = all(is_container_free(ctx.working, container, ctx) for container in ctx.record.plan.containers)
     return None if free else Outcome.CONTAINER_IN_OTHER_MOVEMENT
 
 
@@ -378,7 +382,7 @@ def containers_are_free_to_start(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.REASON_MISSING)
-def who_stands_in_says_why(ctx: Context) -> Outcome | None:
+def stand_in_gives_reason(ctx: Context) -> Outcome | None:
     """An officer who reports for a truck or a gate says for which one, and why. Trucks and gates report only for
     themselves.
     """
@@ -387,7 +391,7 @@ def who_stands_in_says_why(ctx: Context) -> Outcome | None:
     return None if given == (not machine, not machine) else Outcome.REASON_MISSING
 
 
-def speaks_for_truck(ctx: Context) -> bool:
+def reports_for_truck(ctx: Context) -> bool:
     return ctx.issuer.id == ctx.record.truck or ctx.payload.get("in_place_of") == "truck"
 
 
@@ -395,7 +399,7 @@ def speaks_for_truck(ctx: Context) -> bool:
 def border_is_not_yet_reported(ctx: Context) -> Outcome | None:
     """This participant has not reported the border before. It may do so even if somebody has reported in its place."""
     record: Movement = ctx.record
-    party = "truck" if speaks_for_truck(ctx) else "gate"
+    party = "truck" if reports_for_truck(ctx) else "gate"
     reported_ms = record.truck_at_border_ms if party == "truck" else record.gate_at_border_ms
     if reported_ms is None:
         return None
@@ -413,7 +417,7 @@ def the_border_is_ahead(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED)
-def it_was_handed_over(ctx: Context) -> Outcome | None:
+def movement_was_handed_over(ctx: Context) -> Outcome | None:
     """The movement has been handed over, however late it is."""
     record: Movement = ctx.record
     before = record.state == OVERDUE and record.came_from != HANDED_OVER
@@ -430,7 +434,7 @@ def mass_at_border_is_explained(ctx: Context) -> Outcome | None:
     if mass_g is None:
         return None
     if loaded_g is None:
-        return Outcome.DECLARED_MASS_EXCEEDED if exceeds(ctx, mass_g) else None
+        return Outcome.DECLARED_MASS_EXCEEDED if exceeds_declared_mass(ctx, mass_g) else None
     if ctx.parameters.mass_within_tolerance(mass_g, loaded_g):
         return None
     if "mass_reason" not in ctx.payload:
@@ -455,7 +459,7 @@ def mass_is_as_offered(ctx: Context) -> Outcome | None:
     if mass_g is None:
         return None
     if before is None:
-        return Outcome.DECLARED_MASS_EXCEEDED if exceeds(ctx, mass_g) else None
+        return Outcome.DECLARED_MASS_EXCEEDED if exceeds_declared_mass(ctx, mass_g) else None
     return None if ctx.parameters.mass_within_tolerance(mass_g, before[1]) else Outcome.MASS_OUT_OF_TOLERANCE
 
 
@@ -471,9 +475,9 @@ def differences(ctx: Context) -> tuple[str, ...]:
     mass_g, before = ctx.payload.get("mass_g"), weighed_before(ctx.record)
     if mass_g is not None and before is not None and not ctx.parameters.mass_within_tolerance(mass_g, before[1]):
         found.append(f"mass differs from {before[0]} by {mass_g - before[1]} g")
-    elif mass_g is not None and before is None and exceeds(ctx, mass_g):
+    elif mass_g is not None and before is None and exceeds_declared_mass(ctx, mass_g):
         found.append("mass is more than declared")
-    if is_compared_with_nothing(ctx):
+    if is_tare_missing(ctx):
         found.append("own mass of the empty vehicle is not known")
     return (*found, *ctx.payload.get("found", ()))
 
@@ -499,25 +503,25 @@ def _results_in_handover(ctx: Context) -> bool:
 
 
 @refuses(Outcome.DECLARATION_NOT_RECOGNISED, Outcome.DECLARED_MASS_EXCEEDED)
-def what_goes_over_is_recognised_and_declared(ctx: Context) -> Outcome | None:
+def handover_is_recognised_and_declared(ctx: Context) -> Outcome | None:
     """Goods that are handed over are recognised and do not exceed the declared mass, even if both officers agree."""
     if not _results_in_handover(ctx):
         return None
     if recognition_stands(ctx) is not None:
         return Outcome.DECLARATION_NOT_RECOGNISED
     mass_g = ctx.record.acceptance.mass_g
-    over = mass_g is not None and exceeds(ctx, mass_g, ctx.parameters.explained_mass_permille)
+    over = mass_g is not None and exceeds_declared_mass(ctx, mass_g, ctx.parameters.explained_mass_permille)
     return Outcome.DECLARED_MASS_EXCEEDED if over else None
 
 
 @refuses(Outcome.NEW_SEALS_REQUIRED)
-def what_was_open_is_sealed(ctx: Context) -> Outcome | None:
+def open_seals_are_replaced_for_handover(ctx: Context) -> Outcome | None:
     """If seals were not intact, the goods get new seals before the handover, or a reason is given why there are
     none.
     """
     needed = _results_in_handover(ctx) and bool(ctx.record.found_open())
-    return Outcome.NEW_SEALS_REQUIRED if needed and not says_how_it_is_closed(ctx) else None
+    return Outcome.NEW_SEALS_REQUIRED if needed and not has_seals_or_reason(ctx) else None
 
 
-def says_how_it_is_closed(ctx: Context) -> bool:
+def has_seals_or_reason(ctx: Context) -> bool:
     return bool(new_seals(ctx)) or "unsealed" in ctx.payload

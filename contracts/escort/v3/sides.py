@@ -11,8 +11,8 @@ from comity.contracts.kernel.machine import ESEAL, OFFICER, SYSTEM, TERMINAL, TR
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.registry.v1_2.contract import load_participant
 
-AT_THE_LINE = (AT_BORDER, OFFERED, DISPUTED)
-_BOTH_SEE = (*AT_THE_LINE, SENT_BACK)
+BORDER_STATES = (AT_BORDER, OFFERED, DISPUTED)
+_BOTH_SEE = (*BORDER_STATES, SENT_BACK)
 
 
 def near(ctx: Context) -> bool:
@@ -50,14 +50,14 @@ TAKING_BACK = (*by.DEPARTURE, Who(TERMINAL, by.departure))
 TRUCKS = (Who(TRUCK, its_truck_now_or_before),)
 REPORTERS = (Who(TRUCK, by.its_truck), Who(ESEAL, by.its_seal), Who(TERMINAL, near), Who(OFFICER, near))
 CONTROLLING = (Who(OFFICER, near), Who(SYSTEM, near), Who(TERMINAL, near))
-WHO_SEES = (Who(TERMINAL, by.either), Who(OFFICER, by.either))
+OBSERVERS = (Who(TERMINAL, by.either), Who(OFFICER, by.either))
 OFFICER_OF_EITHER = (Who(OFFICER, by.either),)
 OFFICER_WHO_DECIDED = (Who(OFFICER, answers_for_the_decision),)
-LETTING_GO_ON = (Who(OFFICER, custody_or_stopped_it),)
+RESUMING = (Who(OFFICER, custody_or_stopped_it),)
 
 
 @refuses(Outcome.TERMINAL_OF_OTHER_POST)
-def terminal_is_of_its_way(ctx: Context) -> Outcome | None:
+def terminal_is_on_route(ctx: Context) -> Outcome | None:
     """A terminal that is enrolled for one post may sign only if the plan names that post, as exit, as entry or on the
     route.
 

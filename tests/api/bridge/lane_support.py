@@ -17,7 +17,7 @@ from comity.api.bridge.readings import Reading, read
 from comity.api.client.exchange import ClientError, RejectedStatement, Unreachable
 from comity.api.client.onboard import OnboardDevice
 from comity.api.gateway.access import Viewers, principal_of
-from comity.contracts.escort.record import movement_members, movement_speakers, terminals_at_work
+from comity.contracts.escort.record import active_terminal_authorities, movement_authors, movement_members
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.views import movement_view
 from comity.ledger.algorithms import PrivateKey
@@ -65,7 +65,7 @@ class Link:
 
     def _sees(self) -> bool:
         found = self.ledger.movement(c.MRN)
-        viewers = Viewers(movement_members(found), terminals_at_work(found), movement_speakers(found))
+        viewers = Viewers(movement_members(found), active_terminal_authorities(found), movement_authors(found))
         return viewers.include(principal_of(self.ledger.participant(self.who), b""))
 
     def _there_to_see(self) -> None:

@@ -19,8 +19,8 @@ from comity.api.gateway.access import REMEMBERED_S, Access
 from comity.api.problems import PROBLEMS, Problem, type_of
 from comity.api.tokens import TOKEN_MAX_BYTES, _taken_names, parse_token, sign_token, verify_token
 from comity.contracts.catalogue import CONTRACTS
-from comity.contracts.escort.record import Reading, terminals_at_work
-from comity.contracts.escort.record_extension import NOTHING
+from comity.contracts.escort.record import Reading, active_terminal_authorities
+from comity.contracts.escort.record_extension import EMPTY_EXTENSION
 from comity.contracts.registry.v1_2.contract import REVOKED, SUSPENDED
 from comity.ledger.algorithms import EDDSA, ES256, PrivateKey
 from tests.api.conftest import Running, bearer
@@ -310,7 +310,7 @@ async def test_a_movement_stays_that_of_a_declarant_whose_goods_are_no_longer_on
     """He needs its proof just then."""
     put_declaration(running.ledger, declaration(UCR, DECLARANT))
     put_declaration(running.ledger, declaration(OTHER_UCR, "kz/declarant/other"))
-    gone = replace(NOTHING, parted=((OTHER_UCR, 1, how, 5, 1_000_000),))
+    gone = replace(EMPTY_EXTENSION, parted=((OTHER_UCR, 1, how, 5, 1_000_000),))
     put_movement(running.ledger, replace(movement(MRNS[0], state="arrived"), particulars=gone))
     put_movement(running.ledger, movement(MRNS[1]))
     for who, own in ((DECLARANT, set(MRNS[:2])), ("kz/declarant/other", {MRNS[0]})):
@@ -427,7 +427,7 @@ async def test_a_terminal_sees_the_movements_that_wait_for_its_side_and_no_other
 def test_a_late_movement_is_seen_where_it_was_waited_for() -> None:
     for came_from, side in (("started", "kz-kgd"), ("handed_over", "cn-gacc")):
         late = replace(movement(MRNS[0], state="overdue"), came_from=came_from)
-        assert terminals_at_work(late) == {side}
+        assert active_terminal_authorities(late) == {side}
 
 
 def test_terminals_see_a_movement_exactly_where_the_table_has_a_row_for_them() -> None:
@@ -445,7 +445,7 @@ def test_terminals_see_a_movement_exactly_where_the_table_has_a_row_for_them() -
                 at_work = [w for (s, _), row in rows.items() if s == state for w in row.who if w.role == "terminal"]
                 if any(who.side(context) for who in at_work):
                     sides.add(authority)
-            assert terminals_at_work(record) == sides, (version, state)
+            assert active_terminal_authorities(record) == sides, (version, state)
 
 
 async def test_what_a_terminal_of_the_other_side_still_does_not_see(asking: Asking) -> None:
