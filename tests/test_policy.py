@@ -44,3 +44,9 @@ def test_a_skip_fails_when_ci_forbids_it(tmp_path, source):
     done = subprocess.run(command, cwd=tmp_path, env=os.environ | environment, capture_output=True, text=True)
     assert done.returncode in (1, 2)
     assert "unexpected skip" in done.stdout
+
+
+def test_no_test_module_is_imported():
+    """Shared test code belongs in a support module."""
+    imports = re.compile(r"^\s*(?:from tests[\w.]*(?:\.test_\w+ import| import test_)|import tests[\w.]*\.test_)", re.M)
+    assert [str(path) for path in TESTS.rglob("*.py") if imports.search(path.read_text(encoding="utf-8"))] == []

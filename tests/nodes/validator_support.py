@@ -7,9 +7,6 @@ from pathlib import Path
 from comity.nodes.config import load_validator_config
 from comity.nodes.membership.identity import load_identity
 from comity.nodes.validator import Validator
-from tests.nodes.network import make_network
-
-__all__ = ["make_network"]
 
 
 async def made(directory: Path) -> Validator:

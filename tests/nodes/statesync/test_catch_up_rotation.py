@@ -25,7 +25,7 @@ from comity.nodes.statesync.snapshots import judge_by_ledger
 from comity.nodes.storage.install_snapshot import LEDGER, STAGING
 from tests.contracts.rotated import CN, OVERLAP_S, RotatedWorld
 from tests.ledger.snapshots import Piece, genesis_state_root, take
-from tests.nodes.statesync import test_fetch as test_catch_up
+from tests.nodes.statesync import fetch_support
 from tests.nodes.statesync.fetch_support import Peers, impatient, make_catch_up, run, trouble_of  # noqa: F401
 
 
@@ -166,7 +166,7 @@ def test_too_few_cosignatures_are_refused_at_once_whoever_signed_for_the_log(
 
 def catch_up_of(ended: Rotated, data: Path, peers: Peers, monkeypatch: pytest.MonkeyPatch) -> CatchUp:
     """Of a validator with the policy file of before."""
-    monkeypatch.setattr(test_catch_up, "make_builder", lambda world, store: ended.builder(store, "old"))
+    monkeypatch.setattr(fetch_support, "make_builder", lambda world, store: ended.builder(store, "old"))
     return make_catch_up(data, ended.world, peers)
 
 
@@ -176,7 +176,7 @@ async def test_a_peer_that_offers_a_snapshot_under_the_old_key_is_told_so_and_an
     ended.world.chain.put_cosigned(ended.world.chain.size, ended.note("new cn"))
     peers = Peers(ended.world)
 
-    def under_the_old_key(number: int, piece: test_catch_up.Piece) -> test_catch_up.Piece:
+    def under_the_old_key(number: int, piece: fetch_support.Piece) -> fetch_support.Piece:
         if piece.WhichOneof("piece") == "beginning":
             descriptor = Descriptor.decode(piece.beginning.descriptor)
             forged = replace(descriptor, note=ended.note("old cn"))

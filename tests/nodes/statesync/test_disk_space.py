@@ -13,8 +13,9 @@ from comity.nodes.data_files import Files
 from comity.nodes.environment import STAGING_RESERVE_BYTES
 from comity.nodes.statesync.disk_space import MIB, NoRoom, check_room, expected_bytes
 from tests.ledger.toy import World
+from tests.nodes.network import make_network
 from tests.nodes.statesync.fetch_support import Peers, check, impatient, make_catch_up, run, trouble_of, world
-from tests.nodes.validator_support import made, make_network
+from tests.nodes.validator_support import made
 
 __all__ = ["impatient", "world"]
 GIB = 1024 * MIB
