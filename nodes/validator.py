@@ -349,7 +349,10 @@ class Validator:
             self.roster,
             HistoryDrafter(self.chain, self.roster, lambda: self.execution.applied),
             HistoryPeers(
-                config.name, self.attesting.sign_history, self.attesting.ask_history, self.transport.reachable
+                config.name,
+                self.attesting.sign_history,
+                self.attesting.ask_history,
+                lambda name: self.transport.reachable(name) and self.versions.peer_speaks(name, Feature.ATTESTATIONS),
             ),
             self.clock,
             environment.files,
