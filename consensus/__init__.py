@@ -1,11 +1,10 @@
-"""The Raft algorithm without clock, network, disk or threads, and with no randomness except a seed. It orders bytes.
+"""The Raft algorithm as a pure state machine: no clock, network, disk or threads, and no randomness except a seed.
 
-Begin with `consensus.rawnode.RawNode`: its five methods are `tick`, `step`, `propose`, `ready` and `advance`, and its
-module says what the caller must do. The commit rule is in `consensus.quorum`.
+Start with `consensus.rawnode.RawNode`. Its main methods are `tick`, `step`, `propose`, `ready` and `advance`, and its
+module describes what the caller must do. The commit rule is in `consensus.quorum`. Entries are opaque bytes.
 
-Promises: what is committed stays committed, as long as the caller writes to the disk what `ready` says before it sends.
-
-Does not: look into what it orders.
+Guarantees: a committed entry stays committed, provided that the caller persists what `ready` returns before sending the
+messages that depend on it.
 """
 
 from comity.consensus.configuration import (

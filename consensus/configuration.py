@@ -1,23 +1,23 @@
-"""Changes of the Raft membership: what a change says, its bytes in the log, and the membership after it.
+"""Raft membership changes: their representation, their encoding in the log, and the membership that results.
 
-It follows chapter 4 of the thesis. A change of one step adds, removes or changes one member. The majorities before and
-after it share a member, so it takes effect at once (section 4.2). A change of several steps goes through a joint
-configuration (section 4.3), in which the old and the new members must both agree; a change without steps ends it. Every
-change takes effect when its entry is *appended*, committed or not (section 4.1), and is undone if that entry is cut off
-the log. `ConfigurationHistory` keeps what is needed for that.
+Follows chapter 4 of Ongaro's thesis. A single-step change adds, removes or changes one member. The majorities before
+and after it overlap, so it takes effect directly (section 4.2). A multi-step change goes through a joint configuration
+(section 4.3), in which the old and the new members must both agree; a change without steps leaves it. Every change
+takes effect when its entry is *appended*, committed or not (section 4.1), and is reverted if that entry is truncated
+from the log. `ConfigurationHistory` keeps the state needed for that.
 
-Promises: the authorities of a network are those that it began with. A change that leaves one of them without a voter,
-or adds another authority, is refused; this holds for both halves of a joint configuration. The leader checks it before
-it proposes, and every follower before it stores the entry, so a lying leader cannot do it either.
+Guarantees: the set of authorities never changes. A change that leaves an authority without a voter, or adds a new
+authority, is refused, in both halves of a joint configuration. The leader checks this before proposing and every
+follower before storing the entry, so a dishonest leader cannot bypass it.
 
-Does not: verify who may make a change. `authorisation` is only bytes here; `Config.authorise` verifies them.
+This module does not verify who may make a change: `authorisation` is opaque here, and `Config.authorise` verifies it.
 
-A *recovery* is the only change that is possible when an authority has lost all its voters and nothing can be committed.
-It is not proposed to a leader. The operators give it to the remaining voters (`RawNode.recover`), and the member that
-*all* of them elect appends it as its first entry. Everything committed is on the disk of a voter of every authority, so
-one of the remaining voters has it. Nobody votes for a member whose log is shorter than their own, so the elected one
-has all of it. From then on, the lost voters can commit nothing, because no remaining voter listens to them. The
-recovery is committed when all remaining voters have it and the new configuration agrees.
+A *recovery* is the only change possible when an authority has lost all its voters and nothing can be committed. It is
+not proposed to a leader. The operators pass it to the surviving voters (`RawNode.recover`), and the member that *all*
+of them elect appends it as its first entry. Every committed entry is on the disk of a voter of every authority, so a
+surviving voter has it. No member votes for a candidate whose log is behind its own, so the elected member has all
+committed entries. From then on the lost voters can commit nothing, because the surviving voters ignore them. The
+recovery is committed when all surviving voters have it and the new configuration agrees.
 """
 
 from __future__ import annotations
@@ -35,12 +35,15 @@ MAX_AUTHORISATION_BYTES = 64 * 1024
 MAX_NAME_BYTES = 4 * MAX_ID_CHARS
 MAX_CHANGE_BYTES = 2 + MAX_STEPS * (5 + 2 * MAX_NAME_BYTES) + 4 + MAX_AUTHORISATION_BYTES
 _VERSION = 1
-# Of a recovery. A release that knows none refuses it whole.
+# Encoding version of a recovery. A release without recovery support refuses the whole change.
 _RECOVERY_VERSION = 2
 
 
 class Action(IntEnum):
-    """The numbers are the log's: never reuse one. Adding a member that is there gives it the other role."""
+    """The operation of one step of a membership change. Adding an existing member changes its role.
+
+    The numbers are stored in the log: never reuse one.
+    """
 
     ADD_VOTER = 1
     ADD_WITNESS = 2
@@ -52,7 +55,7 @@ class Action(IntEnum):
 class Step:
     action: Action
     member: str
-    # Of a voter: whose it is. Of a learner: said for the record, it counts for nothing. Of the others: none.
+    # Required for a voter, informational for a learner, and None for a witness or a removal.
     authority: str | None = None
 
     def __post_init__(self) -> None:
@@ -61,7 +64,7 @@ class Step:
         if self.authority is None:
             if self.action is Action.ADD_VOTER:
                 raise ChangeRefused(
-                    "malformed", f"voter {self.member} names no authority: a voter of none is a witness"
+                    "malformed", f"voter {self.member} has no authority: name one, or add the member as a witness"
                 )
         elif self.action in (Action.ADD_WITNESS, Action.REMOVE):
             raise ChangeRefused("malformed", f"{self.action.name} {self.member}: expected no authority")
@@ -71,23 +74,27 @@ class Step:
 
 @dataclass(frozen=True, slots=True)
 class ConfigurationChange:
-    # Empty: leave the joint configuration. Only a leader proposes that, by itself.
+    # No steps means "leave the joint configuration". Only the leader proposes that, automatically.
     steps: tuple[Step, ...]
     authorisation: bytes = b""
-    # See the module. Its removals are of members that are lost, its additions vote without having been learners.
+    # In a recovery, the removed members are lost, and the added voters skip the learner stage.
     recovery: bool = False
 
     def __post_init__(self) -> None:
         if self.recovery and not self.steps:
-            raise ChangeRefused("malformed", "a recovery without steps recovers nothing")
+            raise ChangeRefused("malformed", "a recovery must have at least one step")
         if len(self.steps) > MAX_STEPS:
             raise ChangeRefused("malformed", f"expected at most {MAX_STEPS} steps, got {len(self.steps)}")
         if len({step.member for step in self.steps}) != len(self.steps):
-            raise ChangeRefused("malformed", "expected one step for each member, got two for one")
+            raise ChangeRefused(
+                "malformed", "a member appears in more than one step: expected one step for each member"
+            )
         if len(self.authorisation) > MAX_AUTHORISATION_BYTES:
             raise ChangeRefused("malformed", f"authorisation: expected at most {MAX_AUTHORISATION_BYTES} bytes")
         if not self.steps and self.authorisation:
-            raise ChangeRefused("malformed", "leaving a joint configuration takes no authorisation")
+            raise ChangeRefused(
+                "malformed", "a change that leaves a joint configuration must not carry an authorisation"
+            )
 
 
 LEAVE_JOINT = ConfigurationChange(())
@@ -95,18 +102,18 @@ LEAVE_JOINT = ConfigurationChange(())
 
 @dataclass(frozen=True, slots=True)
 class Recovery:
-    """A recovery, the membership that it is for, and the one that it leads to."""
+    """A recovery change, with the memberships before and after it."""
 
     before: Membership
     change: ConfigurationChange
     after: Membership
 
 
-# The bytes: version; number of steps; each step: action, id, authority (length 0: none); authorisation. Lengths are in
-# bytes, big-endian: two bytes for a name, four for the authorisation.
+# Encoding: version; number of steps; for each step: action, id, authority (length 0 for none); authorisation. Lengths
+# are in bytes, big-endian: two bytes for a name, four for the authorisation.
 
 
-def _name(text: str) -> bytes:
+def _encode_name(text: str) -> bytes:
     data = text.encode()
     return len(data).to_bytes(2, "big") + data
 
@@ -114,23 +121,23 @@ def _name(text: str) -> bytes:
 def encode_change(change: ConfigurationChange) -> bytes:
     parts = [bytes((_RECOVERY_VERSION if change.recovery else _VERSION, len(change.steps)))]
     for step in change.steps:
-        parts += (bytes((step.action,)), _name(step.member), _name(step.authority or ""))
+        parts += (bytes((step.action,)), _encode_name(step.member), _encode_name(step.authority or ""))
     parts += (len(change.authorisation).to_bytes(4, "big"), change.authorisation)
     return b"".join(parts)
 
 
 class _Reader:
-    __slots__ = ("_at", "_data")
+    __slots__ = ("_data", "_offset")
 
     def __init__(self, data: bytes) -> None:
         self._data = data
-        self._at = 0
+        self._offset = 0
 
     def take(self, count: int) -> bytes:
-        taken = self._data[self._at : self._at + count]
+        taken = self._data[self._offset : self._offset + count]
         if len(taken) != count:
-            raise ChangeRefused("malformed", f"change ends early: expected {count} more bytes, got {len(taken)}")
-        self._at += count
+            raise ChangeRefused("malformed", f"change is truncated: expected {count} more bytes, got {len(taken)}")
+        self._offset += count
         return taken
 
     def number(self, count: int) -> int:
@@ -143,19 +150,19 @@ class _Reader:
             raise ChangeRefused("malformed", f"name is not UTF-8: {error}") from error
 
     def finish(self) -> None:
-        if self._at != len(self._data):
-            raise ChangeRefused("malformed", f"change has {len(self._data) - self._at} bytes too many")
+        if self._offset != len(self._data):
+            raise ChangeRefused("malformed", f"change has {len(self._data) - self._offset} trailing bytes")
 
 
 def decode_change(data: bytes) -> ConfigurationChange:
-    """The one change that has these bytes. Raises ChangeRefused."""
+    """Decode a membership change from its canonical encoding. Raises ChangeRefused."""
     if len(data) > MAX_CHANGE_BYTES:
         raise ChangeRefused("malformed", f"change too large: expected at most {MAX_CHANGE_BYTES} bytes")
     reader = _Reader(data)
     version = reader.number(1)
     if version not in (_VERSION, _RECOVERY_VERSION):
         raise ChangeRefused(
-            "unknown_version", f"version of a change: expected {_VERSION} or {_RECOVERY_VERSION}, got {version}"
+            "unknown_version", f"unknown change version: expected {_VERSION} or {_RECOVERY_VERSION}, got {version}"
         )
     steps: list[Step] = []
     for _ in range(reader.number(1)):
@@ -170,14 +177,14 @@ def decode_change(data: bytes) -> ConfigurationChange:
     return ConfigurationChange(tuple(steps), authorisation, version == _RECOVERY_VERSION)
 
 
-# What a change leads to.
+# Applying a change.
 
 
 def enter(membership: Membership, change: ConfigurationChange) -> Membership:
-    """The membership once `change`, which has steps, is in force. Raises ChangeRefused."""
+    """Return the membership that results from `change`, which must have steps. Raises ChangeRefused."""
     if membership.outgoing is not None and not (change.recovery and not membership.recovering):
         raise ChangeRefused(
-            "already_joint", "one change at a time: the joint configuration of the last is not left yet"
+            "already_joint", "the previous change is still in its joint configuration: wait until it completes"
         )
     if not change.steps:
         raise ChangeRefused("nothing_changes", "change has no steps: expected at least one, got none")
@@ -197,9 +204,13 @@ def enter(membership: Membership, change: ConfigurationChange) -> Membership:
             learners.add(member)
     have, had = set(voters.values()), set(before.authorities)
     if not had <= have:
-        raise ChangeRefused("authority_without_voter", f"would leave {', '.join(sorted(had - have))} without a voter")
+        raise ChangeRefused(
+            "authority_without_voter", f"the change would leave {', '.join(sorted(had - have))} without a voter"
+        )
     if not have <= had:
-        raise ChangeRefused("unknown_authority", f"expected one of {sorted(had)}, got {sorted(have - had)}")
+        raise ChangeRefused(
+            "unknown_authority", f"authority: expected one of {sorted(had)}, got {sorted(have - had)}"
+        )
     try:
         after = Configuration(voters, frozenset(witnesses), frozenset(learners))
     except ValueError as error:
@@ -210,10 +221,11 @@ def enter(membership: Membership, change: ConfigurationChange) -> Membership:
 
 
 def _recovered(membership: Membership, change: ConfigurationChange, after: Configuration) -> Membership:
-    """Joint with all who are left of the old voters. Raises ChangeRefused unless an authority has lost all it had, or
-    where one that has not would lose a voter: what that alone had on its disk may have been committed.
+    """Return the joint membership of a recovery, whose old half is all surviving voters.
 
-    A change that was under way then need not be finished: both halves of it are old voters.
+    A change that was in progress need not finish: both its halves count as old voters. Raises ChangeRefused unless an
+    authority has lost all its voters, or if any other authority would lose a voter: that voter may have the only
+    surviving copy of a committed entry.
     """
     halves = [half for half in (membership.incoming, membership.outgoing) if half is not None]
     voters = {member: authority for half in halves for member, authority in half.voters.items()}
@@ -221,18 +233,22 @@ def _recovered(membership: Membership, change: ConfigurationChange, after: Confi
     named = {step.member for step in change.steps if step.action is Action.REMOVE}
     lost = {name for name, ids in membership.incoming.authorities.items() if named.issuperset(ids)}
     if not lost:
-        raise ChangeRefused("nothing_lost", "a recovery is for an authority that has lost all its voters: none has")
+        raise ChangeRefused(
+            "nothing_lost", "a recovery requires an authority that has lost all its voters, but none has"
+        )
     if len(lost) == len(membership.incoming.authorities):
-        raise ChangeRefused("nothing_left", "all voters of all authorities are lost: expected one that has the log")
-    # Of a change under way, those too whom it was about to remove.
-    gone = named | {member for member, authority in voters.items() if authority in lost}
-    spared = sorted(member for member in gone if voters.get(member, "") not in ("", *lost))
+        raise ChangeRefused(
+            "nothing_left", "all voters of all authorities are lost: a recovery needs a survivor with the log"
+        )
+    # Include the voters that an unfinished change was about to remove.
+    all_lost = named | {member for member, authority in voters.items() if authority in lost}
+    spared = sorted(member for member in all_lost if voters.get(member, "") not in ("", *lost))
     if spared:
-        raise ChangeRefused("has_others", f"{', '.join(spared)}: its authority has voters left, so it may not be lost")
+        raise ChangeRefused("has_others", f"cannot declare {', '.join(spared)} lost: its authority still has voters")
     if any(step.action not in (Action.REMOVE, Action.ADD_VOTER) for step in change.steps):
-        raise ChangeRefused("malformed", "a recovery removes the lost, brings voters in their place, and no more")
-    left = {member: authority for member, authority in voters.items() if member not in gone}
-    return Membership(after, Configuration(left, witnesses - gone, unanimous=True), membership.lost | gone)
+        raise ChangeRefused("malformed", "a recovery may only remove lost members and add voters to replace them")
+    survivors = {member: authority for member, authority in voters.items() if member not in all_lost}
+    return Membership(after, Configuration(survivors, witnesses - all_lost, unanimous=True), membership.lost | all_lost)
 
 
 def _verify_step(before: Configuration, step: Step) -> None:
@@ -249,28 +265,28 @@ def _verify_step(before: Configuration, step: Step) -> None:
     else:
         same = False
         if authority is None and member not in before.witnesses and member not in before.learners:
-            raise ChangeRefused("unknown_member", f"{member} is no member, so cannot be removed")
+            raise ChangeRefused("unknown_member", f"cannot remove {member}: it is not a member")
     if same:
-        raise ChangeRefused("nothing_changes", f"{action.name} {member}: it is that already")
+        raise ChangeRefused("nothing_changes", f"{action.name} {member}: the member already has this role")
 
 
 def leave(membership: Membership) -> Membership:
-    """The membership once its joint configuration is left. Raises ChangeRefused."""
+    """Return the membership after leaving its joint configuration. Raises ChangeRefused."""
     if membership.outgoing is None:
         raise ChangeRefused("not_joint", "there is no joint configuration to leave")
     return Membership(membership.incoming, None, membership.lost)
 
 
 def apply_change(membership: Membership, change: ConfigurationChange) -> Membership:
-    """The membership after an entry of the log that says `change`. Raises ChangeRefused."""
+    """Return the membership after a log entry that contains `change`. Raises ChangeRefused."""
     return enter(membership, change) if change.steps else leave(membership)
 
 
 class ConfigurationHistory:
-    """The membership as of the beginning of the log, and after each change that is in it.
+    """The membership at the start of the log, and after each change in the log.
 
-    The newest is in force, although it may still be cut off; the one before it is kept for that. What is compacted is
-    forgotten but for its outcome.
+    The latest membership is in effect even though its entry may still be truncated, so earlier ones are kept. Of the
+    compacted changes only the resulting membership is kept.
     """
 
     __slots__ = ("_indexes", "_memberships")
@@ -285,16 +301,16 @@ class ConfigurationHistory:
 
     @property
     def latest_index(self) -> int:
-        """Index of the entry that brought the latest; the index before the log if none in it did."""
+        """Index of the entry with the latest change, or the index just before the log if the log has no change."""
         return self._indexes[-1]
 
     @property
     def previous(self) -> Membership:
-        """What was in force before the latest; the latest itself where that is all there is."""
+        """The membership before the latest one, or the latest one if there is no other."""
         return self._memberships[-2] if len(self._memberships) > 1 else self._memberships[-1]
 
     def at(self, index: int) -> Membership:
-        """The membership after the entry at `index`, which is not older than the beginning of the log."""
+        """Return the membership after the entry at `index`, which must not be before the start of the log."""
         return self._memberships[max(bisect_right(self._indexes, index), 1) - 1]
 
     def append(self, index: int, membership: Membership) -> None:
@@ -302,13 +318,13 @@ class ConfigurationHistory:
         self._memberships.append(membership)
 
     def truncate(self, last_index: int) -> None:
-        """The log was cut after `last_index`."""
+        """Discard the changes after `last_index`, where the log was truncated."""
         keep = max(bisect_right(self._indexes, last_index), 1)
         del self._indexes[keep:]
         del self._memberships[keep:]
 
     def compact(self, index: int) -> None:
-        """The log up to `index` was forgotten."""
+        """Discard the history before `index`, up to which the log was compacted."""
         drop = bisect_right(self._indexes, index) - 1
         if drop > 0:
             del self._indexes[:drop]

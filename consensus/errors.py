@@ -1,4 +1,4 @@
-"""The errors of the consensus core, one class for each cause: a peer's message, the caller, the disk, or "not now"."""
+"""Errors of the Raft core, by cause: an invalid message, a usage error, corrupt storage or a temporary condition."""
 
 from __future__ import annotations
 
@@ -6,14 +6,14 @@ from enum import Enum
 
 
 class ConsensusError(Exception):
-    """The root of everything raised here on purpose."""
+    """Base class of all errors that the Raft core raises deliberately."""
 
 
 class MessageRefused(ConsensusError):
-    """A peer's message is malformed, or says what no honest peer could say. The log did not change.
+    """A peer's message is malformed, or is one that no honest peer could send. The log is unchanged.
 
-    One code does not accuse who sent it: `term_jump` may come of a lie that a third member told the sender.
-    `code` is stable and in snake case; the caller keeps the message as evidence and carries on.
+    `code` is stable and in snake case. The caller keeps the message as evidence and continues. One code does not
+    implicate the sender: `term_jump` can result from a false term that the sender received from a third member.
     """
 
     def __init__(self, code: str, detail: str) -> None:
@@ -23,22 +23,22 @@ class MessageRefused(ConsensusError):
 
 
 class ChangeNotTaken(MessageRefused):
-    """A leader sent a change of the membership that may not be, or that is not authorised: an honest one never does.
+    """A leader sent an invalid or unauthorised membership change, which an honest leader never does.
 
-    Nothing goes on here until another leads, for what comes after the change cannot be taken either.
+    This node makes no progress until another member leads, because it cannot accept later entries either.
     """
 
 
 class Misuse(ConsensusError):
-    """The caller broke the contract of a verb: a bug in the program, not in the world."""
+    """The caller used the API incorrectly. This is a programming error."""
 
 
 class UnknownDurableState(ConsensusError):
-    """What is on disk contradicts itself. Fatal: stop, and find out what happened to the disk."""
+    """The persisted state is inconsistent. This is fatal: stop the node and investigate the disk."""
 
 
 class ChangeRefused(ConsensusError):
-    """A change of the membership that may not be, whoever asks. Nothing was appended; `code` is stable."""
+    """A membership change is not allowed. Nothing was appended; `code` is stable."""
 
     def __init__(self, code: str, detail: str) -> None:
         super().__init__(f"{code}: {detail}")
@@ -52,17 +52,17 @@ class DropReason(Enum):
     UNCOMMITTED_LIMIT = "uncommitted_limit"
     LEADERSHIP_TRANSFER = "leadership_transfer"
     HALTED = "halted"
-    # Of changes of the membership: one at a time, and none before the leader has committed an entry of its own term.
+    # Membership changes: one at a time, and none before the leader has committed an entry of its own term.
     CHANGE_PENDING = "change_pending"
     TERM_NOT_OPEN = "term_not_open"
-    # Of reads.
+    # Reads.
     TOO_MANY_READS = "too_many_reads"
     LEADER_CHANGED = "leader_changed"
     NO_ANSWER = "no_answer"
 
 
 class ProposalDropped(ConsensusError):
-    """Nothing was appended; the caller may try again, or elsewhere. `leader` is who leads, as far as is known here."""
+    """A proposal was not appended; the caller may retry, here or at another node. `leader` is the leader, if known."""
 
     def __init__(self, reason: DropReason, leader: str | None = None) -> None:
         super().__init__(f"proposal dropped: {reason.value}" + (f", leader is {leader}" if leader else ""))
@@ -71,16 +71,16 @@ class ProposalDropped(ConsensusError):
 
 
 class Compacted(ConsensusError):
-    """The index asked for is older than the log: a snapshot stands in for it."""
+    """The requested index has been compacted: it is covered by a snapshot."""
 
 
 class Unavailable(ConsensusError):
-    """The index asked for is beyond the log."""
+    """The requested index is beyond the end of the log."""
 
 
 class NotReadable(ConsensusError):
-    """The log cannot be read at the moment, and nothing is wrong with it: whoever lacks an entry asks again."""
+    """The log is intact but temporarily unreadable. The entry will be requested again."""
 
 
 class SnapshotUnavailable(ConsensusError):
-    """No snapshot can be had at the moment; it will be asked for again."""
+    """No snapshot is available at the moment. It will be requested again."""

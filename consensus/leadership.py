@@ -1,8 +1,8 @@
-"""What a member does while it leads: replicate entries, count who has them, and commit.
+"""The Raft leader: replicates entries, tracks which members have them, and advances the commit index.
 
-One object exists for one term of leadership; a follower has none. It follows these sections of the thesis: 3.5
-(replication), 3.6.2 (only entries of the own term are committed by counting), 3.10 (transfer), 4.1 to 4.3 (changes of
-the membership), 6.2 (CheckQuorum), 6.4 (reads), 10.2.1 (the leader sends entries before its own disk has them, and
+A `Leadership` object exists for one term as leader; a follower has none. Follows these sections of Ongaro's thesis: 3.5
+(replication), 3.6.2 (only entries of the current term are committed by counting replicas), 3.10 (transfer), 4.1 to 4.3
+(membership changes), 6.2 (CheckQuorum), 6.4 (reads), 10.2.1 (the leader sends entries before persisting them, and
 counts itself only afterwards).
 """
 
@@ -47,20 +47,21 @@ if TYPE_CHECKING:
     from comity.consensus.quorum import Membership
     from comity.consensus.raft import Raft
 
-# A snapshot whose arrival nobody reported is sent again after this many election time-outs.
+# A snapshot whose delivery was not reported is sent again after this many election time-outs.
 SNAPSHOT_PATIENCE_ROUNDS = 10
-# What comes after a snapshot is kept for whoever was told to get it, until it has been silent for so many time-outs:
-# getting it and starting from it takes time, and who then finds the log gone on without it would begin again for ever.
+# Entries after a snapshot are retained for the follower that is fetching it, until that follower has been silent for
+# this many election time-outs. Fetching takes time; without the entries the follower would start over forever.
 SNAPSHOT_GRACE_ROUNDS = 60
 
 
 class Leadership:
-    """The leader's book: how far each member's disk is, and what is on its way to it."""
+    """The leader's state for one term: each follower's replication progress, pending reads and leadership transfer."""
 
     __slots__ = (
         "_changing",
         "_heartbeat_elapsed_ticks",
         "_match",
+        "_non_voters",
         "_opened",
         "_opening_index",
         "_raft",
@@ -68,7 +69,6 @@ class Leadership:
         "_round_elapsed_ticks",
         "_round_start_tick",
         "_tick",
-        "_voteless",
         "progress",
         "transferee",
     )
@@ -81,27 +81,28 @@ class Leadership:
         self._round_elapsed_ticks = 0
         self._heartbeat_elapsed_ticks = 0
         self.transferee: str | None = None
-        # The entry that opens our term: once it is committed, we know what is committed.
+        # The first entry of our term: once it is committed, our commit index is up to date.
         self._opening_index = raft.log.last_index + 1
         self._opened = False
         self._reads = ReadRounds(raft, READ_PATIENCE_ROUNDS * config.election_timeout_ticks)
-        # Everybody else, learners too, and until it is committed those whom the last change has removed.
+        # All other members, including learners and those removed by a change that is not yet committed.
         self.progress: dict[str, Progress] = {}
-        # The same `match`, ready for counting, with our own disk in it.
+        # The `match` indexes in the form that the commit rule takes, including our own persisted index.
         self._match: dict[str, int] = {raft.id: raft.log.stable_index}
-        self._follow_membership(heard_tick=-1)
+        self._update_followers(heard_tick=-1)
 
-    def _follow_membership(self, heard_tick: int) -> None:
-        """Replicate to whoever is to have the log now. Newcomers count as heard at `heard_tick`."""
+    def _update_followers(self, heard_tick: int) -> None:
+        """Update the set of followers to the current membership. New ones count as last seen at `heard_tick`."""
         raft, config = self._raft, self._raft.config
-        audience = raft.membership.members
+        recipients = raft.membership.members
         if raft.change_pending:
-            # Whoever is removed hears of it, and then campaigns no more (section 4.2.3 is for those who do not).
-            audience |= raft.history.previous.members
-        audience -= raft.membership.lost
-        for member in self.progress.keys() - audience:
+            # Keep replicating to removed members, so that they learn of it and stop campaigning (see also section
+            # 4.2.3).
+            recipients |= raft.history.previous.members
+        recipients -= raft.membership.lost
+        for member in self.progress.keys() - recipients:
             del self.progress[member], self._match[member]
-        for member in sorted(audience - self.progress.keys() - {raft.id}):
+        for member in sorted(recipients - self.progress.keys() - {raft.id}):
             self.progress[member] = Progress(
                 raft.log.last_index + 1, heard_tick, Inflights(config.max_inflight_messages, config.max_inflight_bytes)
             )
@@ -109,23 +110,24 @@ class Leadership:
             self.progress[member].catch_up_target = raft.log.last_index
             self.progress[member].catch_up_start_tick = self._tick
         self._changing = raft.change_pending or raft.membership.outgoing is not None
-        self._voteless = [member for member in self.progress if member not in raft.membership.electors]
+        self._non_voters = [member for member in self.progress if member not in raft.membership.electors]
         if self.transferee is not None and self.transferee not in raft.membership.electors:
             self.transferee = None
 
     # Time.
 
     def tick(self) -> None:
-        """One tick as leader. May end the leadership: CheckQuorum (section 6.2)."""
+        """Advance the leader's clock by one tick. The leader steps down if CheckQuorum fails (section 6.2)."""
         raft = self._raft
         self._tick += 1
         self._round_elapsed_ticks += 1
         self._heartbeat_elapsed_ticks += 1
-        for member in self._voteless:
+        for member in self._non_voters:
             self._next_catch_up(member)
         if self._round_elapsed_ticks >= raft.config.election_timeout_ticks:
-            # Passive, and whoever was to take over did not: somebody has all of the log, let the others elect.
-            if (raft.passive and self.transferee is not None) or not self._heard_quorum():
+            # If we are passive and the transferee did not take over, step down: it has the full log, so the others can
+            # elect a leader.
+            if (raft.passive and self.transferee is not None) or not self._quorum_active():
                 raft.become_follower(raft.term, None)
                 return
             self._next_round()
@@ -142,15 +144,15 @@ class Leadership:
             if self._tick - progress.told_tick >= raft.config.heartbeat_ticks:
                 self._send_heartbeat(member, progress)
 
-    def _heard_quorum(self) -> bool:
-        heard = {member: progress.heard_tick >= self._round_start_tick for member, progress in self.progress.items()}
-        heard[self._raft.id] = True
-        return self._raft.membership.vote_result(heard) is VoteResult.WON
+    def _quorum_active(self) -> bool:
+        active = {member: progress.heard_tick >= self._round_start_tick for member, progress in self.progress.items()}
+        active[self._raft.id] = True
+        return self._raft.membership.vote_result(active) is VoteResult.WON
 
     def _next_round(self) -> None:
         self._round_elapsed_ticks = 0
         self._round_start_tick = self._tick
-        # A transfer that took this long has failed; go on leading (section 3.10).
+        # A transfer that took this long has failed; continue as leader (section 3.10).
         self.transferee = None
         for progress in self.progress.values():
             if progress.state is ProgressState.SNAPSHOT:
@@ -177,11 +179,11 @@ class Leadership:
         limit = raft.config.max_uncommitted_bytes
         if len(datas) > MAX_UNCOMMITTED_ENTRIES or (len(datas) > 1 and size > limit):
             raise Misuse(
-                f"too much in one proposal: expected at most {MAX_UNCOMMITTED_ENTRIES} entries of {limit} bytes, got"
-                f" {len(datas)} of {size}"
+                f"proposal too large: expected at most {MAX_UNCOMMITTED_ENTRIES} entries of {limit} bytes, "
+                f"got {len(datas)} of {size}"
             )
-        # What earlier leaders left counts too: followers store no more than a multiple of this (`Raft._on_append`). One
-        # entry always fits when nothing is waiting, however large it is.
+        # Uncommitted entries of earlier leaders count too, because followers store at most a multiple of this limit
+        # (`Raft._on_append`). A single entry of any size fits when nothing is uncommitted.
         log = raft.log
         waiting_bytes = log.uncommitted_bytes
         too_many = log.last_index - log.committed + len(datas) > MAX_UNCOMMITTED_ENTRIES
@@ -192,14 +194,16 @@ class Leadership:
         return raft.log.last_index
 
     def propose_change(self, change: ConfigurationChange) -> int:
-        """Append a change of the membership, which is in force from then on (section 4.1)."""
+        """Append a membership change, which takes effect immediately (section 4.1), and return its index."""
         raft = self._raft
         if change.recovery:
-            raise ChangeRefused("not_proposed", "a recovery is given to those who are left, not proposed to a leader")
+            raise ChangeRefused(
+                "not_proposed", "a recovery cannot be proposed to a leader: pass it to the surviving voters"
+            )
         if self.transferee is not None:
             raise ProposalDropped(DropReason.LEADERSHIP_TRANSFER, raft.id)
-        # The erratum to section 4.2: two leaders of different terms, each with a change of its own, could find
-        # majorities that do not meet. An entry of our own term in between makes the older change impossible.
+        # The erratum to section 4.2: two leaders of different terms, each with its own change, could find disjoint
+        # majorities. Committing an entry of our own term first rules out the older change.
         if not self._opened:
             raise ProposalDropped(DropReason.TERM_NOT_OPEN, raft.id)
         if raft.change_pending or raft.membership.outgoing is not None:
@@ -216,18 +220,21 @@ class Leadership:
         return raft.log.last_index
 
     def _verify_caught_up(self, member: str) -> None:
-        """A new voter has the log before it counts: until then nothing could be committed (section 4.2.1)."""
+        """Raise ChangeRefused unless a new voter has caught up; a lagging voter could stall commits (section 4.2.1)."""
         progress = self.progress.get(member)
         if progress is None:
-            raise ChangeRefused("not_caught_up", f"{member} is no learner: expected it to have the log before it votes")
+            raise ChangeRefused(
+                "not_caught_up", f"{member} is not a learner: add it as a learner before making it a voter"
+            )
         if not self.is_caught_up(member):
             raise ChangeRefused(
                 "not_caught_up",
-                f"{member} has the log up to {progress.match} of {self._raft.log.last_index}, and is not keeping up",
+                f"{member} has not caught up: it has the log up to index {progress.match} of "
+                f"{self._raft.log.last_index}",
             )
 
     def is_caught_up(self, member: str) -> bool:
-        """Whether it has all that we had at some moment less than an election time-out ago (section 4.2.1)."""
+        """Return whether the member has every entry that we had less than an election time-out ago (section 4.2.1)."""
         progress = self.progress[member]
         since = self._tick - self._raft.config.election_timeout_ticks
         if progress.state is not ProgressState.REPLICATE or progress.heard_tick < since:
@@ -235,7 +242,7 @@ class Leadership:
         return progress.match >= self._raft.log.last_index or progress.caught_up_tick > max(since, -1)
 
     def _next_catch_up(self, member: str) -> None:
-        """A round of catching up: what was in our log when it began has arrived, so the next begins."""
+        """Start the member's next catch-up round if it has reached the target of the current one."""
         progress = self.progress[member]
         if progress.match >= progress.catch_up_target:
             progress.caught_up_tick = progress.catch_up_start_tick
@@ -247,11 +254,11 @@ class Leadership:
         self._append([encode_change(change)], EntryType.CONFIGURATION)
         raft.history.append(raft.log.last_index, after)
         raft.membership = after
-        self._follow_membership(heard_tick=self._tick)
+        self._update_followers(heard_tick=self._tick)
         self.broadcast_append()
 
     def _on_commit(self) -> None:
-        """The commit index moved, or may be looked at again: what waited for that happens."""
+        """Run the steps that wait for the commit index: start serving reads and advance a membership change."""
         raft = self._raft
         if not self._opened:
             if raft.log.committed < self._opening_index:
@@ -264,16 +271,17 @@ class Leadership:
         if raft.membership.outgoing is None:
             self._complete_change()
         elif self.transferee is None and not raft.passive:
-            # Whoever leads when the joint configuration is committed leaves it (section 4.3), or whoever leads next.
+            # The leader leaves a joint configuration once it is committed (section 4.3); otherwise the next leader
+            # does.
             self._append_change(LEAVE_JOINT, leave(raft.membership))
 
     def _complete_change(self) -> None:
-        """The change is committed, and all have been told: who was removed is done, and if it is us, steps down."""
+        """Finish a committed change: stop replicating to removed members, and step down if we are no longer a voter."""
         raft = self._raft
-        self._follow_membership(heard_tick=self._tick)
+        self._update_followers(heard_tick=self._tick)
         if raft.id in raft.membership.electors:
             return
-        # Section 4.2.2. So that nobody has to wait for a time-out, the first that has all of the log takes over.
+        # Section 4.2.2. Hand over to the first voter with the full log, so that nobody waits for a time-out.
         for member in sorted(raft.membership.electors):
             if self.progress[member].match == raft.log.last_index:
                 raft.send(Message(MessageType.TIMEOUT_NOW, member, raft.id, raft.term))
@@ -281,11 +289,11 @@ class Leadership:
         raft.become_follower(raft.term, None)
 
     def append_recovery(self, recovery: Recovery) -> None:
-        """All who are left have elected us for this: it comes before anything else of the term."""
+        """Append the recovery for which the surviving voters elected us, as the first entry of the term."""
         self._append_change(recovery.change, recovery.after)
 
     def open_term(self) -> None:
-        """The empty entry with which a new leader commits what its predecessors left (section 6.4, 3.6.2)."""
+        """Append the empty entry with which a new leader commits the entries of earlier terms (sections 6.4, 3.6.2)."""
         self._append([b""])
         self.broadcast_append()
 
@@ -303,13 +311,13 @@ class Leadership:
             self.send_append(member)
 
     def broadcast_heartbeat(self) -> None:
-        """Ask all whether we still lead: a read waits for the answers."""
+        """Send a heartbeat to every follower. Pending reads wait for the responses, which confirm our leadership."""
         for member, progress in self.progress.items():
             self._send_heartbeat(member, progress)
 
     def _send_heartbeat(self, member: str, progress: Progress) -> None:
         raft = self._raft
-        # Never a commit index beyond what the follower is known to have.
+        # Never send a commit index beyond what the follower is known to have.
         commit = min(progress.match, raft.log.committed)
         raft.send(
             Message(MessageType.HEARTBEAT, member, raft.id, raft.term, commit=commit, context=self._reads.context)
@@ -317,11 +325,14 @@ class Leadership:
         progress.told_tick = self._tick
 
     def send_append(self, member: str, *, even_if_empty: bool = True) -> bool:
-        """Send what the follower lacks, as far as its window allows. Empty: carries the commit index alone."""
+        """Send the follower's missing entries, as far as its window allows, and return whether a message was sent.
+
+        An empty append carries only the commit index.
+        """
         progress = self.progress[member]
         raft = self._raft
-        # A follower that denies what it acknowledged opens its window anew with each answer: no more than one of them
-        # is in memory at a time. The next heartbeat that it answers goes on from there.
+        # A follower that rejects entries it has acknowledged reopens its window with every response, so limit the
+        # outbox to one window. Replication resumes with its next heartbeat response.
         if progress.blocked or progress.unsent_bytes >= raft.config.max_inflight_bytes:
             return False
         log = raft.log
@@ -335,7 +346,7 @@ class Leadership:
         except Compacted:
             return self._send_snapshot(member, progress)
         except NotReadable:
-            return False  # The next heartbeat that it answers goes on from there.
+            return False  # Retried on the next heartbeat response.
         if not entries and not even_if_empty:
             return False
         raft.send(
@@ -345,19 +356,19 @@ class Leadership:
         progress.sent(len(entries), previous + len(entries), size)
         progress.sent_commit = log.committed
         if progress.state is ProgressState.REPLICATE:
-            # Entries say that we lead, too. Whoever does not answer is asked for a sign of life all the same.
+            # An append also serves as a heartbeat. A follower in any other state still gets real heartbeats.
             progress.told_tick = self._tick
         return True
 
     def handed_out(self) -> None:
-        """The caller has what was in the outbox."""
+        """Reset the counts of unsent bytes after the caller has taken the outbox."""
         for progress in self.progress.values():
             progress.unsent_bytes = 0
 
     def _send_snapshot(self, member: str, progress: Progress) -> bool:
         raft = self._raft
         if progress.heard_tick < self._round_start_tick:
-            return False  # It is away: a snapshot would be thrown at nobody.
+            return False  # The follower is offline, so a snapshot would be wasted.
         try:
             snapshot = raft.log.snapshot()
         except SnapshotUnavailable:
@@ -366,17 +377,18 @@ class Leadership:
         raft.send(Message(MessageType.SNAPSHOT, member, raft.id, raft.term, snapshot=snapshot))
         return True
 
-    # Answers.
+    # Responses.
 
     def on_append_response(self, message: Message) -> None:
         member = message.sender
         progress = self.progress.get(member)
         if progress is None:
-            return  # It was removed, and still speaks.
+            return  # The sender has been removed.
         log = self._raft.log
         if message.index > log.last_index:
             raise MessageRefused(
-                "acknowledges_unsent", f"{member} answers for index {message.index}, the log ends at {log.last_index}"
+                "acknowledges_unsent",
+                f"{member} responded for index {message.index}, but the log ends at {log.last_index}",
             )
         progress.heard_tick = self._tick
         if message.reject:
@@ -389,20 +401,20 @@ class Leadership:
                 self.send_append(member)
             return
         was_blocked = progress.blocked
-        news = progress.acknowledged(message.index)
-        if not news and not (progress.state is ProgressState.PROBE and progress.match == message.index):
+        advanced = progress.acknowledged(message.index)
+        if not advanced and not (progress.state is ProgressState.PROBE and progress.match == message.index):
             return
         if progress.state is ProgressState.PROBE:
             progress.become_replicate()
         elif progress.state is ProgressState.SNAPSHOT:
-            # It has all that was compacted, by the snapshot or without it.
+            # The follower now has all compacted entries, from the snapshot or otherwise.
             if progress.match + 1 >= log.first_index:
                 progress.become_replicate()
         else:
             progress.inflights.free_to(message.index)
         self._match[member] = progress.match
         if self._maybe_commit():
-            self._tell_commit()
+            self._broadcast_commit()
             if self._raft.leadership is not self:
                 return
         elif was_blocked:
@@ -428,20 +440,20 @@ class Leadership:
             self.send_append(message.sender)
 
     def on_written(self) -> None:
-        """Our own disk has caught up: now, and only now, it counts."""
+        """Count our own newly persisted entries towards the commit index."""
         raft = self._raft
         self._match[raft.id] = raft.log.stable_index
         if self._maybe_commit():
-            self._tell_commit()
+            self._broadcast_commit()
 
-    def _tell_commit(self) -> None:
+    def _broadcast_commit(self) -> None:
         self.broadcast_append()
         self._on_commit()
 
     # Reads (section 6.4).
 
     def ask_read(self, asker: str, context: bytes) -> bool:
-        """Answer `asker` when a quorum has confirmed that we lead. Returns whether there was room for it."""
+        """Queue a read, to be answered once a quorum confirms our leadership. Return False if the queue is full."""
         if not self._reads.ask(asker, context, self._tick, opened=self._opened):
             return False
         self._begin_reads()
@@ -466,7 +478,7 @@ class Leadership:
     def on_unreachable(self, member: str) -> None:
         progress = self.progress[member]
         if progress.state is ProgressState.REPLICATE:
-            progress.become_probe()  # What was on its way is probably lost.
+            progress.become_probe()  # Messages in flight are probably lost.
 
     def on_snapshot_report(self, member: str, ok: bool) -> None:
         progress = self.progress[member]
@@ -475,7 +487,7 @@ class Leadership:
         if not ok:
             progress.pending_snapshot = 0
         progress.become_probe()
-        # Give it until its next heartbeat to load what it got, or to come back.
+        # Wait for its next heartbeat response, so that it can load the snapshot or come back online.
         progress.paused = True
 
     # Transfer (section 3.10).
@@ -484,24 +496,25 @@ class Leadership:
         raft = self._raft
         if to not in raft.membership.electors:
             raise Misuse(
-                f"leadership goes to a voter only: expected one of {sorted(raft.membership.electors)}, got {to}"
+                "leadership can only be transferred to a voter: expected one of "
+                f"{sorted(raft.membership.electors)}, got {to}"
             )
         if to == raft.id or to == self.transferee:
             return
         self.transferee = to
-        # A whole round from now for the transfer to succeed in; meanwhile nobody is taken for lost.
+        # Allow a full election time-out for the transfer, and postpone CheckQuorum until then.
         self._round_elapsed_ticks = 0
         self._maybe_hand_over(to)
         if self.progress[to].match < raft.log.last_index:
             self.send_append(to)
 
     def retire(self) -> None:
-        """Lead no longer than until a voter has all of the log: without it, who lacks entries of ours could not win."""
+        """Hand over leadership as soon as a voter has the full log; a voter that lacks our entries could not win."""
         raft = self._raft
-        heard_last = sorted(
+        most_recent_first = sorted(
             raft.membership.electors - {raft.id}, key=lambda member: self.progress[member].heard_tick, reverse=True
         )
-        for member in heard_last:
+        for member in most_recent_first:
             self._maybe_hand_over(member)
 
     def _maybe_hand_over(self, member: str) -> None:
@@ -514,12 +527,12 @@ class Leadership:
             self.transfer(member)
 
     def compaction_floor(self) -> int:
-        """The log up to here is needed by no follower that is being replicated to, or that gets a snapshot to be."""
+        """Return the highest index up to which no replicating or snapshot-fetching follower still needs the log."""
         floor = self._raft.log.committed
-        heard_since = self._tick - SNAPSHOT_GRACE_ROUNDS * self._raft.config.election_timeout_ticks
+        active_since = self._tick - SNAPSHOT_GRACE_ROUNDS * self._raft.config.election_timeout_ticks
         for progress in self.progress.values():
             if progress.state is ProgressState.REPLICATE:
                 floor = min(floor, progress.match)
-            elif progress.snapshot_index and progress.heard_tick >= heard_since:
+            elif progress.snapshot_index and progress.heard_tick >= active_since:
                 floor = min(floor, progress.snapshot_index)
         return floor

@@ -1,13 +1,13 @@
-"""The Raft log as the core sees it: the entries on the disk, and its end in memory.
+"""The core's view of the Raft log: the persisted entries, plus an in-memory tail.
 
-The memory holds every entry that is not on the disk yet, and the newest ones that are, up to a number of bytes. So what
-was written a moment ago is read without the disk. Older entries are read from the disk again, so that a leader that
-never commits cannot fill the memory.
+The tail holds every entry that is not yet persisted, and the newest persisted ones up to a byte limit, so recent
+entries are read without disk access. Older entries are read from storage, so a leader that never commits cannot exhaust
+memory.
 
-Promises: `applied <= committed <= last_index`, and `stable_index <= last_index`. An entry is given out for execution
-only when it is committed *and* on this member's own disk.
+Guarantees: `applied <= committed <= last_index`, and `stable_index <= last_index`. An entry is released for execution
+only when it is committed *and* persisted on this member's own disk.
 
-Does not: write; the caller does, through `Ready`. Thesis sections 3.5 and 3.6.
+This module does not write to storage; the caller does, through `Ready`. See thesis sections 3.5 and 3.6.
 """
 
 from __future__ import annotations
@@ -20,57 +20,60 @@ from comity.consensus.errors import Compacted, Unavailable, UnknownDurableState
 from comity.consensus.messages import MAX_UNCOMMITTED_ENTRIES, Entry, HardState, Snapshot
 from comity.consensus.quorum import Membership
 
-# How far one rejection may walk the log back. More is legal, but a peer must not choose how long we are busy.
+# How many entries one rejection may scan backwards. Raft allows more, but a peer must not control how long we work.
 MAX_BACKTRACK_ENTRIES = 4096
 
 
 class Storage(Protocol):
-    """What the core reads from disk. It only ever asks for what an advanced `Ready` said was written.
+    """The interface through which the Raft core reads the persisted log.
 
-    `term` and `entries` may raise NotReadable: a follower is then sent nothing, and a message is lost.
+    The core only reads what an advanced `Ready` has written. `term` and `entries` may raise NotReadable: the core then
+    sends nothing to the follower, or drops the incoming message.
     """
 
     def initial_state(self) -> tuple[HardState, Membership]:
-        """What was written last; for a new disk an empty HardState and the membership of the genesis.
+        """Return the persisted hard state and membership; on a new disk, an empty HardState and the genesis membership.
 
-        The membership is the one as of `first_index() - 1`: changes that are still in the log come on top of it.
+        The membership is as of `first_index() - 1`: changes that are still in the log are applied on top of it.
         """
 
     def configuration_indexes(self) -> Sequence[int]:
-        """The indexes of all CONFIGURATION entries on disk, ascending. Asked for once, at the start."""
+        """Return the indexes of all persisted CONFIGURATION entries in ascending order. Called once, at startup."""
 
     def first_index(self) -> int:
-        """The first index that `entries` can return; 1 for a new disk, snapshot index + 1 after a snapshot."""
+        """Return the first index that `entries` can return: 1 on a new disk, snapshot index + 1 after a snapshot."""
 
     def last_index(self) -> int:
-        """The last index on disk; `first_index() - 1` when there are no entries."""
+        """Return the last persisted index, or `first_index() - 1` if there are no entries."""
 
     def term(self, index: int) -> int:
-        """The term at an index in `first_index() - 1 .. last_index()`; raises Compacted or Unavailable outside."""
+        """Return the term at an index in `first_index() - 1 .. last_index()`. Raises Compacted or Unavailable
+        outside.
+        """
 
     def entries(self, low: int, high: int, max_bytes: int) -> Sequence[Entry]:
-        """Entries in `low <= index < high`, fewer if their data exceeds `max_bytes`, but never none."""
+        """Return the entries in `low <= index < high` whose data fits in `max_bytes`, but always at least one."""
 
     def snapshot(self) -> Snapshot:
-        """The newest snapshot, for a follower that needs compacted entries; raises SnapshotUnavailable."""
+        """Return the newest snapshot, for a follower that needs compacted entries. Raises SnapshotUnavailable."""
 
     def compact(self, index: int) -> None:
-        """Forget the entries up to and including `index`. Must keep the term and the membership as of `index`."""
+        """Delete the entries up to and including `index`. Must keep the term and the membership as of `index`."""
 
 
 class Log:
-    """See the module. All of it is in the hands of the core: nothing here is checked against a hostile caller."""
+    """The Raft log with its commit, applied and persisted indexes. Only the core calls it, so arguments are trusted."""
 
     __slots__ = (
         "_handed_index",
         "_max_tail_bytes",
+        "_startup_index",
         "_storage",
         "_tail",
         "_tail_bytes",
         "_tail_first",
         "_total_bytes",
         "_total_first",
-        "_vouched_index",
         "applied",
         "committed",
         "first_index",
@@ -92,14 +95,15 @@ class Log:
         least = max(commit, applied)
         if self.last_index < least:
             raise UnknownDurableState(
-                f"log is shorter than what was committed: expected at least {least}, got {self.last_index}"
+                f"log is shorter than the commit index: expected at least {least}, got {self.last_index}"
             )
         if applied < self.first_index - 1:
             raise UnknownDurableState(
-                f"log begins after what was applied: expected first index at most {applied + 1}, got {self.first_index}"
+                f"log begins after the applied index: expected first index at most {applied + 1}, got "
+                f"{self.first_index}"
             )
         self.stable_index = self.last_index
-        # What was applied was committed, even if the note of it was lost: `commit` need not be synced.
+        # Applied entries are committed even if the stored commit index was lost: `commit` need not be synced.
         self.committed = max(commit, applied)
         self.applied = applied
         self.pending_snapshot: Snapshot | None = None
@@ -107,15 +111,16 @@ class Log:
         self._tail_first = self.last_index + 1
         self._tail_bytes = 0
         self._max_tail_bytes = max_tail_bytes
-        # The newest entry whose present copy has been handed out to be written.
+        # The newest entry whose current version has been handed to the caller to persist.
         self._handed_index = self.last_index
-        # What was on disk at the start: its part that is not known to be committed is held against nobody.
-        self._vouched_index = self.last_index
-        # The bytes of data in `_total_first < index <= _total_first + n`, for every n up to the end of the log.
+        # The end of the log at startup. Entries up to here do not count towards the limit on uncommitted entries.
+        self._startup_index = self.last_index
+        # Prefix sums: the data bytes in `_total_first < index <= _total_first + n`, for every n up to the end of the
+        # log.
         self._total_first, self._total_bytes = self._measure(max_uncommitted_bytes)
 
     def _measure(self, enough_bytes: int) -> tuple[int, list[int]]:
-        """Add up what is not committed, from the end back until it is enough."""
+        """Compute the prefix sums of uncommitted entry sizes, reading back from the end until `enough_bytes`."""
         sizes: list[int] = []
         total, index = 0, self.last_index
         while index > self.committed and total < enough_bytes and len(sizes) < MAX_UNCOMMITTED_ENTRIES:
@@ -127,14 +132,14 @@ class Log:
 
     @property
     def uncommitted_bytes(self) -> int:
-        """The data of all entries that are not committed; of those from before the start perhaps only the newest."""
+        """The total data size of uncommitted entries. Of those from before startup, only the newest may be counted."""
         totals = self._total_bytes
         return totals[-1] - totals[max(self.committed - self._total_first, 0)]
 
     def unvouched(self, high: int) -> tuple[int, int]:
-        """Number and bytes of the entries up to `high` that were stored since the start and are not committed."""
+        """Return the count and total size of the uncommitted entries up to `high` that were stored since startup."""
         first, totals = self._total_first, self._total_bytes
-        low = max(self.committed, self._vouched_index)
+        low = max(self.committed, self._startup_index)
         return (high - low, totals[high - first] - totals[low - first]) if high > low else (0, 0)
 
     def term(self, index: int) -> int:
@@ -156,19 +161,21 @@ class Log:
         return self.term(self.last_index)
 
     def matches(self, index: int, term: int) -> bool:
-        """Whether the log has an entry of this term at this index (the consistency check of section 3.5)."""
+        """Return whether the log has an entry of this term at this index (the consistency check of section 3.5)."""
         try:
             return index <= self.last_index and self.term(index) == term
         except Compacted:
             return False
 
     def is_up_to_date(self, last_index: int, last_term: int) -> bool:
-        """Whether a candidate with this log may have our vote (section 3.6.1)."""
+        """Return whether a candidate's log is at least as up to date as ours (section 3.6.1)."""
         own = self.last_term
         return last_term > own or (last_term == own and last_index >= self.last_index)
 
     def slice(self, low: int, high: int, max_bytes: int) -> tuple[Entry, ...]:
-        """Entries in `low <= index < high` whose data fits in `max_bytes`, at least one if there is one."""
+        """Return the entries in `low <= index < high` that fit in `max_bytes`; at least one unless the range is
+        empty.
+        """
         if low < self.first_index:
             raise Compacted(f"index {low} is older than the log, which begins at {self.first_index}")
         if low >= high:
@@ -191,7 +198,7 @@ class Log:
         return tuple(taken)
 
     def append(self, entries: Sequence[Entry]) -> None:
-        """Add entries that go on from the end."""
+        """Append entries that directly follow the end of the log."""
         totals = self._total_bytes
         before = total = totals[-1]
         for entry in entries:
@@ -206,7 +213,9 @@ class Log:
             self._total_first = self.committed
 
     def first_conflict(self, entries: Sequence[Entry]) -> int:
-        """Position of the first entry that the log does not have, or has of another term; their number if none."""
+        """Return the position of the first entry that is missing or has another term here, or `len(entries)` if
+        none.
+        """
         last = self.last_index
         for position, entry in enumerate(entries):
             if entry.index > last or self.term(entry.index) != entry.term:
@@ -214,7 +223,7 @@ class Log:
         return len(entries)
 
     def replace(self, entries: Sequence[Entry]) -> None:
-        """Cut the log before the first of these entries and go on with them. The caller saw that none is committed."""
+        """Truncate the log at the first of these entries and append them. No committed entry may be affected."""
         keep = entries[0].index - 1
         if keep < self.last_index:
             if keep < self._tail_first:
@@ -230,13 +239,14 @@ class Log:
             self.last_index = keep
             self.stable_index = min(self.stable_index, keep)
             self._handed_index = min(self._handed_index, keep)
-            self._vouched_index = min(self._vouched_index, keep)
+            self._startup_index = min(self._startup_index, keep)
         self.append(entries)
 
     def backtrack(self, index: int, term: int) -> tuple[int, int]:
-        """The newest (index, term) at or before `index` whose term is at most `term`; term 0 if that is compacted.
+        """Return the newest (index, term) at or before `index` whose term is at most `term`; term 0 if it is compacted.
 
-        With it one rejection skips all entries of the terms that cannot match, instead of one (section 3.5).
+        This lets one rejection skip all entries of the terms that cannot match, instead of a single entry (section
+        3.5).
         """
         floor = max(index - MAX_BACKTRACK_ENTRIES, 0)
         try:
@@ -249,22 +259,24 @@ class Log:
             return index, 0
 
     def restore(self, snapshot: Snapshot) -> None:
-        """Let a snapshot stand in for the whole log; what was there is forgotten."""
+        """Discard the whole log and replace it with a snapshot."""
         index = snapshot.metadata.index
         self.pending_snapshot = snapshot
         self._tail, self._tail_first, self._tail_bytes = [], index + 1, 0
         self.first_index = index + 1
-        self.last_index = self.stable_index = self._handed_index = self._vouched_index = self.committed = index
+        self.last_index = self.stable_index = self._handed_index = self._startup_index = self.committed = index
         self._total_first, self._total_bytes = index, [0]
 
-    # What Ready hands out, and what comes back.
+    # Handing entries to `Ready`, and recording its completion.
 
     @property
     def has_unwritten(self) -> bool:
         return self._handed_index < self.last_index
 
     def take_unwritten(self) -> tuple[Entry, ...]:
-        """Every entry not handed out yet. The first may replace one that is on disk: all after it is void then."""
+        """Return the entries not yet handed out for writing. If the first replaces a stored entry, all later ones go
+        too.
+        """
         if self._handed_index == self.last_index:
             return ()
         taken = tuple(self._tail[self._handed_index + 1 - self._tail_first :])
@@ -272,7 +284,7 @@ class Log:
         return taken
 
     def written(self, index: int) -> None:
-        """Entries up to `index` that were handed out are on disk. Those replaced since do not count."""
+        """Mark the handed-out entries up to `index` as persisted, except those that have since been replaced."""
         self.stable_index = max(self.stable_index, min(index, self._handed_index))
         self._trim()
 
@@ -286,7 +298,7 @@ class Log:
         return self.pending_snapshot is None and min(self.committed, self.stable_index) > self.applied
 
     def appliable(self, max_bytes: int) -> tuple[Entry, ...]:
-        """Committed entries on our own disk that were not handed out for applying yet."""
+        """Return the committed, locally persisted entries that have not yet been handed out for applying."""
         if not self.has_appliable:
             return ()
         return self.slice(self.applied + 1, min(self.committed, self.stable_index) + 1, max_bytes)
@@ -302,7 +314,7 @@ class Log:
         return self.pending_snapshot if self.pending_snapshot is not None else self._storage.snapshot()
 
     def _trim(self) -> None:
-        """Let go of the oldest entries in memory that are on disk, down to half the limit."""
+        """Evict the oldest persisted entries from the in-memory tail, down to half the limit."""
         if self._tail_bytes <= self._max_tail_bytes and len(self._tail) <= MAX_BACKTRACK_ENTRIES:
             return
         droppable = self.stable_index + 1 - self._tail_first

@@ -1,11 +1,10 @@
-"""The messages of the members and what they write down: frozen values, with a check of their form.
+"""Raft messages and persistent state as immutable values, with validation of a message's form.
 
-Promises: `verify_message` refuses a message that no honest member can send, judged by its form alone.
+`verify_message` refuses a message whose form alone shows that no honest member sent it. Wire and disk encodings are
+defined in `nodes`, not here.
 
-Does not: encode anything; `nodes` decides about the bytes on the wire and on the disk.
-
-Thesis chapter 3, figures 3.1 and 5.3. The names of the fields follow it: `log_term` and `index` are the term and index
-of the entry before `entries`.
+Field names follow thesis chapter 3, figures 3.1 and 5.3: `log_term` and `index` are the term and index of the entry
+before `entries`.
 """
 
 from __future__ import annotations
@@ -20,25 +19,26 @@ MAX_TERM = 2**63 - 1
 MAX_INDEX = 2**63 - 1
 MAX_ENTRY_BYTES = 16 * 1024 * 1024
 MAX_ENTRIES_PER_MESSAGE = 65_536
-# What a leader proposes before anything of it is committed. A follower stores twice as many from whoever leads it.
+# The most uncommitted entries that a leader proposes. A follower stores up to twice as many.
 MAX_UNCOMMITTED_ENTRIES = 65_536
 MAX_CONTEXT_BYTES = 1024
 MAX_SNAPSHOT_BYTES = 64 * 1024 * 1024
 
-# The context of a vote request that may break the lease of the present leader, which asked for it (section 4.2.3).
+# Context of a vote request that may override the current leader's lease, because that leader asked for it (section
+# 4.2.3).
 TRANSFER = b"transfer"
-# The context of a vote of somebody who knows of the recovery that is under way, and listens to none of the lost.
+# Context of a vote from a member that knows of the recovery in progress and ignores the lost members.
 RECOVERY = b"recovery"
 
 
 class EntryType(IntEnum):
     NORMAL = 0
-    # A change of the membership, in the bytes of `consensus.configuration`.
+    # A membership change, encoded by `consensus.configuration`.
     CONFIGURATION = 1
 
 
 class MessageType(IntEnum):
-    """The numbers are the wire's: never reuse one."""
+    """The type of a Raft message. The numbers are part of the wire format: never reuse one."""
 
     APPEND = 1
     APPEND_RESPONSE = 2
@@ -54,7 +54,7 @@ class MessageType(IntEnum):
     READ_INDEX_RESPONSE = 12
 
 
-# An answer says "I have" or "I promise", and a vote request says "I voted for myself": a crash must not unsay either.
+# These messages claim stored entries, a term or a vote, so they are sent only once that state is persisted.
 WAITS_FOR_DISK = frozenset(
     {
         MessageType.APPEND_RESPONSE,
@@ -71,13 +71,13 @@ class Entry:
     term: int
     index: int
     type: EntryType = EntryType.NORMAL
-    # Empty data: the entry with which a leader opens its term. Nothing to apply.
+    # Empty data marks the entry with which a leader starts its term. It has nothing to apply.
     data: bytes = b""
 
 
 @dataclass(frozen=True, slots=True)
 class HardState:
-    """What a voter must never forget. `commit` may be forgotten: it only saves time after a restart."""
+    """The state that a voter must persist. Losing `commit` is safe: it only saves time after a restart."""
 
     term: int = 0
     vote: str | None = None
@@ -95,7 +95,7 @@ class SnapshotMetadata:
 @dataclass(frozen=True, slots=True)
 class Snapshot:
     metadata: SnapshotMetadata
-    # Whatever the state machine needs to be at `metadata.index`; opaque here.
+    # The state machine's data at `metadata.index`; opaque to Raft.
     data: bytes = b""
 
 
@@ -116,8 +116,8 @@ class Message:
 
 
 def verify_message(message: Message) -> None:
-    """Refuse what no correct peer sends, whatever its state."""
-    # Term 0 is before the first election: all that can be said in it is no to a pre-vote.
+    """Raise MessageRefused for a message that no correct peer sends in any state."""
+    # Term 0 precedes the first election: the only valid message in it is the rejection of a pre-vote.
     if not 0 < message.term <= MAX_TERM and not (message.term == 0 and message.type is MessageType.PRE_VOTE_RESPONSE):
         raise MessageRefused("bad_term", f"term out of range: expected 1..{MAX_TERM}, got {message.term}")
     if not (0 <= message.index <= MAX_INDEX and 0 <= message.commit <= MAX_INDEX):
@@ -129,11 +129,11 @@ def verify_message(message: Message) -> None:
     if len(message.context) > MAX_CONTEXT_BYTES:
         raise MessageRefused("bad_context", f"context too long: expected at most {MAX_CONTEXT_BYTES} bytes")
     if message.type is MessageType.READ_INDEX and not message.context:
-        raise MessageRefused("bad_context", "a read without a context could not be answered")
+        raise MessageRefused("bad_context", "read request has no context: expected at least one byte")
     if message.entries:
         verify_entries(message)
     if (message.type is MessageType.SNAPSHOT) != (message.snapshot is not None):
-        raise MessageRefused("bad_snapshot", "a snapshot goes with a snapshot message and with no other")
+        raise MessageRefused("bad_snapshot", "a SNAPSHOT message must carry a snapshot, and no other message may")
     if message.snapshot is not None:
         metadata = message.snapshot.metadata
         if not (0 < metadata.index <= MAX_INDEX and 0 < metadata.term <= message.term):
@@ -143,11 +143,11 @@ def verify_message(message: Message) -> None:
 
 
 def verify_entries(message: Message) -> None:
-    """Entries go on from `index` without a gap, in terms that never fall and never exceed the message's."""
+    """Check that entries follow `index` without a gap, with terms that never decrease or exceed the message's term."""
     if message.type is not MessageType.APPEND:
-        raise MessageRefused("unexpected_entries", f"expected entries in an append only, got {message.type.name}")
+        raise MessageRefused("unexpected_entries", f"only an APPEND message may carry entries, got {message.type.name}")
     if len(message.entries) > MAX_ENTRIES_PER_MESSAGE:
-        raise MessageRefused("too_many_entries", f"expected at most {MAX_ENTRIES_PER_MESSAGE}")
+        raise MessageRefused("too_many_entries", f"expected at most {MAX_ENTRIES_PER_MESSAGE} entries in one message")
     index, term, highest = message.index, message.log_term, message.term
     for entry in message.entries:
         index += 1

@@ -1,4 +1,4 @@
-"""What a member of the Raft group is told when it starts: who it is, its limits, and who authorises changes."""
+"""The startup configuration of a Raft node: its id, timing, limits and the callback that authorises changes."""
 
 from __future__ import annotations
 
@@ -12,10 +12,10 @@ from comity.consensus.quorum import Membership
 
 @dataclass(frozen=True, slots=True)
 class Config:
-    """What a node is told when it starts. Sizes are of the data of entries."""
+    """The startup configuration of a Raft node. Byte limits refer to the data of entries."""
 
     id: str
-    # Only its spread matters: nodes may share a seed, the id is mixed in.
+    # Seeds the election time-outs. Nodes may share a seed, because the id is mixed in.
     seed: int
     # A follower campaigns after election_timeout_ticks .. 2 * election_timeout_ticks - 1 without a leader.
     election_timeout_ticks: int = 10
@@ -25,16 +25,16 @@ class Config:
     max_append_bytes: int = 1024 * 1024
     max_inflight_messages: int = 64
     max_inflight_bytes: int = 16 * 1024 * 1024
-    # What a leader proposes before it is committed. A follower stores up to twice its own: let all have about the same.
+    # The most uncommitted data that a leader proposes. A follower stores up to twice its own value, so keep it similar
+    # on all nodes.
     max_uncommitted_bytes: int = 64 * 1024 * 1024
     max_committed_bytes_per_ready: int = 4 * 1024 * 1024
     max_tail_bytes: int = 8 * 1024 * 1024
-    # Whether this change may be made to this membership: the leader asks before it proposes, every follower before it
-    # takes the entry. Raises MessageRefused if not; must say the same of the same arguments everywhere. Not asked about
-    # what is on disk already, nor about the end of a joint configuration, which its beginning allowed. None: no change
-    # is authorised.
+    # Checks that a change to a membership is authorised, and raises MessageRefused if not. The leader calls it before
+    # proposing and every follower before accepting the entry, so it must be deterministic. It is not called for entries
+    # already on disk, nor for leaving a joint configuration. None refuses every change.
     authorise: Callable[[ConfigurationChange, Membership], None] | None = None
-    # So far back a leader keeps its log for a follower that says that it is catching up; then that one needs another
+    # The most entries that a leader retains for a follower that is catching up; beyond that the follower needs another
     # snapshot. At twenty entries a second this is three hours.
     max_entries_kept_for_followers: int = 200_000
 

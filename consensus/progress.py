@@ -1,10 +1,10 @@
-"""What the leader knows about one follower, and how much it may send without waiting for an answer.
+"""The leader's replication progress for one follower, and flow control for the entries sent to it.
 
 There are three states, as in etcd's tracker (pipelining: thesis section 10.2.1):
 
-* PROBE: it is not known where the logs agree. One append at a time; the next follows an answer or a heartbeat.
-* REPLICATE: they agree up to `match`. Appends follow each other without waiting, within limits of messages and bytes.
-* SNAPSHOT: the follower needs entries that were deleted. A snapshot is on its way, and nothing else is sent.
+- PROBE: it is not known where the logs agree. One append at a time; the next follows an append or heartbeat response.
+- REPLICATE: the logs agree up to `match`. Appends are pipelined, within limits on messages and bytes.
+- SNAPSHOT: the follower needs compacted entries. A snapshot is in flight, and no entries are sent.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ class ProgressState(Enum):
 
 
 class Inflights:
-    """Appends that were sent and not answered: the last index and the size of each, oldest first."""
+    """The window of unacknowledged appends: the last index and the size of each, oldest first."""
 
     __slots__ = ("_bytes", "_max_bytes", "_max_messages", "_sent")
 
@@ -42,7 +42,7 @@ class Inflights:
         self._bytes += size_bytes
 
     def free_to(self, index: int) -> None:
-        """An answer for `index` answers everything before it."""
+        """Remove the appends up to `index` from the window; acknowledgements are cumulative."""
         sent = self._sent
         while sent and sent[0][0] <= index:
             self._bytes -= sent.popleft()[1]
@@ -53,7 +53,10 @@ class Inflights:
 
 
 class Progress:
-    """`match`: the follower's disk has the log up to here. `next`: the first index to send. Always match < next."""
+    """The replication state of one follower.
+
+    The follower has persisted the log up to `match`, and `next` is the first index to send. Always `match < next`.
+    """
 
     __slots__ = (
         "catch_up_start_tick",
@@ -78,25 +81,25 @@ class Progress:
         self.next = next_index
         self.state = ProgressState.PROBE
         self.inflights = inflights
-        # Nothing more may be sent until an answer or a heartbeat's answer comes.
+        # While paused, no entries are sent until an append or heartbeat response arrives.
         self.paused = False
         self.pending_snapshot = 0
-        # The last snapshot that it was told to get, until the log has brought it on from there; 0 when there is none.
+        # Index of the last snapshot offered to the follower, until replication resumes; 0 if there is none.
         self.snapshot_index = 0
-        # The commit index that went out last.
+        # The last commit index sent to the follower.
         self.sent_commit = 0
-        # Tick of the leader's clock at which it last heard from us that we lead.
+        # The leader's tick at which it last sent a heartbeat, or an append that serves as one.
         self.told_tick = -1
-        # Tick of the leader's clock at which anything was last heard from the follower.
+        # The leader's tick at which it last received a response from the follower.
         self.heard_tick = heard_tick
-        # Of a member without a vote, rounds of catching up (section 4.2.1): the end of the log when the present round
-        # began, that moment, and the beginning of the last round that was finished.
+        # Catch-up rounds of a non-voter (section 4.2.1): the last log index when the current round began, the tick at
+        # which it began, and the tick at which the last completed round began.
         self.catch_up_target = 0
         self.catch_up_start_tick = 0
         self.caught_up_tick = -1
-        # Of entries, what waits in our outbox to be handed to the caller.
+        # Bytes of entries for this follower that are still in the outbox.
         self.unsent_bytes = 0
-        # Rounds of CheckQuorum that a snapshot has been on its way.
+        # The number of CheckQuorum rounds for which a snapshot has been in flight.
         self.waited_rounds = 0
 
     def _enter(self, state: ProgressState) -> None:
@@ -107,7 +110,7 @@ class Progress:
         self.inflights.clear()
 
     def become_probe(self) -> None:
-        # A follower that got the snapshot needs what comes after it, even if its answer was lost.
+        # A follower that got the snapshot needs the entries after it, even if its response was lost.
         after_snapshot = self.pending_snapshot + 1 if self.state is ProgressState.SNAPSHOT else 0
         self._enter(ProgressState.PROBE)
         self.next = max(self.match + 1, after_snapshot)
@@ -127,19 +130,19 @@ class Progress:
         return self.paused or self.state is ProgressState.SNAPSHOT
 
     def sent(self, count: int, last_index: int, size_bytes: int) -> None:
-        """An append with `count` entries, the last of them at `last_index`, has gone out."""
+        """Record that an append was sent with `count` entries, the last of them at `last_index`."""
         self.unsent_bytes += size_bytes
         if self.state is ProgressState.REPLICATE:
             if count:
                 self.next = last_index + 1
                 self.inflights.add(last_index, size_bytes)
-            # A full window that was just told the commit index is told again when the window opens.
+            # Pause while the window is full; the commit index is sent again when the window opens.
             self.paused = self.inflights.full
         else:
             self.paused = True
 
     def acknowledged(self, index: int) -> bool:
-        """The follower's disk has the log up to `index`. Returns whether that is news."""
+        """Record that the follower has persisted the log up to `index`, and return whether `match` advanced."""
         if index >= self.next:
             self.next = index + 1
         if index <= self.match:
@@ -149,9 +152,9 @@ class Progress:
         return True
 
     def rejected(self, index: int, hint: int) -> bool:
-        """The follower has no match at `index` and proposes `hint`. Returns whether to probe again from there.
+        """Record that the follower rejected the append at `index`, and return whether to probe again, from `hint`.
 
-        An answer that is late or doubled speaks of something else than what was sent last, and changes nothing.
+        A late or duplicate rejection does not refer to the last append, and changes nothing.
         """
         if self.state is ProgressState.REPLICATE:
             if index <= self.match:

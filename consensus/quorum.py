@@ -1,28 +1,28 @@
-"""Who must have an entry before it is committed, and whose votes elect a leader. Pure functions.
+"""Quorum rules, as pure functions: when an entry is committed, and when an election is won.
 
 **Commit.** An index is committed when a majority of all voters *and* at least one voter of every authority have it on
-disk. A witness is a voter of a neutral party: it counts for the majority, but for no authority. A learner does not
+disk. A witness is a voter of a neutral party: it counts towards the majority, but for no authority. A learner does not
 count.
 
-**Election.** It needs a majority of the voters, and nothing more:
+**Election.** An election needs only a majority of the voters:
 
-* Leader completeness (thesis section 3.6.3): every quorum of an election must share a voter with every quorum of a
-  commit. Both contain a majority of the same voters, and two majorities always share a member. A vote of every
-  authority would add nothing.
-* It would have a price. If the sides have different numbers of voters, a majority can remain while a whole authority is
-  away. Its leader cannot commit, but it keeps the log together, keeps terms from growing, and can say *which* authority
-  is missing. Without a leader, nobody can say more than "no leader".
-* If both sides have the same number of voters and there is no witness (2 + 2: a majority is 3), every majority includes
-  both sides anyway.
+- Leader completeness (thesis section 3.6.3) requires every election quorum to share a voter with every commit quorum.
+  Both contain a majority of the same voters, and two majorities always overlap. Requiring a vote from every authority
+  would add no safety.
+- It would also have a cost. If the authorities have different numbers of voters, a majority can remain while a whole
+  authority is offline. Its leader cannot commit, but it keeps the logs consistent, keeps terms from growing, and can
+  report *which* authority is missing. Without a leader, nodes can only report "no leader".
+- If both authorities have the same number of voters and there is no witness (2 + 2: a majority is 3), every majority
+  includes both anyway.
 
-The same holds for CheckQuorum: a leader that hears a majority stays the leader, and commits nothing while an authority
-is away.
+CheckQuorum uses the same rule: a leader that reaches a majority stays leader, but commits nothing while an authority is
+offline.
 
 **Joint configurations** (thesis section 4.3) apply both rules to both configurations: the smaller of the two indexes is
-committed, and an election must be won in both. `consensus.configuration` says how one configuration follows another.
+committed, and an election must be won in both. `consensus.configuration` defines the transitions.
 
-**After a recovery** (`consensus.configuration`) the old half is *unanimous*: all remaining old voters must agree,
-because the lost ones, and with them a part of every quorum, will never come back.
+**During a recovery** (`consensus.configuration`) the old half is *unanimous*: all surviving old voters must agree,
+because every old quorum includes a lost voter, which will never return.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ MAX_ID_CHARS = 64
 
 
 class VoteResult(Enum):
-    """What the votes so far say about an election."""
+    """The state of an election, given the votes received so far."""
 
     PENDING = "pending"
     WON = "won"
@@ -51,7 +51,7 @@ class Configuration:
     voters: Mapping[str, str]
     witnesses: frozenset[str] = frozenset()
     learners: frozenset[str] = frozenset()
-    # All have to agree, not a majority: who is left of the old voters while a recovery is joint.
+    # All voters must agree, not just a majority. Used for the surviving old voters during a recovery.
     unanimous: bool = False
     # Derived once: both rules run for every acknowledgement that arrives.
     electors: tuple[str, ...] = field(init=False, compare=False, repr=False)
@@ -76,7 +76,7 @@ class Configuration:
         by_authority: dict[str, list[str]] = {}
         for member, authority in voters.items():
             if not authority:
-                raise ValueError(f"voter {member} names no authority: a voter of none is a witness")
+                raise ValueError(f"voter {member} has no authority: name one, or add the member as a witness")
             by_authority.setdefault(authority, []).append(member)
         electors = tuple(sorted((*voters, *witnesses)))
         put = object.__setattr__
@@ -88,12 +88,12 @@ class Configuration:
         put(self, "authorities", MappingProxyType({name: tuple(ids) for name, ids in sorted(by_authority.items())}))
 
     def committed_index(self, match: Mapping[str, int]) -> int:
-        """The highest index that the commit rule allows, where `match` says how far each member's disk has the log."""
+        """Return the highest index that the commit rule allows; `match` gives each member's last persisted index."""
         known = match.get
         indexes = sorted([known(elector, 0) for elector in self.electors], reverse=True)
         committed = indexes[self.majority - 1]
         for ids in self.authorities.values():
-            # The furthest disk of this authority; at least one must be there.
+            # The highest index that any voter of this authority has persisted.
             furthest = 0
             for member in ids:
                 index = known(member, 0)
@@ -104,7 +104,7 @@ class Configuration:
         return committed
 
     def vote_result(self, votes: Mapping[str, bool]) -> VoteResult:
-        """Majority of all voters, witnesses included; votes of anybody else are not counted."""
+        """Count the votes: a majority of all voters, including witnesses, wins. Votes of other members are ignored."""
         granted = refused = 0
         for elector in self.electors:
             vote = votes.get(elector)
@@ -119,17 +119,17 @@ class Configuration:
         return VoteResult.PENDING
 
     def missing_authorities(self, present: frozenset[str] | set[str]) -> tuple[str, ...]:
-        """The authorities of which no voter is in `present`: while there is one, nothing new becomes committed."""
+        """Return the authorities that have no voter in `present`. Nothing new is committed while one is missing."""
         return tuple(name for name, ids in self.authorities.items() if present.isdisjoint(ids))
 
 
 @dataclass(frozen=True, slots=True)
 class Membership:
-    """The configuration in force, and during a joint change the one that is being left (thesis section 4.3)."""
+    """The current configuration and, during a joint change, the outgoing one (thesis section 4.3)."""
 
     incoming: Configuration
     outgoing: Configuration | None = None
-    # Whom a recovery has declared lost, for ever: whatever they still say is not heard.
+    # Members that a recovery has permanently declared lost. Their messages are ignored.
     lost: frozenset[str] = frozenset()
     members: frozenset[str] = field(init=False, compare=False, repr=False)
     electors: frozenset[str] = field(init=False, compare=False, repr=False)
@@ -145,7 +145,7 @@ class Membership:
 
     @property
     def recovering(self) -> bool:
-        """Whether a recovery is joint: all who are left of the old voters still have a say."""
+        """Whether this is the joint configuration of a recovery, in which all surviving old voters must agree."""
         return self.outgoing is not None and self.outgoing.unanimous
 
     def committed_index(self, match: Mapping[str, int]) -> int:

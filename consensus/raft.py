@@ -1,15 +1,15 @@
-"""The Raft core: terms, votes, roles, and what a follower does. No clock, no network, no thread, no disk.
+"""The Raft core: terms, votes, roles and the follower's logic. It uses no clock, network, threads or disk.
 
-Promises: there is at most one leader in a term. No answer leaves before `Ready` had its data written. Only the rule of
-`consensus.quorum` commits.
+Guarantees: there is at most one leader in a term. No response is sent before the state it depends on has been persisted
+through `Ready`. Entries are committed only by the rule in `consensus.quorum`.
 
-Does not: promise anything against a majority that lies. A single lying member can only delay; if its lie is visible,
-its message is refused with `MessageRefused`.
+There is no guarantee against a dishonest majority. A single dishonest member can only cause delay; a message that is
+detectably false is refused with `MessageRefused`.
 
-It follows Ongaro's thesis (*Consensus: Bridging Theory and Practice*, 2014): chapter 3, section 9.6 (PreVote), section
-6.2 (CheckQuorum with its lease), section 3.10 (transfer). PreVote and CheckQuorum are always on. A validator that was
-cut off must not replace a leader that the others can hear, and a leader that hears no majority must stop telling
-clients that it leads.
+Follows Ongaro's thesis (*Consensus: Bridging Theory and Practice*, 2014): chapter 3, section 9.6 (PreVote), section 6.2
+(CheckQuorum with its lease), section 3.10 (transfer). PreVote and CheckQuorum are always on: a validator that was
+partitioned must not depose a leader that the others can reach, and a leader that cannot reach a majority must stop
+telling clients that it leads.
 """
 
 from __future__ import annotations
@@ -52,13 +52,13 @@ from comity.consensus.options import Config
 from comity.consensus.quorum import Membership, VoteResult
 from comity.consensus.reads import READ_PATIENCE_ROUNDS, Reads
 
-# How far one message may move our term. Terms end at MAX_TERM and are never taken back, so a liar who names the last of
-# them must not be believed: in it nobody can ever campaign again. By steps it is nine million million messages away.
-# Honest terms grow by one an election, and PreVote lets nobody who is cut off count on by itself, so no honest node is
-# a step ahead, however long another was away. Unless a liar drove it there, step by step: hence a message from further
-# ahead moves us by one step although it is refused. The two could never speak again otherwise; so they meet soon.
+# How far one message may advance our term. Terms never decrease and nobody can campaign in MAX_TERM, so a dishonest
+# peer must not be able to jump there; in steps of this size it needs nine trillion messages. Honest terms grow by one
+# per election, and PreVote stops a partitioned node from incrementing its term, so an honest node is never a whole step
+# ahead unless a dishonest one pushed it there. For that case, a message from further ahead is refused but still
+# advances our term by one step, so that the two nodes converge.
 MAX_TERM_JUMP = 1_000_000
-# So many terms lie between what the lost may go on with and what a recovery begins with.
+# A recovery starts this many terms ahead, beyond any term that the lost members could reach.
 RECOVERY_TERMS = 100_000
 
 _CONFIGURATION = EntryType.CONFIGURATION
@@ -72,11 +72,11 @@ class Role(Enum):
 
 
 class Raft:
-    """One member. `RawNode` is the door; nothing outside this package calls in here, except tests that look."""
+    """The Raft state machine of one member. Internal to this package: callers use `RawNode`."""
 
     __slots__ = (
+        "_candidate_behind",
         "_election_elapsed_ticks",
-        "_log_wanted",
         "_random",
         "_recovery",
         "_timeout_ticks",
@@ -102,10 +102,10 @@ class Raft:
         self.config = config
         self.id = config.id
         self.history = _read_history(storage, membership)
-        # What is in force: the newest in the log, committed or not (section 4.1). We need not be in it: a node that is
-        # to join follows first, and one that was removed still has to learn so.
+        # The newest membership in the log is in effect, committed or not (section 4.1). We need not be in it: a joining
+        # node starts as a follower, and a removed node still has to learn of its removal.
         self.membership: Membership = self.history.latest
-        # A snapshot is of committed entries only.
+        # A snapshot covers only committed entries.
         commit = max(hard_state.commit, storage.first_index() - 1)
         self.log = Log(
             storage,
@@ -115,21 +115,21 @@ class Raft:
             max_uncommitted_bytes=config.max_uncommitted_bytes,
         )
         if hard_state.term == 0 and (hard_state.vote is not None or hard_state.commit > 0):
-            raise UnknownDurableState(f"a vote or a commit without a term: {hard_state}")
+            raise UnknownDurableState(f"hard state has a vote or a commit index but no term: {hard_state}")
         self.term = hard_state.term
         self.vote = hard_state.vote
         if self.log.last_term > self.term:
-            # A torn write: the entries of a later term reached the disk, the term did not. That term has begun; no vote
-            # in it can have left this node, for none leaves before it is on disk.
+            # A torn write: entries of a later term were persisted, but the term was not. That term has begun, and we
+            # cannot have sent a vote in it, because votes are persisted before they are sent.
             self.term, self.vote = self.log.last_term, None
         self.role = Role.FOLLOWER
         self.leader_id: str | None = None
         self.leadership: Leadership | None = None
         self.passive = False
-        # That we were given, in our log or not.
+        # The recovery that the caller passed in, whether or not it is in our log yet.
         self._recovery: Recovery | None = None
-        # Somebody who lacks entries of ours has asked for our vote since we last knew a leader.
-        self._log_wanted = False
+        # A candidate that lacks some of our entries has requested our vote since we last had a leader.
+        self._candidate_behind = False
         self.outbox: list[Message] = []
         self.outbox_after_persist: list[Message] = []
         self.reads = Reads(READ_PATIENCE_ROUNDS * config.election_timeout_ticks)
@@ -166,40 +166,42 @@ class Raft:
         self.role = Role.FOLLOWER
         self.leader_id = leader_id
         if leader_id is not None:
-            self._log_wanted = False
+            self._candidate_behind = False
 
     def _become_leader(self) -> None:
         self._enter_term(self.term)
         self.role = Role.LEADER
         self.leader_id = self.id
         self.leadership = Leadership(self)
-        self._log_wanted = False
-        awaited = self._awaited
-        if awaited is not None:
-            self.leadership.append_recovery(awaited)
+        self._candidate_behind = False
+        pending = self._pending_recovery
+        if pending is not None:
+            self.leadership.append_recovery(pending)
         self.leadership.open_term()
 
     @property
-    def _awaited(self) -> Recovery | None:
-        """The recovery that we were given, as long as our log does not have it."""
-        given = self._recovery
-        return given if given is not None and not given.after.lost <= self.membership.lost else None
+    def _pending_recovery(self) -> Recovery | None:
+        """The recovery that the caller passed in, or None if there is none or our log already contains it."""
+        recovery = self._recovery
+        return recovery if recovery is not None and not recovery.after.lost <= self.membership.lost else None
 
     @property
     def electorate(self) -> Membership:
-        """Who elects, and who is heard: the membership in force, or that of a recovery which our log does not have."""
-        awaited = self._awaited
-        return self.membership if awaited is None else awaited.after
+        """The membership used for elections and for ignoring lost members: a pending recovery's, else the current
+        one.
+        """
+        pending = self._pending_recovery
+        return self.membership if pending is None else pending.after
 
     def recover(self, recovery: Recovery | None) -> None:
-        """Be given a recovery, or be rid of one.
+        """Set the recovery to take part in, or clear it with None.
 
-        Only between terms: within one, nobody is to follow a leader whom only some of its voters listen to. And far
-        ahead of all terms so far, since the lost, if they are not, may go on electing each other: an index and a term
-        have to mean one entry to whoever has heard both.
+        This starts a new term, so that within one term no member follows a leader that only some of its voters accept.
+        The term jumps far ahead because members wrongly declared lost may keep electing each other, and an (index,
+        term) pair must identify one entry for a node that has received messages from both groups.
         """
-        if recovery is None and self._awaited is None:
-            self._recovery = None  # it has come, and nobody is disturbed
+        if recovery is None and self._pending_recovery is None:
+            self._recovery = None  # no recovery is pending, so no new term is needed
         elif recovery != self._recovery:
             self._recovery = recovery
             ahead = 0 if recovery is None else self.log.last_term + RECOVERY_TERMS
@@ -207,30 +209,31 @@ class Raft:
 
     @property
     def promotable(self) -> bool:
-        """Learners never campaign, nor do those outside, nor does a node whose log is a snapshot still being written.
+        """Whether this node may campaign. Learners, non-members and nodes still writing a snapshot may not.
 
-        Whom a change makes a learner, or removes, does while it is not known to be committed: it may be the only one
-        whose log is long enough to lead (section 4.2.2, figure 4.6). Its own vote does not count then.
+        A voter that an uncommitted change demotes or removes may still campaign: it may be the only member whose log is
+        long enough to lead (section 4.2.2, figure 4.6). Its own vote does not count then.
 
-        A passive node does only where nothing could go on otherwise: it has entries that a candidate lacks, so that
-        candidate cannot have its vote, and may find no majority without it. It then leads to pass them on.
+        A passive node campaigns only if the group could otherwise stall: it has entries that a candidate lacks, so it
+        cannot vote for that candidate, which may find no majority without it. It then leads only to replicate those
+        entries.
         """
-        if self.passive and not self._log_wanted:
+        if self.passive and not self._candidate_behind:
             return False
         if self.log.pending_snapshot is not None:
             return False
-        awaited, electorate = self._awaited, self.electorate
-        if awaited is not None:
-            return self.id in electorate.electors and self._may_append(awaited)
+        pending, electorate = self._pending_recovery, self.electorate
+        if pending is not None:
+            return self.id in electorate.electors and self._may_append(pending)
         return self.id in electorate.electors or (
             self.change_pending and self.id in self.history.previous.electors and self.id not in electorate.lost
         )
 
     def _may_append(self, recovery: Recovery) -> bool:
-        """Whether a recovery is for what our log says, and asks all who may have committed the last of that.
+        """Return whether a recovery matches our membership and includes every survivor that may have committed entries.
 
-        A change that may not be committed may have taken the vote of somebody who is left, and on whose disk alone
-        there is something of its side that was committed before.
+        An uncommitted change may have removed the vote of a survivor that has its authority's only copy of an entry
+        committed earlier.
         """
         if recovery.before != self.membership:
             return False
@@ -241,7 +244,7 @@ class Raft:
 
     @property
     def change_pending(self) -> bool:
-        """Whether the newest change of the membership is not known to be committed."""
+        """Whether the newest membership change is not yet known to be committed."""
         return self.history.latest_index > self.log.committed
 
     def set_passive(self, *, passive: bool) -> None:
@@ -253,11 +256,11 @@ class Raft:
         if self.leadership is not None:
             self.leadership.retire()
         elif self.role is not Role.FOLLOWER:
-            # Votes that still arrive for us no longer make us lead. Ours, for us, stays given: one a term.
+            # Abandon the campaign. Our vote for ourselves stands, because there is only one vote per term.
             self.become_follower(self.term, None)
 
     def campaign(self, *, pre_vote: bool = True, transfer: bool = False) -> None:
-        """Ask for votes: first whether one would get them (section 9.6), unless the leader has asked for this."""
+        """Start an election, by default with a pre-vote (section 9.6). A leadership transfer skips the pre-vote."""
         if self.role is Role.LEADER or not self.promotable or self.term >= MAX_TERM:
             return
         if pre_vote:
@@ -275,10 +278,10 @@ class Raft:
         for voter in sorted(self.electorate.electors - {self.id}):
             self.send(Message(kind, voter, self.id, term, log.last_term, log.last_index, context=context))
         if pre_vote:
-            self._count_vote(self.id, granted=True)  # Promises nothing, so need not be on disk.
+            self._count_vote(self.id, granted=True)  # A pre-vote is not binding, so it is not persisted.
 
     def on_hard_state_written(self, hard_state: HardState) -> None:
-        """Our vote for ourselves counts once it is on disk, as everybody else's does."""
+        """Count our vote for ourselves once it is persisted, like any other member's vote."""
         if self.role is Role.CANDIDATE and hard_state.term == self.term and hard_state.vote == self.id:
             self._count_vote(self.id, granted=True)
 
@@ -294,12 +297,14 @@ class Raft:
             self.become_follower(self.term, None)
 
     def _on_vote(self, message: Message) -> None:
-        """An answer to our campaign. In a recovery those who are left of the old voters elect nobody as long as they
-        listen to the lost: they could follow one of them in the same term.
+        """Count a response to our vote request.
+
+        During a recovery, a grant from a surviving old voter counts only if that voter ignores the lost members.
+        Otherwise it could follow one of them in the same term.
         """
-        left = self.electorate.outgoing
-        listens_to_the_lost = left is not None and left.unanimous and message.context != RECOVERY
-        if message.reject or not listens_to_the_lost or left is None or message.sender not in left.electors:
+        survivors = self.electorate.outgoing
+        unaware_of_recovery = survivors is not None and survivors.unanimous and message.context != RECOVERY
+        if message.reject or not unaware_of_recovery or survivors is None or message.sender not in survivors.electors:
             self._count_vote(message.sender, granted=not message.reject)
 
     # Time.
@@ -315,7 +320,7 @@ class Raft:
 
     @property
     def in_lease(self) -> bool:
-        """A leader is heard: no vote for anybody else yet (section 4.2.3)."""
+        """Whether a leader was recently active, in which case vote requests are ignored (section 4.2.3)."""
         if self.leadership is not None:
             return True
         return self.leader_id is not None and self._election_elapsed_ticks < self.config.election_timeout_ticks
@@ -323,14 +328,16 @@ class Raft:
     # Messages.
 
     def step(self, message: Message) -> None:
-        """Messages are taken without a look at the membership, as section 4.1 has it: a new member does not know yet
-        who leads it, and a candidate may know of a change that we do not. Answers of those outside count for nothing.
+        """Process one message from a peer. Raises MessageRefused.
+
+        The sender need not be a member (section 4.1): a new member does not yet know its leader, and a candidate may
+        know of a change that we do not. Responses from non-members do not count.
         """
         verify_message(message)
         if message.to != self.id:
             raise MessageRefused("not_for_us", f"expected a message to {self.id}, got one to {message.to}")
         if message.sender == self.id:
-            raise MessageRefused("unknown_sender", f"{message.sender} is ourselves")
+            raise MessageRefused("unknown_sender", f"the sender {message.sender} is this node itself")
         if message.sender in self.electorate.lost:
             return
         kind = message.type
@@ -358,7 +365,7 @@ class Raft:
             if self.role is Role.CANDIDATE:
                 self._on_vote(message)
         elif kind is MessageType.PRE_VOTE_RESPONSE:
-            # A grant names the term that the campaign would have; a late one of an earlier campaign says nothing.
+            # A grant carries the term that the campaign would use; ignore a late grant from an earlier campaign.
             if self.role is Role.PRE_CANDIDATE and (message.reject or message.term == self.term + 1):
                 self._on_vote(message)
         elif kind is MessageType.SNAPSHOT:
@@ -375,7 +382,9 @@ class Raft:
                 self.reads.answer(message.context, message.index)
 
     def _accept_later_term(self, message: Message) -> bool:
-        """Move to a later term where the message proves that it has begun. False: the message is ignored."""
+        """Move to the message's later term if the message proves that it has begun. Return False to ignore the
+        message.
+        """
         kind = message.type
         if kind is MessageType.VOTE or kind is MessageType.PRE_VOTE:
             if self.in_lease and message.context != TRANSFER:
@@ -383,22 +392,23 @@ class Raft:
             if kind is MessageType.PRE_VOTE:
                 return True  # A pre-vote asks about a term that has not begun.
         elif kind is MessageType.PRE_VOTE_RESPONSE and not message.reject:
-            return True  # Nor does a grant for one.
+            return True  # So does the grant of a pre-vote.
         if message.term - self.term > MAX_TERM_JUMP:
             self.become_follower(self.term + MAX_TERM_JUMP, None)
             raise MessageRefused(
                 "term_jump",
-                f"{message.sender} says term {message.term}: moved on by {MAX_TERM_JUMP} to {self.term}, no further",
+                f"{message.sender} sent term {message.term}, too far ahead: advanced only by {MAX_TERM_JUMP}, "
+                f"to {self.term}",
             )
         from_leader = kind in (MessageType.APPEND, MessageType.HEARTBEAT, MessageType.SNAPSHOT)
         self.become_follower(message.term, message.sender if from_leader else None)
         return True
 
     def _answer_earlier_term(self, message: Message) -> None:
-        """Tell a leader or a candidate of the past that time has gone on; it would never know otherwise.
+        """Send our term to a leader or candidate of an earlier term, which would otherwise never learn of it.
 
-        PreVote and CheckQuorum make this necessary: a node that came back in a later term is not listened to, and would
-        wait for ever for a leader of its own term.
+        PreVote and CheckQuorum make this necessary: the vote requests of a node that returns with a later term are
+        ignored, so it would wait forever for a leader of its own term.
         """
         kind = message.type
         if kind in (MessageType.APPEND, MessageType.HEARTBEAT, MessageType.SNAPSHOT):
@@ -411,40 +421,45 @@ class Raft:
     def _on_vote_request(self, message: Message) -> None:
         pre_vote = message.type is MessageType.PRE_VOTE
         answer = MessageType.PRE_VOTE_RESPONSE if pre_vote else MessageType.VOTE_RESPONSE
-        free = (
+        can_vote = (
             self.vote == message.sender
             or (self.vote is None and self.leader_id is None)
             or (pre_vote and message.term > self.term)
         )
-        if free and self.log.is_up_to_date(message.index, message.log_term):
+        if can_vote and self.log.is_up_to_date(message.index, message.log_term):
             # A grant carries the term of the request: for a pre-vote that is the term to come.
-            stance = RECOVERY if self.electorate.recovering else b""
-            self.send(Message(answer, message.sender, self.id, message.term, context=stance))
+            context = RECOVERY if self.electorate.recovering else b""
+            self.send(Message(answer, message.sender, self.id, message.term, context=context))
             if not pre_vote:
                 self.vote = message.sender
                 self._election_elapsed_ticks = 0
         else:
             self.send(Message(answer, message.sender, self.id, self.term, reject=True))
             if not self.log.is_up_to_date(message.index, message.log_term):
-                self._log_wanted = True
+                self._candidate_behind = True
 
     def _on_timeout_now(self, message: Message) -> None:
-        """The leader wants us to take over (section 3.10): at once and without a pre-vote, it knows of it."""
+        """Campaign immediately, without a pre-vote, because the leader is transferring leadership to us (section
+        3.10).
+        """
         if self.leader_id is None:
-            return  # We asked for votes meanwhile, or this is late: an election is on its way in any case.
+            return  # We have campaigned since, or the message is late: an election is coming anyway.
         if message.sender != self.leader_id:
-            raise MessageRefused("not_the_leader", f"{message.sender} hands over, but the leader is {self.leader_id}")
+            raise MessageRefused(
+                "not_the_leader", f"{message.sender} tried to transfer leadership, but the leader is {self.leader_id}"
+            )
         if not self.passive:
             self.campaign(pre_vote=False, transfer=True)
 
     # Following.
 
     def _follow(self, message: Message) -> None:
-        """Whoever sends this leads the present term."""
+        """Accept the sender as leader of the current term and reset the election timer."""
         if self.leader_id != message.sender:
             if self.leader_id is not None:
                 raise MessageRefused(
-                    "second_leader", f"{message.sender} leads term {self.term}, but so does {self.leader_id}"
+                    "second_leader",
+                    f"{message.sender} claims to lead term {self.term}, but the leader is {self.leader_id}",
                 )
             self.become_follower(self.term, message.sender)
         self._election_elapsed_ticks = 0
@@ -455,10 +470,11 @@ class Raft:
         if log.first_index - 1 <= index <= log.committed and log.term(index) != message.log_term:
             raise MessageRefused(
                 "contradicts_committed",
-                f"{message.sender} has term {message.log_term} at index {index}, committed there is {log.term(index)}",
+                f"{message.sender} has term {message.log_term} at index {index}, but the committed entry has "
+                f"term {log.term(index)}",
             )
         if index < log.committed:
-            # Late or doubled: all up to our commit index is here, and cannot be otherwise.
+            # A late or duplicate append: we have all entries up to our commit index, and they cannot change.
             self._acknowledge(message, log.committed)
             return
         if not log.matches(index, message.log_term):
@@ -481,7 +497,7 @@ class Raft:
             position = log.first_conflict(entries) if index < log.last_index else 0
             if position < len(entries):
                 new = entries[position:] if position else entries
-                self._verify_room(message, new[0].index - 1)
+                self._verify_uncommitted_limit(message, new[0].index - 1)
                 first = new[0].index
                 changes: list[tuple[int, Membership]] = []
                 if [entry for entry in new if entry.type is _CONFIGURATION]:
@@ -493,14 +509,14 @@ class Raft:
                         self.history.append(at, membership)
                     self.membership = self.history.latest
         matched = index + len(entries)
-        # Beyond what this message shows we may have entries that the leader does not have.
+        # Beyond this message we may have entries that the leader does not have, so do not commit those.
         log.committed = max(log.committed, min(message.commit, matched))
         self._acknowledge(message, matched)
 
     def _verify_changes(self, message: Message, entries: Sequence[Entry]) -> list[tuple[int, Membership]]:
-        """What the changes of the membership among these entries lead to, by index. Raises MessageRefused.
+        """Validate the membership changes among these entries, and return each one's index and resulting membership.
 
-        The leader has seen to all of this; a leader that lies has not.
+        An honest leader has already checked them, but a dishonest one may not have. Raises MessageRefused.
         """
         changes: list[tuple[int, Membership]] = []
         for entry in entries:
@@ -513,22 +529,25 @@ class Raft:
                 if change.steps:
                     self.verify_authorised(change, before)
             except (ChangeRefused, MessageRefused) as error:
-                raise ChangeNotTaken(error.code, f"{message.sender} has at {entry.index}: {error.detail}") from error
+                raise ChangeNotTaken(
+                    error.code,
+                    f"{message.sender} sent an invalid membership change at index {entry.index}: {error.detail}",
+                ) from error
             changes.append((entry.index, after))
         return changes
 
     def verify_authorised(self, change: ConfigurationChange, before: Membership) -> None:
         if self.config.authorise is None:
-            raise MessageRefused("unauthorised", "no change of the membership is authorised here")
+            raise MessageRefused("unauthorised", "this node is not configured to authorise membership changes")
         self.config.authorise(change, before)
 
-    def _verify_room(self, message: Message, matched: int) -> None:
-        """Store no more than a leader may have proposed without committing it: our disk is not a liar's to fill.
+    def _verify_uncommitted_limit(self, message: Message, matched: int) -> None:
+        """Refuse an append if too many entries are uncommitted, so that a dishonest leader cannot fill our disk.
 
-        An honest leader stays below half of this, with its commit index as it is in the message. What was on disk when
-        we started does not count: the note of what of it was committed may be lost, here and at the leader. A follower
-        that lacks much more than that, too, may meet this until others have told the leader what is committed; the
-        leader sends again what was refused.
+        An honest leader stays below half of the limit, measured from the commit index in the message. Entries that were
+        on disk at startup do not count, because their commit index may have been lost both here and at the leader. A
+        follower that is much further behind may hit the limit until the leader learns the commit index from the others;
+        the leader then resends the refused entries.
         """
         log = self.log
         log.committed = max(log.committed, min(message.commit, matched))
@@ -537,26 +556,26 @@ class Raft:
         if size > limit or count > 2 * MAX_UNCOMMITTED_ENTRIES:
             raise MessageRefused(
                 "too_much_uncommitted",
-                f"{message.sender} had us store {count} entries of {size} bytes and committed none of them: expected at"
-                f" most {2 * MAX_UNCOMMITTED_ENTRIES} of {limit} bytes",
+                f"{message.sender} sent {count} uncommitted entries of {size} bytes: expected at most "
+                f"{2 * MAX_UNCOMMITTED_ENTRIES} of {limit} bytes",
             )
 
     def _on_heartbeat(self, message: Message) -> None:
         if message.commit > self.log.last_index:
             raise MessageRefused(
                 "commit_beyond_log",
-                f"{message.sender} counts on index {message.commit}, our log ends at {self.log.last_index}",
+                f"{message.sender} sent commit index {message.commit}, but our log ends at {self.log.last_index}",
             )
         self.log.committed = max(self.log.committed, message.commit)
         answer = Message(MessageType.HEARTBEAT_RESPONSE, message.sender, self.id, self.term, context=message.context)
         waiting = self.outbox_after_persist
         if waiting and (waiting[-1].type, waiting[-1].to, waiting[-1].term) == (answer.type, answer.to, answer.term):
-            waiting[-1] = answer  # A disk may hang for hours, and the newest answer says all that those before it did.
+            waiting[-1] = answer  # The newest response supersedes earlier ones; a disk may hang for hours.
         else:
             self.send(answer)
 
     def _on_read_index(self, message: Message) -> None:
-        """A follower of ours asks for its caller; it must hear if we lead no longer."""
+        """Handle a follower's read request, or reject it if we are no longer the leader."""
         if self.leadership is not None:
             self.leadership.ask_read(message.sender, message.context)
         else:
@@ -582,12 +601,12 @@ class Raft:
             if half is not None and set(half.authorities) != expected and not half.unanimous:
                 raise MessageRefused(
                     "bad_snapshot",
-                    f"voters as of {metadata.index}: expected some of each of {sorted(expected)} and of nobody else,"
-                    f" got {sorted(half.authorities)}",
+                    f"snapshot at index {metadata.index} has the wrong authorities: expected "
+                    f"{sorted(expected)}, got {sorted(half.authorities)}",
                 )
         if metadata.index > log.committed:
             if log.matches(metadata.index, metadata.term):
-                log.committed = metadata.index  # We have it all; only the commit index is news.
+                log.committed = metadata.index  # We have these entries; only the commit index is new.
             else:
                 log.restore(snapshot)
                 self.history = ConfigurationHistory(metadata.index, metadata.membership)
@@ -599,14 +618,14 @@ class Raft:
 
 
 def _read_history(storage: Storage, membership: Membership) -> ConfigurationHistory:
-    """Every change that is on disk, once more: what is in force is the newest of them (section 4.1)."""
+    """Rebuild the membership history by replaying the persisted changes (section 4.1)."""
     history = ConfigurationHistory(storage.first_index() - 1, membership)
     for index in storage.configuration_indexes():
         entry = storage.entries(index, index + 1, MAX_CHANGE_BYTES)[0]
         try:
             if entry.type is not EntryType.CONFIGURATION or index <= history.latest_index:
-                raise UnknownDurableState(f"log: expected a change of the membership at {index}, got {entry.type.name}")
+                raise UnknownDurableState(f"log: expected a membership change at index {index}, got {entry.type.name}")
             history.append(index, apply_change(history.latest, decode_change(entry.data)))
         except ChangeRefused as error:
-            raise UnknownDurableState(f"log: the change of the membership at {index} cannot be: {error}") from error
+            raise UnknownDurableState(f"log: the membership change at index {index} is invalid: {error}") from error
     return history

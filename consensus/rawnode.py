@@ -1,22 +1,22 @@
-"""One member of the Raft group, with five methods: tick, step, propose, ready, advance.
+"""The public interface of one Raft member, driven by `tick`, `step`, `propose`, `ready` and `advance`.
 
-The caller has the clock, the network and the disk. It calls `tick` at a steady pace, `step` for every message that
-arrives, and `propose` for everything that is to be ordered. Whenever `has_ready()` is true, it takes one `Ready` and
+The caller owns the clock, the network and the disk. It calls `tick` at a regular interval, `step` for every incoming
+message, and `propose` for data to append to the log. Whenever `has_ready()` is true, it takes one `Ready` and
 
-1. may send `messages` at once: nothing in them depends on this node's disk;
-2. writes `snapshot`, `entries` (after deleting the log on disk from the first of them on) and `hard_state`, in one
-   atomic batch or in any order with the snapshot first; and syncs if `must_sync`;
+1. may send `messages` immediately: they do not depend on this node's disk;
+2. writes `snapshot`, `entries` (after truncating the stored log at the first of them) and `hard_state`, in one atomic
+   batch or in any order with the snapshot first; and syncs if `must_sync`;
 3. only then sends `messages_after_persist`;
-4. applies `committed_entries` in order (each is on this node's own disk already), and installs `snapshot` into the
-   state machine if there is one;
+4. applies `committed_entries` in order (each is already on this node's disk), and installs `snapshot` into the state
+   machine if there is one;
 5. calls `advance(ready)`.
 
-Between `ready` and `advance` the other methods may be called: their effects are in the next `Ready`. Entries may be
-applied elsewhere after `advance`, in the same order.
+The other methods may be called between `ready` and `advance`; their effects appear in the next `Ready`. Entries may
+also be applied asynchronously after `advance`, in the same order.
 
-A crash may happen at any point. After it, `Config.applied` says how far the state machine got, and later committed
-entries are given out again. If the log on disk then begins after that point (a crash between the two writes of a
-snapshot), the caller first brings the state machine to `Storage.snapshot()`.
+A crash may happen at any point. On restart, `Config.applied` gives the state machine's last applied index, and later
+committed entries are delivered again. If the stored log begins after that index (a crash between the two writes of a
+snapshot), the caller must first restore the state machine from `Storage.snapshot()`.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ from comity.consensus.reads import DroppedRead, ReadState
 
 @dataclass(frozen=True, slots=True)
 class SoftState:
-    """Worth knowing, not worth writing down."""
+    """Volatile state: leader and role. Never persisted."""
 
     leader_id: str | None
     role: Role
@@ -46,7 +46,10 @@ class SoftState:
 
 @dataclass(frozen=True, slots=True)
 class Ready:
-    """What has to be done now. See the module for the order."""
+    """A batch of work for the caller: state to persist, messages to send and entries to apply.
+
+    The module docstring gives the required order.
+    """
 
     soft_state: SoftState | None
     hard_state: HardState | None
@@ -56,10 +59,10 @@ class Ready:
     messages: tuple[Message, ...]
     messages_after_persist: tuple[Message, ...]
     must_sync: bool
-    # What is in force now, if that is not what it was at the last Ready. It may be taken back: see `Status`.
+    # The current membership, if it changed since the last Ready. It may still be reverted: see `Status`.
     membership: Membership | None = None
-    # Answers to `read_index`. Whoever has applied the index of a read state sees all that was committed when it was
-    # asked; a dropped read has to be asked again.
+    # Results of `read_index`. A state machine that has applied a read state's index reflects everything committed when
+    # the read was requested. A dropped read must be retried.
     read_states: tuple[ReadState, ...] = ()
     dropped_reads: tuple[DroppedRead, ...] = ()
 
@@ -71,9 +74,9 @@ class FollowerStatus:
     state: ProgressState
     paused: bool
     inflight_messages: int
-    # Ticks since anything was heard from it, counted from the election at the earliest.
+    # Ticks since the follower's last response, or since the election if there was none.
     silent_ticks: int
-    # Whether a member without a vote may be given one.
+    # Whether a non-voter has caught up and may be promoted to voter.
     caught_up: bool
 
 
@@ -90,18 +93,18 @@ class Status:
     first_index: int
     last_index: int
     membership: Membership
-    # The entry that brought this membership, and whether it is known to be committed: until then it may be cut off.
+    # The index of the entry that set this membership, and whether it is still uncommitted and so may be truncated.
     membership_index: int
     change_pending: bool
-    # While leading: everybody else, the target of a transfer, and the authorities of which nobody was heard within an
-    # election time-out. While there is such an authority, nothing new becomes committed.
+    # Set on the leader only: all other members, the target of a transfer, and the authorities with no response within
+    # an election time-out. Nothing new is committed while an authority is missing.
     followers: Mapping[str, FollowerStatus]
     transferee: str | None
     missing_authorities: tuple[str, ...]
 
 
 class RawNode:
-    """See the module. Not thread-safe: one caller at a time."""
+    """One Raft member, driven by a caller that provides the clock, the network and the disk. Not thread-safe."""
 
     __slots__ = ("_handed_hard_state", "_handed_membership", "_handed_soft_state", "_outstanding", "_raft")
 
@@ -115,29 +118,29 @@ class RawNode:
     # Input.
 
     def tick(self) -> None:
-        """One tick of the caller's clock has passed."""
+        """Advance the logical clock by one tick."""
         self._raft.tick()
 
     def step(self, message: Message) -> None:
-        """Take a message from a peer whose identity the caller has checked. Raises MessageRefused."""
+        """Process a message from a peer that the caller has authenticated. Raises MessageRefused."""
         self._raft.step(message)
 
     def goes_on_from(self, index: int, term: int) -> bool:
-        """Whether entries after this one would be looked at; otherwise an append with them is answered without."""
+        """Return whether an append that follows (index, term) would have its entries examined rather than ignored."""
         log = self._raft.log
         return index >= log.committed and log.matches(index, term)
 
     def propose(self, data: bytes | Sequence[bytes]) -> int:
-        """Order these bytes, each an entry of its own. Returns the index of the last; raises ProposalDropped.
+        """Append each byte string to the log as one entry, and return the last index. Raises ProposalDropped.
 
-        Being appended is no promise: the entries are ordered when they come out of `Ready.committed_entries`.
+        An appended entry can still be lost: it is committed only when it appears in `Ready.committed_entries`.
         """
         datas = [data] if isinstance(data, bytes) else list(data)
         if not datas or not all(datas):
             raise Misuse("proposal is empty: expected at least one byte in each entry, got none")
-        return self._proposing().propose(datas)
+        return self._require_leadership().propose(datas)
 
-    def _proposing(self) -> Leadership:
+    def _require_leadership(self) -> Leadership:
         raft = self._raft
         if raft.passive:
             raise ProposalDropped(DropReason.HALTED, raft.leader_id)
@@ -146,36 +149,36 @@ class RawNode:
         return raft.leadership
 
     def propose_change(self, change: ConfigurationChange) -> int:
-        """Change the membership. Returns the index of the entry; raises ProposalDropped, or ChangeRefused.
+        """Propose a membership change and return its entry's index. Raises ProposalDropped or ChangeRefused.
 
-        In force at once, here and wherever the entry is appended; done when it is committed and, if it has more than
-        one step, the joint configuration is left, which the leader sees to. Until then the next is dropped as
-        `change_pending`. Whoever is to vote is a learner first, and `caught_up`. A leader that takes its own vote away
+        The change takes effect on each node as soon as the entry is appended. It is complete when it is committed and,
+        for a multi-step change, the leader has left the joint configuration. Until then, further changes are dropped as
+        `change_pending`. A new voter must first be a learner and be `caught_up`. A leader that removes its own vote
         leads until the change is committed.
         """
-        return self._proposing().propose_change(change)
+        return self._require_leadership().propose_change(change)
 
     def recover(self, change: ConfigurationChange | None, before: Membership | None = None) -> None:
-        """Be given a recovery (see `consensus.configuration`), or be rid of one. Raises ChangeRefused.
+        """Take part in a recovery (see `consensus.configuration`), or clear it with None. Raises ChangeRefused.
 
-        `before`: the membership that it is for, where our log does not have that (yet). The caller has verified the
-        change and keeps it on the disk, and says it again after every start until it is committed. From now on this
-        node does not hear those who are declared lost, and takes part in electing whoever appends the change. Nothing
-        comes of it before all who are left were given it.
+        `before` is the membership that the recovery applies to, if our log does not have it yet. The caller must verify
+        and persist the change, and pass it again after every restart until it is committed. From now on this node
+        ignores the members declared lost, and takes part in electing the leader that appends the change. The recovery
+        proceeds only once all surviving voters have received it.
         """
         if change is None:
             self._raft.recover(None)
         elif not change.recovery:
-            raise ChangeRefused("not_a_recovery", "an ordinary change is proposed to a leader")
+            raise ChangeRefused("not_a_recovery", "the change is not a recovery: propose it to the leader instead")
         else:
             present = self._raft.membership if before is None else before
             self._raft.recover(Recovery(present, change, enter(present, change)))
 
     def read_index(self, context: bytes) -> None:
-        """Ask what is committed now. The answer comes with this context, in `read_states` or in `dropped_reads`.
+        """Request the current commit index. The result appears with `context` in `read_states` or `dropped_reads`.
 
-        Any node may ask: a follower asks the leader it knows. Raises ProposalDropped when there is none. A context
-        is not used again while it waits.
+        A follower forwards the request to its leader. Raises ProposalDropped if there is no leader. A context must not
+        be reused while its read is pending.
         """
         raft = self._raft
         if raft.leader_id is None:
@@ -187,54 +190,53 @@ class RawNode:
             raft.reads.drop(context, DropReason.TOO_MANY_READS)
 
     def campaign(self) -> None:
-        """Ask for leadership now, not after a time-out. Does nothing on a leader, a learner or a passive node."""
+        """Start an election without waiting for a time-out. Does nothing on a leader, a learner or a passive node."""
         if not self._raft.passive:
             self._raft.campaign()
 
     def set_passive(self, passive: bool = True) -> None:
-        """For a node that no longer executes what is ordered: it follows, and leaves leading to the others.
+        """Make this node passive, or active again. A node that has stopped executing entries should not lead.
 
-        It keeps its copy of the log, acknowledges and votes as before, for a copy and a vote are about the log alone,
-        and the others may need both to go on. It drops every proposal as `halted`, and does not campaign, not even when
-        it is asked to take over. If it leads, it brings the others up to date and hands over to the first voter that
-        has all of the log; it steps down if that one has not taken over within an election time-out.
+        A passive node still stores, acknowledges and votes: these depend only on the log, and the others may need them
+        to make progress. It drops every proposal as `halted` and does not campaign, even when leadership is transferred
+        to it. If it is the leader, it brings the others up to date and hands over to the first voter with the full log;
+        it steps down if that voter has not taken over within an election time-out.
 
-        One exception, without which the group could stand still: when a candidate that lacks entries of ours has asked
-        for our vote and nobody leads, it campaigns, passes those entries on, and hands over.
+        One exception keeps the group from stalling: if there is no leader and a candidate that lacks some of our
+        entries has requested our vote, the node campaigns, replicates those entries, and hands over.
 
-        Not written down: whoever starts the node again says it again.
+        The setting is not persisted: the caller must set it again after a restart.
         """
         self._raft.set_passive(passive=passive)
 
     def transfer_leadership(self, to: str) -> None:
-        """Hand leadership to another voter. Proposals are dropped until it has, or an election time-out has passed."""
+        """Transfer leadership to another voter. Proposals are dropped until that completes or times out."""
         raft = self._raft
         if raft.leadership is None:
             raise ProposalDropped(DropReason.NOT_LEADER if raft.leader_id else DropReason.NO_LEADER, raft.leader_id)
         raft.leadership.transfer(to)
 
     def report_unreachable(self, member: str) -> None:
-        """The last message to this member was not delivered."""
+        """Report that the last message to this member was not delivered."""
         if self._raft.leadership is not None and member in self._raft.leadership.progress:
             self._raft.leadership.on_unreachable(member)
 
     def report_snapshot(self, member: str, ok: bool) -> None:
-        """A snapshot sent to this member has been delivered, or has not."""
+        """Report whether a snapshot sent to this member was delivered."""
         if self._raft.leadership is not None and member in self._raft.leadership.progress:
             self._raft.leadership.on_snapshot_report(member, ok)
 
     def compact(self, index: int) -> int:
-        """Let the storage forget the log up to `index`, which the state machine must have on disk.
+        """Compact the log up to `index`, which the state machine must have persisted. Return the index actually
+        reached.
 
-        Goes less far where a follower that is keeping up still needs entries; one that is away, or far too slow, will
-        need a snapshot.
-        How much of the log stays for such a one is the caller's choice: an index that is so much lower.
-        Returns the index actually compacted to.
+        Entries that an active follower still needs are retained; a follower that is offline or far too slow will need a
+        snapshot. To keep more of the log for such followers, pass a lower index.
         """
         raft = self._raft
         log = raft.log
         if index > log.applied:
-            raise Misuse(f"compaction of what was not applied: expected at most {log.applied}, got {index}")
+            raise Misuse(f"cannot compact beyond the applied index: expected at most {log.applied}, got {index}")
         if log.pending_snapshot is not None:
             return log.first_index - 1
         if raft.leadership is not None:
@@ -249,7 +251,7 @@ class RawNode:
     # Output.
 
     def has_ready(self) -> bool:
-        """Whether `ready` has anything to say. Never while one is outstanding."""
+        """Return whether `ready` has any work. Always False while a Ready is outstanding."""
         if self._outstanding is not None:
             return False
         raft = self._raft
@@ -273,7 +275,7 @@ class RawNode:
         log = raft.log
         hard_state, soft_state = self._hard_state(), self._soft_state()
         previous = self._handed_hard_state
-        # First what reads the storage: if that raises, nothing was taken, and the caller may ask again.
+        # Read storage first: if that raises, no state has changed and the caller may retry.
         committed_entries = log.appliable(raft.config.max_committed_bytes_per_ready)
         entries = log.take_unwritten()
         snapshot = log.pending_snapshot
@@ -306,9 +308,9 @@ class RawNode:
         return ready
 
     def advance(self, ready: Ready) -> None:
-        """All of `ready` is written, and synced if it had to be; its committed entries are taken."""
+        """Report that `ready` has been persisted (and synced if required) and its committed entries have been taken."""
         if ready is not self._outstanding:
-            raise Misuse("advance of a ready that is not outstanding")
+            raise Misuse("advance called with a Ready that is not outstanding")
         self._outstanding = None
         raft = self._raft
         log = raft.log
@@ -339,9 +341,9 @@ class RawNode:
                     silent_ticks=leadership.silent_ticks(member),
                     caught_up=leadership.is_caught_up(member),
                 )
-            patience = raft.config.election_timeout_ticks
-            heard = {member for member, follower in followers.items() if follower.silent_ticks <= patience}
-            missing = raft.membership.missing_authorities(heard | {raft.id})
+            timeout_ticks = raft.config.election_timeout_ticks
+            active = {member for member, follower in followers.items() if follower.silent_ticks <= timeout_ticks}
+            missing = raft.membership.missing_authorities(active | {raft.id})
         return Status(
             id=raft.id,
             role=raft.role,
@@ -366,7 +368,8 @@ class RawNode:
         log = raft.log
         commit = self._handed_hard_state.commit
         if log.pending_snapshot is None:
-            # Only what is on disk already, so that the parts of this Ready may be written in any order.
+            # Store only a commit index whose entries are already on disk, so that this Ready may be written in any
+            # order.
             commit = max(commit, min(log.committed, log.stable_index))
         return HardState(raft.term, raft.vote, commit)
 

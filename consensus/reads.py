@@ -1,15 +1,15 @@
-"""Reads that see everything that was committed before them, without an entry in the log (thesis section 6.4).
+"""Linearizable reads without a log entry (ReadIndex, thesis section 6.4).
 
-When a read arrives, the leader notes its commit index. Then it asks the others with heartbeats whether they still
-follow it. If a quorum says yes, no other leader had committed anything newer, and the leader answers with the index.
-The reader waits until it has executed up to that index, and reads its own state. A new leader first needs a committed
-entry of its own term; until then, reads wait.
+When a read arrives, the leader records its commit index and sends heartbeats to confirm that it is still the leader.
+Once a quorum responds, no other leader can have committed anything newer, and the leader returns the index. The reader
+waits until it has applied that index, then reads its local state. Reads wait until a new leader has committed an entry
+of its own term.
 
-Promises: no clock is used. A lease (section 6.4.1) would save the question, but it holds only while all clocks run at
-about the same speed, and a virtual machine may stand still for a second without noticing. Only elections use a lease
-here: a wrong clock then costs an election and nothing else.
+Guarantees: correctness does not depend on clocks. A lease (section 6.4.1) would save the round trip, but is valid only
+while all clocks run at about the same speed, and a virtual machine can pause for a second unnoticed. Only elections use
+a lease, where a wrong clock merely costs an election.
 
-Does not: protect against a leader that lies; it may name an old index. Where a reader must not trust the leader, it
+This does not protect against a dishonest leader, which may return an old index. A reader that must not trust the leader
 needs a proof under a cosigned checkpoint.
 """
 
@@ -26,16 +26,16 @@ from comity.consensus.quorum import VoteResult
 if TYPE_CHECKING:
     from comity.consensus.raft import Raft
 
-# Of one node, at its own door and at the leader: each has room of its own there, which no other can take.
+# The limit applies per node, both locally and at the leader, so that no node can use up another's quota.
 MAX_WAITING_READS = 1024
-# A read that got no answer for this many election time-outs is given up: it, or its answer, was lost.
+# A read with no response after this many election time-outs is dropped: the request or the response was lost.
 READ_PATIENCE_ROUNDS = 2
 _ROUND_BYTES = 8
 
 
 @dataclass(frozen=True, slots=True)
 class ReadState:
-    """Whoever has applied `index` sees all that was committed when `context` was asked."""
+    """The result of a read: applying `index` covers everything that was committed when `context` was requested."""
 
     index: int
     context: bytes
@@ -43,21 +43,21 @@ class ReadState:
 
 @dataclass(frozen=True, slots=True)
 class DroppedRead:
-    """There will be no answer to `context`; ask again."""
+    """A read that will not be answered. The caller should retry it."""
 
     context: bytes
     reason: DropReason
 
 
 class Reads:
-    """What the caller of this node has asked, whoever leads. Each is answered once: with an index, or as dropped."""
+    """The pending reads of this node's caller. Each one completes exactly once, with an index or as dropped."""
 
-    __slots__ = ("_patience_ticks", "_tick", "_waiting", "answered", "dropped", "has_news")
+    __slots__ = ("_tick", "_timeout_ticks", "_waiting", "answered", "dropped", "has_news")
 
     def __init__(self, patience_ticks: int) -> None:
-        self._patience_ticks = patience_ticks
+        self._timeout_ticks = patience_ticks
         self._tick = 0
-        # By context, oldest first: the tick at which it is given up.
+        # The tick at which each read expires, by context, oldest first.
         self._waiting: dict[bytes, int] = {}
         self.answered: list[ReadState] = []
         self.dropped: list[DroppedRead] = []
@@ -70,13 +70,13 @@ class Reads:
         if not 0 < len(context) <= MAX_CONTEXT_BYTES:
             raise Misuse(f"read context has wrong length: expected 1..{MAX_CONTEXT_BYTES} bytes, got {len(context)}")
         if context in self._waiting:
-            raise Misuse("read context is in use: expected another for each read that waits")
+            raise Misuse("read context is in use: each pending read needs a unique context")
         if len(self._waiting) >= MAX_WAITING_READS:
             raise ProposalDropped(DropReason.TOO_MANY_READS, leader)
-        self._waiting[context] = self._tick + self._patience_ticks
+        self._waiting[context] = self._tick + self._timeout_ticks
 
     def answer(self, context: bytes, index: int) -> None:
-        # One that is not waiting: the answer is late, or doubled.
+        # Ignore a late or duplicate response.
         if self._waiting.pop(context, None) is not None:
             self.answered.append(ReadState(index, context))
             self.has_news = True
@@ -91,7 +91,7 @@ class Reads:
             self.drop(context, reason)
 
     def taken(self) -> None:
-        """Whoever asked has been told."""
+        """Clear the results after they have been delivered to the caller."""
         self.answered.clear()
         self.dropped.clear()
         self.has_news = False
@@ -104,105 +104,116 @@ class Reads:
 
 
 @dataclass(frozen=True, slots=True)
-class _Asked:
+class _ReadRequest:
     asker: str
     context: bytes
     tick: int
-    # What was committed when it was asked; 0 as long as that is not known.
+    # The commit index when the read was requested; 0 while it is not yet known.
     index: int = 0
 
 
 class ReadRounds:
-    """What a leader was asked, by its own caller and by followers, and the rounds of heartbeats that confirm it.
+    """The leader's queue of local and forwarded read requests, and the heartbeat rounds that confirm them.
 
-    One round is on its way at a time; reads that arrive meanwhile share the next.
+    One round is in flight at a time; reads that arrive meanwhile share the next round.
     """
 
-    __slots__ = ("_confirming", "_heard", "_patience_ticks", "_queued", "_raft", "_round", "_unopened", "_waiting")
+    __slots__ = (
+        "_acknowledged_round",
+        "_confirming",
+        "_queued",
+        "_raft",
+        "_round",
+        "_timeout_ticks",
+        "_unopened",
+        "_waiting",
+    )
 
     def __init__(self, raft: Raft, patience_ticks: int) -> None:
         self._raft = raft
-        self._patience_ticks = patience_ticks
+        self._timeout_ticks = patience_ticks
         self._round = 0
-        # The newest round to which each member has answered.
-        self._heard: dict[str, int] = {}
-        self._unopened: deque[_Asked] = deque()
-        self._queued: deque[_Asked] = deque()
-        self._confirming: deque[_Asked] = deque()
-        # How many of these each member has asked.
+        # The newest round that each member has acknowledged.
+        self._acknowledged_round: dict[str, int] = {}
+        self._unopened: deque[_ReadRequest] = deque()
+        self._queued: deque[_ReadRequest] = deque()
+        self._confirming: deque[_ReadRequest] = deque()
+        # The number of pending reads from each member.
         self._waiting: Counter[str] = Counter()
 
     @property
     def context(self) -> bytes:
-        """What a heartbeat carries now: the round, while somebody waits for it."""
+        """The context for outgoing heartbeats: the round number while reads await confirmation, otherwise empty."""
         return self._round.to_bytes(_ROUND_BYTES, "big") if self._confirming else b""
 
     def ask(self, asker: str, context: bytes, tick: int, *, opened: bool) -> bool:
-        """Returns whether there was room. Follow with `begin`."""
+        """Queue a read, or return False if the requester has too many pending. Call `begin` afterwards."""
         if self._waiting[asker] >= MAX_WAITING_READS:
             return False
         self._waiting[asker] += 1
         if opened:
-            self._queued.append(_Asked(asker, context, tick, self._raft.log.committed))
+            self._queued.append(_ReadRequest(asker, context, tick, self._raft.log.committed))
         else:
-            self._unopened.append(_Asked(asker, context, tick))
+            self._unopened.append(_ReadRequest(asker, context, tick))
         return True
 
     def open(self) -> None:
-        """An entry of the leader's term is committed: it knows what is committed, and reads may begin."""
+        """Release the reads that were waiting for the leader to commit an entry of its own term."""
         committed = self._raft.log.committed
-        self._queued += [_Asked(asked.asker, asked.context, asked.tick, committed) for asked in self._unopened]
+        self._queued += [
+            _ReadRequest(request.asker, request.context, request.tick, committed) for request in self._unopened
+        ]
         self._unopened.clear()
 
     def begin(self) -> bool:
-        """Begin a round for what is queued, unless one is on its way. True: heartbeats have to carry it now.
+        """Start a round for the queued reads unless one is in flight. Return True if heartbeats must be sent now.
 
-        Never two at a time: where answers take longer than the time between heartbeats, each would be overtaken by the
-        next and none confirmed.
+        Rounds never overlap: if responses took longer than the heartbeat interval, each round would be superseded by
+        the next and none would be confirmed.
         """
         if not self._queued or self._confirming:
             return False
         self._round += 1
         self._confirming += self._queued
         self._queued.clear()
-        self._heard[self._raft.id] = self._round
+        self._acknowledged_round[self._raft.id] = self._round
         return True
 
     def heard(self, member: str, context: bytes) -> None:
-        """A member answered a heartbeat that carried `context`."""
+        """Record a member's response to a heartbeat that carried `context`."""
         number = int.from_bytes(context, "big")
         if len(context) != _ROUND_BYTES or number > self._round:
-            raise MessageRefused("answers_unasked", f"{member} answers a heartbeat that was not sent")
-        if number > self._heard.get(member, 0):
-            self._heard[member] = number
+            raise MessageRefused("answers_unasked", f"{member} responded to a heartbeat that was never sent")
+        if number > self._acknowledged_round.get(member, 0):
+            self._acknowledged_round[member] = number
 
     def confirm(self) -> None:
-        """Answer what a quorum has confirmed, in the membership in force; in both halves of a joint one."""
+        """Answer the current round's reads if a quorum has confirmed it (both halves of a joint configuration)."""
         if not self._confirming:
             return
         raft = self._raft
-        heard = {member: number >= self._round for member, number in self._heard.items()}
+        heard = {member: number >= self._round for member, number in self._acknowledged_round.items()}
         if raft.membership.vote_result(heard) is not VoteResult.WON:
             return
-        for asked in self._confirming:
-            self._waiting[asked.asker] -= 1
-            if asked.asker == raft.id:
-                raft.reads.answer(asked.context, asked.index)
+        for request in self._confirming:
+            self._waiting[request.asker] -= 1
+            if request.asker == raft.id:
+                raft.reads.answer(request.context, request.index)
             else:
                 raft.send(
                     Message(
                         MessageType.READ_INDEX_RESPONSE,
-                        asked.asker,
+                        request.asker,
                         raft.id,
                         raft.term,
-                        index=asked.index,
-                        context=asked.context,
+                        index=request.index,
+                        context=request.context,
                     )
                 )
         self._confirming.clear()
 
     def forget(self, tick: int) -> None:
-        """Let go of what was asked so long ago that whoever asked has given it up."""
+        """Discard the reads that have already timed out at their requester."""
         for waiting in (self._unopened, self._queued, self._confirming):
-            while waiting and waiting[0].tick + self._patience_ticks <= tick:
+            while waiting and waiting[0].tick + self._timeout_ticks <= tick:
                 self._waiting[waiting.popleft().asker] -= 1

@@ -1,6 +1,6 @@
-"""A Raft log in memory, for tests and simulations. It shows exactly what a `Storage` has to do.
+"""An in-memory Raft log for tests and simulations, and the reference implementation of `Storage`.
 
-Does not: survive a restart. A validator keeps its log on disk (`nodes.ordering.raft_store`).
+It does not survive a restart. A validator keeps its log on disk (`nodes.ordering.raft_store`).
 """
 
 from __future__ import annotations
@@ -14,14 +14,14 @@ from comity.consensus.quorum import Membership
 
 
 class MemoryStorage:
-    """Implements `consensus.log.Storage`, and the three writes that a `Ready` asks for."""
+    """An in-memory `consensus.log.Storage`, with the three write operations that a `Ready` requires."""
 
     def __init__(self, membership: Membership) -> None:
         self.hard_state = HardState()
-        # As of what stands just before the first entry.
+        # The membership just before the first entry.
         self._membership = membership
         self._snapshot: Snapshot | None = None
-        # What stands just before the first entry: (index, term) of the newest entry forgotten.
+        # The (index, term) of the last compacted entry.
         self._before = (0, 0)
         self._entries: list[Entry] = []
 
@@ -32,7 +32,7 @@ class MemoryStorage:
         return [entry.index for entry in self._entries if entry.type is EntryType.CONFIGURATION]
 
     def membership(self, index: int) -> Membership:
-        """The membership as of `index`, which is in the log or just before it."""
+        """Return the membership as of `index`, which must be in the log or just before it."""
         membership = self._membership
         for entry in self._entries[: index - self._before[0]]:
             if entry.type is EntryType.CONFIGURATION:
@@ -71,7 +71,7 @@ class MemoryStorage:
 
     def snapshot(self) -> Snapshot:
         if self._snapshot is None or self._snapshot.metadata.index < self._before[0]:
-            raise SnapshotUnavailable("no snapshot that reaches the log was made yet")
+            raise SnapshotUnavailable("no snapshot covers the compacted entries yet")
         return self._snapshot
 
     # The writes of a Ready.
@@ -80,7 +80,7 @@ class MemoryStorage:
         self.hard_state = hard_state
 
     def append(self, entries: Sequence[Entry]) -> None:
-        """Cut the log before the first of these entries and go on with them."""
+        """Truncate the log at the first of these entries and append them."""
         if not entries:
             return
         first = entries[0].index
@@ -90,22 +90,22 @@ class MemoryStorage:
         self._entries.extend(entries)
 
     def apply_snapshot(self, snapshot: Snapshot) -> None:
-        """Let a snapshot from the leader stand in for the whole log."""
+        """Replace the whole log with a snapshot from the leader."""
         metadata = snapshot.metadata
         self._snapshot = snapshot
         self._membership = metadata.membership
         self._before = (metadata.index, metadata.term)
         self._entries = []
 
-    # The caller's own upkeep.
+    # Maintenance by the caller.
 
     def create_snapshot(self, index: int, data: bytes) -> Snapshot:
-        """Remember what the state machine looks like at `index`."""
+        """Store `data` as the snapshot of the state machine at `index`, and return the snapshot."""
         self._snapshot = Snapshot(SnapshotMetadata(index, self.term(index), self.membership(index)), data)
         return self._snapshot
 
     def compact(self, index: int) -> None:
-        """Forget entries up to and including `index`."""
+        """Delete the entries up to and including `index`."""
         if index <= self._before[0]:
             return
         before, membership = (index, self.term(index)), self.membership(index)

@@ -190,15 +190,15 @@ def test_no_other_bytes_say_the_same(raw: bytes, data: st.DataObject) -> None:
 @pytest.mark.parametrize(
     ("raw", "says"),
     [
-        (b"", "ends early"),
+        (b"", "is truncated"),
         (b"\x03\x00\x00\x00\x00\x00", "unknown_version"),
-        (b"\x01\x00\x00\x00\x00\x00\x00", "too many"),
+        (b"\x01\x00\x00\x00\x00\x00\x00", "trailing bytes"),
         (b"\x01\x01\x09\x00\x01a\x00\x00\x00\x00\x00\x00", "action"),
         (b"\x01\x01\x04\x00\x01\xff\x00\x00\x00\x00\x00\x00", "not UTF-8"),
         (b"\x01\x01\x04\x00\x01a\x00\x01b\x00\x00\x00\x00", "expected no authority"),
-        (b"\x01\x01\x01\x00\x01a\x00\x00\x00\x00\x00\x00", "names no authority"),
+        (b"\x01\x01\x01\x00\x01a\x00\x00\x00\x00\x00\x00", "has no authority"),
         (b"\x01\x02\x04\x00\x01a\x00\x00\x04\x00\x01a\x00\x00\x00\x00\x00\x00", "one step for each member"),
-        (b"\x01\x00\x00\x00\x00\x01x", "takes no authorisation"),
+        (b"\x01\x00\x00\x00\x00\x01x", "must not carry an authorisation"),
         (bytes(MAX_CHANGE_BYTES + 1), "too large"),
     ],
 )

@@ -259,5 +259,5 @@ def test_a_log_with_a_change_that_cannot_be_is_fatal() -> None:
         storage = MemoryStorage(PAIR)
         storage.set_hard_state(HardState(1, None, 0))
         storage.append([Entry(1, 1, EntryType.CONFIGURATION, data)])
-        with pytest.raises(UnknownDurableState, match="change of the membership at 1 cannot be"):
+        with pytest.raises(UnknownDurableState, match="membership change at index 1 is invalid"):
             RawNode(Config("k1", 1), storage)

@@ -110,7 +110,7 @@ def test_many_small_proposals_wait_as_well() -> None:
 def test_a_batch_that_could_never_fit_is_misuse() -> None:
     node, _ = lone_leader(max_uncommitted_bytes=10)
     for batch in ([b"123456", b"12345"], [b"x"] * (MAX_UNCOMMITTED_ENTRIES + 1)):
-        with pytest.raises(Misuse, match="too much in one proposal"):
+        with pytest.raises(Misuse, match=r"proposal too large: expected at most \d+ entries"):
             node.propose(batch)
 
 
@@ -298,7 +298,7 @@ def test_a_log_that_begins_after_what_was_applied_is_fatal() -> None:
 def test_a_vote_without_a_term_is_fatal() -> None:
     storage = MemoryStorage(ALONE)
     storage.set_hard_state(HardState(0, "k1", 0))
-    with pytest.raises(UnknownDurableState, match="without a term"):
+    with pytest.raises(UnknownDurableState, match="but no term"):
         RawNode(Config("k1", 1), storage)
 
 
@@ -442,7 +442,7 @@ def test_compaction_goes_no_further_than_what_was_applied() -> None:
     node, storage = lone_leader()
     node.propose([b"a", b"b"])
     work(node, storage)
-    with pytest.raises(Misuse, match="not applied"):
+    with pytest.raises(Misuse, match="beyond the applied index"):
         node.compact(4)
     assert node.compact(2) == 2
     assert (storage.first_index(), node.status().first_index) == (3, 3)

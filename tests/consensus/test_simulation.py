@@ -301,7 +301,7 @@ def let_whoever_is_removed_campaign() -> object:
 
 def go_on_leading_when_removed() -> object:
     def complete_change(self: Leadership) -> None:
-        self._follow_membership(heard_tick=self._tick)
+        self._update_followers(heard_tick=self._tick)
 
     return patch.object(Leadership, "_complete_change", complete_change)
 
@@ -314,7 +314,7 @@ def answer_reads_without_asking_anybody() -> object:
 
     def confirm(self: ReadRounds) -> None:
         for member in self._raft.membership.electors:
-            self._heard[member] = self._round
+            self._acknowledged_round[member] = self._round
         original(self)
 
     return patch.object(ReadRounds, "confirm", confirm)

@@ -348,7 +348,7 @@ def a_leader_answers_reads_unasked() -> list[Patch]:
     def wrong(self: ReadRounds) -> bool:
         began = begin(self)
         if began:
-            self._heard |= dict.fromkeys(self._raft.membership.electors, self._round)
+            self._acknowledged_round |= dict.fromkeys(self._raft.membership.electors, self._round)
             self.confirm()
         return began
 
