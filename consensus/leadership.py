@@ -8,8 +8,7 @@ counts itself only afterwards).
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
+from comity.consensus._host import LeaderHost
 from comity.consensus.configuration import (
     LEAVE_JOINT,
     Action,
@@ -40,12 +39,8 @@ from comity.consensus.messages import (
     MessageType,
 )
 from comity.consensus.progress import Inflights, Progress, ProgressState
-from comity.consensus.quorum import VoteResult
+from comity.consensus.quorum import Membership, VoteResult
 from comity.consensus.reads import READ_PATIENCE_ROUNDS, ReadRounds
-
-if TYPE_CHECKING:
-    from comity.consensus.quorum import Membership
-    from comity.consensus.raft import Raft
 
 # A snapshot whose delivery was not reported is sent again after this many election time-outs.
 SNAPSHOT_PATIENCE_ROUNDS = 10
@@ -73,7 +68,7 @@ class Leadership:
         "transferee",
     )
 
-    def __init__(self, raft: Raft) -> None:
+    def __init__(self, raft: LeaderHost) -> None:
         config = raft.config
         self._raft = raft
         self._tick = 0

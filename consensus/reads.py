@@ -17,14 +17,11 @@ from __future__ import annotations
 
 from collections import Counter, deque
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
+from comity.consensus._host import ReadHost
 from comity.consensus.errors import DropReason, MessageRefused, Misuse, ProposalDropped
 from comity.consensus.messages import MAX_CONTEXT_BYTES, Message, MessageType
 from comity.consensus.quorum import VoteResult
-
-if TYPE_CHECKING:
-    from comity.consensus.raft import Raft
 
 # The limit applies per node, both locally and at the leader, so that no node can use up another's quota.
 MAX_WAITING_READS = 1024
@@ -129,7 +126,7 @@ class ReadRounds:
         "_waiting",
     )
 
-    def __init__(self, raft: Raft, patience_ticks: int) -> None:
+    def __init__(self, raft: ReadHost, patience_ticks: int) -> None:
         self._raft = raft
         self._timeout_ticks = patience_ticks
         self._round = 0
