@@ -208,9 +208,7 @@ def enter(membership: Membership, change: ConfigurationChange) -> Membership:
             "authority_without_voter", f"the change would leave {', '.join(sorted(had - have))} without a voter"
         )
     if not have <= had:
-        raise ChangeRefused(
-            "unknown_authority", f"authority: expected one of {sorted(had)}, got {sorted(have - had)}"
-        )
+        raise ChangeRefused("unknown_authority", f"authority: expected one of {sorted(had)}, got {sorted(have - had)}")
     try:
         after = Configuration(voters, frozenset(witnesses), frozenset(learners))
     except ValueError as error:

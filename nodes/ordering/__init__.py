@@ -1,7 +1,4 @@
-"""Puts blocks into one order: Raft with a disk, behind one narrow interface. The code calls this order, the Raft log,
-*the order*.
+"""Orders blocks with Raft, backed by a disk, behind one narrow interface. Older names call the Raft log *the order*.
 
-Promises: a committed block is on a disk of each authority.
-
-Does not: look into a block.
+Guarantees: a committed block is on a disk of each authority. The contents of a block are not interpreted here.
 """

@@ -1,9 +1,7 @@
-"""The payload of one entry of the Raft log, a block: `{"p": proposer, "s": [statement, ...], "t": time_ms}`.
+"""The encoding of a block, the payload of one Raft log entry: `{"p": proposer, "s": [statement, ...], "t": time_ms}`.
 
-Promises: the leader makes the block and may lie. So every validator decodes it by the same strict rules, and all of
-them skip what is not a block.
-
-Does not: parse the statements. They are bytes here, and execution decides about each.
+The leader builds the block and may be dishonest, so every validator decodes it by the same strict rules and skips a
+payload that is not a valid block. Statements stay opaque bytes here; execution parses and checks each one.
 """
 
 from __future__ import annotations
@@ -30,10 +28,10 @@ def encode_block(proposer: str, time_ms: int, statements: Sequence[bytes]) -> by
 
 
 def block_time_ms(payload: bytes) -> int:
-    """The time that a payload gives itself, read from its last bytes without decoding the rest.
+    """Return a block's timestamp, read from the payload's last bytes without decoding the rest.
 
-    Keys of a block are in order, so `t` is last, and a time after 1970-02-19 takes eight bytes. 0 for what is earlier,
-    or is no block at all: that is for `decode_block` to judge.
+    Block keys are sorted, so `t` is last, and a time after 1970-02-19 takes eight bytes. Returns 0 for an earlier time
+    or a payload that is not a block; only `decode_block` validates.
     """
     if len(payload) > MAX_BLOCK_BYTES or payload[-11:-8] != b"at\x1b":
         return 0
@@ -41,8 +39,8 @@ def block_time_ms(payload: bytes) -> int:
 
 
 def block_proposer(payload: bytes) -> bytes | None:
-    """The name that a payload begins with, read without decoding the rest; None where this is no block."""
-    # A map of three whose first key is `p`, then a text: its length is in the head, or in the byte behind it.
+    """Return a block's proposer name without decoding the rest, or None if the payload is not a block."""
+    # A CBOR map of three whose first key is `p`, then a string whose length is in its first or second byte.
     if payload[:3] != b"\xa3ap" or len(payload) > MAX_BLOCK_BYTES:
         return None
     head = payload[3:4]
@@ -56,7 +54,7 @@ def block_proposer(payload: bytes) -> bytes | None:
 
 
 def decode_block(payload: bytes) -> Block:
-    """Raises Malformed. Whether the proposer is a validator is for the caller."""
+    """Decode a block. Raises Malformed. The caller must check that the proposer is a validator."""
     value = cbor.decode(payload, max_bytes=MAX_BLOCK_BYTES)
     if not isinstance(value, dict) or value.keys() != {"p", "s", "t"}:
         raise Malformed("bad_block", "block must be a map of p, s and t")

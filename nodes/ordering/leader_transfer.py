@@ -1,6 +1,6 @@
-"""Hands the leadership over: if the disk is slow, if the others do not believe this clock, or before a stop.
+"""Transfers leadership when the disk is slow, when the other voters reject this node's clock, or before a shutdown.
 
-Does not: decide who leads next. The validator that is asked starts an election, and the others vote.
+It does not decide who leads next: the chosen validator starts an election, and the others vote.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 class HandingOver:
-    """Belongs to the event loop."""
+    """The policy for when and to whom the leader transfers leadership. Use from the event loop only."""
 
     def __init__(self, ordering: RaftOrdering, transport: Transport, roster: Roster, clock: Clock) -> None:
         self._ordering = ordering
@@ -26,24 +26,24 @@ class HandingOver:
         self._roster = roster
         self._clock = clock
         self._log = structlog.get_logger().bind(part="validator")
-        # Whom we asked last.
-        self._asked: str | None = None
+        # The target of the last transfer.
+        self._last_target: str | None = None
 
     def now(self) -> None:
-        """Ask another voter to lead, if we do and there is one.
+        """Transfer leadership to another connected voter, if we are the leader and there is one.
 
-        Not whoever shares a wrong clock with us, if there is another; and not the same one again, who may have halted.
+        Prefers a voter that does not share our wrong clock, and rotates targets because the last one may have halted.
         """
         voters = self._roster.voters().keys() & self._ordering.electors
         connected = [name for name in self._transport.connected() if name in voters]
         if self._ordering.leading and connected:
             others = [name for name in self._ordering.refusers(self._clock.now_ms()) if name in connected] or connected
-            after = others.index(self._asked) + 1 if self._asked in others else 0
-            self._asked = others[after % len(others)]
-            self._ordering.transfer_leadership(self._asked)
+            after = others.index(self._last_target) + 1 if self._last_target in others else 0
+            self._last_target = others[after % len(others)]
+            self._ordering.transfer_leadership(self._last_target)
 
     def if_better(self) -> None:
-        """The same, if our disk or our clock keeps us from leading well. To be called every now and then."""
+        """Transfer leadership if our disk is slow or our clock is rejected. Call periodically."""
         if not self._ordering.leading:
             return
         objection = self._ordering.objection_to(self._clock.now_ms())

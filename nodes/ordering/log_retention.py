@@ -1,14 +1,14 @@
-"""Says how much of the Raft log a validator keeps after execution: up to a number of blocks, and a number of bytes.
+"""Decides how much of the executed Raft log a validator retains, limited by number of blocks and by bytes.
 
-Promises: `forgettable` names the position up to which old blocks may be deleted. After it, at most `max_entries` blocks
-are left, and little more than `max_bytes`. The position never goes back, and never passes what was executed. Memory and
-the work of one call are limited, however long the log is.
+Guarantees: `forgettable` returns the index up to which old blocks may be deleted. After it, at most `max_entries`
+blocks and little more than `max_bytes` remain. The index never decreases and never passes the applied index. Memory and
+the work per call are bounded, however long the log is.
 
-Sizes are added up for `BUCKET` blocks at a time, and a whole bucket goes at once, so the newest bucket stays even if it
-is too large. After a start the blocks are counted anew, `COUNT_BYTES` in each call. Until that is done, more may be
-kept, never less.
+Sizes are summed in buckets of `BUCKET` blocks, and a bucket is dropped as a unit, so the newest bucket stays even if it
+is too large. After a restart the sizes are counted again, `COUNT_BYTES` per call; until then more may be retained,
+never less.
 
-Does not: delete anything, or know who still needs a block. `nodes.ordering.raft_ordering` does.
+Deleting entries, and checking whether a follower still needs them, is done by `nodes.ordering.raft_ordering`.
 """
 
 from __future__ import annotations
@@ -36,14 +36,16 @@ class OrderTail:
         self._order = order
         self._max_entries, self._max_bytes = max_entries, max_bytes
         self._counted = order.first_index() - 1
-        # The last position of each run of blocks, and their bytes, oldest first.
+        # The last index and total size of each bucket, oldest first.
         self._buckets: deque[tuple[int, int]] = deque()
         self.bytes = 0
         self._forgettable = 0
 
     def forgettable(self, applied: int) -> int:
-        """Up to which position the order need not be kept, where the ledger on the disk has it up to ``applied``."""
-        self._forget_uncounted()
+        """Return the index up to which the Raft log may be compacted, given that ``applied`` is persisted in the
+        ledger.
+        """
+        self._drop_compacted()
         self._count(min(applied, self._order.last_index()))
         while len(self._buckets) > 1 and self.bytes > self._max_bytes:
             last, size = self._buckets.popleft()
@@ -52,8 +54,8 @@ class OrderTail:
         self._forgettable = max(self._forgettable, applied - self._max_entries)
         return self._forgettable
 
-    def _forget_uncounted(self) -> None:
-        """What the order has let go of meanwhile counts no more."""
+    def _drop_compacted(self) -> None:
+        """Drop the buckets that have been compacted since the last call."""
         base = self._order.first_index() - 1
         while self._buckets and self._buckets[0][0] <= base:
             self.bytes -= self._buckets.popleft()[1]

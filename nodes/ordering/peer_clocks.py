@@ -1,10 +1,10 @@
-"""Estimates the clocks of the other validators: the last time that each has sent, plus what has passed here since.
+"""Estimates the other validators' clocks: the last time that each one sent, plus the time elapsed here since.
 
-Before a leader gives a block its time, it looks here, so that it proposes no block whose time the others would refuse
-(docs/design.md#a-leader-whose-clock-is-ahead).
+A leader checks these estimates before timestamping a block, so that it does not propose a block that the others would
+refuse (docs/design.md#a-leader-whose-clock-is-ahead).
 
-Does not: know whose clock is right. A message that was under way for long makes the sender's clock look slow. A peer
-that has sent no time, for example one of an earlier release, counts as one that agrees.
+It cannot tell whose clock is right. A delayed message makes the sender's clock look slow. A peer that has sent no time,
+such as one running an earlier release, is assumed to agree.
 """
 
 from __future__ import annotations
@@ -13,48 +13,48 @@ from collections.abc import Callable
 
 from comity.nodes.clock import Clock
 
-# So long nothing is signed with a clock that is doubted: a fault that passes leaves no trace, one that stays closes no
-# border.
+# How long signing is suspended while our clock looks wrong. A brief fault then leaves no trace, and a lasting one does
+# not close the border.
 PATIENCE_S = 60.0
 
 
 class PeerClocks:
-    """Belongs to the event loop. Names are those of peers, so there are as many as members."""
+    """The estimated clock of each peer. Use from the event loop only; the size is bounded by the membership."""
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
-        # What each clock shows beyond our steady one.
-        self._beyond_ms: dict[str, int] = {}
+        # Each peer's clock minus our monotonic clock.
+        self._offset_ms: dict[str, int] = {}
 
-    def _steady_ms(self) -> int:
+    def _monotonic_ms(self) -> int:
         return int(self._clock.monotonic_s() * 1000)
 
     def heard(self, peer: str, time_ms: int) -> None:
-        """A peer has just said what its clock shows; 0 if it does not say."""
+        """Record the time that a peer has just reported; 0 means that it reported none."""
         if time_ms:
-            self._beyond_ms[peer] = time_ms - self._steady_ms()
+            self._offset_ms[peer] = time_ms - self._monotonic_ms()
 
     def ahead_ms(self, time_ms: int, peer: str) -> int:
-        """How far a time is ahead of a peer's clock; 0 where that is not known."""
-        beyond_ms = self._beyond_ms.get(peer)
-        return 0 if beyond_ms is None else time_ms - beyond_ms - self._steady_ms()
+        """Return how far `time_ms` is ahead of a peer's clock, or 0 if that clock is unknown."""
+        offset_ms = self._offset_ms.get(peer)
+        return 0 if offset_ms is None else time_ms - offset_ms - self._monotonic_ms()
 
 
 class Doubt:
-    """Whether to wait before signing, since our clock is ahead of the others'.
+    """A guard that suspends signing for a limited time while our clock is ahead of the other validators' clocks.
 
-    The time of a signature never goes back: after a moment's fault all later ones would bear a wrong one for as long as
-    the clock was ahead. But it may be the others' that are wrong, and for good.
+    Signature timestamps never decrease, so after a brief fault all later signatures would carry a wrong time until real
+    time caught up. The wait is limited because the other clocks may be the wrong ones, permanently.
     """
 
     def __init__(self, clock: Clock, objection: Callable[[], str | None]) -> None:
-        """`objection`: why our clock is not believed at this moment, or None."""
+        """`objection` returns why the other validators would reject our clock now, or None."""
         self._clock = clock
         self._objection = objection
         self._since_s: float | None = None
 
     def __call__(self) -> str | None:
-        """Why not to sign now, or None. To be asked every now and then, so that it notices when a fault has passed."""
+        """Return why signing must wait, or None. Call periodically, so that the end of a fault is noticed."""
         reason = self._objection()
         if reason is None:
             self._since_s = None

@@ -1,15 +1,14 @@
-"""Puts blocks into one order, the same for all validators, by Raft.
+"""Runs Raft to give all validators the same sequence of blocks.
 
-`Ordering` is the narrow interface: it takes bytes, gives them back with their index in the Raft log, and says who
-leads. Whoever only proposes and executes blocks needs no more. `RaftOrdering` runs the core of `consensus`: it writes
-what `Ready` asks for, then sends what had to wait for the disk, then gives out what is committed. It ticks the core by
-the clock of the event loop, and carries its messages. Only slow writes to the disk have their own thread.
+`Ordering` is the narrow interface that proposing and executing blocks need: it accepts bytes, returns them with their
+Raft log index, and reports the leader. `RaftOrdering` drives the `consensus` core: it persists each `Ready`, then sends
+the messages that waited for the disk, then delivers the committed entries. It ticks the core from the event loop and
+relays its messages. Only slow disk writes run in a separate thread.
 
-Promises: nothing that has to be on the disk first is sent earlier. A block that is dated too far ahead of our clock, or
-in another validator's name, is not acknowledged, and its sender is ignored as leader for a while.
+Guarantees: no message is sent before the state it depends on is persisted. A block that is dated too far ahead of our
+clock, or proposed in another validator's name, is not acknowledged, and its sender is temporarily ignored as leader.
 
-Does not: make sure that a statement has only one effect; execution does. Bytes that it took may come back once, twice
-or never.
+Submitted bytes may be delivered once, twice or never. Execution ensures that a statement takes effect only once.
 """
 
 from __future__ import annotations
@@ -54,30 +53,30 @@ from comity.nodes.ordering.raft_store import RaftStore, membership_to_bytes
 from comity.nodes.proto import peer_pb2
 from comity.nodes.transport import codec as wire
 
-# Committed entries that wait for execution are kept in memory up to this; beyond it they are read from the disk again.
+# Memory limit for committed entries awaiting execution; further entries are read back from the disk.
 WAITING_MAX_BYTES = 16 * 1024 * 1024
 TAKE_MAX_BYTES = 4 * 1024 * 1024
-# After writes that took longer than this, the next go to a thread: the event loop has waited for the slow ones.
+# If syncs take longer than this on average, writes move to a thread so that they do not block the event loop.
 INLINE_SYNC_S = 0.001
 DISK_RETRY_S = 0.5
-# Forgetting the order is worth a synced write for so many entries, and takes a turn of the loop for each so many.
+# Compaction costs a synced write, so it waits for a minimum of entries; one loop iteration deletes at most one step.
 COMPACT_MIN_ENTRIES = 16
 COMPACT_STEP_ENTRIES = 1000
-# A block from further in the future than this is neither kept nor acknowledged: its time would be everybody's from
-# then on, since block time never goes back.
+# A block dated further ahead than this is neither stored nor acknowledged: block time never decreases, so all later
+# blocks would inherit its time.
 MAX_AHEAD_MS = 5000
-# Who sends one is not listened to as a leader for this long, longer than an election takes, so that another leads.
+# The sender of such a block is ignored as leader for this long. That exceeds an election, so another member takes over.
 SILENCE_S = 4.0
 _FROM_LEADERS = frozenset({MessageType.APPEND, MessageType.HEARTBEAT, MessageType.SNAPSHOT, MessageType.TIMEOUT_NOW})
 
 
 def _payload(entry: Entry) -> bytes:
-    """What there is to execute: of a change of the membership nothing, as of the entry that opens a term."""
+    """Return the bytes to execute for an entry: empty for a membership change, as for the entry that starts a term."""
     return entry.data if entry.type is EntryType.NORMAL else b""
 
 
 class NotLeading(Exception):
-    """Somebody else orders, or nobody; `leader` is who, as far as is known."""
+    """This validator cannot accept proposals as leader now. `leader` is the current leader, if known."""
 
     def __init__(self, leader: str | None, why: str) -> None:
         super().__init__(why)
@@ -85,7 +84,7 @@ class NotLeading(Exception):
 
 
 class Ordering(Protocol):
-    """What a validator knows of ordering. `RaftOrdering` here; a scripted one in the tests plays a lying leader."""
+    """The validator's interface to block ordering. `RaftOrdering` implements it; tests script a dishonest leader."""
 
     @property
     def leader(self) -> str | None: ...
@@ -94,17 +93,20 @@ class Ordering(Protocol):
     def leading(self) -> bool: ...
 
     def submit(self, payload: bytes) -> None:
-        """Propose bytes for the order. Raises NotLeading."""
+        """Propose a payload for the Raft log. Raises NotLeading."""
 
     async def take(self, after: int) -> list[tuple[int, bytes]]:
-        """The next ordered payloads with an index greater than `after`, in order; waits until there is one."""
+        """Return the next committed (index, payload) pairs after index `after`, waiting until there is at least one."""
 
     def waiting(self, after: int) -> int:
-        """How many ordered payloads there are beyond an index."""
+        """Return the number of committed payloads after an index."""
 
 
 class RaftOrdering:
-    """See the module. `on_appended` sees new entries on their way to the disk, long before they are committed."""
+    """The driver that connects the Raft core to the disk, the network and the event loop.
+
+    `on_appended` receives new entries just before they are persisted, long before they are committed.
+    """
 
     def __init__(
         self,
@@ -125,7 +127,7 @@ class RaftOrdering:
         on_membership: Callable[[], None] = lambda: None,
         peer_clocks: PeerClocks | None = None,
     ) -> None:
-        """`roster` follows the changes of the membership in the log; `on_membership` hears when one takes effect."""
+        """`roster` tracks the membership changes in the log; `on_membership` is called when one takes effect."""
         self._node = RawNode(config, store)
         self._store = store
         self._membership: Membership = self._node.status().membership
@@ -135,14 +137,14 @@ class RaftOrdering:
         self._metrics = metrics
         self._clock = clock
         self._peer_clocks = peer_clocks or PeerClocks(clock)
-        # Leaders that are not listened to as such: until when, and why.
+        # Leaders that are being ignored: until when, and why.
         self._silenced: dict[str, tuple[float, str]] = {}
         self._on_refused = on_refused
         self._on_appended = on_appended
         self._promise = promise
         self._on_leadership = on_leadership
         self._on_behind = on_behind
-        # Reads that wait for their index. What is answered to one of before a restart is too old for those after it.
+        # Pending reads. The prefix differs at each start, so a stale response from before a restart matches no read.
         self._read_start = sha256(str(config.seed).encode()).digest()[:8]
         self._read_number = 0
         self._reads: dict[bytes, asyncio.Future[int]] = {}
@@ -157,7 +159,7 @@ class RaftOrdering:
         self._queue: collections.deque[Entry] = collections.deque()
         self._queued_bytes = 0
         self._committed = self._handed = config.applied
-        # The last entry that the roster has heard of.
+        # The last entry passed to the roster.
         self._appended = store.last_index()
         self._leader: str | None = None
         self._role = Role.FOLLOWER
@@ -168,12 +170,12 @@ class RaftOrdering:
         self._disk = disk or ThreadPoolExecutor(1, thread_name_prefix="raft-disk")
         self._ticks: asyncio.Task[None] | None = None
         self._compactable = 0
-        self._said: tuple[str, int, int] | None = None
-        self._said_s = 0.0
+        self._last_ack: tuple[str, int, int] | None = None
+        self._last_ack_s = 0.0
         self.disk_trouble: str | None = None
         self.refused = 0
 
-    # --- what the validator sees ------------------------------------------------------------------------------------
+    # --- interface for the validator ---------------------------------------------------------------------------------
 
     @property
     def leader(self) -> str | None:
@@ -206,19 +208,21 @@ class RaftOrdering:
         self._wake.set()
 
     def refusers(self, time_ms: int) -> list[str]:
-        """The voters whose clocks do not let them take a block of this time."""
+        """Return the voters that would refuse a block with this timestamp, because it is too far ahead of their
+        clocks.
+        """
         others = sorted(self._membership.electors - {self._name})
         return [name for name in others if self._peer_clocks.ahead_ms(time_ms, name) > MAX_AHEAD_MS]
 
     def objection_to(self, time_ms: int) -> str | None:
-        """Why a block of this time would never be committed; None if enough would take it."""
+        """Return why a block with this timestamp could never be committed, or None if enough voters would accept it."""
         refusers = self.refusers(time_ms)
         if not refusers or self._membership.committed_index(dict.fromkeys(self.electors.difference(refusers), 1)):
             return None
         ahead_s = min(self._peer_clocks.ahead_ms(time_ms, name) for name in refusers) // 1000
         return (
-            f"our clock is {ahead_s} s ahead of those of {', '.join(refusers)}: nothing is proposed here "
-            "before one of them is set right"
+            f"our clock is {ahead_s} s ahead of those of {', '.join(refusers)}: no blocks are proposed here "
+            "until the wrong clock is corrected"
         )
 
     async def take(self, after: int) -> list[tuple[int, bytes]]:
@@ -247,17 +251,17 @@ class RaftOrdering:
 
     @property
     def electors(self) -> frozenset[str]:
-        """Who has a vote now, the leaving and the coming alike while a change is joint."""
+        """The current voters, including both the outgoing and the incoming ones during a joint change."""
         return self._membership.electors
 
     def missing_authorities(self, reachable: set[str]) -> tuple[str, ...]:
-        """The authorities of which nobody is reachable: while there is one, nothing is committed."""
+        """Return the authorities that have no reachable voter. Nothing is committed while one is missing."""
         return self._membership.missing_authorities(reachable | {self._name})
 
     async def read_index(self) -> int:
-        """Up to where the order was committed when this was asked, as a majority confirms. Raises ProposalDropped."""
+        """Return the commit index as of this call, confirmed by a majority. Raises ProposalDropped."""
         if self.disk_trouble is not None or self.disk_health.waiting_s() > STUCK_S:
-            # Nothing leaves before the disk has taken what it has: questions would only pile up, perhaps for days.
+            # No message is sent while a write is pending, so requests would only pile up, perhaps for days.
             raise ProposalDropped(DropReason.NO_ANSWER, self._leader)
         self._read_number += 1
         context = self._read_start + self._read_number.to_bytes(8, "big")
@@ -281,14 +285,14 @@ class RaftOrdering:
                 future.set_exception(ProposalDropped(dropped.reason, self._leader))
 
     def propose_change(self, change: ConfigurationChange) -> None:
-        """Raises ProposalDropped, ChangeRefused."""
+        """Propose a membership change. Raises ProposalDropped or ChangeRefused."""
         self._node.propose_change(change)
         self._wake.set()
 
     def recover(self, change: ConfigurationChange | None, before: Membership | None) -> None:
-        """Take part in a recovery that both authorities have signed; None: in none (any more). `before`: see the core.
+        """Take part in a recovery that both authorities have signed, or clear it with None (see `RawNode.recover`).
 
-        It is on the disk here, and is said again after every start.
+        The caller has persisted the recovery, and passes it again after every restart.
         """
         if (change, before) != self._recovery:
             self._node.recover(change, before)
@@ -296,10 +300,10 @@ class RaftOrdering:
             self._wake.set()
 
     def transfer_leadership(self, to: str) -> None:
-        """Let `to` lead, if we do and it has a vote.
+        """Transfer leadership to `to`, if we are the leader and it is a voter.
 
-        While a write hangs, the core goes on and `leading` does not: it may have stepped down, or taken a change of the
-        membership, that is not announced here yet. Then there is nothing to hand over, or nobody to hand it to.
+        While a write hangs, the core keeps running but `leading` is not updated, so the core may have stepped down or
+        changed its membership unannounced. The transfer is then skipped and logged.
         """
         try:
             self._node.transfer_leadership(to)
@@ -311,23 +315,23 @@ class RaftOrdering:
     # --- messages and time ------------------------------------------------------------------------------------------
 
     def step(self, sender: str, raft: peer_pb2.RaftMessage) -> None:
-        """A message of a peer whose name the transport vouches for. What no honest peer sends is dropped and
+        """Process a Raft message from an authenticated peer. A message that no honest peer sends is dropped and
         counted.
         """
         try:
             if wire.is_snapshot(raft):
                 message = wire.from_snapshot(raft, sender, self._name, self._membership)
                 verify_message(message)
-                if not self._reaches(raft.index, raft.log_term):
-                    # Not for the core: it would forget what it has before there is anything in its place.
+                if not self._log_covers(raft.index, raft.log_term):
+                    # Keep it from the core, which would discard its log before the snapshot has been fetched.
                     if sender == self._leader and raft.term == self._term:
                         self._on_behind(sender, raft.index)
                     return
             else:
                 message = wire.from_raft(raft, sender, self._name)
-            if message.type in _FROM_LEADERS and not self._is_believed(message):
+            if message.type in _FROM_LEADERS and not self._accepts_leader(message):
                 return
-            # What comes after something that we lack is not judged: consensus asks for the rest first.
+            # Do not validate entries that follow a gap: the core requests the missing ones first.
             if (
                 self._roster is not None
                 and message.entries
@@ -338,40 +342,40 @@ class RaftOrdering:
                 except MessageRefused:
                     if message.index <= self._appended:
                         raise
-                    # While the disk hangs, consensus may have a change that the roster has not: it is sent again.
+                    # While the disk hangs, the core may have a change that the roster lacks. The leader will resend.
                     return
             self._node.step(message)
         except MessageRefused as error:
             self.refused += 1
             if isinstance(error, ChangeNotTaken):
-                # Nothing it sends after that can be taken: who follows it stands still, so another has to lead.
+                # None of its later entries can be accepted, so ignore it until another leader is elected.
                 self._silenced[sender] = (self._clock.monotonic_s() + SILENCE_S, str(error))
             self._log.warning("raft_message_refused", peer=sender, code=error.code, reason=str(error))
             if error.code != "unknown_type":  # a newer peer may well know more types than we do
-                self._on_refused(sender, f"a message that no validator sends: {error.code}")
+                self._on_refused(sender, f"an invalid Raft message: {error.code}")
             return
-        except NotReadable as error:  # Raft bears the loss of any message
+        except NotReadable as error:  # Raft tolerates the loss of any message
             self._log.warning("raft_message_lost", peer=sender, reason=str(error))
         self._wake.set()
 
-    def _reaches(self, index: int, term: int) -> bool:
-        """Whether our order goes on from there, so that the leader need only be told."""
+    def _log_covers(self, index: int, term: int) -> bool:
+        """Return whether our log already covers (index, term), so that no snapshot is needed."""
         if index <= self._committed:
             return True
         return index <= self._store.last_index() and self._store.term(index) == term
 
-    def _is_believed(self, message: Message) -> bool:
-        """Whether this is to be heard as a leader's. Whoever proposed what no honest leader does is not, for a while.
+    def _accepts_leader(self, message: Message) -> bool:
+        """Return whether to accept this leader message. A leader that proposes an invalid block is temporarily ignored.
 
-        Such a block is not acknowledged, so it is never committed while one side is honest; and as its sender is not
-        heard either, another leader is elected.
+        Such a block is not acknowledged, so it is never committed while one authority is honest. Ignoring its sender
+        causes another leader to be elected.
         """
-        lie = self._lie(message)
+        violation = self._block_violation(message)
         now_s = self._clock.monotonic_s()
-        if lie is not None:
+        if violation is not None:
             if message.sender not in self._silenced:
-                self._log.error("leader_not_believed", peer=message.sender, reason=lie)
-            self._silenced[message.sender] = (now_s + SILENCE_S, lie)
+                self._log.error("leader_not_believed", peer=message.sender, reason=violation)
+            self._silenced[message.sender] = (now_s + SILENCE_S, violation)
             self.refused += 1
             return False
         if message.sender not in self._silenced:
@@ -381,9 +385,11 @@ class RaftOrdering:
         del self._silenced[message.sender]
         return True
 
-    def _lie(self, message: Message) -> str | None:
-        """What is wrong with the blocks of an append: dated further ahead than our clock lets us believe, or, as far as
-        the sender itself made them, proposed in another's name. All entries of a term are made by its one leader.
+    def _block_violation(self, message: Message) -> str | None:
+        """Return why the blocks of an append are invalid, or None.
+
+        A block is invalid if it is dated too far ahead of our clock, or if it is of the sender's term but names another
+        proposer: all entries of a term come from that term's leader.
         """
         ahead_ms = -self._clock.now_ms() + max((block_time_ms(_payload(entry)) for entry in message.entries), default=0)
         if ahead_ms > MAX_AHEAD_MS:
@@ -395,12 +401,14 @@ class RaftOrdering:
         return None
 
     def not_believed(self) -> str | None:
-        """Why some leader is not listened to now."""
+        """Return why a leader is currently being ignored, or None."""
         now_s = self._clock.monotonic_s()
         return next((why for until_s, why in self._silenced.values() if now_s < until_s), None)
 
     def set_passive(self, *, passive: bool) -> None:
-        """A passive node keeps its copy of the order and votes; it proposes nothing, and leads only to hand over."""
+        """Set whether this node is passive: it then stores and votes, but proposes nothing and leads only to hand
+        over.
+        """
         self._node.set_passive(passive=passive)
         self._wake.set()
 
@@ -408,16 +416,16 @@ class RaftOrdering:
         self._node.report_unreachable(peer)
 
     def returned(self, peer: str) -> None:
-        """A peer is there again, perhaps with the snapshot that it was told to get: ask it how far it is."""
+        """Probe a reconnected peer's progress, since it may have installed the snapshot that it was offered."""
         follower = self._node.status().followers.get(peer) if self.leading else None
         if follower is not None and follower.state is ProgressState.SNAPSHOT:
             self._node.report_snapshot(peer, ok=True)
             self._wake.set()
 
-    # --- the beginning of the order ---------------------------------------------------------------------------------
+    # --- log compaction ----------------------------------------------------------------------------------------------
 
     def record(self, index: int) -> tuple[int, bytes] | None:
-        """The term of an executed position and the encoded membership after it; None if that is no longer here."""
+        """Return the term and encoded membership at an applied index, or None if the index is not in the log."""
         try:
             changes = self._roster.at(index).number if self._roster is not None else 0
             return self._store.term(index), membership_to_bytes(self._store.membership_at(index), changes)
@@ -425,7 +433,7 @@ class RaftOrdering:
             return None
 
     def compact(self, index: int) -> None:
-        """The order up to ``index`` is not needed any more: forget it, a few entries at a time, as there is time."""
+        """Schedule compaction of the Raft log up to ``index``. Entries are deleted in small steps in the background."""
         if index - self._store.first_index() + 1 >= COMPACT_MIN_ENTRIES:
             self._compactable = max(self._compactable, index)
             self._wake.set()
@@ -441,14 +449,14 @@ class RaftOrdering:
             self._compactable = 0
             return
         if compacted < index:
-            self._compactable = 0  # a follower still needs it; it is asked for again
+            self._compactable = 0  # a follower still needs the entries; the caller retries later
         elif index < self._compactable:
             self._wake.set()
         else:
             self._log.info("order_compacted", first=self._store.first_index(), last=self._store.last_index())
 
     async def _tick(self) -> None:
-        # One tick a turn, however late it is: after a stall, what the others said meanwhile is read first.
+        # One tick per iteration, however late: after a stall, pending messages are read before time-outs fire.
         while True:
             due_s = self._clock.monotonic_s() + self._tick_s
             await asyncio.sleep(self._tick_s)
@@ -459,7 +467,7 @@ class RaftOrdering:
     # --- the Ready loop ---------------------------------------------------------------------------------------------
 
     async def run(self) -> None:
-        """Turn until cancelled. Raises UnknownDurableState when the disk is no longer to be trusted."""
+        """Run the Ready loop until cancelled. Raises UnknownDurableState if the disk can no longer be trusted."""
         self._ticks = asyncio.create_task(self._tick(), name="raft ticks")
         self._ticks.add_done_callback(lambda _: self._wake.set())
         try:
@@ -467,16 +475,16 @@ class RaftOrdering:
                 await self._wake.wait()
                 self._wake.clear()
                 if self._ticks.done():
-                    self._ticks.result()  # raises: without ticks it would follow and lead nobody, and not know it
+                    self._ticks.result()  # raises: without ticks the node would silently stop taking part
                 while self._node.has_ready():
                     try:
                         ready = self._node.ready()
-                    except StoreUnavailable as error:  # it could not be read, for want of a file descriptor
-                        await self._disk_refused(error)
+                    except StoreUnavailable as error:  # the read failed, for example for lack of a file descriptor
+                        await self._wait_for_disk(error)
                         continue
                     self.disk_trouble = None
                     await self._turn(ready)
-                    # A day's backlog is read here at one go: heartbeats and whoever asks how we are have their turn.
+                    # A long backlog is read in this loop, so yield to heartbeats and status requests.
                     await asyncio.sleep(0)
                 self._compact_some()
         finally:
@@ -489,7 +497,7 @@ class RaftOrdering:
                 self._roster.appended(ready.entries)
             self._appended = ready.entries[-1].index
             self._on_appended([entry for entry in ready.entries if entry.type is EntryType.NORMAL])
-        # A commit index alone is not worth a write: the ledger knows how far it has executed.
+        # A new commit index alone is not worth a write: the ledger records the applied index.
         if ready.entries or ready.must_sync:
             await self._persist(ready.hard_state, ready.entries, sync=ready.must_sync)
         self._dispatch(ready.messages_after_persist)
@@ -520,8 +528,8 @@ class RaftOrdering:
             self._on_leadership()
 
     async def _persist(self, hard_state: HardState | None, entries: Sequence[Entry], *, sync: bool) -> None:
-        """Nothing that waits for the disk is sent before this returns; a full disk is waited for, silently to the
-        peers.
+        """Write the hard state and entries, retrying while the disk is full. Dependent messages wait until this
+        returns.
         """
         promise = self._promise() if entries else None
         while True:
@@ -536,52 +544,52 @@ class RaftOrdering:
                     self._store.write(hard_state, entries, sync=sync, promise=promise)
             except StoreUnavailable as error:
                 self.disk_health.given_up()
-                await self._disk_refused(error)
+                await self._wait_for_disk(error)
                 continue
             self.disk_trouble = None
             if sync:
                 self._metrics.sync_s.observe(self.disk_health.ended())
             return
 
-    async def _disk_refused(self, error: StoreUnavailable) -> None:
-        """Say so, and wait for a moment before the next try."""
+    async def _wait_for_disk(self, error: StoreUnavailable) -> None:
+        """Log a disk error once, and wait before the next attempt."""
         if self.disk_trouble is None:
             self._log.error("disk_unavailable", reason=str(error))
         self.disk_trouble = str(error)
         await asyncio.sleep(DISK_RETRY_S)
 
     async def _record(self, index: int) -> bool:
-        """What is committed of the membership is on the disk before what comes after it is executed."""
+        """Persist the membership changes committed up to `index`, before later entries are executed."""
         while self._roster is not None:
             try:
                 return self._roster.record(index)
             except StoreUnavailable as error:
-                await self._disk_refused(error)
+                await self._wait_for_disk(error)
         return False
 
     def _dispatch(self, messages: Sequence[Message]) -> None:
         for message in messages:
-            if message.type is MessageType.APPEND_RESPONSE and not message.reject and self._just_said(message):
+            if message.type is MessageType.APPEND_RESPONSE and not message.reject and self._is_duplicate_ack(message):
                 continue
             if not self._send(message.to, wire.to_envelope(message)):
-                self._said = None
+                self._last_ack = None
                 self._node.report_unreachable(message.to)
 
-    def _just_said(self, message: Message) -> bool:
-        """Whether the leader was told the same a moment ago: it is told twice of each block, and hears at once.
+    def _is_duplicate_ack(self, message: Message) -> bool:
+        """Return whether the same acknowledgement was sent within the last tick; each block would otherwise cause two.
 
-        Raft bears the loss of any message; a probe that comes later than this is answered.
+        Raft tolerates the loss of any message, and a later probe is answered.
         """
-        said = (message.to, message.term, message.index)
+        ack = (message.to, message.term, message.index)
         now_s = self._clock.monotonic_s()
-        if said == self._said and now_s - self._said_s < self._tick_s:
+        if ack == self._last_ack and now_s - self._last_ack_s < self._tick_s:
             return True
-        self._said, self._said_s = said, now_s
+        self._last_ack, self._last_ack_s = ack, now_s
         return False
 
     def _hand_out(self, entries: Sequence[Entry]) -> None:
         for entry in entries:
-            # Once something was left out, all after it is left out too until `take` has read up to here from the disk.
+            # After one entry is skipped, skip all later ones until `take` has read up to here from the disk.
             follows = self._queue[-1].index if self._queue else self._handed
             if self._queued_bytes + len(entry.data) <= WAITING_MAX_BYTES and entry.index == follows + 1:
                 self._queue.append(entry)

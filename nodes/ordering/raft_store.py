@@ -1,19 +1,18 @@
-"""The Raft log and the vote of one validator on its disk: the core's `Storage`, in its own store beside the ledger.
+"""Persists one validator's Raft log and vote: the core's `Storage`, in a store separate from the ledger.
 
-Promises: what `write` had to sync is on the disk when it returns. Each call is one atomic batch, so after a crash all
-of it is there, or nothing. Entries that replace others also delete all later ones. `compact` and `install` can crash at
-every write: the first batch says where the log begins and deletes the oldest entries, small ones delete the others; the
-next start continues that. Opening reads only a few records, however long the log is.
+Guarantees: a synced `write` is on disk when it returns. Each call is one atomic batch. Entries that replace others also
+delete all later ones. `compact` and `install` are safe against a crash at any write: the first batch records the new
+start of the log and deletes the oldest entries, small batches delete the rest, and the next startup resumes the
+deletion. Opening reads only a few records, however long the log is. Entries are not cached here; the core caches recent
+ones.
 
-Does not: keep entries in memory; the core does that for recent ones.
+The store records the validator's name and the hash of the genesis record, and any other validator refuses it: using
+another node's vote and log would break Raft's safety.
 
-The directory has the name of the validator and the hash of the genesis record, and another validator refuses it. With
-somebody else's vote and log, it could break promises.
-
-Keys: `n` the name of the validator; `s` term, vote, commit; `b` the base: index and term of the newest deleted entry
-and the membership at that point (thesis section 5.1), and `until`, the end of a log that is being deleted; `d` how far
-the entries before the base are deleted; `p` what may have been signed (`nodes.storage.signing_watermark`); `c` + index:
-this entry changes the membership; `e` + index (8 bytes, big-endian): term, type, data.
+Keys: `n` the validator's name; `s` term, vote, commit; `b` the base: index and term of the last compacted entry, the
+membership at that point (thesis section 5.1), and `until`, the end of a log that is being discarded; `d` how far the
+entries before the base have been deleted; `p` the signing watermark (`nodes.storage.signing_watermark`); `c` + index:
+marks a membership change; `e` + index (8 bytes, big-endian): term, type, data.
 """
 
 from __future__ import annotations
@@ -45,17 +44,17 @@ _INDEX = struct.Struct(">Q")
 MAX_RECORD_BYTES = 4096
 # 127 members, each named in two configurations with an authority: 64 characters of at most four bytes each.
 MAX_BASE_BYTES = 256 * 1024
-# What one batch deletes. Small enough that a heartbeat does not wait for it.
+# Entries deleted per batch. Small enough not to delay a heartbeat.
 DELETE_ENTRIES = 2000
 
 
 class LogNotReadable(StoreUnavailable, NotReadable):
-    """For want of a file descriptor, say. The core waits with what needed it, and so does everybody else."""
+    """The Raft log is temporarily unreadable, for example for lack of a file descriptor. Callers retry later."""
 
 
 @dataclass(frozen=True, slots=True)
 class _Base:
-    """Where the log begins: behind this entry. `until`: everything up to there is to go, whatever comes behind."""
+    """The entry just before the start of the log. If `until` is set, all entries up to it are being discarded."""
 
     index: int
     term: int
@@ -80,7 +79,7 @@ def _entry(key: bytes, value: bytes) -> Entry:
 
 
 def encode_membership(membership: Membership) -> dict[str, Any]:
-    """A membership as a CBOR map."""
+    """Convert a membership to a map for CBOR encoding."""
 
     def members(configuration: Configuration) -> dict[str, Any]:
         return {
@@ -92,7 +91,7 @@ def encode_membership(membership: Membership) -> dict[str, Any]:
     encoded: dict[str, Any] = {"incoming": members(membership.incoming)}
     if membership.outgoing is not None:
         encoded["outgoing"] = members(membership.outgoing)
-    # Of a network that was recovered once, and of no other.
+    # These keys appear only in a network that has had a recovery.
     if membership.recovering:
         encoded["unanimous"] = True
     if membership.lost:
@@ -101,32 +100,32 @@ def encode_membership(membership: Membership) -> dict[str, Any]:
 
 
 def decode_membership(value: Any) -> Membership:
-    """Raises ValueError, KeyError or TypeError where this is no membership."""
+    """Convert a decoded CBOR map to a membership. Raises ValueError, KeyError or TypeError if it is invalid."""
 
     def configuration(found: Any, *, unanimous: bool = False) -> Configuration:
         return Configuration(found["voters"], frozenset(found["witnesses"]), frozenset(found["learners"]), unanimous)
 
-    left = bool(value.get("unanimous", False))
-    outgoing = configuration(value["outgoing"], unanimous=left) if "outgoing" in value else None
+    unanimous_outgoing = bool(value.get("unanimous", False))
+    outgoing = configuration(value["outgoing"], unanimous=unanimous_outgoing) if "outgoing" in value else None
     return Membership(configuration(value["incoming"]), outgoing, frozenset(value.get("lost", ())))
 
 
 def membership_to_bytes(membership: Membership, changes: int = 0) -> bytes:
-    """A membership and how many changes led to it."""
+    """Encode a membership together with the number of changes that led to it."""
     return cbor.encode({**encode_membership(membership), "changes": changes})
 
 
 def changes_in(data: bytes) -> int:
-    """How many changes led to an encoded membership. Raises Malformed."""
+    """Return the change count stored in an encoded membership. Raises Malformed."""
     value = cbor.decode(data, max_bytes=MAX_BASE_BYTES)
     changes = value.get("changes") if isinstance(value, dict) else None
     if type(changes) is not int or changes < 0:
-        raise Malformed("bad_membership", "membership says not how many changes led to it")
+        raise Malformed("bad_membership", "membership record has no valid change count")
     return changes
 
 
 def membership_from_bytes(data: bytes) -> Membership:
-    """Raises Malformed."""
+    """Decode a membership encoded by `membership_to_bytes`. Raises Malformed."""
     try:
         return decode_membership(cbor.decode(data, max_bytes=MAX_BASE_BYTES))
     except (ValueError, KeyError, TypeError, AttributeError) as error:
@@ -149,7 +148,7 @@ def _decode_base(data: bytes) -> _Base:
         value: Any = cbor.decode(data, max_bytes=MAX_BASE_BYTES)
         base = _Base(value["index"], value["term"], decode_membership(value["membership"]), value["until"])
         if not all(isinstance(number, int) for number in (base.index, base.term, base.until)):
-            raise ValueError("expected numbers")
+            raise ValueError("index, term and until must be integers")
     except (Malformed, ValueError, KeyError, TypeError, AttributeError) as error:
         raise UnknownDurableState(f"raft log: the record of where it begins cannot be read: {error}") from error
     return base
@@ -166,14 +165,14 @@ def _decode_state(data: bytes | None) -> HardState:
         term, vote, commit = value.get("term"), value.get("vote"), value.get("commit")
         if isinstance(term, int) and isinstance(commit, int) and (vote is None or isinstance(vote, str)):
             return HardState(term, vote, commit)
-    raise UnknownDurableState("raft log: term and vote cannot be read: wrong shape")
+    raise UnknownDurableState("raft log: term and vote cannot be read: unexpected structure")
 
 
 class RaftStore:
-    """See the module. One thread writes at a time; others may read meanwhile.
+    """The on-disk Raft log, vote and signing watermark of one validator. One thread writes; others may read.
 
-    `snapshot_provider` makes what a follower is sent that needs entries which are gone; without one, or where it has
-    nothing that reaches the log, the follower waits.
+    `snapshot_provider` supplies the snapshot for a follower that needs compacted entries. If it is unset, or its
+    snapshot is older than the log, the follower waits.
     """
 
     def __init__(self, store: Store, *, node: str, network: bytes, membership: Membership) -> None:
@@ -183,7 +182,7 @@ class RaftStore:
         found = store.get(_IDENTITY)
         if found is None:
             if any(True for _ in store.iterate(b"", b"\xff")):
-                raise UnknownDurableState("raft log: there are records but no mark of whose they are")
+                raise UnknownDurableState("raft log: the store has records but does not name its validator")
             store.write({_IDENTITY: identity}, sync=True)
         elif found != identity:
             raise UnknownDurableState(f"raft log: belongs to another node or network than {node}")
@@ -192,18 +191,18 @@ class RaftStore:
         stored = store.get(_BASE)
         self._base = _Base(0, 0, membership) if stored is None else _decode_base(stored)
         self._finish_deleting()
-        self._read_ends()
+        self._load_bounds()
 
     PROMISE_KEY = _PROMISE
 
     @staticmethod
     def is_new(store: Store) -> bool:
-        """Whether nobody has begun a log in this store yet."""
+        """Return whether no Raft log has been initialised in this store."""
         return store.get(_IDENTITY) is None
 
     @staticmethod
     def positions(store: Store) -> tuple[HardState, int, int, bytes | None]:
-        """Term and vote, first and last index, and the promise, of a log that nobody has open."""
+        """Read the hard state, first and last index, and signing watermark of a Raft log that is not open."""
         stored = store.get(_BASE)
         base, until = 0, 0
         if stored is not None:
@@ -213,7 +212,7 @@ class RaftStore:
         end = base if last is None else _entry(*last).index
         return _decode_state(store.get(_STATE)), base + 1, end, store.get(_PROMISE)
 
-    def _read_ends(self) -> None:
+    def _load_bounds(self) -> None:
         base = self._base
         first = next((_INDEX.unpack_from(key, 1)[0] for key, _ in self._entries_between(base.index + 1, None)), None)
         last = next(self._store.iterate(_ENTRY, _AFTER_ENTRIES, reverse=True), None)
@@ -224,40 +223,40 @@ class RaftStore:
         if first is not None and first != base.index + 1:
             raise UnknownDurableState(f"raft log: begins at {first}, expected {base.index + 1}")
         if self._last < base.index or self._last_term < base.term:
-            raise UnknownDurableState(f"raft log: ends at {self._last}, before its beginning behind {base.index}")
+            raise UnknownDurableState(f"raft log: ends at {self._last}, before its compaction point {base.index}")
         if self._last_term > self._hard_state.term:
             raise UnknownDurableState(
-                f"raft log: ends in term {self._last_term}, later than the term {self._hard_state.term} on record"
+                f"raft log: ends in term {self._last_term}, later than the stored term {self._hard_state.term}"
             )
         if self._hard_state.commit > self._last:
             raise UnknownDurableState(
                 f"raft log: ends at {self._last}, but was committed up to {self._hard_state.commit}"
             )
         if self._hard_state.commit < base.index:
-            # Only what is committed is ever left out; that it was, need not have been written down.
+            # Only committed entries are compacted, even if the commit index was not persisted.
             self._hard_state = replace(self._hard_state, commit=base.index)
         self._changes = [
             _INDEX.unpack_from(key, 1)[0] for key, _ in self._store.iterate(_change_key(base.index + 1), _AFTER_CHANGES)
         ]
         if self._changes and self._changes[-1] > self._last:
             raise UnknownDurableState(
-                f"raft log: ends at {self._last}, before the change of the membership at {self._changes[-1]}"
+                f"raft log: ends at {self._last}, before the membership change at {self._changes[-1]}"
             )
 
     def _entries_between(self, low: int, high: int | None) -> Iterator[tuple[bytes, bytes]]:
         return self._store.iterate(_key(low), _AFTER_ENTRIES if high is None else _key(high))
 
-    # --- what the core reads ----------------------------------------------------------------------------------------
+    # --- reads by the core -------------------------------------------------------------------------------------------
 
     def initial_state(self) -> tuple[HardState, Membership]:
-        """The membership is the one as of the base: changes that are still in the log come on top of it."""
+        """Return the hard state and the membership at the base; changes still in the log apply on top of it."""
         return self._hard_state, self._base.membership
 
     def configuration_indexes(self) -> Sequence[int]:
         return tuple(self._changes)
 
     def changes(self) -> tuple[int, Membership, list[Entry]]:
-        """Where the log begins, the membership there, and the entries of it that change that."""
+        """Return the first index, the membership just before it, and the log's membership change entries."""
         entries = [entry for index in self._changes for entry in self.entries(index, index + 1, 0)]
         return self._base.index + 1, self._base.membership, entries
 
@@ -312,7 +311,7 @@ class RaftStore:
         return taken
 
     def membership_at(self, index: int) -> Membership:
-        """The membership as of an index from the base on: the base's, with the changes of the log up to there."""
+        """Return the membership as of `index`: the base membership with the log's changes up to that index applied."""
         if index < self._base.index:
             raise Compacted(f"index {index} is before the log, which begins at {self.first_index()}")
         membership = self._base.membership
@@ -322,12 +321,12 @@ class RaftStore:
             try:
                 membership = apply_change(membership, decode_change(self._entry_at(at).data))
             except ChangeRefused as error:
-                raise UnknownDurableState(f"raft log: the change at {at} cannot be: {error}") from error
+                raise UnknownDurableState(f"raft log: the membership change at {at} is invalid: {error}") from error
         return membership
 
     def snapshot(self) -> Snapshot:
         if self.snapshot_provider is None:
-            raise SnapshotUnavailable("nothing here makes snapshots")
+            raise SnapshotUnavailable("no snapshot provider is configured")
         snapshot = self.snapshot_provider()
         if snapshot.metadata.index < self._base.index:
             raise SnapshotUnavailable(
@@ -335,24 +334,26 @@ class RaftStore:
             )
         return snapshot
 
-    # --- where the log begins ---------------------------------------------------------------------------------------
+    # --- compaction and snapshots ------------------------------------------------------------------------------------
 
     def compact(self, index: int) -> None:
-        """Forget the entries up to and including `index`, which must be committed and durably executed."""
+        """Delete the entries up to and including `index`, which must be committed and durably executed."""
         if index <= self._base.index:
             return
         if index > self._last:
-            raise Misuse(f"cannot forget what is not there: expected at most {self._last}, got {index}")
-        self._begin_behind(_Base(index, self.term(index), self.membership_at(index)))
+            raise Misuse(f"cannot compact beyond the end of the log: expected at most {self._last}, got {index}")
+        self._set_base(_Base(index, self.term(index), self.membership_at(index)))
 
     def install(self, metadata: SnapshotMetadata) -> None:
-        """Let a snapshot stand for the log up to its index.
+        """Replace the log up to a snapshot's index with that snapshot.
 
-        Entries behind it stay if the log has the snapshot's own last entry; if not, they are of a history that the
-        snapshot contradicts, and go (thesis section 5.3). The term never falls, and a vote of its term stays.
+        Later entries are kept if the log contains the snapshot's last entry; otherwise they conflict with the snapshot
+        and are discarded (thesis section 5.3). The term never decreases, and a vote in the current term is kept.
         """
         if metadata.index <= self._base.index:
-            raise Misuse(f"a snapshot cannot lead back: expected more than {self._base.index}, got {metadata.index}")
+            raise Misuse(
+                f"snapshot is older than the log: expected an index above {self._base.index}, got {metadata.index}"
+            )
         fits = metadata.index <= self._last and self.term(metadata.index) == metadata.term
         state = self._hard_state
         if metadata.term > state.term:
@@ -361,13 +362,14 @@ class RaftStore:
         until = 0 if fits else self._last
         if until and state.commit > metadata.index:
             raise UnknownDurableState(
-                f"raft log: committed up to {state.commit}, and a snapshot that ends at {metadata.index} says otherwise"
+                f"raft log: committed up to {state.commit}, which conflicts with a snapshot that ends at "
+                f"{metadata.index}"
             )
         base = _Base(metadata.index, metadata.term, metadata.membership, until)
-        self._begin_behind(base, replace(state, commit=commit))
+        self._set_base(base, replace(state, commit=commit))
 
-    def _begin_behind(self, base: _Base, hard_state: HardState | None = None) -> None:
-        # The first deletions go along: most often they are all, and cost no sync of their own.
+    def _set_base(self, base: _Base, hard_state: HardState | None = None) -> None:
+        # Include the first deletions in this batch: usually there are no more, which saves a sync.
         batch = next(self._deletions(base), {})
         batch[_BASE] = _encode_base(base)
         if hard_state is not None:
@@ -380,28 +382,29 @@ class RaftStore:
         try:
             self._finish_deleting()
         except StoreUnavailable:
-            # The log begins there all the same: what is left is deleted with the next, or at the next start. Not so
-            # where entries behind it are thrown away: they would be taken for the log.
+            # The new base is stored, and the next compaction or startup deletes the rest. That is not safe when entries
+            # after the base are being discarded: they would be mistaken for the log.
             if base.until:
                 raise
-        self._read_ends()
+        self._load_bounds()
 
     def _finish_deleting(self) -> None:
-        """Delete what the base says is gone, from where the last deletion ended."""
+        """Delete the entries that the base has made obsolete, resuming where the last deletion stopped."""
         base = self._base
         for batch in self._deletions(base):
-            # Synced: a later sync need not take it along (`interface.flush`), and what came back would stay for good.
+            # Synced, because a later sync may not cover it (`interface.flush`), and entries that reappeared would stay
+            # forever.
             self._store.write(batch, sync=True)
         if base.until:
-            # From now on entries may stand there again: the thrown-away ones must be gone for good before.
+            # New entries may now reuse these indexes, so the discarded ones must be durably deleted first.
             self._base = replace(base, until=0)
             self._store.write({_BASE: _encode_base(self._base), _DELETED: _INDEX.pack(base.index)}, sync=True)
 
     def _deletions(self, base: _Base) -> Iterator[dict[bytes, bytes | None]]:
-        """What is still to be deleted for this base, in small batches; each has to be written before the next."""
+        """Yield the remaining deletions for this base in small batches. Write each batch before taking the next."""
         stored = self._store.get(_DELETED)
         if stored is not None and len(stored) != _INDEX.size:
-            raise UnknownDurableState("raft log: the record of how far it is deleted cannot be read")
+            raise UnknownDurableState("raft log: the record of deletion progress cannot be read")
         done = 0 if stored is None else _INDEX.unpack(stored)[0]
         goal = max(base.index, base.until)
         newest = next(self._store.iterate(_key(done + 1), _key(goal + 1), reverse=True), None) if done < goal else None
@@ -415,26 +418,30 @@ class RaftStore:
             yield batch
             done = upto
 
-    # --- what the Ready loop writes ---------------------------------------------------------------------------------
+    # --- writes by the Ready loop ------------------------------------------------------------------------------------
 
     @property
     def promise(self) -> bytes | None:
-        """What the caller last had written beside the log, and is on the disk."""
+        """The encoded signing watermark that was last synced to disk."""
         return self._promise
 
     def check(self) -> None:
-        """Raises UnknownDurableState if the store can no longer be used."""
+        """Raise UnknownDurableState if the store can no longer be used."""
         self._store.get(_PROMISE)
 
     def put_promise(self, promise: bytes) -> None:
-        """Keep this beside the log at once."""
+        """Write and sync an encoded signing watermark."""
         self._store.write({_PROMISE: promise}, sync=True)
         self._promise = promise
 
     def write(
         self, hard_state: HardState | None, entries: Sequence[Entry], *, sync: bool, promise: bytes | None = None
     ) -> None:
-        """One atomic batch. Raises StoreUnavailable: nothing was written, try again; UnknownDurableState: stop."""
+        """Write the hard state, entries and signing watermark in one atomic batch.
+
+        Raises StoreUnavailable if nothing was written and the call may be retried, or UnknownDurableState, which is
+        fatal.
+        """
         batch: dict[bytes, bytes | None] = {}
         changes = self._changes
         if entries:
@@ -478,14 +485,14 @@ def _encode_state(state: HardState) -> bytes:
 
 
 def verify_log(store: Store, step_entries: int) -> Iterator[tuple[int, int]]:
-    """Read all of a log that nobody writes to; yield the last index and the bytes of each step.
+    """Verify a whole Raft log that is not being written, yielding the last index and bytes read at each step.
 
-    Raises UnknownDurableState where a record is damaged or missing, or contradicts another.
+    Raises UnknownDurableState if a record is damaged, missing or inconsistent with another.
     """
     stored = store.get(_BASE)
     base = None if stored is None else _decode_base(stored)
     index, term = (0, 0) if base is None else (base.index, base.term)
-    # Up to there all is being thrown away, and the next start goes on with that: it is no longer of the log.
+    # Entries up to here are being discarded, which the next startup finishes; they are not part of the log.
     until = 0 if base is None else base.until
     marks = store.iterate(_change_key(max(index, until) + 1), _AFTER_CHANGES)
     marked = next(marks, None)
@@ -497,9 +504,11 @@ def verify_log(store: Store, step_entries: int) -> Iterator[tuple[int, int]]:
         if entry.index != index + 1:
             raise UnknownDurableState(f"raft log: entry {index + 1} is missing, the next is {entry.index}")
         if entry.term < term:
-            raise UnknownDurableState(f"raft log: entry {entry.index} is of term {entry.term}, after one of {term}")
+            raise UnknownDurableState(
+                f"raft log: entry {entry.index} has term {entry.term}, lower than the preceding term {term}"
+            )
         if (entry.type is EntryType.CONFIGURATION) != (marked is not None and marked[0] == _change_key(entry.index)):
-            raise UnknownDurableState(f"raft log: entry {entry.index} and the marks of changes disagree")
+            raise UnknownDurableState(f"raft log: entry {entry.index} and the membership change markers disagree")
         if entry.type is EntryType.CONFIGURATION:
             marked = next(marks, None)
         index, term = entry.index, entry.term
@@ -509,12 +518,13 @@ def verify_log(store: Store, step_entries: int) -> Iterator[tuple[int, int]]:
             size = 0
     if marked is not None:
         raise UnknownDurableState(f"raft log: ends at {index}, before the change marked at {marked[0].hex()}")
-    # The few that are left; the store's checksums, and for term and vote their shape, say whether they are well.
+    # Read the remaining records: the store verifies their checksums, and the hard state is decoded as well.
     for key in (_IDENTITY, _STATE, _BASE, _DELETED, _PROMISE):
         size += len(store.get(key) or b"")
     state = _decode_state(store.get(_STATE))
     if term > state.term or state.commit > index:
         raise UnknownDurableState(
-            f"raft log: ends at {index} in term {term}, but term {state.term} and commit {state.commit} are on record"
+            f"raft log: ends at {index} in term {term}, but the stored term is {state.term} and the stored "
+            f"commit index is {state.commit}"
         )
     yield index, size

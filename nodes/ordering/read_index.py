@@ -1,14 +1,14 @@
-"""Reads that show everything that was committed before the question (ReadIndex; thesis section 6.4).
+"""Linearizable reads: they reflect everything committed before the request (ReadIndex; thesis section 6.4).
 
-The leader names the committed position, after a majority has confirmed that it still leads. This validator waits until
-it has executed up to there, and then reads its own ledger. `settle` does the same for a validator that has just
-started, and may have missed something. `whole` reads beside the thread that executes, and never shows half of a block.
+The leader returns its commit index after a majority has confirmed its leadership. This validator waits until it has
+executed up to that index, then reads its own ledger. `settle` does the same for a validator that has just started and
+may have missed blocks. `whole` reads concurrently with the execution thread and never sees a partial block.
 
-Promises: no clock is trusted. Without a majority, or if this validator has halted, there is no answer (`NotConfirmed`),
-never an old one.
+Guarantees: no clock is trusted. Without a majority, or if this validator has halted, the read fails with
+`NotConfirmed`; it never returns stale data.
 
-Does not: protect against a leader that lies and names an old position. If you need certainty, ask for a proof, and look
-at the time of its checkpoint.
+This does not protect against a dishonest leader that returns an old index. For certainty, request a proof and check the
+time of its checkpoint.
 """
 
 from __future__ import annotations
@@ -23,28 +23,28 @@ from comity.nodes.ordering.raft_ordering import RaftOrdering
 T = TypeVar("T")
 
 CONFIRM_TIMEOUT_S = 2.0
-# How long the writing of one block may take until whoever reads asks another validator; and between two looks.
+# How long a read waits for a block write before the client should try another validator, and the polling interval.
 WHOLE_TIMEOUT_S = 2.0
 LOOK_AGAIN_S = 0.001
 EXECUTE_TIMEOUT_S = 2.0
-# Between two questions of a validator that has just started.
+# The retry interval of a validator that has just started.
 SETTLE_AGAIN_S = 0.1
 
 
 class NotConfirmed(Exception):
-    """That a read sees everything committed could not be established; the message says why. Ask again."""
+    """A read could not be confirmed to be up to date. The message gives the reason; the caller may retry."""
 
 
 class Growing(Protocol):
-    """A ledger that another thread writes: `ledger.chain.chain.Chain`."""
+    """A ledger that another thread appends to (`ledger.chain.chain.Chain`). `growths` is odd during a write."""
 
     growths: int
 
 
 async def whole(ledger: Growing, read: Callable[[], T]) -> T:
-    """What `read` returns where no block was being written meanwhile. Raises NotConfirmed.
+    """Call `read`, retrying until no block write overlaps it, and return its result. Raises NotConfirmed.
 
-    A block is visible in the store a moment before the head names it, as long as a disk takes to sync.
+    This is needed because a block is visible in the store for the duration of a disk sync before the head includes it.
     """
     loop = asyncio.get_running_loop()
     deadline_s = loop.time() + WHOLE_TIMEOUT_S
@@ -60,7 +60,10 @@ async def whole(ledger: Growing, read: Callable[[], T]) -> T:
 
 
 class FreshReads:
-    """See the module. Belongs to the event loop. `objection`: why nobody may be asked now, None if one may."""
+    """A barrier that waits until the local ledger is up to date. Use from the event loop only.
+
+    `objection` returns why reads cannot be confirmed now, or None.
+    """
 
     def __init__(self, ordering: RaftOrdering, applied: Callable[[], int], objection: Callable[[], str | None]) -> None:
         self._ordering = ordering
@@ -72,11 +75,11 @@ class FreshReads:
 
     @property
     def missed(self) -> bool:
-        """Whether something may be missing here since the start, where there is a leader who can be asked."""
+        """Whether this validator may still lack blocks from before its start, and could ask a leader to find out."""
         return not self._settled and self._objection() is None
 
     async def settle(self) -> None:
-        """Return once all that was committed before this validator was back has been executed here."""
+        """Wait until everything committed before this validator started has been executed here."""
         while not self._settled:
             try:
                 await self.confirm()
@@ -86,14 +89,16 @@ class FreshReads:
                 self._settled = True
 
     def advanced(self) -> None:
-        """More of the order has been executed."""
+        """Wake the waiting reads after more entries have been executed."""
         if self._awaited:
             self._advanced.set()
             self._advanced = asyncio.Event()
             self._awaited = False
 
     async def confirm(self) -> int:
-        """Return when the ledger here has all that was committed before. Raises NotConfirmed."""
+        """Wait until everything committed before this call is executed here, and return that index. Raises
+        NotConfirmed.
+        """
         objection = self._objection()
         if objection is not None:
             raise NotConfirmed(objection)

@@ -123,4 +123,4 @@ async def test_a_change_that_is_not_for_its_place_is_refused_where_the_order_goe
         await follower.append(0, entries[:4])
         again = follower.log.entry(5, decode_change(entries[1].data))
         assert await follower.append(4, [again]) is None
-        assert follower.refused == ["a message that no validator sends: membership_refused"]
+        assert follower.refused == ["an invalid Raft message: membership_refused"]

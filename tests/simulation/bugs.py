@@ -478,7 +478,7 @@ def signs_what_is_dated_ahead() -> list[Patch]:
 
     return [
         (Execution, "may_sign", lambda self, time_ms: True),
-        (RaftOrdering, "_lie", lambda self, message: None),
+        (RaftOrdering, "_block_violation", lambda self, message: None),
     ]
 
 

@@ -55,7 +55,7 @@ def test_a_write_that_does_not_come_back_shows_while_it_is_going_on() -> None:
     health.began()
     clock.now_s += STUCK_S + 5
     assert health.slow
-    assert "has been going on for 7 s" in str(health)
+    assert "has been pending for 7 s" in str(health)
     health.given_up()
     assert not health.slow
     assert health.smoothed_s == 0

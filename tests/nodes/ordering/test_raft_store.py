@@ -117,7 +117,7 @@ def test_a_lost_vote_is_noticed() -> None:
     disk = MemoryStore()
     opened(disk).write(HardState(2, "a-1"), entries(1, 1, 2), sync=True)
     disk.write({b"s": None})
-    with pytest.raises(UnknownDurableState, match="later than the term"):
+    with pytest.raises(UnknownDurableState, match="later than the stored term"):
         opened(disk.reopen())
 
 
@@ -380,7 +380,7 @@ def test_a_snapshot_that_contradicts_what_was_committed_is_refused() -> None:
     before = contents(store)
     with pytest.raises(UnknownDurableState, match="committed up to 4"):
         store.install(SnapshotMetadata(3, 3, MEMBERSHIP))
-    with pytest.raises(Misuse, match="cannot lead back"):
+    with pytest.raises(Misuse, match="older than the log"):
         store.install(SnapshotMetadata(0, 1, MEMBERSHIP))
     assert contents(store) == contents(opened(disk.reopen())) == before
 
