@@ -1,6 +1,5 @@
-"""The connections between validators: streams under mutual TLS, and the check of who is at the other end.
+"""Connections between validators: streams over mutual TLS, with peer authentication.
 
-Promises: every message is really from the validator that it names. A slow validator delays nobody else.
-
-Does not: send lost messages again; Raft does.
+Guarantees: every message comes from the validator that it names, and a slow validator delays no other. Lost messages
+are not resent here; Raft resends them.
 """

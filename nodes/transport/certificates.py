@@ -1,13 +1,13 @@
-"""Certificate authorities, the certificates of nodes, and the check of who is at the other end of a TLS connection.
+"""TLS certificate authorities, node certificates, and authentication of the peer of a TLS connection.
 
 Each authority has its own CA (ECDSA P-256), which certifies only its own machines. A certificate is for one node. Its
-common name is the node's name, and is also among the alternative names; a gateway's certificate has its address there
-too.
+common name is the node's name, which is also among the alternative names; a gateway's certificate lists its address
+there too.
 
-Promises: a CA cannot certify a machine of the other authority. TLS accepts a certificate of any CA that it knows. So
-`PeerDirectory.identify` also checks that the CA is the one **of the authority to which the named node belongs**.
+Guarantees: a CA cannot certify a machine of the other authority. TLS alone accepts a certificate from any trusted CA,
+so `PeerDirectory.identify` also checks that the issuer is the CA **of the authority to which the named node belongs**.
 
-Does not: revoke certificates. A node is shut out by removing its name from the lists of the other nodes.
+Certificates are not revoked. A node is excluded by removing its name from the other nodes' lists.
 """
 
 from __future__ import annotations
@@ -28,14 +28,14 @@ from comity.ledger.errors import Malformed
 
 CA_LIFETIME = datetime.timedelta(days=20 * 365)
 NODE_LIFETIME = datetime.timedelta(days=5 * 365)
-# Clocks of two authorities differ; a certificate made a moment ago must hold everywhere at once.
+# The authorities' clocks differ, and a newly issued certificate must be valid everywhere immediately.
 BACKDATING = datetime.timedelta(days=1)
 MAX_CERTIFICATE_BYTES = 16 * 1024
-# Each at most so large; a network has fewer nodes, even with their renewals.
+# Size of the cache of verified certificates. A network has fewer, even counting renewals.
 MAX_PROVEN_CERTIFICATES = 64
-# Of one authority in one file: the one in force, and those of a change or two of it.
+# CA certificates of one authority in one file: the current one, plus those of a rotation or two.
 MAX_CAS = 4
-# What cryptography raises, beside ValueError, for a certificate that it does not like.
+# The exceptions, besides ValueError, that `cryptography` raises for an invalid certificate.
 UNREADABLE = (
     UnsupportedAlgorithm,
     x509.InvalidVersion,
@@ -46,7 +46,7 @@ UNREADABLE = (
 
 
 class NotThePeer(Exception):
-    """The certificate does not prove the identity that is needed; the message says why."""
+    """A peer's TLS certificate does not prove the expected identity. The message gives the reason."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,12 +70,12 @@ def private_key_pem(key: ec.EllipticCurvePrivateKey) -> bytes:
 
 
 def certificate_sha256(pem: bytes) -> bytes:
-    """SHA-256 of the certificate's DER: what the genesis record holds of a CA."""
+    """Return the SHA-256 of a PEM certificate's DER encoding, which identifies a CA in the genesis record."""
     return x509.load_pem_x509_certificate(pem).fingerprint(hashes.SHA256())
 
 
 def certificates_by_sha256(pem: bytes) -> dict[bytes, bytes]:
-    """The certificates of a file that holds one or more, PEM, by the SHA-256 of their DER. Raises ValueError."""
+    """Return each certificate of a PEM file, keyed by the SHA-256 of its DER encoding. Raises ValueError."""
     found = x509.load_pem_x509_certificates(pem)
     if len(found) > MAX_CAS:
         raise ValueError(f"too many certificates: expected at most {MAX_CAS}, got {len(found)}")
@@ -83,43 +83,43 @@ def certificates_by_sha256(pem: bytes) -> dict[bytes, bytes]:
 
 
 def load_authority(certificate_pem: bytes, key_pem: bytes) -> CertificateAuthority:
-    """A CA from its two files. Raises ValueError."""
+    """Load a CA from its PEM certificate and private key. Raises ValueError."""
     certificate = x509.load_pem_x509_certificate(certificate_pem)
     try:
         key = parse_private_key(key_pem)
     except Malformed as error:
         raise ValueError(error.args[0]) from error
     if not isinstance(key, ec.EllipticCurvePrivateKey) or key.public_key() != certificate.public_key():
-        raise ValueError("the key is not that of the certificate")
+        raise ValueError("the private key does not match the certificate")
     return CertificateAuthority(certificate, key)
 
 
 def certificate_pem(der: bytes) -> bytes:
-    """A certificate as TLS takes it. Raises ValueError if it is none."""
+    """Convert a certificate from DER to PEM, the form that TLS takes. Raises ValueError if it is invalid."""
     return x509.load_der_x509_certificate(der).public_bytes(serialization.Encoding.PEM)
 
 
 def certificate_der(pem: bytes) -> bytes:
-    """A certificate as a change of the membership holds it. Raises ValueError if it is none."""
+    """Convert a certificate from PEM to DER, the form in a membership change. Raises ValueError if it is invalid."""
     return x509.load_pem_x509_certificate(pem).public_bytes(serialization.Encoding.DER)
 
 
 def check_ca(der: bytes) -> None:
-    """Raise ValueError unless this is a CA certificate that its own key has signed."""
+    """Raise ValueError unless `der` is a self-signed CA certificate."""
     try:
         certificate = x509.load_der_x509_certificate(der)
         certificate.verify_directly_issued_by(certificate)
         constraints = certificate.extensions.get_extension_for_class(x509.BasicConstraints).value
     except InvalidSignature as error:
-        raise ValueError("expected one that its own key has signed") from error
+        raise ValueError("expected a self-signed certificate") from error
     except (TypeError, *UNREADABLE) as error:
         raise ValueError(f"cannot be read: {error}") from error
     if not constraints.ca:
-        raise ValueError("expected one that may sign others")
+        raise ValueError("expected a certificate with the CA flag set")
 
 
 def create_authority(name: str, country: str, now: datetime.datetime) -> CertificateAuthority:
-    """A self-signed CA that may sign end certificates only."""
+    """Create a self-signed CA that may issue only end-entity certificates."""
     key = ec.generate_private_key(ec.SECP256R1())
     subject = x509.Name(
         [
@@ -161,8 +161,9 @@ def _key_usage(*, ca: bool) -> x509.KeyUsage:
 def issue(
     authority: CertificateAuthority, name: str, now: datetime.datetime, *, extra_names: Iterable[str] = ()
 ) -> tuple[bytes, bytes]:
-    """A node's certificate and private key, both PEM. `extra_names` are further DNS names or addresses (a
-    gateway's).
+    """Issue a node's certificate and return it with its new private key, both as PEM.
+
+    `extra_names` are additional DNS names or IP addresses, as a gateway needs.
     """
     key = ec.generate_private_key(ec.SECP256R1())
     issuer = authority.certificate.subject
@@ -195,68 +196,72 @@ def issue(
 
 
 def certificate_end_ms(auth_context: Mapping[str, Iterable[bytes]]) -> int:
-    """When the certificate at the other end of a TLS connection ends, which has been identified: Unix milliseconds."""
+    """Return when the certificate of an authenticated TLS peer expires, in Unix milliseconds."""
     certificate = x509.load_pem_x509_certificate(next(iter(auth_context["x509_pem_cert"])))
     return int(certificate.not_valid_after_utc.timestamp()) * 1000
 
 
 class PeerDirectory:
-    """The nodes that may connect, and the CA that must have certified each."""
+    """The nodes that may connect, and the CA that must have issued each one's certificate."""
 
     def __init__(self, members: Mapping[str, str], ca_certificates: Mapping[str, bytes]) -> None:
-        """`members`: node name -> authority name; `ca_certificates`: authority name -> its CA certificate, PEM, or
-        several, any of which may have issued; empty where there is none that counts.
+        """`members` maps node names to authority names.
+
+        `ca_certificates` maps each authority to its trusted CA certificates as PEM: one, several, or empty if none is
+        trusted.
         """
         self._members = dict(members)
         self._cas: dict[str, list[x509.Certificate]] = {}
-        # Certificates that proved a name under the present CAs. A node presents the same one with each of its calls.
-        self._proven: dict[bytes, str] = {}
+        # Cache of certificates verified under the current CAs. A node presents the same one with every call.
+        self._verified: dict[bytes, str] = {}
         self.believe(ca_certificates)
 
     def believe(self, ca_certificates: Mapping[str, bytes]) -> None:
-        """These are the CAs from now on."""
+        """Replace the trusted CA certificates and clear the cache of verified certificates."""
         self._cas = {name: x509.load_pem_x509_certificates(pem) if pem else [] for name, pem in ca_certificates.items()}
-        self._proven.clear()
+        self._verified.clear()
 
     def identify(self, auth_context: Mapping[str, Iterable[bytes]]) -> str:
-        """The name of the node at the other end of a TLS connection. Raises NotThePeer."""
+        """Return the name of the node at the other end of a TLS connection. Raises NotThePeer."""
         pems = list(auth_context.get("x509_pem_cert", ()))
         if len(pems) != 1:
             raise NotThePeer(f"expected one certificate, got {len(pems)}")
         return self.identify_certificate(pems[0])
 
     def identify_certificate(self, pem: bytes) -> str:
-        """The name that a certificate (already matched to its private key by TLS) proves. Raises NotThePeer."""
+        """Verify a certificate, whose private key TLS has already checked, and return its node name. Raises
+        NotThePeer.
+        """
         if len(pem) > MAX_CERTIFICATE_BYTES:
             raise NotThePeer(f"certificate too large: limit {MAX_CERTIFICATE_BYTES} bytes, got {len(pem)}")
-        proven = self._proven.get(pem)
-        if proven is not None:
-            return proven
-        name = self._prove(pem)
-        if len(self._proven) >= MAX_PROVEN_CERTIFICATES:
-            self._proven.clear()
-        self._proven[pem] = name
+        cached = self._verified.get(pem)
+        if cached is not None:
+            return cached
+        name = self._verify(pem)
+        if len(self._verified) >= MAX_PROVEN_CERTIFICATES:
+            self._verified.clear()
+        self._verified[pem] = name
         return name
 
     def stranger(self, auth_context: Mapping[str, Iterable[bytes]]) -> tuple[str, str]:
-        """The name at the other end, and whose CA has certified it, member or not. Raises NotThePeer."""
+        """Return the peer's name and the party whose CA certified it, even for a non-member. Raises NotThePeer."""
         pems = [pem for pem in auth_context.get("x509_pem_cert", ()) if len(pem) <= MAX_CERTIFICATE_BYTES]
-        certificate, name = self._named(b"".join(pems))
+        certificate, name = self._parse_with_name(b"".join(pems))
         for party in self._cas:
-            if self._issued(certificate, party):
+            if self._is_issued_by(certificate, party):
                 return name, party
-        raise NotThePeer(f"certificate of {name!r} is issued by no CA that counts here")
+        raise NotThePeer(f"certificate of {name!r} is not issued by a trusted CA")
 
-    def _prove(self, pem: bytes) -> str:
-        certificate, name = self._named(pem)
+    def _verify(self, pem: bytes) -> str:
+        certificate, name = self._parse_with_name(pem)
         authority = self._members.get(name)
         if authority is None:
             raise NotThePeer(f"{name!r} is not a member here")
-        if not self._issued(certificate, authority):
+        if not self._is_issued_by(certificate, authority):
             raise NotThePeer(f"certificate of {name!r} is not issued by the CA of {authority}")
         return name
 
-    def _named(self, pem: bytes) -> tuple[x509.Certificate, str]:
+    def _parse_with_name(self, pem: bytes) -> tuple[x509.Certificate, str]:
         try:
             certificate = x509.load_pem_x509_certificate(pem)
             common = [item.value for item in certificate.subject.get_attributes_for_oid(NameOID.COMMON_NAME)]
@@ -265,10 +270,13 @@ class PeerDirectory:
         except (ValueError, *UNREADABLE) as error:
             raise NotThePeer(f"certificate cannot be read: {error}") from error
         if len(common) != 1 or not isinstance(common[0], str) or common[0] not in alternative:
-            raise NotThePeer(f"certificate names {common} and {alternative}: expected one and the same name")
+            raise NotThePeer(
+                f"certificate has common names {common} and alternative names {alternative}: expected one common "
+                "name that is also an alternative name"
+            )
         return certificate, common[0]
 
-    def _issued(self, certificate: x509.Certificate, party: str) -> bool:
+    def _is_issued_by(self, certificate: x509.Certificate, party: str) -> bool:
         for ca in self._cas[party]:
             try:
                 certificate.verify_directly_issued_by(ca)

@@ -1,8 +1,7 @@
-"""Converts messages of the consensus core, and signatures, to protocol buffers and back.
+"""Converts Raft messages and cosignatures to and from protocol buffers.
 
-Sender and receiver are not in the message: they are those of the stream, whose names TLS proved.
-
-Does not: check whether a message makes sense. `consensus.messages.verify_message` does.
+Sender and receiver are not encoded: they are the TLS-authenticated ends of the stream. Messages are validated by
+`consensus.messages.verify_message`, not here.
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ _ENTRY_TYPES = {int(kind): kind for kind in EntryType}
 
 
 def to_envelope(message: Message) -> peer_pb2.Envelope:
-    """Of a snapshot only where it ends is sent: who needs one fetches it, from whomever it likes."""
+    """Encode a Raft message. For a snapshot only its index and term are sent; the receiver fetches it from any peer."""
     raft = peer_pb2.RaftMessage(
         type=int(message.type),
         term=message.term,
@@ -52,7 +51,7 @@ def from_cosignatures(message: peer_pb2.Cosignatures) -> list[NoteSignature]:
 
 
 def is_known(raft: peer_pb2.RaftMessage) -> bool:
-    """Whether this release knows the type. A newer one may have more; a message of those is ignored, as if lost."""
+    """Return whether this release knows the message type. Types from a newer release are ignored, as if lost."""
     return raft.type in _TYPES
 
 
@@ -61,17 +60,17 @@ def is_snapshot(raft: peer_pb2.RaftMessage) -> bool:
 
 
 def from_snapshot(raft: peer_pb2.RaftMessage, sender: str, to: str, membership: Membership) -> Message:
-    """The leader's message that what we need next comes after a position that it no longer has.
+    """Decode the leader's notice that the entries we need have been compacted, so that we need a snapshot.
 
-    ``membership`` stands for the one as of there, which is not on the wire: good for a message that tells us nothing
-    new, and for no other.
+    The snapshot's membership is not on the wire, and ``membership`` is a placeholder for it. Pass the result to the
+    core only if our log already covers the snapshot.
     """
     snapshot = Snapshot(SnapshotMetadata(raft.index, raft.log_term, membership))
     return Message(MessageType.SNAPSHOT, to, sender, raft.term, snapshot=snapshot)
 
 
 def from_raft(raft: peer_pb2.RaftMessage, sender: str, to: str) -> Message:
-    """Raises MessageRefused for a type that nobody knows."""
+    """Decode a Raft message. Raises MessageRefused for an unknown message or entry type."""
     kind = _TYPES.get(raft.type)
     if kind is None:
         raise MessageRefused("unknown_type", f"message type: expected one of {sorted(_TYPES)}, got {raft.type}")

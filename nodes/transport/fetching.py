@@ -1,4 +1,6 @@
-"""A fetch of data from another validator, and the ways in which it can end. The transport and its callers share it."""
+"""The type of a call that fetches data from another validator, and its errors; shared by the transport and its
+callers.
+"""
 
 from __future__ import annotations
 
@@ -9,13 +11,13 @@ from comity.nodes.proto import peer_pb2
 Fetch = Callable[[str, peer_pb2.FetchRequest], AsyncGenerator[peer_pb2.FetchPiece, None]]
 
 
-# So a peer refuses that has less of the log than it was asked to go on from.
+# Start of the refusal by a peer whose log is shorter than the requested start. Peers match this text: do not change it.
 TOO_FAR = "expected bundles from at most"
 
 
 class PeerFailed(Exception):
-    """The peer is gone, refuses, or does not answer: nothing is wrong with what it sent."""
+    """A peer is unreachable, refused the request or timed out. The data that it sent is not at fault."""
 
 
 class FetchRefused(Exception):
-    """Not now, or not for you; the text says why."""
+    """This validator declines to serve a fetch request. The message gives the reason."""

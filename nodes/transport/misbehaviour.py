@@ -1,11 +1,11 @@
-"""Counts messages that no honest validator sends, and disconnects a validator that goes on sending them.
+"""Counts messages that no honest validator sends, and disconnects a validator that keeps sending them.
 
-TLS has proved who the sender is, so the fault is a bug or a lie of that validator. A few such messages are dropped and
-counted. Then the sender is disconnected for a second, and then twice as long each time, up to a minute. It may always
-come back, because somebody may have repaired it.
+TLS has authenticated the sender, so such a message shows a bug or dishonesty in that validator. A few are dropped and
+counted. Then the sender is disconnected for one second, doubling each time up to a minute. It may always reconnect,
+because it may have been repaired.
 
-Disconnecting it has the same effect as its absence. If its authority has no other validator, nothing is committed
-meanwhile. Status and log name it, so that its operator can act.
+A disconnected validator is effectively offline: if its authority has no other validator, nothing is committed
+meanwhile. The status and the log name it, so that its operator can act.
 """
 
 from __future__ import annotations
@@ -16,12 +16,12 @@ import structlog
 
 from comity.nodes.clock import Clock
 
-# So many offences may come at once, and so many a second are forgiven.
+# A leaky bucket: the allowed burst of offences, and how many are forgiven per second.
 OFFENCES_MAX = 64
 FORGIVEN_PER_S = 1.0
 CUT_OFF_FIRST_S = 1.0
 CUT_OFF_LAST_S = 60.0
-# Whoever behaved for so long begins anew.
+# The back-off is reset after this long without an offence.
 GOOD_AFTER_S = 600.0
 
 
@@ -36,7 +36,7 @@ class _Record:
 
 
 class Offences:
-    """Belongs to the event loop. Names are those of peers, so there are as many records as members."""
+    """A per-peer count of protocol violations, which decides when to cut a peer off. Use from the event loop only."""
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
@@ -44,7 +44,7 @@ class Offences:
         self._log = structlog.get_logger().bind(part="offences")
 
     def add(self, peer: str, what: str) -> None:
-        """Count one. Enough of them in a short time cut the peer off."""
+        """Record one offence. Too many in a short time cut the peer off."""
         now_s = self._clock.monotonic_s()
         record = self._records.setdefault(peer, _Record(at_s=now_s))
         idle_s = now_s - record.at_s
@@ -60,7 +60,7 @@ class Offences:
             record.offences = OFFENCES_MAX / 2
 
     def why(self, peer: str) -> str | None:
-        """Why nothing of this peer is read now, or None."""
+        """Return why this peer is currently cut off, or None if it is not."""
         record = self._records.get(peer)
         if record is None or not record.until_s:
             return None
@@ -71,5 +71,5 @@ class Offences:
         return sum(record.total for record in self._records.values())
 
     def cut_off(self) -> list[str]:
-        """Why, of each peer that is cut off now."""
+        """Return the reason for each peer that is currently cut off."""
         return [why for peer in sorted(self._records) if (why := self.why(peer)) is not None]

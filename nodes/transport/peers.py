@@ -1,17 +1,17 @@
-"""The connections between validators: a grpc.aio stream under mutual TLS from each validator to each other one.
+"""The transport between validators: one grpc.aio stream over mutual TLS from each validator to every other.
 
-Promises: a message is delivered under a sender's name only if TLS has proved that name (the CA of that validator's own
-authority has issued the certificate, see `certificates`), the batch names the same sender and the same network, and
-both validators know a common version of the protocol (see `versions`). Messages of one sender arrive in the order in
-which they were sent, as long as the stream lasts.
+Guarantees: a message is delivered under a sender's name only if TLS has authenticated that name (the CA of that
+validator's own authority issued the certificate, see `certificates`), the batch names the same sender and network, and
+both validators support a common protocol version (see `versions`). Within one stream, messages arrive in the order in
+which they were sent.
 
-The members can change while it runs (`set_peers`). A former member that connects gets the signed membership changes
-that it lacks, and nothing else: so it learns that it was removed. A validator that is refused as a stranger shows, at
-its next connection, the changes by which it joined: another one may have been away while all members that it knew were
+The membership can change at run time (`set_peers`). A former member that connects receives only the signed membership
+changes that it lacks, so that it learns of its removal. A validator that is refused as unknown presents, on its next
+connection, the changes by which it joined: the other node may have been offline while all the members it knew were
 replaced.
 
-Does not: guarantee delivery. If a stream breaks or a queue is full, messages are dropped. Raft and the regular
-comparison of cosignatures send again what matters.
+Delivery is not guaranteed: messages are dropped if a stream breaks or a queue is full. Raft and the periodic exchange
+of cosignatures resend what matters.
 """
 
 from __future__ import annotations
@@ -44,15 +44,15 @@ QUEUE_MAX_ENVELOPES = 8192
 BACKOFF_FIRST_S = 0.05
 BACKOFF_LAST_S = 2.0
 WELCOME_TIMEOUT_S = 5.0
-# A stranger that has something to show does so at once.
+# How long to wait for an unknown node to present its membership changes.
 INTRODUCTION_S = 1.0
-# Of a snapshot: no piece for so long, and the other side is taken for dead.
+# A snapshot transfer fails after this long without a piece.
 FETCH_IDLE_S = 30.0
-# Of what a peer sends at once, no more is dealt with before everything else here gets its turn.
+# How long one peer's batch is processed before yielding to the event loop.
 TURN_S = 0.01
-# A peer that is connected but has said nothing for so long is not called reachable.
+# A connected peer that has sent nothing for this long is reported as unreachable.
 SILENCE_S = 5.0
-# A connection that ends takes less, when it has heard that it should.
+# A connection task that has received its cancellation exits within this time.
 CANCELLED_WITHIN_S = 1.0
 
 _CHANNEL_OPTIONS: list[tuple[str, Any]] = [
@@ -71,7 +71,7 @@ _CHANNEL_OPTIONS: list[tuple[str, Any]] = [
 # Two processes on one port would share its connections silently.
 SERVER_OPTIONS: list[tuple[str, Any]] = [*_CHANNEL_OPTIONS, ("grpc.so_reuseport", 0)]
 
-# How a stream ends. A write may find out before the read that waits beside it: then the state of the call is wrong.
+# The exceptions with which a stream ends. If a write notices before the concurrent read, gRPC raises a state error.
 _STREAM_ENDS = (
     grpc.RpcError,
     grpc.aio.UsageError,
@@ -87,20 +87,22 @@ ServeFetch = Callable[[str, peer_pb2.FetchRequest], AsyncGenerator[peer_pb2.Fetc
 
 
 async def refuse_fetch(peer: str, request: peer_pb2.FetchRequest) -> AsyncGenerator[peer_pb2.FetchPiece, None]:
-    raise FetchRefused("no snapshots are given here")
+    raise FetchRefused("this validator does not serve snapshots")
     yield
 
 
 @dataclass(frozen=True, slots=True)
 class MembershipExchange:
-    """What is said of the membership when a stream opens: how many changes are known here; those beyond a number; what
-    to do with those that a peer shows.
+    """Callbacks for exchanging membership changes when a stream opens.
+
+    `number` returns how many changes are known here, `notes` returns those after a given number, and `learn` receives
+    those that a peer presents.
     """
 
     number: Callable[[], int] = lambda: 0
     notes: Callable[[int], Sequence[bytes]] = lambda _: ()
     learn: Callable[[str, Sequence[bytes]], None] = lambda *_: None
-    # The same of a stranger: its name, whose CA has certified it, and what it shows.
+    # Like `learn`, for an unknown node: its name, the party whose CA certified it, and the changes it presents.
     introduce: Callable[[str, str, Sequence[bytes]], None] = lambda *_: None
 
 
@@ -110,16 +112,16 @@ class _Outgoing:
     queue: collections.deque[tuple[peer_pb2.Envelope, int]] = field(default_factory=collections.deque)
     queued_bytes: int = 0
     wake: asyncio.Event = field(default_factory=asyncio.Event)
-    # Set when the peer has connected to us: it is there again, so there is nothing to wait for.
+    # Set when the peer has connected to us: it is back online, so the back-off can end early.
     returned: asyncio.Event = field(default_factory=asyncio.Event)
     connected: bool = False
-    # The peer does not know us: it is shown how we joined.
+    # The peer does not know us, so present the changes by which we joined.
     unknown_there: bool = False
     task: asyncio.Task[None] | None = None
 
 
 class PeerTransport:
-    """Sends envelopes to the other validators and hands in theirs. Belongs to one event loop."""
+    """The gRPC transport that sends envelopes to the other validators and delivers theirs. Bound to one event loop."""
 
     def __init__(
         self,
@@ -140,7 +142,7 @@ class PeerTransport:
         self._network = network
         self._deliver = deliver
         self._announcement = announcement or own_announcement()
-        # Raises VersionsDoNotMeet for a peer with which there is nothing to talk about.
+        # Raises VersionsDoNotMeet for a peer with no protocol version in common.
         self._on_announced = on_announced
         self._on_connected = on_connected
         self._on_unreachable = on_unreachable
@@ -154,26 +156,28 @@ class PeerTransport:
         self._unreachable = Unreachable(self._log)
         self._server: grpc.aio.Server | None = None
         self._outgoing: dict[str, _Outgoing] = {}
-        self._heard: dict[str, float] = {}
+        self._last_received_s: dict[str, float] = {}
         self._cas = {authority.name: authority.ca_certificate.read_bytes() for authority in config.authorities}
         self._directory = PeerDirectory({}, self._cas)
         self.certificate_ends: dict[str, int] = {}
         self._leaving: set[asyncio.Task[None]] = set()
         self.set_peers(config.peers, {peer.name: peer.authority for peer in config.peers}, self._cas)
         self._incoming: dict[str, int] = {}
-        # Who reads each of these.
+        # The task that reads each incoming stream.
         self._receiving: dict[str, asyncio.Task[Any]] = {}
         self._streams = 0
         self.refused = 0
         self.dropped = 0
-        # The CAs that the server was last told of.
-        self._believed: frozenset[bytes] = frozenset()
-        # Set by whoever judges what peers send: why a stream is to be ended, and not to be begun for now.
+        # The CAs last passed to the gRPC server.
+        self._server_cas: frozenset[bytes] = frozenset()
+        # Set by the caller: returns why a peer is currently cut off, or None.
         self.cut_off: Callable[[str], str | None] = lambda _: None
         self.last_signed: Callable[[str], peer_pb2.Cosignatures | None] = lambda _: None
 
     def set_peers(self, peers: Iterable[PeerEntry], callers: Mapping[str, str], cas: Mapping[str, bytes]) -> None:
-        """Who is there from now on: whom to connect to; who may call, by name and party; the CA of each party, PEM."""
+        """Replace the peers to connect to, the allowed callers (name to party), and each party's PEM CA
+        certificates.
+        """
         withdrawn = {name for name, before in self._cas.items() if before not in cas.get(name, b"")}
         self._cas = dict(cas)
         self._directory = PeerDirectory(callers, self._cas)
@@ -184,7 +188,7 @@ class PeerTransport:
         for name, outgoing in list(self._outgoing.items()):
             if wanted.get(name) != outgoing.entry or outgoing.entry.authority in withdrawn:
                 del self._outgoing[name]
-                self._let_go(outgoing)
+                self._cancel_connection(outgoing)
         for name, peer in wanted.items():
             if name not in self._outgoing:
                 self._outgoing[name] = outgoing = _Outgoing(peer)
@@ -194,22 +198,22 @@ class PeerTransport:
     def _connect(self, outgoing: _Outgoing) -> None:
         outgoing.task = asyncio.create_task(self._keep_connected(outgoing), name=f"peer {outgoing.entry.name}")
 
-    def _let_go(self, outgoing: _Outgoing) -> None:
+    def _cancel_connection(self, outgoing: _Outgoing) -> None:
         if outgoing.task is not None:
             outgoing.task.cancel()
             self._leaving.add(outgoing.task)
             outgoing.task.add_done_callback(self._leaving.discard)
 
     def _certificates(self) -> Any:
-        """Asked by gRPC for each new connection: whose CA is believed, if that has changed with the membership.
+        """Return new TLS credentials if the trusted CAs have changed, else None. gRPC calls this for each connection.
 
-        None while it has not: gRPC frees what it had when it is given anything, and a handshake that is under way on
-        another thread ends the process by reading it.
+        Returning None matters: gRPC frees the old credentials whenever it gets new ones, and a handshake still using
+        them on another thread crashes the process.
         """
         cas = frozenset(each for each in self._cas.values() if each)
-        if cas == self._believed:
+        if cas == self._server_cas:
             return None
-        self._believed = cas
+        self._server_cas = cas
         return grpc.ssl_server_certificate_configuration(
             [(self._key, self._certificate)], root_certificates=b"".join(sorted(cas))
         )
@@ -237,7 +241,7 @@ class PeerTransport:
         while tasks:
             for task in tasks:
                 task.cancel()
-            # gRPC swallows a cancellation now and then: then that task has to be told again.
+            # gRPC occasionally swallows a cancellation, so cancel again.
             ended, left = await asyncio.wait(tasks, timeout=CANCELLED_WITHIN_S)
             await asyncio.gather(*ended, return_exceptions=True)
             tasks = list(left)
@@ -266,14 +270,14 @@ class PeerTransport:
         return [name for name, outgoing in self._outgoing.items() if outgoing.connected]
 
     def reachable(self, name: str) -> bool:
-        """Whether a stream to the peer is up and the peer has said something lately."""
+        """Return whether a stream to the peer is open and the peer has sent something recently."""
         outgoing = self._outgoing.get(name)
         if outgoing is None or not outgoing.connected:
             return False
-        return self._clock.monotonic_s() - self._heard.get(name, 0.0) < SILENCE_S
+        return self._clock.monotonic_s() - self._last_received_s.get(name, 0.0) < SILENCE_S
 
     def unreachable(self) -> Mapping[str, str]:
-        """Why there is no stream to a peer, in words that may be shown to anybody, by its name."""
+        """Return, by peer name, why there is no stream to it. The reasons are safe to show publicly."""
         return self._unreachable.reasons
 
     def queued(self) -> int:
@@ -282,9 +286,9 @@ class PeerTransport:
     # --- fetching ---------------------------------------------------------------------------------------------------
 
     async def fetch(self, name: str, request: peer_pb2.FetchRequest) -> AsyncGenerator[peer_pb2.FetchPiece, None]:
-        """Ask a peer for a snapshot, on a connection of its own: what is urgent is not to wait behind it.
+        """Request a snapshot from a peer, on a separate connection so that urgent messages are not delayed.
 
-        Raises PeerFailed when the peer cannot be reached, refuses, or sends nothing for too long.
+        Raises PeerFailed if the peer is unreachable, refuses, or sends nothing for too long.
         """
         request.network = self._network
         outgoing = self._outgoing.get(name)
@@ -309,8 +313,10 @@ class PeerTransport:
 
     def _channel(self, peer: PeerEntry) -> grpc.aio.Channel:
         if not self._cas[peer.authority]:
-            # With no certificate at all, gRPC would believe those of the system.
-            raise NotThePeer(f"no CA certificate of {peer.authority} counts here, so nobody is {peer.name}")
+            # With no certificate at all, gRPC would trust the system's CAs.
+            raise NotThePeer(
+                f"no CA certificate of {peer.authority} is trusted, so {peer.name} cannot be authenticated"
+            )
         credentials = grpc.ssl_channel_credentials(self._cas[peer.authority], self._key, self._certificate)
         options = [
             *_CHANNEL_OPTIONS,
@@ -338,7 +344,9 @@ class PeerTransport:
         except FetchRefused as error:
             await context.abort(grpc.StatusCode.FAILED_PRECONDITION, str(error))
         except TimeoutError:
-            await context.abort(grpc.StatusCode.DEADLINE_EXCEEDED, f"took no piece for {FETCH_IDLE_S} s")
+            await context.abort(
+                grpc.StatusCode.DEADLINE_EXCEEDED, f"the receiver accepted no data for {FETCH_IDLE_S} s"
+            )
         finally:
             await pieces.aclose()
 
@@ -356,13 +364,13 @@ class PeerTransport:
                 finally:
                     self._disconnected(outgoing)
             except asyncio.CancelledError:
-                # gRPC says that the other end cancelled the stream in the words in which this task is told to stop.
+                # gRPC also raises CancelledError when the other end cancels the stream.
                 if task_is_cancelled():
                     raise
             except _STREAM_ENDS as error:
                 self._failed(peer, error)
             except Exception:
-                # Whatever it was, the peer must not be left without a stream for good.
+                # Whatever the error, keep reconnecting.
                 self._log.error("peer_stream_failed", peer=peer.name, exc_info=True)
                 if task_is_cancelled():
                     return
@@ -375,8 +383,8 @@ class PeerTransport:
             backoff = min(backoff * 2, BACKOFF_LAST_S)
 
     def _failed(self, peer: PeerEntry, error: Exception) -> None:
-        """There is no stream to a peer, or no longer."""
-        # What is not gRPC's own text is said by us, or by the peer, and needs no other words.
+        """Record that a stream to a peer could not be opened or has broken."""
+        # Our own and the peer's messages are shown unchanged; only gRPC's text needs rewording.
         why = str(error) if isinstance(error, NotThePeer | VersionsDoNotMeet) else ""
         self._unreachable.failed(peer.name, str(peer.address), detail_of(error), self._clock.monotonic_s(), why)
 
@@ -396,7 +404,7 @@ class PeerTransport:
                 raise NotThePeer(f"{peer.name} refuses the stream: {await _status_of(call)}")
             if welcome.name != peer.name or welcome.network != self._network:
                 raise NotThePeer(f"expected {peer.name} of this network, got {welcome.name!r}")
-            self._hear(peer.name, welcome)
+            self._process_announcement(peer.name, welcome)
             if welcome.HasField("signed"):
                 self._deliver(peer.name, peer_pb2.Envelope(cosignatures=welcome.signed))
             if welcome.membership:
@@ -409,11 +417,11 @@ class PeerTransport:
             try:
                 await self._pump(outgoing, call, ended)
                 if ended.result() is grpc.aio.EOF:
-                    raise ConnectionError(f"it ended the stream: {await _status_of(call)}")
+                    raise ConnectionError(f"the peer closed the stream: {await _status_of(call)}")
             finally:
                 ended.cancel()
         except (grpc.aio.UsageError, asyncio.InvalidStateError):
-            # A write found out before the read that waits beside it.
+            # A write noticed the end of the stream before the concurrent read did.
             if not call.done():
                 raise
             raise ConnectionError(await _status_of(call)) from None
@@ -445,8 +453,8 @@ class PeerTransport:
             signed=self.last_signed(name),
         )
 
-    def _hear(self, name: str, said: peer_pb2.Batch | peer_pb2.Welcome) -> None:
-        """Raises NotThePeer for a range that is none, VersionsDoNotMeet for one that ours does not meet."""
+    def _process_announcement(self, name: str, said: peer_pb2.Batch | peer_pb2.Welcome) -> None:
+        """Process a peer's protocol versions. Raises NotThePeer if invalid, VersionsDoNotMeet if none matches ours."""
         try:
             announcement = announcement_of(said.protocol_lowest, said.protocol_highest, said.release)
         except ValueError as error:
@@ -485,7 +493,7 @@ class PeerTransport:
             name = directory.identify(context.auth_context())
         except NotThePeer as error:
             if await self._introduced(batches, context):
-                await context.abort(grpc.StatusCode.UNAVAILABLE, "how you joined is known here now: connect again")
+                await context.abort(grpc.StatusCode.UNAVAILABLE, "your membership changes were accepted: connect again")
                 return
             self.refused += 1
             self._log.warning("peer_refused", reason=str(error), address=context.peer())
@@ -496,7 +504,7 @@ class PeerTransport:
         self.certificate_ends[name] = certificate_end_ms(context.auth_context())
         task, before = asyncio.current_task(), self._receiving.pop(name, None)
         if before is not None:
-            # Not when it says something: a peer could open any number that say nothing, and each takes memory.
+            # Cancel now, not on its next message: a peer could open any number of idle streams, and each takes memory.
             before.cancel()
         if task is not None:
             self._receiving[name] = task
@@ -507,8 +515,9 @@ class PeerTransport:
                 del self._receiving[name]
 
     async def _introduced(self, batches: AsyncIterator[peer_pb2.Batch], context: Any) -> bool:
-        """Whether a stranger has shown signed changes by which others are known here than before. They prove
-        themselves; that it is one of those, its certificate has to prove when it connects again.
+        """Return whether an unknown node presented signed changes that updated our membership.
+
+        The changes are verified by their signatures. The node must still authenticate as a member when it reconnects.
         """
         try:
             name, party = self._directory.stranger(context.auth_context())
@@ -539,20 +548,20 @@ class PeerTransport:
                 )
                 await context.abort(grpc.StatusCode.ABORTED, "a newer stream of the same peer has taken over")
             if directory is not self._directory:
-                # Who is there, or whose CA counts, has changed: what TLS proved once may be worth nothing now.
+                # The members or the trusted CAs have changed, so authenticate the peer again.
                 directory = self._directory
-                await self._still_the_peer(directory, context)
+                await self._reauthenticate(directory, context)
             reason = self.cut_off(name)
             if reason:
                 await context.abort(grpc.StatusCode.RESOURCE_EXHAUSTED, reason)
-            reason = self._objection(name, batch, first=not welcomed)
+            reason = self._refusal_reason(name, batch, first=not welcomed)
             if reason:
                 self.refused += 1
                 self._log.warning("peer_refused", peer=name, reason=reason, address=context.peer())
                 await context.abort(grpc.StatusCode.PERMISSION_DENIED, reason)
             if not welcomed:
                 try:
-                    self._hear(name, batch)
+                    self._process_announcement(name, batch)
                 except (NotThePeer, VersionsDoNotMeet) as error:
                     self.refused += 1
                     await context.abort(grpc.StatusCode.FAILED_PRECONDITION, str(error))
@@ -564,19 +573,19 @@ class PeerTransport:
                     return
                 outgoing.returned.set()
             elif name not in self._outgoing:
-                # Whoever left meanwhile: it connects anew, and is told so.
+                # The peer has left meanwhile; it learns of its removal when it reconnects.
                 await context.abort(grpc.StatusCode.PERMISSION_DENIED, f"{name} is no longer a member")
-            self._heard[name] = began_s = self._clock.monotonic_s()
+            self._last_received_s[name] = began_s = self._clock.monotonic_s()
             for envelope in batch.envelopes:
                 self._deliver(name, envelope)
                 if self._clock.monotonic_s() - began_s > TURN_S:
-                    # A batch holds millions of envelopes if a liar fills it with the smallest ones.
+                    # A dishonest peer can fit millions of tiny envelopes into one batch.
                     await asyncio.sleep(0)
                     if self._incoming.get(name) != stream:
                         break
                     began_s = self._clock.monotonic_s()
 
-    async def _still_the_peer(self, directory: PeerDirectory, context: Any) -> None:
+    async def _reauthenticate(self, directory: PeerDirectory, context: Any) -> None:
         try:
             directory.identify(context.auth_context())
         except NotThePeer as error:
@@ -584,7 +593,7 @@ class PeerTransport:
             self._log.warning("peer_refused", reason=str(error), address=context.peer())
             await context.abort(grpc.StatusCode.UNAUTHENTICATED, str(error))
 
-    def _objection(self, name: str, batch: peer_pb2.Batch, *, first: bool) -> str | None:
+    def _refusal_reason(self, name: str, batch: peer_pb2.Batch, *, first: bool) -> str | None:
         if batch.sender != name:
             return f"batch claims to be from {batch.sender[:64]!r}, the certificate names {name!r}"
         if first and batch.network != self._network:
@@ -593,7 +602,7 @@ class PeerTransport:
 
 
 async def _status_of(call: Any) -> str:
-    """With what a call has ended."""
+    """Return a finished call's status code and details as text."""
     return f"{(await call.code()).name}: {await call.details()}"
 
 

@@ -46,7 +46,7 @@ def test_what_is_kept_of_certificates_is_bounded(monkeypatch: pytest.MonkeyPatch
     directory = PeerDirectory(MEMBERS, {"kz-kgd": KZ.certificate_pem, "cn-gacc": CN.certificate_pem})
     renewals = [certificates.issue(KZ, "kz-kgd-1", NOW)[0] for _ in range(5)]
     assert {directory.identify_certificate(each) for each in renewals * 2} == {"kz-kgd-1"}
-    assert len(directory._proven) <= 2
+    assert len(directory._verified) <= 2
 
 
 def test_a_ca_cannot_certify_a_machine_into_the_other_authority() -> None:
@@ -91,7 +91,7 @@ def test_a_certificate_whose_names_differ_is_refused() -> None:
         .add_extension(x509.SubjectAlternativeName([x509.DNSName("cn-gacc-1")]), critical=False)
         .sign(KZ.key, hashes.SHA256())
     )
-    with pytest.raises(NotThePeer, match="one and the same name"):
+    with pytest.raises(NotThePeer, match="one common name that is also an alternative name"):
         DIRECTORY.identify_certificate(certificate.public_bytes(serialization.Encoding.PEM))
 
 
@@ -109,7 +109,7 @@ def test_two_common_names_are_refused() -> None:
         .add_extension(x509.SubjectAlternativeName([x509.DNSName("kz-kgd-1")]), critical=False)
         .sign(KZ.key, hashes.SHA256())
     )
-    with pytest.raises(NotThePeer, match="one and the same name"):
+    with pytest.raises(NotThePeer, match="one common name that is also an alternative name"):
         DIRECTORY.identify_certificate(certificate.public_bytes(serialization.Encoding.PEM))
 
 
