@@ -1,6 +1,4 @@
-"""Brings a validator up to date that was away or is new: from a snapshot of other validators, or from an archive.
+"""State synchronisation: brings a new or lagging validator up to date from a peer's snapshot or from an archive.
 
-Promises: uses only what it has verified, and keeps that over a restart.
-
-Does not: trust a single validator.
+Guarantees: only verified data is used, and it is kept across a restart. No single validator is trusted.
 """

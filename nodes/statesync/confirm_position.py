@@ -1,12 +1,12 @@
-"""Asks another validator of the own authority later about the position of a snapshot, if none could be asked at first.
+"""Confirms a snapshot's Raft log position with a validator of our own authority, if none was reachable at the time.
 
-A validator asks one validator of each authority (`nodes.statesync.positions`). If no other one of its own authority can
-be reached, it continues with the answer of the other authority alone. A lie could affect elections, but nothing that is
-final.
+A validator normally asks one validator of each authority (`nodes.statesync.positions`). If no other validator of its
+own authority is reachable, it proceeds on the other authority's response alone. A false response could affect
+elections, but nothing that is final.
 
-The validator notes on its disk that the position is not confirmed, and shows it in the status and a metric. It asks
-every validator of its own authority that connects, until one confirms the position. If one contradicts it, this
-validator halts, and people have to look.
+The validator then records on disk that the position is unconfirmed, and shows that in its status and a metric. It asks
+each validator of its own authority that connects until one confirms the position. If one contradicts it, this validator
+halts and an operator must investigate.
 """
 
 from __future__ import annotations
@@ -25,12 +25,15 @@ ASK_EVERY_S = 2.0
 
 
 class Corroboration:
-    """`run` ends when there is nothing to confirm. `halt` is called with the reason if a colleague contradicts."""
+    """A task that asks our own authority's validators to confirm an unconfirmed snapshot position.
+
+    `run` returns when nothing is left to confirm. `halt` is called with the reason if a validator contradicts it.
+    """
 
     def __init__(
         self, store: Store, *, fetch: Fetch, colleagues: Callable[[], Sequence[str]], halt: Callable[[str], None]
     ) -> None:
-        """`colleagues`: the validators of our own authority that are connected. Raises UnknownDurableState."""
+        """`colleagues` returns the connected validators of our own authority. Raises UnknownDurableState."""
         self._store = store
         self._fetch = fetch
         self._colleagues = colleagues
@@ -52,19 +55,20 @@ class Corroboration:
             self._log.warning("snapshot_unconfirmed", index=self.place.index, height=self.place.height)
         while self.place is not None:
             for colleague in self._colleagues():
-                if await self._asked(colleague, self.place):
+                if await self._ask(colleague, self.place):
                     return
             await asyncio.sleep(ASK_EVERY_S)
 
-    async def _asked(self, colleague: str, place: Place) -> bool:
-        """Whether this one had something to say on it."""
+    async def _ask(self, colleague: str, place: Place) -> bool:
+        """Ask one validator about the position, act on its response, and return whether the question is settled."""
         confirmed = await confirms(self._fetch, colleague, place)
         if confirmed is None:
             return False
         if not confirmed:
             self._halt(
-                f"{colleague}, of our own authority, contradicts position {place.index} of the Raft log at height "
-                f"{place.height}, which only the other authority vouched for when this ledger came by a snapshot"
+                f"{colleague}, of our own authority, contradicts position {place.index} of the Raft log at "
+                f"height {place.height}, which only the other authority confirmed when this ledger was "
+                "installed from a snapshot"
             )
             return True
         try:

@@ -1,7 +1,7 @@
-"""Whether the disk has room for a snapshot, looked at before anything of it is fetched.
+"""Checks that the disk has room for a snapshot before any of it is fetched.
 
-Otherwise a validator fills its disk, gives the room back, and begins again. How large a snapshot will be, nobody knows
-exactly. The sender says what its own ledger takes on its disk, which is about the same.
+Otherwise a validator would fill its disk, free the space and start again in a loop. A snapshot's exact size is not
+known in advance; the sender reports its own ledger's size on disk, which is about the same.
 """
 
 from __future__ import annotations
@@ -16,11 +16,11 @@ MIB = 1024 * 1024
 
 
 class NoRoom(StoreUnavailable):
-    """The disk is not full, but too small for what is to come. Nothing was written."""
+    """The disk is not full, but has too little free space for the planned write. Nothing was written."""
 
 
 def folder_bytes(files: Files, folder: Path) -> int:
-    """What a store takes on the disk; 0 where that cannot be known now."""
+    """Return a folder's size on disk, or 0 if it is missing or cannot be measured now."""
     try:
         return files.size_bytes(folder) if files.exists(folder) else 0
     except OSError:
@@ -28,27 +28,28 @@ def folder_bytes(files: Files, folder: Path) -> int:
 
 
 def expected_bytes(whole_bytes: int, size: int, *, have: int = 0, again: bool = False) -> int:
-    """What a snapshot of ``size`` entries takes, if a whole ledger of that size takes ``whole_bytes``.
+    """Estimate the disk space for a snapshot of ``size`` entries whose complete ledger takes ``whole_bytes``.
 
-    `have`: so many entries are here, and only an increment comes: once beside the ledger, and then once in it. `again`:
-    all is executed once more, which makes another ledger.
+    `have` is the number of entries already present: only an increment is then fetched, and stored twice, first staged
+    and then in the ledger. `again` means that the log is re-executed, which builds a second ledger.
     """
     snapshot_bytes = 2 * whole_bytes * max(0, size - have) // size if have else whole_bytes
     return snapshot_bytes + whole_bytes if again else snapshot_bytes
 
 
 def check_room(files: Files, folder: Path, needed_bytes: int, what: str) -> None:
-    """Raise NoRoom unless ``folder`` can take so much more and leave the Raft log its room, which has to go on.
+    """Raise NoRoom unless ``folder`` has room for ``needed_bytes`` plus the reserve that the Raft log needs.
 
-    Raise StoreUnavailable if not even that room is left.
+    Raises a plain StoreUnavailable if even the reserve is not free.
     """
     wanted = max(0, needed_bytes) + STAGING_RESERVE_BYTES
     try:
         free = files.free_bytes(folder)
     except OSError as error:
-        raise NoRoom(f"the disk of {folder} does not say how much is free: {error}") from error
+        raise NoRoom(f"cannot determine the free space on the disk of {folder}: {error}") from error
     if free < wanted:
         raise (NoRoom if free >= STAGING_RESERVE_BYTES else StoreUnavailable)(
             f"no room for {what} on the disk of {folder}: expected about {-(-wanted // MIB)} MiB free, got "
-            f"{free // MIB} MiB; free {-(-(wanted - free) // MIB)} MiB more or enlarge the disk, and it goes on"
+            f"{free // MIB} MiB; free {-(-(wanted - free) // MIB)} MiB more or enlarge the disk, and the "
+            "validator resumes"
         )

@@ -1,21 +1,19 @@
-"""Fetches a snapshot, for a validator that needs old entries of the Raft log which no other validator has any more.
+"""Fetches a snapshot for a validator that needs Raft log entries which all other validators have compacted.
 
-Reasons: docs/design.md#snapshots.
+Rationale: docs/design.md#snapshots.
 
-It builds a new ledger in a folder beside the present one, and verifies each piece (`ledger.chain.snapshot_builder`).
-A validator that has executed half of the Raft log or more makes only an increment to its ledger instead
-(`ledger.chain.increment_builder`); after two that were refused it takes the whole. Meanwhile the validator continues
-to vote and to store the Raft log. The old ledger stays as it is until the new one is complete. Then the process ends,
-the new ledger or the increment is adopted (`nodes.storage.install_snapshot`), and the validator starts again.
+A new ledger is built in a staging folder, and each piece is verified (`ledger.chain.snapshot_builder`). A validator
+that has executed at least half of the Raft log builds only an increment to its ledger
+(`ledger.chain.increment_builder`); after two refused increments it fetches a full snapshot. Meanwhile the validator
+continues to vote and to store the Raft log. The old ledger is untouched until the new one is complete. Then the process
+exits, the new ledger or the increment is installed (`nodes.storage.install_snapshot`), and the validator restarts.
 
-Promises: it keeps verified pieces over a lost connection, a dead sender or a restart. Only entries beyond the final
-checkpoint, for which nobody vouches, give way to a peer that has others. It takes entries that the present
-ledger has from there, and verifies them too. If a snapshot is wrong, it logs that, and asks another validator.
+Guarantees: verified pieces survive a lost connection, a dead sender or a restart. Only entries beyond the final
+checkpoint, which no cosignature covers, are discarded if a peer has different ones. Entries that the current ledger has
+are copied from it, and verified too. An invalid snapshot is logged, and another validator is tried. The sender's
+progress reports are not trusted, and at most two pieces are held in memory.
 
-The final checkpoint does not prove to which position in the Raft log the snapshot belongs: `nodes.statesync.positions`
-asks.
-
-Does not: trust the progress that a sender reports, or keep more than two pieces in memory.
+The final checkpoint does not prove the snapshot's position in the Raft log; `nodes.statesync.positions` confirms that.
 """
 
 from __future__ import annotations
@@ -54,21 +52,22 @@ from comity.nodes.transport.fetching import TOO_FAR, Fetch, PeerFailed
 # A bundle: 256 statements of the largest size.
 MAX_BUNDLE_BYTES = 16 * 1024 * 1024
 RETRY_S = 1.0
-# Where the disk has no room, which takes an operator. Each time, the peers are asked.
+# The retry interval when the disk is full. It is longer, because an operator must act and each attempt queries the
+# peers.
 DISK_RETRY_S = 10.0
-# After a snapshot that filled the disk, so much more has to be free before that peer's is begun again.
+# After a peer's snapshot filled the disk, this much more space must be free before it is fetched again.
 MORE_ROOM_BYTES = 64 * MIB
-# Increments that were refused, whoever sent them, before the whole is taken: the fault may be with the ledger here.
+# After this many refused increments from any peers, fetch a full snapshot: the local ledger may be at fault.
 MAX_REFUSED_INCREMENTS = 2
-# Kept while entries are here that may lie beyond every final checkpoint: whoever sent them may have made them up.
+# Set while staged entries may lie beyond every final checkpoint, so that the sender could have forged them.
 UNVOUCHED = MAKING + b"unvouched"
-# Bundles taken from the present ledger in one turn of the thread.
+# Bundles copied from the current ledger per call to the worker thread.
 OWN_BUNDLES_IN_TURN = 16
 
 
 @dataclass(frozen=True, slots=True)
 class Progress:
-    """For people: where the snapshot comes from and how much of it is here."""
+    """The progress of a snapshot download, for display: the source peer, the amount received and the rate."""
 
     peer: str
     entries: int
@@ -80,7 +79,7 @@ class Progress:
 
     @property
     def fraction(self) -> float:
-        """By entries, then by the part of the state, each counted as half; from 0 to 1."""
+        """The fraction completed, from 0 to 1. Entries and state each count for half."""
         entries = self.entries / self.entries_of if self.entries_of else 0.0
         return (entries + self.state_fraction) / 2
 
@@ -93,7 +92,10 @@ class Progress:
 
 
 class CatchUp:
-    """See the module. `need` starts it; `done` is set when a verified ledger stands ready to take over."""
+    """A task that downloads and verifies a snapshot from peers.
+
+    `need` starts it. `done` is set when a verified ledger is ready to be installed.
+    """
 
     def __init__(
         self,
@@ -116,22 +118,25 @@ class CatchUp:
         own_store: Store | None = None,
         make_increment: Callable[[Store], SnapshotBuilder] | None = None,
     ) -> None:
-        """`policies`: asked for each snapshot, since peers show us meanwhile who has joined and left. Without it, those
-        hold that the builder was made with. `recovering`: whether nothing can become final before we have a snapshot;
-        what goes beyond the newest final checkpoint is then taken if `execute_again` has nothing against it.
-        `own_store`, `make_increment`: what ``own`` is in, and who verifies increments to it; without them none is made.
+        """Set up the download; nothing is fetched until `need` is called.
+
+        `policies` is called for each snapshot, because the membership may change meanwhile; without it the builder's
+        own policies apply. `recovering` returns whether nothing can become final until we have a snapshot; entries
+        beyond the newest final checkpoint are then accepted if `execute_again` does not raise. `own_store` is the store
+        of ``own``, and `make_increment` creates the builder for increments to it; without both, only full snapshots are
+        fetched.
         """
         self._own_store = own_store
         self._make_increment = make_increment
         self._refused_increments = 0
-        # Whether what a peer sends is taken: a refusal before that is no fault of the increment.
-        self._taking = False
+        # Whether the transfer has started: a refusal before that is not the increment's fault.
+        self._transferring = False
         self._recovering = recovering
         self._execute_again = execute_again
         self._policies = policies
         self._folder = data / STAGING
-        # What is being made, in that folder: a ledger or an increment.
-        self._making = LEDGER
+        # What is being built in the staging folder: a ledger or an increment.
+        self._target = LEDGER
         self._open_store = open_store
         self._make_builder = make_builder
         self._own = own
@@ -148,7 +153,7 @@ class CatchUp:
         self._log = structlog.get_logger().bind(part="catch_up")
         self._store: Store | None = None
         self._builder: SnapshotBuilder | None = None
-        self._needed = self._applied_then = 0
+        self._needed = self._applied_at_request = 0
         self._first: str | None = None
         self._wanted = asyncio.Event()
         self._peer = ""
@@ -157,12 +162,12 @@ class CatchUp:
         self.done = asyncio.Event()
         self.trouble: str | None = None
         self.disk_trouble: str | None = None
-        # What the snapshot of a peer had taken when the disk refused more.
+        # The space that each peer's snapshot needed when it filled the disk.
         self._filled: dict[str, int] = {}
         self.refused = 0
 
     def set_authorities(self, authority_of: Mapping[str, str]) -> None:
-        """The validators have changed: whose each is."""
+        """Update the mapping from validator to authority after a membership change."""
         self._authority_of = authority_of
 
     @property
@@ -170,11 +175,13 @@ class CatchUp:
         return self._wanted.is_set()
 
     def need(self, index: int, peer: str | None = None) -> None:
-        """The order before ``index`` is kept by nobody; ``peer`` may be asked first. Once it runs, it runs."""
-        self._needed = index  # the present leader's word, whatever another said
+        """Request a snapshot that reaches Raft log ``index``, trying ``peer`` first. A running download is not
+        restarted.
+        """
+        self._needed = index  # the current leader's value overrides any earlier one
         if not self._wanted.is_set():
             self._first = peer
-            self._applied_then = self._own.applied
+            self._applied_at_request = self._own.applied
             self._log.warning("catching_up_by_snapshot", needed=index, peer=peer, own_size=self._own.size)
             self._wanted.set()
 
@@ -205,11 +212,11 @@ class CatchUp:
         )
 
     async def run(self) -> None:
-        """Wait until there is need; return when the new ledger is whole. Raises UnknownDurableState."""
+        """Wait until a snapshot is needed, and return when the new ledger is complete. Raises UnknownDurableState."""
         while not self.done.is_set():
             await self._wanted.wait()
-            if self._own.applied > self._applied_then:
-                # The order goes on by itself: who said that nobody has it was wrong, or lied.
+            if self._own.applied > self._applied_at_request:
+                # Execution has advanced without a snapshot, so the claim that we need one was false.
                 self._log.info("no_snapshot_needed", applied=self._own.applied, needed=self._needed)
                 self._wanted.clear()
                 self.trouble = self.disk_trouble = None
@@ -218,24 +225,24 @@ class CatchUp:
             no_room = False
             for peer in self._candidates():
                 try:
-                    await self._take_from(peer)
+                    await self._try_peer(peer)
                     break
                 except (Malformed, Untrue) as error:
                     self.refused += 1
                     self.trouble = f"the snapshot of {peer} was refused: {error}"
                     self._log.error("snapshot_refused", peer=peer, code=error.code, reason=str(error))
-                    if self._making == INCREMENT and (self._taking or error.code == INCONSISTENT):
+                    if self._target == INCREMENT and (self._transferring or error.code == INCONSISTENT):
                         self._refused_increments += 1
                         await self._discard()
                     elif await self._has(HEAD):
-                        # Whole, and refused when it was executed again: no other snapshot may begin over its state.
+                        # It was complete but failed re-execution: no other snapshot may build on its state.
                         await self._discard()
                 except PeerFailed as error:
                     self.trouble = f"no snapshot from {peer}: {error}"
                     self._log.warning("snapshot_interrupted", peer=peer, reason=str(error))
                 except StoreUnavailable as error:
                     no_room = True
-                    await self._disk_refused(peer, error)
+                    await self._on_disk_error(peer, error)
             else:
                 if not no_room:
                     self.disk_trouble = None
@@ -259,8 +266,8 @@ class CatchUp:
         return self._builder
 
     def _open_staging(self) -> tuple[Store, SnapshotBuilder]:
-        """What an earlier attempt left, if it is the beginning of a snapshot; else an empty store."""
-        self._making = LEDGER
+        """Open the staging store, resuming an earlier download if it is usable and starting empty otherwise."""
+        self._target = LEDGER
         if (
             self._own.initialised
             and self._own.applied * 2 >= self._needed
@@ -268,14 +275,14 @@ class CatchUp:
         ):
             opened = self._open_increment()
             if opened is not None:
-                self._making = INCREMENT
+                self._target = INCREMENT
                 return opened
         path = self._folder / LEDGER
         for last in (False, True):
             try:
                 store = self._open_store(path)
             except UnknownDurableState:
-                # Nothing of it was synced, so a loss of power may have torn it; nobody was promised anything by it.
+                # It was never synced, so a power loss may have torn it. Nothing depends on it yet.
                 if last:
                     raise
                 self._files.remove_folder(path)
@@ -287,10 +294,10 @@ class CatchUp:
                 if last:
                     raise UnknownDurableState(f"{path}: {error}") from error
                 self._files.remove_folder(path)
-        raise UnknownDurableState(f"{path}: cannot be begun")
+        raise UnknownDurableState(f"{path}: cannot create the staging store")
 
     def _open_increment(self) -> tuple[Store, SnapshotBuilder] | None:
-        """The same for what the present ledger lacks; None where that cannot be made."""
+        """Open the staging store for an increment to the current ledger, or return None if that is not possible."""
         if self._own_store is None or self._make_increment is None:
             return None
         path = self._folder / INCREMENT
@@ -311,34 +318,34 @@ class CatchUp:
             self._files.remove_folder(path)
         return None
 
-    async def _disk_refused(self, peer: str, error: StoreUnavailable) -> None:
+    async def _on_disk_error(self, peer: str, error: StoreUnavailable) -> None:
         self.trouble = f"waiting for the disk: {error}"
         if self.disk_trouble is None:
             self._log.error("disk_unavailable", reason=str(error))
         self.disk_trouble = str(error)
-        if self._taking:
-            took = await self._in_thread(folder_bytes, self._files, self._folder / self._making)
-            self._filled[peer] = (2 * took if self._making == INCREMENT else took) + MORE_ROOM_BYTES
-        if self._taking or not isinstance(error, NoRoom):
+        if self._transferring:
+            took = await self._in_thread(folder_bytes, self._files, self._folder / self._target)
+            self._filled[peer] = (2 * took if self._target == INCREMENT else took) + MORE_ROOM_BYTES
+        if self._transferring or not isinstance(error, NoRoom):
             await self._make_room()
 
     async def _make_room(self) -> None:
-        """Give the disk back, on which the order has to go on, if the state that was coming has filled it.
+        """Discard the staged snapshot if its state filled the disk, so that the Raft log has room to continue.
 
-        Nothing but its root bounds a state, and that is compared at the end: whoever lies can send any amount. A full
-        store takes no deletions either, so all of it goes, with the entries.
+        The state is checked against its root only at the end, so a dishonest peer can send any amount. A full store
+        cannot accept deletions either, so the whole staging store is removed, including the entries.
         """
         if await self._has(STATE_BEGUN) or await self._has(HEAD):
             await self._discard()
 
     async def _has(self, key: bytes) -> bool:
-        """Whether what is being made has a record under this key."""
+        """Return whether the staging store has a record under this key."""
         return self._store is not None and await self._in_thread(self._store.get, key) is not None
 
     async def _discard(self) -> None:
-        """Throw away what is being made."""
+        """Delete the staged ledger or increment."""
         await self.close()
-        await self._in_thread(self._files.remove_folder, self._folder / self._making)
+        await self._in_thread(self._files.remove_folder, self._folder / self._target)
 
     async def close(self) -> None:
         store, self._store, self._builder = self._store, None, None
@@ -346,20 +353,20 @@ class CatchUp:
         if store is not None:
             await self._in_thread(store.close)
 
-    async def _take_from(self, peer: str) -> None:
+    async def _try_peer(self, peer: str) -> None:
         try:
-            await self._go_on_with(peer)
+            await self._download_from(peer)
         except (Malformed, Untrue, PeerFailed) as error:
             other_log = TOO_FAR in str(error) if isinstance(error, PeerFailed) else error.code == INCONSISTENT
             if not other_log or not await self._has(UNVOUCHED):
                 raise
-            # Else one that made up the end of the log, and went, would have everybody honest refused for ever.
+            # Otherwise a peer that forged the end of the log and left would make us refuse all honest peers forever.
             self._log.warning("snapshot_discarded", reason=str(error))
             await self._discard()
-            await self._go_on_with(peer)
+            await self._download_from(peer)
 
-    async def _go_on_with(self, peer: str) -> None:
-        self._taking = False
+    async def _download_from(self, peer: str) -> None:
+        self._transferring = False
         builder = await self._open()
         own_bundles = self._own.size // TILE_WIDTH if self._own.initialised else 0
         request = peer_pb2.FetchRequest(hashes_from=builder.bundles, bundles_from=max(builder.bundles, own_bundles))
@@ -387,7 +394,7 @@ class CatchUp:
             self._log.info(
                 "snapshot_begun", peer=peer, size=descriptor.size, applied=descriptor.applied, have=self._entries_before
             )
-            self._taking, self.disk_trouble = True, None
+            self._transferring, self.disk_trouble = True, None
             await self._take_pieces(builder, pieces, request)
         finally:
             await pieces.aclose()
@@ -421,18 +428,18 @@ class CatchUp:
         try:
             await self._take_each(builder, pieces, request)
         except asyncio.CancelledError:
-            # Or the fault of the last piece would take its place, and the next peer be asked.
+            # Otherwise an error from the last piece would replace the cancellation, and the next peer would be tried.
             with suppress(LedgerError):
-                await self._written()
+                await self._await_write()
             raise
         finally:
-            await self._written()
+            await self._await_write()
 
-    async def _written(self) -> None:
-        """The bundle or the state that was handed to a thread is with the store. Raises what that raised."""
+    async def _await_write(self) -> None:
+        """Wait for the pending background write of a bundle or of state, and re-raise its error."""
         writing, self._writing = self._writing, None
         if writing is not None:
-            # Also when the validator stops: a bundle that has come is kept, as `close` has its turn after it.
+            # Shielded, so that a received bundle is kept even on shutdown: `close` runs after it.
             await asyncio.shield(writing)
 
     async def _take_each(
@@ -447,12 +454,12 @@ class CatchUp:
         async for piece in pieces:
             kind = piece.WhichOneof("piece")
             if kind != "state" or not self._state_began_s:
-                await self._written()
+                await self._await_write()
             if kind == "hashes":
                 await self._in_thread(builder.add_hashes, piece.hashes)
                 continue
             if not own_taken and not builder.hashes_missing:
-                await self._take_own(builder, request.bundles_from)
+                await self._copy_local_bundles(builder, request.bundles_from)
                 own_taken = True
             try:
                 if kind == "bundle":
@@ -469,23 +476,25 @@ class CatchUp:
                     if not self._state_began_s:
                         self._state_began_s = loop.time()
                     writes = await self._in_thread(builder.state_writes, piece.state)
-                    await self._written()
-                    # LevelDB lets the interpreter go while it writes: the next piece is hashed meanwhile.
+                    await self._await_write()
+                    # LevelDB releases the GIL while it writes, so the next piece is hashed meanwhile.
                     self._writing = loop.run_in_executor(self._writer, builder.write_state, writes)
                 elif kind == "end":
                     return
                 else:
                     raise Malformed("bad_snapshot_stream", f"expected the next piece, got {kind}")
-            except Misuse as error:  # pieces in an order in which nobody honest sends them
+            except Misuse as error:  # the pieces arrived in an order that no honest peer uses
                 raise Malformed("bad_snapshot_stream", str(error)) from error
         raise PeerFailed("the stream ended before the snapshot did")
 
-    async def _take_own(self, builder: SnapshotBuilder, stop: int) -> None:
-        """The bundles that the present ledger has need not be sent. They are verified like any others."""
+    async def _copy_local_bundles(self, builder: SnapshotBuilder, stop: int) -> None:
+        """Copy the bundles that the current ledger already has, verifying them like received ones."""
         while builder.bundles < stop:
-            await self._in_thread(self._take_own_some, builder, min(stop, builder.bundles + OWN_BUNDLES_IN_TURN))
+            await self._in_thread(
+                self._copy_some_local_bundles, builder, min(stop, builder.bundles + OWN_BUNDLES_IN_TURN)
+            )
 
-    def _take_own_some(self, builder: SnapshotBuilder, stop: int) -> None:
+    def _copy_some_local_bundles(self, builder: SnapshotBuilder, stop: int) -> None:
         while builder.bundles < stop:
             index = builder.bundles
             tile, at = divmod(index, TILE_WIDTH)
@@ -494,28 +503,28 @@ class CatchUp:
                 if (index + 1) * TILE_WIDTH > parse_checkpoint(parse_note(builder.descriptor.note).text).size:
                     raise Untrue(
                         "snapshot_bundle_differs",
-                        f"bundle {index} is not that of this ledger, and no final checkpoint says which one counts",
+                        f"bundle {index} differs from this ledger's, and no final checkpoint shows which one is right",
                     )
                 raise UnknownDurableState(
-                    f"entries {index * TILE_WIDTH} to {(index + 1) * TILE_WIDTH - 1} of this ledger are not those that "
-                    "both authorities cosigned: keep the folder as evidence, and let people look"
+                    f"entries {index * TILE_WIDTH} to {(index + 1) * TILE_WIDTH - 1} of this ledger are not "
+                    "those that both authorities cosigned: keep the folder as evidence and investigate"
                 )
             builder.add_bundle(self._own.tile(entries_path(index)))
 
     def _finish(self, builder: SnapshotBuilder, base: OrderBase, unconfirmed: Place | None) -> None:
         if self._store is None:
             raise Misuse("no snapshot has begun")
-        if self._making == INCREMENT:
-            # It is written once more, into the ledger, and a validator that cannot end that takes no part.
+        if self._target == INCREMENT:
+            # The increment is written again, into the ledger, and a validator that cannot finish that cannot start.
             made_bytes = folder_bytes(self._files, self._folder / INCREMENT)
             check_room(self._files, self._folder.parent, made_bytes, "the new part of the ledger")
-        # What came is durable before anything says that it is whole.
+        # Make the received data durable before marking it complete.
         flush(self._store)
-        # With the same sync as the ledger's head: whoever finds the one finds the other.
-        doubt = None if unconfirmed is None else unconfirmed.encode()
-        end = {ORDER_BASE: base.encode(), UNCONFIRMED: doubt, UNVOUCHED: None}
+        # Synced together with the ledger's head, so that after a crash either both exist or neither.
+        unconfirmed_record = None if unconfirmed is None else unconfirmed.encode()
+        end = {ORDER_BASE: base.encode(), UNCONFIRMED: unconfirmed_record, UNVOUCHED: None}
         if builder.beyond_final and self._execute_again is not None:
-            # Until it has said where the order goes on, nobody takes this for a ledger.
+            # The staged ledger is not installed until its Raft log position is written.
             self._log.warning("snapshot_executed_again", size=builder.descriptor.size)
             self._execute_again(builder.finish())
             self._store.write(end, sync=True)
@@ -524,23 +533,23 @@ class CatchUp:
         builder.finish()
 
     def _check_room(self, peer: str, builder: SnapshotBuilder, ledger_bytes: int) -> None:
-        """Raise StoreUnavailable if the disk is too small for what this peer sends, as far as that can be known."""
+        """Raise StoreUnavailable if the disk is too small for the estimated size of this peer's snapshot."""
         expected = expected_bytes(
             ledger_bytes,
             builder.descriptor.size,
-            have=self._own.size if self._making == INCREMENT else 0,
+            have=self._own.size if self._target == INCREMENT else 0,
             again=builder.beyond_final and self._execute_again is not None,
         )
         expected = max(expected, self._filled.get(peer, 0))
         if expected:
-            here = folder_bytes(self._files, self._folder / self._making)
+            here = folder_bytes(self._files, self._folder / self._target)
             check_room(self._files, self._folder.parent, expected - here, f"the snapshot of {peer}")
 
 
 def _add_bundle(builder: SnapshotBuilder, bundle: bytes) -> None:
     try:
         builder.add_bundle(bundle)
-    except Misuse as error:  # where nobody honest sends one
+    except Misuse as error:  # no honest peer sends a bundle at this point
         raise Malformed("bad_snapshot_stream", str(error)) from error
 
 

@@ -1,14 +1,14 @@
-"""Keeps the newest state of the ledger that a final checkpoint covers, for who can come back by nothing else.
+"""Pins the newest ledger state that a final checkpoint covers, to serve as a snapshot when finality has stalled.
 
-A snapshot is of the present, which becomes final a moment later. But if the only running validator of an authority
-signs another root, or nothing, then nothing more becomes final. Its colleague that comes back just then needs a
-snapshot that it can believe, and the Raft log from there on. Only then can it sign, and things go on.
+A snapshot normally shows the current state, which becomes final a moment later. But if the only running validator of an
+authority signs a different root, or nothing, then nothing more becomes final. Another validator of that authority that
+returns then needs a snapshot it can trust, and the Raft log from there on, before it can sign and restore finality.
 
-Promises: the Raft log is not shortened beyond what is kept here. `REFRESH_ENTRIES` positions later a newer state takes
-its place, so that LevelDB need not keep old records for long.
+Guarantees: the Raft log is not compacted beyond the pinned state. A newer state replaces it every `REFRESH_ENTRIES`
+entries, so that LevelDB need not retain old records for long.
 
-Does not: survive the end of the process. If every validator that has the ledger starts again while nothing becomes
-final, the authority recovers as one that has lost all its validators (docs/repair.md).
+The pin does not survive a restart. If every validator that has the ledger restarts while finality is stalled, the
+authority must recover as if it had lost all its validators (docs/repair.md).
 """
 
 from __future__ import annotations
@@ -21,39 +21,44 @@ REFRESH_ENTRIES = 1000
 
 
 class HeldSnapshot:
-    """Belongs to the event loop. Who takes the snapshot may read it in any thread, and gives it back."""
+    """A pinned view of the newest final ledger state. Use from the event loop only.
+
+    The caller of `take` may read the snapshot in any thread, and must return it with `give_back`.
+    """
 
     def __init__(self, store: Store, chain: Chain, *, refresh_entries: int = REFRESH_ENTRIES) -> None:
         self._store = store
         self._chain = chain
         self._refresh_entries = refresh_entries
         self._final: SnapshotSource | None = None
-        # Taken of the present, which is not final yet.
+        # A view of a more recent state, which is not final yet.
         self._next: SnapshotSource | None = None
-        self._reached = 0
+        self._pinned_index = 0
         self._closed = False
 
     def refresh(self) -> int:
-        """Return up to which position the Raft log may go, because a snapshot of what came of it is here."""
+        """Advance the pinned state if due, and return the Raft log index that it covers, up to which compaction is
+        safe.
+        """
         if self._next is not None and self._next.describe(self._chain) is not None:
             self._drop_final()
             self._final, self._next = self._next, None
-            self._reached = self._final.applied
+            self._pinned_index = self._final.applied
         if (
             self._next is None
             and self._chain.initialised
-            and (not self._reached or self._chain.applied - self._reached >= self._refresh_entries)
+            and (not self._pinned_index or self._chain.applied - self._pinned_index >= self._refresh_entries)
         ):
             self._next = SnapshotSource(self._store)
-        return self._reached
+        return self._pinned_index
 
     def take(self) -> SnapshotSource | None:
-        """The newest that is final; None if there is none, or somebody has it."""
+        """Borrow the newest final snapshot. Return None if there is none or it is already borrowed."""
         taken, self._final = self._final, None
         return taken
 
     def give_back(self, source: SnapshotSource) -> None:
-        if self._final is None and source.applied == self._reached and not self._closed:
+        if self._final is None and source.applied == self._pinned_index and not self._closed:
             self._final = source
         else:
             source.close()

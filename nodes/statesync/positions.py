@@ -1,7 +1,7 @@
-"""Asks other validators to which position in the Raft log a snapshot belongs, and who the members were then.
+"""Asks other validators to confirm a snapshot's Raft log position and the membership at that position.
 
-No hash covers these two, and the term of that position decides elections. So one validator of each authority has to
-state both, and they must agree.
+No hash covers either, and the term of that position affects elections. So one validator of each authority must state
+both, and they must agree.
 """
 
 from __future__ import annotations
@@ -15,15 +15,15 @@ from comity.nodes.proto import peer_pb2
 from comity.nodes.storage.install_snapshot import Place
 from comity.nodes.transport.fetching import Fetch, PeerFailed
 
-# How long the peers may take to have executed what one of them sent as final.
+# How long peers may take to execute the entries that the snapshot covers.
 POSITION_WAIT_S = 15.0
 POSITION_POLL_S = 0.2
-# A peer that cannot be reached any more is not waited for as long as one that sends a snapshot.
+# The time-out for one query, shorter than for a snapshot transfer.
 POSITION_ANSWER_S = 5.0
 
 
 async def confirms(fetch: Fetch, peer: str, place: Place) -> bool | None:
-    """Whether a peer confirms the place or contradicts it; None where it does not answer, or does not know."""
+    """Return True if a peer confirms the position, False if it contradicts it, None if it does not know or respond."""
     query = peer_pb2.PositionQuery(applied=place.index, height=place.height)
     try:
         async with aclosing(fetch(peer, peer_pb2.FetchRequest(position=query))) as answers:
@@ -41,7 +41,10 @@ async def confirms(fetch: Fetch, peer: str, place: Place) -> bool | None:
 
 
 class Agreement:
-    """`peers`: those that can be asked now; `authority_of`: whose each validator is."""
+    """A check that one validator of each authority confirms a snapshot's position.
+
+    `peers` returns the validators that are reachable now, and `authority_of` maps each validator to its authority.
+    """
 
     def __init__(
         self,
@@ -56,12 +59,14 @@ class Agreement:
         self._authority_of = authority_of
 
     async def on(self, place: Place, sender: str) -> set[str]:
-        """Hear one validator of each authority. Raises Untrue where all of one contradict the place, PeerFailed where
-        too few answer in time. Returns the authorities that were heard.
+        """Collect a confirmation from each authority, and return the authorities that confirmed.
 
-        The sender has spoken for its authority. Colleagues of ours are heard where one can be reached; the other
-        authority always. One that contradicts ends nothing as long as another of its side may agree: else a single liar
-        would keep everybody away who needs a snapshot.
+        The sender counts for its own authority. The other authority is always required; our own only if one of its
+        validators is reachable. One contradiction is not fatal while another validator of that authority may still
+        confirm, or a single dishonest node could block every snapshot.
+
+        Raises Untrue if an authority only contradicts the position, and PeerFailed if too few validators respond in
+        time.
         """
         contradict: set[str] = set()
         loop = asyncio.get_running_loop()
@@ -100,7 +105,9 @@ class Agreement:
             await asyncio.sleep(POSITION_POLL_S)
 
     def _missing(self, agreed: Iterable[str], asked: set[str]) -> set[str]:
-        """The authorities still to be heard: the others in any case, our own where a colleague can be asked."""
+        """Return the authorities that must still confirm: all others, and our own if one of its validators is
+        reachable.
+        """
         authority_of = self._authority_of()
         return {
             authority

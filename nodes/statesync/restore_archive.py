@@ -1,15 +1,14 @@
-"""Makes the ledger of a new validator from an archive. It verifies and executes everything, and asks nobody.
+"""Restores a new validator's ledger from an archive, offline, by verifying and re-executing every entry.
 
-The result is the ledger that an honest validator had at the archive's checkpoint; everything that is hashed is the
-same, byte for byte. Promises:
+The result is the ledger that an honest validator had at the archive's checkpoint; all hashed data is identical, byte
+for byte. Guarantees:
 
-- The validator gets the ledger only after everything was checked: the checkpoint under the policy, a log key that is
-  valid at the end of the archive, each statement under the key that the registry had for it, and the result of each
-  block.
-- If it is interrupted at any moment, the validator is still one that has not started yet.
-- The restored ledger has no position in the Raft log, so the validator never executes on it. It serves what it has, and
-  continues from a snapshot of the others, which must contain the archive
-  (docs/design.md#mirrors-and-restored-validators).
+- The validator gets the ledger only after everything has been checked: the checkpoint against the policy, a log key
+  that is valid at the end of the archive, each statement against the key that the registry had for it, and the result
+  of each block.
+- If the restore is interrupted at any point, the validator remains in its never-started state.
+- The restored ledger has no position in the Raft log, so the validator never executes on it. It serves the data it has,
+  and resumes from a peer's snapshot, which must contain the archive (docs/design.md#mirrors-and-restored-validators).
 """
 
 from __future__ import annotations
@@ -51,7 +50,7 @@ from comity.nodes.storage.open_stores import FIRST_START, RESTORED
 
 STAGING = "restored"
 LEDGER = "ledger"
-# Statements whose signatures are checked in threads while those before them are executed.
+# How many statements ahead of execution their signatures are verified, in worker threads.
 AHEAD_ENTRIES = 2048
 
 Progress = Callable[[int, int], None]
@@ -59,7 +58,7 @@ Progress = Callable[[int, int], None]
 
 @dataclass(frozen=True, slots=True)
 class Restored:
-    """Where the ledger ends that was made."""
+    """The result of a restore: the ledger's checkpoint, height and number of statements."""
 
     checkpoint: Checkpoint
     height: int
@@ -76,10 +75,10 @@ def restore(
     threads: int,
     progress: Progress | None = None,
 ) -> Restored:
-    """Make the ledger of a validator that has not started yet.
+    """Build the ledger of a validator that has never started from an archive.
 
-    Raises Misuse where the validator has started, or is of another network; Malformed and Untrue where the archive does
-    not hold; StoreUnavailable, OSError.
+    Raises Misuse if the validator has started before or belongs to another network, Malformed or Untrue if the archive
+    is invalid, and StoreUnavailable or OSError for disk errors.
     """
     files = Files()
     if not files.exists(config.data / FIRST_START):
@@ -90,7 +89,7 @@ def restore(
     if files.exists(config.data / LEDGER):
         raise Misuse(f"{config.data} has a ledger already; nothing is overwritten")
     note = ArchiveFolder(archive).checkpoint()
-    # The configuration has the network's own genesis record, so exchanges of validators are followed from there.
+    # The configuration has the network's own genesis record, so membership changes are verified from there.
     policy = policy_that_takes(note, policy, identity.genesis, identity.notes)
     checkpoint = verify_checkpoint(note, parse_policy(policy))
     _check_network(next(read_entries(archive, checkpoint), b""), identity.genesis)
@@ -101,11 +100,11 @@ def restore(
     store = open_store(staging / LEDGER)
     try:
         with ThreadPoolExecutor(threads, thread_name_prefix="signatures") as pool:
-            rebuilding = _Rebuilding(_Unsynced(store), identity.genesis, pool, config.name)
+            rebuilding = _LedgerRebuilder(_UnsyncedStore(store), identity.genesis, pool, config.name)
             for raw in _read_ahead(read_entries(archive, checkpoint, progress), rebuilding):
                 rebuilding.take(raw)
         restored = rebuilding.finish(checkpoint, note, parse_policy(policy))
-        # A synced write takes along only what is in the same log of the store.
+        # A synced write makes only the data in the same write-ahead log durable.
         flush(store)
         store.write({RESTORED: note}, sync=True)
     finally:
@@ -119,8 +118,8 @@ def restore(
 def execute_again(
     entries: Iterator[bytes], size: int, root: bytes, genesis: Genesis, store: Store, pool: Executor, name: str
 ) -> None:
-    """Raise Malformed or Untrue unless all of a log comes out again as it stands there, in an empty store."""
-    rebuilding = _Rebuilding(_Unsynced(store), genesis, pool, name)
+    """Re-execute a log in an empty store. Raise Malformed or Untrue unless the result is identical."""
+    rebuilding = _LedgerRebuilder(_UnsyncedStore(store), genesis, pool, name)
     for raw in _read_ahead(entries, rebuilding):
         rebuilding.take(raw)
     rebuilding.check_end(size, root)
@@ -132,21 +131,21 @@ def _check_network(first: bytes, genesis: Genesis) -> None:
 
 
 def _check_known(config: ValidatorConfig, identity: Identity, note: bytes) -> None:
-    """Started, the validator judges the note by the members that its folder came with: none would know another."""
+    """Raise Misuse unless the note's cosigners are members known to this folder, as the validator checks at startup."""
     parsed = parse_note(note)
     for register in verify_chain(identity.genesis, identity.notes):
         text = policy_of_members(identity.genesis, identity.genesis.authorities[0].name, register.of(Role.VOTER))
         if parse_policy(text.encode()).check(parsed).quorum_met:
             return
     raise Misuse(
-        f"{config.path}: the validators that cosigned the archive joined by changes of the membership that "
-        "this folder does not have: make the folder again with comity validator init --changes, with the "
+        f"{config.path}: the validators that cosigned the archive joined by membership changes that this "
+        "folder does not have: create the folder again with comity validator init --changes, passing the "
         "file `membership` of the archive"
     )
 
 
-class _Unsynced:
-    """A store whose writes are not waited for, and in which no block comes from a position of the order."""
+class _UnsyncedStore:
+    """A store wrapper that skips syncs and records no Raft log position for blocks."""
 
     def __init__(self, below: Store) -> None:
         self._below = below
@@ -167,8 +166,8 @@ class _Unsynced:
         self._below.close()
 
 
-class _Rebuilding:
-    """The ledger so far."""
+class _LedgerRebuilder:
+    """A ledger that is being rebuilt by re-executing entries."""
 
     def __init__(self, store: Store, genesis: Genesis, pool: Executor, name: str) -> None:
         self._store = store
@@ -182,11 +181,11 @@ class _Rebuilding:
         self._statements = 0
 
     def expect(self, raws: Sequence[bytes]) -> None:
-        """These come next: begin to check their signatures."""
+        """Start verifying the signatures of upcoming entries in the background."""
         self._checks.expect(raw for raw in raws if raw[:1] == b"\xd2")
 
     def take(self, raw: bytes) -> None:
-        """The next entry of the archive."""
+        """Process the next entry of the archive."""
         if not self._chain.initialised:
             self._begin(raw)
             return
@@ -218,7 +217,9 @@ class _Rebuilding:
         return Restored(checkpoint, chain.height, self._statements)
 
     def _check_log_key(self, note: bytes, policy: Policy) -> None:
-        """The policy may name a key that is over where the archive ends."""
+        """Check that the signing log key is still valid at the end of the archive; the policy may list an expired
+        one.
+        """
         last, genesis = self._chain.last_block, self._genesis
         place = (0, genesis.time_ms) if last is None else (last.height, last.time_ms)
         keys = read_authority_keys(self._chain.state, [authority.name for authority in genesis.authorities])
@@ -244,14 +245,14 @@ class _Rebuilding:
             return {**self._records.additions(changes), **self._log_index.additions(accepted, record.time_ms)}
 
         try:
-            # Any position that only grows would do: none is kept.
+            # Any increasing index works here, because it is not stored.
             chain.append_block(chain.height + 1, record.time_ms, record.proposer, accepted, changes, extra)
         except Misuse as error:
             raise Untrue("block_differs", f"block {chain.height + 1}: {error}") from error
         if chain.entry(chain.size - 1) != raw:
             raise Untrue(
                 "block_differs",
-                f"entry {chain.size - 1}: executed again, block {chain.height} comes to another record",
+                f"entry {chain.size - 1}: re-executing block {chain.height} gives a different block record",
             )
         self._records.added(changes)
         self._log_index.added(len(accepted))
@@ -263,15 +264,15 @@ class _Rebuilding:
         except Malformed as error:
             raise Malformed("bad_entry", f"entry {index}: {error}") from error
         if self._chain.find_cti(statement.iss, statement.cti) is not None:
-            raise Untrue("stands_twice", f"entry {index}: this issuer's cti is on the log already")
+            raise Untrue("stands_twice", f"entry {index}: this issuer's cti is already in the log")
         outcome = execution.execute(statement, self._checks.check)
         if outcome is not Outcome.ACCEPTED:
-            raise Untrue("not_accepted", f"entry {index}: executed again, it is refused: {outcome.fact}")
+            raise Untrue("not_accepted", f"entry {index}: the statement is rejected on re-execution: {outcome.fact}")
         return statement
 
 
-def _read_ahead(entries: Iterator[bytes], rebuilding: _Rebuilding) -> Iterator[bytes]:
-    """The entries in order, each announced some time before it comes."""
+def _read_ahead(entries: Iterator[bytes], rebuilding: _LedgerRebuilder) -> Iterator[bytes]:
+    """Yield the entries in order, announcing each batch ahead of time so that its signatures are verified early."""
     now = list(islice(entries, AHEAD_ENTRIES))
     while now:
         ahead = list(islice(entries, AHEAD_ENTRIES))

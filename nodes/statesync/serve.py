@@ -1,15 +1,15 @@
-"""Sends a snapshot to a validator that fell behind, without falling behind itself (docs/design.md#snapshots).
+"""Serves snapshots to lagging validators without slowing this one down (docs/design.md#snapshots).
 
-A session is one stream, and sends the ledger as it was when the session began (`ledger.chain.snapshot`). If that does
-not become final, it sends the newest state that did (`nodes.statesync.pinned_snapshot`). There are few sessions, one
-for each peer and one for each party, so one side cannot use up the room of the other. A thread reads some pieces, and
-then rests as long as the reading took, so that new statements are not delayed. A receiver that takes no more pieces
-loses its session.
+A session is one stream, and sends the ledger as of the session's start (`ledger.chain.snapshot`). If that state does
+not become final, it sends the newest state that did (`nodes.statesync.pinned_snapshot`). Sessions are limited to one
+per peer and one per party, so one authority cannot use up the other's share. A thread reads a few pieces and then
+pauses for as long as the read took, so that new statements are not delayed. A receiver that stops reading loses its
+session.
 
-It also answers which position in the Raft log belongs to which block, from what was executed here. The ledger itself
-does not say this, so the receiver asks several validators.
+It also answers queries about which Raft log position belongs to which block, from what was executed here. The ledger
+does not prove this, so the receiver asks several validators.
 
-Does not: check the receiver, except its name, which TLS proved, and its network.
+The receiver is checked only for its TLS-authenticated name and its network.
 """
 
 from __future__ import annotations
@@ -32,23 +32,23 @@ from comity.nodes.transport.fetching import TOO_FAR, FetchRefused
 
 # Two authorities, and a neutral party.
 MAX_SESSIONS = 3
-# A bundle goes in pieces of this size: other messages are not to wait for a large one.
+# Bundles are split into pieces of this size, so that a large one does not delay other messages.
 BUNDLE_PIECE_BYTES = 256 * 1024
-# Read in one turn of the thread. Beside load, handing a turn over and back takes longer than reading one bundle.
+# Bytes read per call to the worker thread. Under load, a thread switch takes longer than reading one bundle.
 TURN_BYTES = 512 * 1024
-# Rest after each turn, as a multiple of the time it took.
+# The pause after each read, as a multiple of its duration.
 REST_FACTOR = 1
-# How long a session waits for the present size to become final, and how often it looks.
+# How long a session waits for the current size to become final, and the polling interval.
 FINAL_WAIT_S = 15.0
 FINAL_POLL_S = 0.05
 _SUPERSEDED = "a newer session of the same peer has taken over"
 
-# The term of a position of the order and the encoded membership after it; None where that is no longer on record.
+# Returns the term and encoded membership at a Raft log index, or None if that index has been compacted.
 OrderRecord = Callable[[int], tuple[int, bytes] | None]
 
 
 class SnapshotServer:
-    """See the module. Belongs to the event loop; reads in ``executor``."""
+    """The server for peers' snapshot and position requests. Runs on the event loop and reads in ``executor``."""
 
     def __init__(
         self,
@@ -63,9 +63,12 @@ class SnapshotServer:
         held: HeldSnapshot | None = None,
         ledger_bytes: Callable[[], int] = lambda: 0,
     ) -> None:
-        """`party_of`: whose a peer is. `recovering`: whether nothing becomes final before somebody has a snapshot.
-        `held`: what is sent where the present does not become final. `ledger_bytes`: what the ledger takes on the disk;
-        0 if nobody knows."""
+        """`party_of` returns a peer's party. `recovering` returns whether finality is stalled until a peer gets a
+        snapshot.
+
+        `held` is served if the current state does not become final. `ledger_bytes` returns the ledger's size on disk,
+        or 0 if it is unknown.
+        """
         self._ledger_bytes = ledger_bytes
         self._held = held or HeldSnapshot(store, chain)
         self._recovering = recovering
@@ -83,20 +86,20 @@ class SnapshotServer:
         return len(self._sessions)
 
     def serve(self, peer: str, request: peer_pb2.FetchRequest) -> AsyncGenerator[peer_pb2.FetchPiece, None]:
-        """Answer a request. The iterator raises FetchRefused."""
+        """Return the response stream for a request. The iterator may raise FetchRefused."""
         if request.network != self._network:
             return _refuse("another network: genesis records differ")
         if request.HasField("position"):
             return self._answer(request.position)
         return self._session(peer, request)
 
-    # --- a position of the order -------------------------------------------------------------------------------------
+    # --- position queries --------------------------------------------------------------------------------------------
 
     async def _answer(self, query: peer_pb2.PositionQuery) -> AsyncGenerator[peer_pb2.FetchPiece, None]:
         yield peer_pb2.FetchPiece(position=self.position(query.applied, query.height))
 
     def position(self, applied: int, height: int) -> peer_pb2.Position:
-        """Whether the ledger was at this height after this position of the order."""
+        """Report whether the ledger had this height after applying this Raft log index."""
         verdict = self._verdict(applied, height)
         if verdict != peer_pb2.Position.YES:
             return peer_pb2.Position(verdict=verdict)
@@ -110,7 +113,8 @@ class SnapshotServer:
         if applied > head.applied:
             return peer_pb2.Position.UNKNOWN
         if (applied, height) == (head.applied, head.height):
-            # Where we stand. Of the blocks of a snapshot no more is known, and after a recovery there may be no others.
+            # Our current position. It is the only one known for blocks from a snapshot, and after a recovery there may
+            # be no others.
             return peer_pb2.Position.YES
         if height > head.height:
             return peer_pb2.Position.NO
@@ -125,27 +129,27 @@ class SnapshotServer:
     async def _session(self, peer: str, request: peer_pb2.FetchRequest) -> AsyncGenerator[peer_pb2.FetchPiece, None]:
         others = [other for other in self._sessions if other != peer]
         if peer not in self._sessions and len(others) >= MAX_SESSIONS:
-            raise FetchRefused(f"{len(others)} others are being served")
+            raise FetchRefused(f"{len(others)} other peers are being served")
         for other in others:
             if self._party_of(other) == self._party_of(peer):
-                raise FetchRefused(f"{other}, of the same party, is being served: one of each at a time")
-        # A newer session of the same peer takes the place of one whose end we have not noticed.
+                raise FetchRefused(f"{other}, of the same party, is being served: only one peer per party at a time")
+        # A new session replaces the same peer's old one, whose end we may not have noticed.
         mine = self._sessions[peer] = object()
         loop = asyncio.get_running_loop()
         held = ExitStack()
         try:
             source = await loop.run_in_executor(self._executor, SnapshotSource, self._store)
             held.callback(source.close)
-            descriptor = await self._described(source, peer, mine)
+            descriptor = await self._await_descriptor(source, peer, mine)
             if descriptor is None:
                 source, descriptor = self._newest_final(source.size, held)
             if not request.hashes_from <= request.bundles_from <= descriptor.bundles:
                 raise FetchRefused(f"{TOO_FAR} {descriptor.bundles} on, got {request.bundles_from}")
             if request.state_parts and not are_part_hashes(request.state_parts):
-                raise FetchRefused(f"no hashes of parts of the state: {len(request.state_parts)} bytes")
+                raise FetchRefused(f"invalid hashes of state parts: got {len(request.state_parts)} bytes")
             record = self._order_record(descriptor.applied)
             if record is None:
-                raise FetchRefused(f"position {descriptor.applied} of the Raft log is no longer on record")
+                raise FetchRefused(f"position {descriptor.applied} of the Raft log has been compacted")
             self._log.info("snapshot_begun", peer=peer, size=descriptor.size, applied=descriptor.applied)
             yield peer_pb2.FetchPiece(
                 beginning=peer_pb2.FetchBeginning(
@@ -167,7 +171,7 @@ class SnapshotServer:
                     if self._sessions.get(peer) is not mine:
                         raise FetchRefused(_SUPERSEDED)
                     yield piece
-                # To wait for the receiver is rest as well.
+                # Time spent waiting for the receiver counts towards the pause.
                 await asyncio.sleep(max(0.0, read_s + (read_s - began_s) * REST_FACTOR - loop.time()))
             raise FetchRefused(_SUPERSEDED)
         finally:
@@ -176,7 +180,7 @@ class SnapshotServer:
             held.close()
 
     def _newest_final(self, size: int, held: ExitStack) -> tuple[SnapshotSource, Descriptor]:
-        """Where the present does not become final: an older state that did."""
+        """Return the pinned older final state, for when the current state does not become final."""
         source = self._held.take()
         if source is not None:
             held.callback(self._held.give_back, source)
@@ -185,8 +189,8 @@ class SnapshotServer:
                 return source, descriptor
         raise FetchRefused(f"no checkpoint that covers {size} entries is final")
 
-    async def _described(self, source: SnapshotSource, peer: str, session: object) -> Descriptor | None:
-        """What is executed here becomes final a moment later: wait for that moment, in one session of a peer."""
+    async def _await_descriptor(self, source: SnapshotSource, peer: str, session: object) -> Descriptor | None:
+        """Wait for the source's state to become final and return its descriptor, or None after a time-out."""
         loop = asyncio.get_running_loop()
         deadline_s = loop.time() + FINAL_WAIT_S
         while True:

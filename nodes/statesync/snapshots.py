@@ -1,9 +1,9 @@
-"""What a validator does with snapshots: it serves them, fetches one if it needs one, and shortens the Raft log.
+"""A validator's snapshot handling: serving snapshots, fetching one when needed, and compacting the Raft log.
 
-Executed blocks stay in the Raft log for a while (`nodes.ordering.log_retention`). So a validator that was away for a
-short time gets them from the leader. One that was away for longer gets a snapshot (docs/design.md#snapshots).
+Executed blocks stay in the Raft log for a while (`nodes.ordering.log_retention`), so a validator that was briefly
+offline gets them from the leader. After a longer outage it gets a snapshot (docs/design.md#snapshots).
 
-Promises: a block may be deleted from the Raft log only when the ledger has it on the disk.
+Guarantees: a block is deleted from the Raft log only after the ledger has persisted it.
 """
 
 from __future__ import annotations
@@ -44,26 +44,31 @@ from comity.nodes.storage.install_snapshot import LEDGER, STAGING
 from comity.nodes.storage.open_stores import RESTORED, Stores
 from comity.nodes.transport.fetching import Fetch, PeerFailed
 
-# Where a log is executed again, in the folder of what is made from a snapshot.
+# The subfolder of the staging folder in which a log is re-executed.
 EXECUTED = "executed"
 
 
 def judge_by_ledger(genesis: Genesis) -> JudgeNote:
-    """By the log keys that count where a snapshot ends, as the snapshot itself has them decided by both authorities."""
+    """Return a check that a snapshot's checkpoint is signed with the log keys that its own state lists as valid."""
     names = [authority.name for authority in genesis.authorities]
 
     def judge(state: StateMap, note: bytes, height: int, time_ms: int, later: bool) -> None:
         try:
             keys = read_authority_keys(state, names)
         except UnreadableRecord as error:
-            raise Untrue("snapshot_unreadable", f"what the state says of log keys cannot be read: {error}") from error
+            raise Untrue(
+                "snapshot_unreadable", f"the log key records in the snapshot's state cannot be read: {error}"
+            ) from error
         check_signed_by_each(note, genesis.origin, keys, height, time_ms, later=later)
 
     return judge
 
 
 class Snapshots:
-    """`run` ends when a new ledger stands ready, for which the validator has to start again."""
+    """The component that serves and fetches snapshots for a validator.
+
+    `run` returns when a new ledger is ready; the validator must then restart to install it.
+    """
 
     def __init__(
         self,
@@ -79,8 +84,9 @@ class Snapshots:
         party_of: Callable[[str], str],
         halt: Callable[[str], None],
     ) -> None:
-        """`policies`: by one of which the checkpoint of a snapshot has to be final, as far as members are known.
-        `party_of`: whose a peer is. `halt`: when the place of our own snapshot turns out to be a lie.
+        """`policies` returns the policies of the known memberships; a snapshot's checkpoint must be final under one.
+
+        `party_of` returns a peer's party. `halt` is called if our own snapshot's position turns out to be false.
         """
         self.corroboration = Corroboration(
             stores.ledger,
@@ -97,7 +103,7 @@ class Snapshots:
         self._writer = environment.executor(1, "snapshot-writes")
         tuning = config.tuning
         self._tail = OrderTail(stores.order, max_entries=tuning.order_tail_entries, max_bytes=tuning.order_tail_bytes)
-        stores.order.snapshot_provider = self._beginning_of_order
+        stores.order.snapshot_provider = self._log_base_snapshot
         refresh_entries = min(REFRESH_ENTRIES, tuning.order_tail_entries)
         self._held = HeldSnapshot(stores.ledger, stores.chain, refresh_entries=refresh_entries)
         self.server = SnapshotServer(
@@ -127,13 +133,15 @@ class Snapshots:
             policies=policies,
             recovering=lambda: stores.roster.recovering,
             execute_again=self._execute_again,
-            # A ledger made from an archive does not say from which position of the order its blocks came.
+            # A ledger restored from an archive does not record the Raft log positions of its blocks.
             own_store=stores.ledger if stores.ledger.get(RESTORED) is None else None,
             make_increment=lambda store: self._make_builder(store, IncrementBuilder),
         )
 
     def _execute_again(self, chain: Chain) -> None:
-        """What one side alone vouches for, as the other lost all its validators: believed once it comes out again."""
+        """Verify a ledger by re-executing it. Used when only one authority signed it, as the other lost all
+        validators.
+        """
         files, folder = self._environment.files, self._config.data / STAGING / EXECUTED
         if files.exists(folder):
             files.remove_folder(folder)
@@ -145,13 +153,13 @@ class Snapshots:
         finally:
             pool.shutdown(wait=True)
             store.close()
-            # Also where the disk was full: the Raft log needs the room.
+            # Remove it even if the disk was full: the Raft log needs the space.
             files.remove_folder(folder)
 
-    def _beginning_of_order(self) -> Snapshot:
-        """What a follower is told that needs more than the order has: how far it has to get by a snapshot.
+    def _log_base_snapshot(self) -> Snapshot:
+        """Return the snapshot metadata for a follower that needs compacted entries: the index it must reach.
 
-        The position before the first that is kept, and not the newest: a follower beyond it needs no snapshot at all.
+        This is the index just before the first retained entry, not the newest: a follower beyond it needs no snapshot.
         """
         order, base = self._stores.order, self._stores.base
         return Snapshot(SnapshotMetadata(base, order.term(base), order.membership_at(base)))
@@ -162,28 +170,32 @@ class Snapshots:
         return kind(store, self._policies(), genesis, state_root, index_keys, judge_by_ledger(genesis))
 
     def set_voters(self, authority_of: Mapping[str, str]) -> None:
-        """Whom to ask, of whom each authority has to be heard."""
+        """Set the voters, by authority, that are asked to confirm a snapshot's position."""
         self.catch_up.set_authorities(authority_of)
 
     def _decode_membership(self, data: bytes) -> Membership:
-        """Who the members are at the beginning of a snapshot: by changes that both authorities signed."""
+        """Decode a snapshot's membership, and verify it against the changes that both authorities signed."""
         membership, changes = membership_from_bytes(data), changes_in(data)
         register = self._stores.roster.knows(changes)
         if register is None:
             raise PeerFailed(f"membership change {changes} is not known here yet")
         if configuration_of(register) != membership.incoming:
-            raise Untrue("other_membership", f"the members after change {changes} are others")
+            raise Untrue(
+                "other_membership", f"the snapshot's membership differs from the membership after change {changes}"
+            )
         return membership
 
     def serve(self, peer: str, request: peer_pb2.FetchRequest) -> AsyncGenerator[peer_pb2.FetchPiece, None]:
         return self.server.serve(peer, request)
 
     def behind(self, leader: str, index: int) -> None:
-        """The leader keeps the order only from behind ``index`` on, and we do not reach there."""
+        """Start fetching a snapshot, because the leader has compacted its log up to ``index`` and we are behind
+        that.
+        """
         self.catch_up.need(index, leader)
 
     def compactable(self) -> int:
-        """Up to which position the order need not be kept: all behind the newest state that is final is."""
+        """Return the index up to which the Raft log may be compacted. It never passes the pinned final state."""
         forgettable = self._tail.forgettable(self._stores.chain.applied)
         return min(forgettable, self._held.refresh()) if forgettable else 0
 
@@ -193,7 +205,7 @@ class Snapshots:
         await self.catch_up.run()
 
     async def corroborate(self) -> None:
-        """Ask colleagues about the snapshot that this ledger came from, if they could not be asked then."""
+        """Confirm this ledger's snapshot position with our own authority if that is still open, then wait forever."""
         await self.corroboration.run()
         await asyncio.Event().wait()
 

@@ -173,13 +173,13 @@ async def test_a_liar_that_fills_the_disk_with_state_is_left_for_another_and_the
     )
     catching_up = make_catch_up(tmp_path, world, peers, open_store=SmallDisk)
     freed: list[bool] = []
-    taking = catching_up._take_from
+    taking = catching_up._try_peer
 
     async def take(peer: str) -> None:
         freed.append(not (tmp_path / STAGING / LEDGER).exists())
         await taking(peer)
 
-    catching_up._take_from = take  # type: ignore[method-assign]
+    catching_up._try_peer = take  # type: ignore[method-assign]
     assert await run(catching_up)
     assert len(set(peers.asked())) == 2
     assert freed == [True, True]
