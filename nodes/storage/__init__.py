@@ -1,6 +1,5 @@
-"""The data of a validator on its disk: opens it, watches it for damage, repairs it.
+"""A validator's on-disk data: opening it, checking it for damage, and repairing it.
 
-Promises: a validator stops if its data contradicts itself or an earlier signature.
-
-Does not: guess what a damaged record was.
+Guarantees: a validator stops if its data is inconsistent or contradicts an earlier signature. The contents of a damaged
+record are never guessed.
 """

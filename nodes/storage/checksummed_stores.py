@@ -1,7 +1,7 @@
-"""Opens the stores of a validator: LevelDB, with a checksum on every record, and errors that name the record in words.
+"""Opens a validator's stores: LevelDB with a checksum on every record, and errors that describe the damaged record.
 
-A store without checksums, from an earlier release, is rewritten when it is opened. The log says how far that is, and
-the operator has nothing to do. `take_back` rewrites the stores for that earlier release.
+A store from an earlier release, without checksums, is migrated automatically when it is opened, and progress is logged.
+`take_back` converts the stores back for that earlier release.
 """
 
 from __future__ import annotations
@@ -27,20 +27,22 @@ from comity.nodes.storage.record_names import LEDGER, ORDER, describe
 from comity.nodes.storage.rollback_detector import FORGOTTEN
 from comity.nodes.storage.signing_watermark import Promise
 
-# How often a rewriting that takes long says how far it is.
+# The interval between progress messages during a migration.
 PROGRESS_S = 2.0
 
 
-# In the folder of the store, so that it goes wherever that goes. LevelDB leaves files alone that it does not know.
+# Kept in the store's folder, so that it is moved and copied with it. LevelDB ignores files that it does not know.
 ACKNOWLEDGED = "acknowledged"
 _NUMBER_BYTES = 8
 _FILE_BYTES = _NUMBER_BYTES + 4
 
 
 class AcknowledgedFile:
-    """The number of the last acknowledged write of a store: eight bytes and their CRC-32, over and over in place.
+    """A file with the sequence number of a store's last acknowledged write: eight bytes and a CRC-32, overwritten in
+    place.
 
-    Never synced: it costs a system call, and after a loss of power it may be behind or unreadable, which says nothing.
+    It is never synced, so an update costs one system call. After a power loss it may be stale or unreadable, which is
+    harmless.
     """
 
     def __init__(self, path: Path) -> None:
@@ -59,7 +61,7 @@ class AcknowledgedFile:
 
     def note(self, number: int) -> None:
         data = number.to_bytes(_NUMBER_BYTES, "big")
-        # A full disk has room for this once it has: it is written in place. Without it only this protection is less.
+        # Overwriting in place works even on a full disk. A failure only weakens the detection of lost writes.
         with contextlib.suppress(OSError):
             if self._file is None:
                 self._file = os.open(self._path, os.O_WRONLY | os.O_CREAT, 0o644)
@@ -72,7 +74,7 @@ class AcknowledgedFile:
 
 
 class _NumberedStore(CheckedStore):
-    """With the file closed when the store is."""
+    """A checksummed store that owns its `AcknowledgedFile` and closes it with the store."""
 
     def __init__(self, below: LevelDBStore, path: Path, name: Path, on_rewritten: Callable[[int], None]) -> None:
         self._file = AcknowledgedFile(path / ACKNOWLEDGED)
@@ -96,7 +98,10 @@ def open_checked(
     disk_reserve_bytes: int = DISK_RESERVE_BYTES,
     buffer_bytes: int | None = None,
 ) -> CheckedStore:
-    """`name` is the path to name in errors, if another. Raises StoreUnavailable, UnknownDurableState."""
+    """Open a checksummed LevelDB store, migrating it if needed. Raises StoreUnavailable or UnknownDurableState.
+
+    `name` is the path to show in errors, if it differs from `path`.
+    """
     log = structlog.get_logger().bind(part="store", store=str(path))
     told_s = time.monotonic()
 
@@ -106,7 +111,7 @@ def open_checked(
             told_s = time.monotonic()
             log.info("store_is_rewritten_with_checksums", records=records)
 
-    # All validators write the same: with buffers of one size they would all merge their tables in the same second.
+    # All validators write the same data: with equal buffer sizes they would all compact in the same second.
     buffer_bytes = buffer_bytes or WRITE_BUFFER_BYTES + secrets.randbelow(WRITE_BUFFER_BYTES // 2)
     below = LevelDBStore(path, disk_reserve_bytes=disk_reserve_bytes, buffer_bytes=buffer_bytes)
     try:
@@ -117,26 +122,28 @@ def open_checked(
 
 
 def take_back(data: Path, on_rewritten: Callable[[int], None] = lambda _: None) -> None:
-    """Rewrite both stores for the release before this one.
+    """Convert both stores back to the earlier release's format, which has no checksums.
 
-    Raises Misuse if there is nothing to rewrite, StoreUnavailable, UnknownDurableState.
+    Raises Misuse if there is no store, StoreUnavailable or UnknownDurableState.
     """
     if not (data / LEDGER).exists() and not (data / ORDER).exists():
         raise Misuse(f"{data}: there is neither a ledger nor a Raft log: expected the data folder of a validator")
     if (data / FORGOTTEN).exists():
         raise UnknownDurableState(f"{data}: {(data / FORGOTTEN).read_text(errors='replace')}")
     if (data / STAGING / ADOPTED).exists():
-        raise UnknownDurableState(f"{data}: a ledger is being put in the place of another: start this release once")
+        raise UnknownDurableState(
+            f"{data}: a snapshot is only partly installed: start this release once to finish that"
+        )
     if (data / LEDGER).exists():
-        _refuse_half_a_ledger(data)
+        _refuse_partial_merge(data)
     if (data / ORDER).exists():
-        _refuse_a_floor(data / ORDER)
+        _refuse_signing_floor(data / ORDER)
     for part in (LEDGER, ORDER):
         if (data / part).exists():
             store = LevelDBStore(data / part)
             try:
-                # First, and for good: the release before does not number its writes, and a number that outlived them
-                # would say, after the next upgrade, that they were lost.
+                # Remove it first and durably: the earlier release does not number its writes, so after the next upgrade
+                # a stale number would suggest that writes were lost.
                 with contextlib.suppress(FileNotFoundError):
                     Files().remove(data / part / ACKNOWLEDGED)
                 write_unchecked(store, name=f"store {data / part}", on_rewritten=on_rewritten)
@@ -145,18 +152,20 @@ def take_back(data: Path, on_rewritten: Callable[[int], None] = lambda _: None) 
                 give_to_owner(data / part, data / part)
 
 
-def _refuse_half_a_ledger(data: Path) -> None:
-    """The release before could not go on with what it knows nothing of."""
+def _refuse_partial_merge(data: Path) -> None:
+    """Refuse a ledger with a partly merged increment, which the earlier release could not finish."""
     store = LevelDBStore(data / LEDGER)
     try:
         if store.get(TAKING_OVER) is not None:
-            raise UnknownDurableState(f"{data}: newer entries are being put into the ledger: start this release once")
+            raise UnknownDurableState(
+                f"{data}: newer entries are only partly merged into the ledger: start this release once to finish that"
+            )
     finally:
         store.close()
 
 
-def _refuse_a_floor(order: Path) -> None:
-    """The release before knows nothing of what must not be signed again after a repair, so it would sign it."""
+def _refuse_signing_floor(order: Path) -> None:
+    """Refuse if a repair has set a signing floor, which the earlier release would ignore."""
     store = LevelDBStore(order)
     try:
         record = store.get(RaftStore.PROMISE_KEY)
@@ -164,8 +173,9 @@ def _refuse_a_floor(order: Path) -> None:
             floor = Promise.decode(record[:-CHECKSUM_BYTES]).floor
             if floor:
                 raise UnknownDurableState(
-                    f"{order}: after a repair nothing up to size {floor} may be signed again, which the release before "
-                    "does not know: wait until this one has signed above it and taken the next block"
+                    f"{order}: after a repair nothing up to size {floor} may be signed again, which the "
+                    "earlier release does not enforce: wait until this release has signed a larger size and "
+                    "accepted the next block"
                 )
     finally:
         store.close()

@@ -1,21 +1,20 @@
-"""Puts the ledger that was made from a snapshot in the place of the old one. Reasons: docs/design.md#snapshots.
+"""Replaces the ledger with one built from a snapshot. Rationale: docs/design.md#snapshots.
 
-This happens at every start, before the stores are opened for work. So it makes no difference whether the validator was
-stopped for this or crashed on the way. An increment (`ledger.chain.increment_builder`) is added to the present ledger
-instead, which keeps all else that it has. The steps for a whole ledger:
+This runs at every startup, before the stores are opened for use, so it makes no difference whether the validator
+stopped for the installation or crashed during it. An increment (`ledger.chain.increment_builder`) is merged into the
+current ledger instead, which keeps all its other records. The steps for a full ledger:
 
-1. The new ledger is complete, and both are opened. The new one must continue the old one: at the old one's size, both
-   have the same root. If not, there are two cosigned logs, and the validator stops, so that people can look.
-2. What was signed last, and the notes behind proofs that were given, are copied to the new ledger and synced.
-3. The mark `adopted` is written and synced. From now on, the new ledger counts.
-4. The old folder is moved aside, and the new one takes its place. The old one and the mark are removed.
+1. The new ledger is complete, and both are opened. The new one must extend the old one: at the old size, both have the
+   same root. Otherwise two different logs were cosigned, and the validator stops for an operator to investigate.
+2. The last signing intent, and the notes behind proofs already issued, are copied to the new ledger and synced.
+3. The marker file `adopted` is written and synced. This is the commit point.
+4. The old folder is moved aside and the new one takes its place. The old folder and the marker are removed.
 
-Promises: after a crash between any two steps, there is the old ledger or the new one, never half of each. Entries that
-the Raft log has acknowledged are not given up for a snapshot: the Raft log begins anew after the snapshot only if it
-does not reach there (`install_order_base`).
+Guarantees: after a crash at any point, either the old or the new ledger is in effect, never a mixture. Acknowledged
+Raft log entries are not discarded for a snapshot: the Raft log restarts after the snapshot only if it does not reach
+that point (`install_order_base`).
 
-Does not: help a validator that has lost its ledger. Without the old ledger nothing is adopted, because it would be
-forgotten what the validator has signed.
+A validator that has lost its ledger installs nothing, because it would forget what it has signed.
 """
 
 from __future__ import annotations
@@ -42,12 +41,12 @@ from comity.nodes.small_records import read_small_record
 
 LEDGER = "ledger"
 STAGING = "catch-up"
-# In the staging folder, instead of a ledger: what the present one lacks.
+# The staging subfolder for an increment: the records that the current ledger lacks.
 INCREMENT = "increment"
 REPLACED = "ledger-replaced"
 ADOPTED = "adopted"
 ORDER_BASE = b"catch-up/order"
-# Of a snapshot whose place only the other authority vouched for (`nodes.statesync.confirm_position`).
+# Set for a snapshot whose position only the other authority confirmed (`nodes.statesync.confirm_position`).
 UNCONFIRMED = b"catch-up/unconfirmed"
 MAX_ORDER_BASE_BYTES = 256 * 1024
 # Notes copied in one batch.
@@ -56,7 +55,7 @@ COPIED_NOTES = 1000
 
 @dataclass(frozen=True, slots=True)
 class OrderBase:
-    """The position of the order that a snapshot includes, its term, and the encoded membership after it."""
+    """The last Raft log index that a snapshot includes, with its term and the encoded membership after it."""
 
     index: int
     term: int
@@ -67,14 +66,14 @@ class OrderBase:
 
     @classmethod
     def decode(cls, data: bytes) -> OrderBase:
-        """Raises UnknownDurableState."""
+        """Decode a stored record. Raises UnknownDurableState."""
         what = "the record of where the Raft log continues"
         return cls(**read_small_record(data, what, MAX_ORDER_BASE_BYTES, index=int, term=int, membership=bytes))
 
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """What a snapshot was said to be of: the position, its term, the members after it, and the ledger's height."""
+    """A snapshot's claimed position: Raft log index and term, membership hash, and ledger height."""
 
     index: int
     term: int
@@ -93,13 +92,13 @@ class Place:
 
     @classmethod
     def decode(cls, data: bytes) -> Place:
-        """Raises UnknownDurableState."""
+        """Decode a stored record. Raises UnknownDurableState."""
         types = {"index": int, "term": int, "membership_sha256": bytes, "height": int}
         return cls(**read_small_record(data, "record of an unconfirmed snapshot", MAX_ORDER_BASE_BYTES, **types))
 
 
 class OrderStore(Protocol):
-    """What is needed of `nodes.ordering.raft_store.RaftStore`."""
+    """The part of `nodes.ordering.raft_store.RaftStore` that installing a snapshot needs."""
 
     def first_index(self) -> int: ...
 
@@ -111,12 +110,12 @@ class OrderStore(Protocol):
 
 
 def adopt(data: Path, open_store: Callable[[Path], Store], files: Files) -> bool:
-    """Let a new ledger that is whole take over; go on with that where a crash interrupted it. True if it did.
+    """Install a completely staged snapshot, resuming after a crash if necessary. Return whether one was installed.
 
-    Raises UnknownDurableState where the two ledgers contradict each other.
+    Raises UnknownDurableState if the staged and the current ledger contradict each other.
     """
     if files.exists(data / STAGING / ADOPTED):
-        _exchange(data, files)
+        _swap_folders(data, files)
         return True
     if not files.exists(data / LEDGER):
         return False
@@ -129,28 +128,28 @@ def adopt(data: Path, open_store: Callable[[Path], Store], files: Files) -> bool
     try:
         new = open_store(staging)
     except UnknownDurableState as error:
-        # Not vouched for by anybody yet: it is made again.
+        # Nothing depends on it yet, so it can be fetched again.
         log.warning("snapshot_discarded", reason=str(error))
         files.remove_folder(staging)
         return False
     try:
         if new.get(HEAD) is None or new.get(ORDER_BASE) is None:
-            return False  # unfinished: catching up goes on with it
+            return False  # incomplete: the download resumes
         taken_over = _carry_over(data, new, open_store)
     finally:
         new.close()
     if not taken_over:
-        log.warning("snapshot_discarded", reason="the ledger has gone further by itself")
+        log.warning("snapshot_discarded", reason="the ledger has advanced without the snapshot")
         files.remove_folder(staging)
         return False
     files.keep(data / STAGING / ADOPTED, b"the ledger in this folder takes the place of the present one\n")
-    _exchange(data, files)
+    _swap_folders(data, files)
     log.info("snapshot_adopted")
     return True
 
 
 def _adopt_increment(data: Path, open_store: Callable[[Path], Store], files: Files) -> bool:
-    """Fold an increment that is whole into the ledger; go on with that where a crash interrupted it."""
+    """Merge a completely staged increment into the ledger, resuming after a crash if necessary."""
     log = structlog.get_logger().bind(part="catch_up")
     staging = data / STAGING / INCREMENT
     ledger = open_store(data / LEDGER)
@@ -168,10 +167,10 @@ def _adopt_increment(data: Path, open_store: Callable[[Path], Store], files: Fil
             over = OverlayStore(ledger, above)
             order_base = over.own(ORDER_BASE)
             if not begun and (over.own(HEAD) is None or order_base is None):
-                return False  # unfinished: catching up goes on with it
-            usable = begun or _continues(data, ledger, over)
+                return False  # incomplete: the download resumes
+            usable = begun or _increment_extends(data, ledger, over)
             if usable:
-                # Opening made durable what was written before; this does the rest.
+                # Opening the store made earlier writes durable; this sync covers the rest.
                 over.write({ORDER_BASE: order_base}, sync=True)
                 take_over(ledger, above)
         finally:
@@ -179,7 +178,7 @@ def _adopt_increment(data: Path, open_store: Callable[[Path], Store], files: Fil
     finally:
         ledger.close()
     if not usable:
-        log.warning("snapshot_discarded", reason="the ledger has gone further by itself")
+        log.warning("snapshot_discarded", reason="the ledger has advanced without the snapshot")
         files.remove_folder(staging)
         return False
     files.remove_folder(data / STAGING)
@@ -187,37 +186,37 @@ def _adopt_increment(data: Path, open_store: Callable[[Path], Store], files: Fil
     return True
 
 
-def _continues(data: Path, ledger: Store, over: OverlayStore) -> bool:
-    """Whether an increment is of use to the ledger. Raises UnknownDurableState where it is of another log."""
+def _increment_extends(data: Path, ledger: Store, over: OverlayStore) -> bool:
+    """Return whether an increment extends the ledger. Raises UnknownDurableState if it belongs to a different log."""
     try:
         present = Chain.open(ledger)
         if not present.initialised or over.own(BASE) != base_of(present):
             return False
-        return _goes_on(data, present, Chain.open(over))
+        return _extends(data, present, Chain.open(over))
     except UnknownDurableState:
         raise
     except LedgerError as error:
-        raise UnknownDurableState(f"{data}: the increment cannot be held against the ledger: {error}") from error
+        raise UnknownDurableState(f"{data}: the increment cannot be compared with the ledger: {error}") from error
 
 
-def _goes_on(data: Path, present: Chain, coming: Chain) -> bool:
-    """Whether another ledger goes further than the present one. Raises UnknownDurableState if it is of another log."""
+def _extends(data: Path, present: Chain, coming: Chain) -> bool:
+    """Return whether `coming` extends the current ledger. Raises UnknownDurableState if it is a different log."""
     if coming.size < present.size or coming.applied <= present.applied:
         return False
     if coming.genesis != present.genesis or coming.root_at(present.size) != present.root:
         raise UnknownDurableState(
             f"{data}: both authorities cosigned another log than the one that this validator executed up to "
-            f"{present.size}; keep the folder as evidence, and let people look"
+            f"{present.size}; keep the folder as evidence and investigate"
         )
     return True
 
 
 def _carry_over(data: Path, new: Store, open_store: Callable[[Path], Store]) -> bool:
-    """False where the new ledger is of no use."""
+    """Copy the signing intent and notes to the new ledger. Return False if it does not extend the current one."""
     old = open_store(data / LEDGER)
     try:
         present, coming = Chain.open(old), Chain.open(new)
-        if present.initialised and not _goes_on(data, present, coming):
+        if present.initialised and not _extends(data, present, coming):
             return False
         batch: dict[bytes, bytes | None] = {}
         intent = old.get(INTENT_KEY)
@@ -228,7 +227,7 @@ def _carry_over(data: Path, new: Store, open_store: Callable[[Path], Store]) -> 
             if len(batch) >= COPIED_NOTES:
                 new.write(batch, sync=False)
                 batch = {}
-        # The ledger's end was written before the store was opened: opening made that durable, this does the rest.
+        # Opening the store made the ledger's head durable; this flush covers the rest.
         flush(new)
         new.write({**batch, ORDER_BASE: new.get(ORDER_BASE)}, sync=True)
     except UnknownDurableState:
@@ -240,8 +239,8 @@ def _carry_over(data: Path, new: Store, open_store: Callable[[Path], Store]) -> 
     return True
 
 
-def _exchange(data: Path, files: Files) -> None:
-    """Every step finds out by itself whether it was done before."""
+def _swap_folders(data: Path, files: Files) -> None:
+    """Move the staged ledger into place. Each step is idempotent, so this can resume after a crash."""
     staging, present, replaced = data / STAGING / LEDGER, data / LEDGER, data / REPLACED
     if files.exists(staging):
         if files.exists(present):
@@ -251,19 +250,19 @@ def _exchange(data: Path, files: Files) -> None:
         files.rename(staging, present)
     if files.exists(replaced):
         files.remove_folder(replaced)
-    # Gone for good before anything new comes into that folder: an unfinished ledger must not be taken for this one.
+    # Durably remove the marker before the folder is reused, or an incomplete ledger could be mistaken for this one.
     files.remove(data / STAGING / ADOPTED)
     files.remove_folder(data / STAGING)
 
 
 def order_base_of(ledger: Store) -> OrderBase | None:
-    """Where the order goes on after the snapshot that this ledger came from; None if it came from none."""
+    """Return the Raft log position of the snapshot that this ledger came from, or None if it came from none."""
     stored = ledger.get(ORDER_BASE)
     return None if stored is None else OrderBase.decode(stored)
 
 
 def install_order_base(order: OrderStore, base: OrderBase, membership: Membership) -> bool:
-    """Let the order begin after ``base`` if it does not reach there. True if it was changed."""
+    """Make the Raft log start after ``base`` unless it already covers it. Return whether the log was changed."""
     if order.first_index() > base.index:
         return False
     if order.last_index() >= base.index and order.term(base.index) == base.term:

@@ -1,10 +1,10 @@
-"""Opens what a validator has on its disk: the ledger and the Raft log. It checks that they agree with each other.
+"""Opens a validator's ledger and Raft log, and checks that they are consistent with each other.
 
-Promises: if they contradict each other, the validator does not start (`UnknownDurableState`), and people have to look.
-A validator that has lost one of the two after its first start does not start again under its name, because it could
-vote or sign a second time. The exception is a ledger that `nodes.storage.repair` has set aside.
+Guarantees: if they are inconsistent, the validator does not start (`UnknownDurableState`) and an operator must
+investigate. A validator that has lost either store after its first start does not start again under its name, because
+it could vote or sign twice. The exception is a ledger that `nodes.storage.repair` has set aside.
 
-Does not: read everything that is stored. `nodes.storage.scrub` does, while the validator runs.
+Startup does not read all stored data; `nodes.storage.scrub` does that while the validator runs.
 """
 
 from __future__ import annotations
@@ -32,10 +32,10 @@ if TYPE_CHECKING:
     from comity.nodes.environment import Environment
 
 
-# Made with the configuration, and removed when both stores have been made: see `open_stores`.
+# A marker file created with the configuration, and removed once both stores exist: see `open_stores`.
 FIRST_START = "first-start"
-# In a ledger that was made from an archive (`nodes.statesync.restore_archive`): the note of the checkpoint it was made
-# from.
+# In a ledger restored from an archive (`nodes.statesync.restore_archive`), this key holds the archive's checkpoint
+# note.
 RESTORED = b"restored"
 
 
@@ -51,32 +51,35 @@ class Stores:
 
     @property
     def intent(self) -> Intent | None:
-        """The last intent to sign that is on the disk."""
+        """The last persisted signing intent."""
         stored = self.ledger.get(INTENT_KEY)
         return None if stored is None else Intent.decode(stored)
 
     @property
     def base(self) -> int:
-        """The last position of the order that is no longer on the disk."""
+        """The index of the last compacted Raft log entry."""
         return self.order.first_index() - 1
 
     @property
     def behind(self) -> bool:
-        """Whether only a snapshot can help: the ledger lacks what the order no longer has, or it was made from an
-        archive, which does not say at which position of the order it ends.
+        """Whether this validator needs a snapshot.
+
+        It does if the ledger lacks entries that the Raft log has compacted, or was restored from an archive, which
+        records no Raft log position.
         """
         return self.chain.applied < self.base or self.ledger.get(RESTORED) is not None
 
     def check(self) -> None:
-        """Raises UnknownDurableState after a write that failed: no store goes on then. Whoever wrote it may have done
-        without, and nobody else may come to write for days.
+        """Raise UnknownDurableState if either store is unusable after a failed write.
+
+        The writer may have ignored the error, and the next write may be days away.
         """
         self.ledger.get(INTENT_KEY)
         self.order.check()
 
 
 def open_stores(config: ValidatorConfig, identity: Identity, environment: Environment) -> Stores:
-    """Raises UnknownDurableState, StoreUnavailable, OSError."""
+    """Open and cross-check the validator's stores. Raises UnknownDurableState, StoreUnavailable or OSError."""
     open_store, files = environment.open_store, environment.files
     if files.exists(config.data / FORGOTTEN):
         raise UnknownDurableState(f"{config.data}: {files.read(config.data / FORGOTTEN).decode(errors='replace')}")
@@ -86,55 +89,56 @@ def open_stores(config: ValidatorConfig, identity: Identity, environment: Enviro
         if not files.exists(config.data / "order"):
             if not files.exists(config.data / "ledger"):
                 raise UnknownDurableState(
-                    f"{config.data} is empty, and this is not the first start: is its disk mounted? If all is lost, "
-                    "this validator must not come back under its name, for it could vote and sign a second time: both "
-                    "authorities remove it and add a new one (docs/members.md, `comity membership`)"
+                    f"{config.data} is empty, and this is not the first start: is its disk mounted? If all "
+                    "data is lost, this validator must not run again under its name, because it could vote "
+                    "and sign twice: both authorities must remove it and add a new one (docs/members.md, "
+                    "`comity membership`)"
                 )
-            raise _lost(config, "order")
+            raise _missing_store_error(config, "order")
     order_store = open_store(config.data / "order")
     opened = [order_store]
     try:
         if not first and RaftStore.is_new(order_store):
-            raise _lost(config, "order")
+            raise _missing_store_error(config, "order")
         order = RaftStore(order_store, node=config.name, network=identity.network, membership=identity.membership)
         repaired = order.promise is not None and Promise.decode(order.promise).floor > 0
         if not first and not repaired and not files.exists(config.data / "ledger"):
-            raise _lost(config, "ledger")
+            raise _missing_store_error(config, "ledger")
         ledger = open_store(config.data / "ledger")
         opened.append(ledger)
         chain = Chain.open(ledger)
         if not first and not repaired and not chain.initialised:
-            raise _lost(config, "ledger")
+            raise _missing_store_error(config, "ledger")
         roster = Roster(identity.genesis, order_store)
         records = RecordIndex(ledger)
         lists = StateLists(ledger, chain, records)
         stores = Stores(ledger, records, LogIndex(ledger, chain), chain, order, roster, lists)
-        _agree(config, identity, stores)
+        _initialise_and_check(config, identity, stores)
     except BaseException:
         for store in opened:
             store.close()
         raise
-    # Both are on the disk, so from now on both must be found.
+    # Both stores are on disk, so from now on both must exist.
     if first:
         files.remove(config.data / FIRST_START)
     return stores
 
 
-def _lost(config: ValidatorConfig, part: str) -> UnknownDurableState:
+def _missing_store_error(config: ValidatorConfig, part: str) -> UnknownDurableState:
     remedy = "comity storage repair" if part == "ledger" else "comity storage check"
     return UnknownDurableState(
-        f"{config.data} has no {part}, and this is not the first start: a validator that lost what it voted for or "
-        f"signed could do both a second time. Restore the folder as it was when the validator last stopped; what else "
-        f"can be done, `{remedy} {config.data}` says"
+        f"{config.data} has no {part}, and this is not the first start: a validator that lost what it voted "
+        "for or signed could do both a second time. Restore the folder as it was when the validator last "
+        f"stopped, or run `{remedy} {config.data}` for other options"
     )
 
 
-def _agree(config: ValidatorConfig, identity: Identity, stores: Stores) -> None:
-    """Begin a ledger that is new, and hold ledger and order against each other."""
+def _initialise_and_check(config: ValidatorConfig, identity: Identity, stores: Stores) -> None:
+    """Initialise a new ledger, and check that the ledger and the Raft log are consistent."""
     ledger, chain, order = stores.ledger, stores.chain, stores.order
     if not chain.initialised:
         state = genesis_state(identity.genesis)
-        # First the index: a crash in between leaves names in it that are written again at the next start.
+        # Write the index first: after a crash in between, the next startup simply writes it again.
         ledger.write({**stores.records.additions(state), **stores.log_index.beginning()}, sync=True)
         chain.initialise(identity.genesis, state)
         stores.log_index.begun()

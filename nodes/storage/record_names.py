@@ -1,6 +1,6 @@
-"""What the records of a validator's two stores are, in words that an operator can read: for damage, scrub and repair.
+"""Human-readable names for the records in a validator's two stores, used in damage, scrub and repair messages.
 
-The keys themselves are laid down in `ledger.chain.layout`, `ledger.state.statemap` and `nodes.ordering.raft_store`.
+The keys are defined in `ledger.chain.layout`, `ledger.state.statemap` and `nodes.ordering.raft_store`.
 """
 
 from __future__ import annotations
@@ -36,11 +36,11 @@ def _readable(key: bytes) -> str:
 
 
 def ledger_record(key: bytes) -> str:
-    """What the record of this key is in a ledger."""
+    """Describe the ledger record with this key."""
     if key == layout.HEAD:
         return "record of where the ledger ends"
     if key == layout.TAKING_OVER:
-        return "mark that newer entries are being put in"
+        return "marker of an unfinished increment merge"
     for prefix, name in _NUMBERED.items():
         if key.startswith(prefix) and len(key) == len(prefix) + 8:
             return f"{name} {layout.read_number(key)}"
@@ -55,7 +55,7 @@ def ledger_record(key: bytes) -> str:
 
 
 _ORDER = {
-    b"n": "record of whose this is",
+    b"n": "record of the validator's identity",
     b"s": "record of term and vote",
     b"b": "record of where the Raft log begins",
     b"d": "record of how far the Raft log is deleted",
@@ -64,9 +64,9 @@ _ORDER = {
 
 
 def order_record(key: bytes) -> str:
-    """What the record of this key is in the order."""
+    """Describe the Raft log record with this key."""
     if len(key) == 9 and key[:1] in (b"e", b"c"):
-        kind = "entry" if key[:1] == b"e" else "mark of the change of the membership at"
+        kind = "entry" if key[:1] == b"e" else "marker of the membership change at"
         return f"{kind} {int.from_bytes(key[1:], 'big')} of the Raft log"
     if len(key) == 10 and key.startswith(b"m/"):
         return f"record of membership change {int.from_bytes(key[2:], 'big')}"
@@ -74,5 +74,5 @@ def order_record(key: bytes) -> str:
 
 
 def describe(path: Path) -> Callable[[bytes], str]:
-    """The namer for the store at a path, which is named after what it holds."""
+    """Return the function that describes records for the store at `path`, chosen by the folder's name."""
     return order_record if path.name == ORDER else ledger_record

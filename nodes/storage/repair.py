@@ -1,21 +1,20 @@
-"""Checks the data of a stopped validator, and repairs what can be repaired without breaking a promise to the others.
+"""Checks a stopped validator's data, and repairs what can be repaired without contradicting its votes or signatures.
 
-`check` reads everything and changes nothing. It opens copies of the stores. A copy shares the tables of its store,
-which are never written a second time, and has its own log.
+`check` reads everything and changes nothing. It opens copies of the stores; a copy shares the store's immutable tables
+and has its own write-ahead log.
 
-`repair` knows one cure and one refusal (after Alagappan et al., "Protocol-Aware Recovery for Consensus-Based Storage",
-FAST 2018: what a node does about damage depends on what it has promised to others):
+`repair` handles two cases (after Alagappan et al., "Protocol-Aware Recovery for Consensus-Based Storage", FAST 2018:
+the right response to damage depends on what a node has promised to others):
 
-- The ledger follows from the Raft log. If the ledger is damaged, lost or an older copy, and the Raft log is whole, the
-  ledger is moved aside, and the validator makes it again when it starts: from the Raft log if that still has its
-  beginning, else from a snapshot. The Raft log's store says up to which size this validator may have signed. Nothing up
-  to that size is signed again (`nodes.storage.signing_watermark`).
-- The Raft log is what this validator has told others: its vote, and every entry that it has acknowledged. If a part of
-  that is lost, nobody can give it back. If the validator took part again, a term could get a second leader, or
-  committed entries could be lost. So the repair is refused. A new validator with a new name takes its place, by a
-  change of the membership.
+- The ledger is derived from the Raft log. If the ledger is damaged, lost or stale, and the Raft log is intact, the
+  ledger is moved aside and the validator rebuilds it at startup: from the Raft log if that is not compacted, otherwise
+  from a snapshot. The Raft log's store records the largest size that this validator may have signed, and nothing up to
+  that size is signed again (`nodes.storage.signing_watermark`).
+- The Raft log holds this validator's vote and every entry that it has acknowledged. Lost parts cannot be restored. If
+  the validator took part again, a term could get a second leader or committed entries could be lost, so the repair is
+  refused. A new validator with a new name must replace it through a membership change.
 
-Promises: nothing of the validator's data is deleted. While `check` or `repair` runs, the validator cannot start.
+Guarantees: none of the validator's data is deleted. The validator cannot start while `check` or `repair` runs.
 """
 
 from __future__ import annotations
@@ -42,20 +41,20 @@ from comity.nodes.storage.signing_watermark import Promise
 Progress = Callable[[str, int], None]
 
 _BEHIND_ALL_KEYS = b"\xff" * 64
-# How the stores end what they say of damage: no advice for somebody who is looking.
-_LOOK = "; stop, and look with `comity storage check`"
+# The advice that ends the stores' damage messages. It is stripped here, because the reader is already running the
+# check.
+_CHECK_ADVICE = "; stop the validator and run `comity storage check`"
 
 REPLACE = (
     "this validator must not run again under its name: it has lost a part of what it voted for or "
-    "acknowledged. Keep the folder. Let both authorities remove it from the membership and add a new "
-    "validator with new keys "
-    "(docs/members.md, `comity membership`)"
+    "acknowledged. Keep the folder. Both authorities must remove it from the membership and add a new "
+    "validator with new keys (docs/members.md, `comity membership`)"
 )
 
 
 @dataclass(slots=True)
 class PartReport:
-    """What was found in one store."""
+    """The result of checking one store."""
 
     name: str
     read_bytes: int = 0
@@ -65,7 +64,10 @@ class PartReport:
 
 @dataclass(slots=True)
 class Report:
-    """`verdict`: "whole", "repairable" (the ledger can be derived again) or "replace" (a new identity is needed)."""
+    """The result of checking a validator's data.
+
+    `verdict` is "whole" (intact), "repairable" (the ledger can be rebuilt) or "replace" (a new identity is needed).
+    """
 
     directory: Path
     ledger: PartReport = field(default_factory=lambda: PartReport(LEDGER))
@@ -87,14 +89,14 @@ class Report:
 
 
 class Refused(Exception):
-    """This cannot be mended here; the text says what to do instead."""
+    """The damage cannot be repaired safely. The message says what to do instead."""
 
 
 @contextlib.contextmanager
-def _not_in_use(path: Path) -> Iterator[None]:
-    """Hold LevelDB's own lock of a store. Raises StoreUnavailable if a validator has it.
+def _store_lock(path: Path) -> Iterator[None]:
+    """Hold a store's LevelDB lock. Raises StoreUnavailable if a validator holds it.
 
-    Closing the file gives it up, whoever of this process does: nobody else is to open it meanwhile.
+    Closing any descriptor of the file in this process releases the lock, so nothing else may open it meanwhile.
     """
     lock = path / "LOCK"
     if not lock.exists():
@@ -109,15 +111,15 @@ def _not_in_use(path: Path) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def _stopped(data: Path) -> Iterator[None]:
-    """No validator runs on these stores, nor starts. Raises StoreUnavailable if one does."""
-    with _not_in_use(data / ORDER), _not_in_use(data / LEDGER):
+def _lock_stores(data: Path) -> Iterator[None]:
+    """Lock both stores so that no validator can start on them. Raises StoreUnavailable if one is running."""
+    with _store_lock(data / ORDER), _store_lock(data / LEDGER):
         yield
 
 
 @contextlib.contextmanager
 def _copy(path: Path) -> Iterator[Store]:
-    """The store at ``path`` as a start would find it, opened without writing there."""
+    """Open a temporary copy of the store at ``path``, as startup would see it, without writing to the original."""
     with tempfile.TemporaryDirectory(prefix="comity-check-") as folder:
         copy = Path(folder, path.name)
         copy.mkdir()
@@ -127,7 +129,7 @@ def _copy(path: Path) -> Iterator[Store]:
             elif file.is_file() and file.name != "LOCK":
                 shutil.copyfile(file, copy / file.name)
         try:
-            # It keeps nothing, so a full disk does not stop it.
+            # The copy is discarded, so it needs no disk reserve.
             store = open_checked(copy, name=path, disk_reserve_bytes=0)
         except UnknownDurableState as error:
             raise UnknownDurableState(str(error).replace(str(copy), str(path))) from error
@@ -138,8 +140,8 @@ def _copy(path: Path) -> Iterator[Store]:
 
 
 def check(data: Path, on_progress: Progress = lambda what, size: None) -> Report:
-    """Read everything. Raises StoreUnavailable if a validator runs on it, Misuse if there is nothing to check."""
-    with _stopped(data):
+    """Verify all data of a stopped validator. Raises StoreUnavailable if it is running, Misuse if there is no data."""
+    with _lock_stores(data):
         return _check(data, on_progress)
 
 
@@ -150,7 +152,7 @@ def _check(data: Path, on_progress: Progress) -> Report:
             f"that its disk is mounted. If both are really lost, {REPLACE}"
         )
     report = Report(data)
-    _check_part(data, report.order, walk_order, on_progress, lambda store: _read_promises(report, store))
+    _check_part(data, report.order, walk_order, on_progress, lambda store: _read_raft_state(report, store))
     _check_part(data, report.ledger, walk_ledger, on_progress, lambda store: _read_intent(report, store))
     if report.order.fault is None and (data / FORGOTTEN).exists():
         report.order.fault = (data / FORGOTTEN).read_text(errors="replace")
@@ -158,7 +160,7 @@ def _check(data: Path, on_progress: Progress) -> Report:
         promise, intent = report.promise, report.intent
         if promise is not None and promise.floor == 0 and (intent.size if intent else 0) < promise.size:
             report.ledger.fault = (
-                f"by the Raft log, size {promise.size} was signed, but the ledger has only "
+                f"according to the Raft log, size {promise.size} was signed, but the ledger has only "
                 f"{intent.size if intent else 0}: it is an older copy"
             )
     return report
@@ -173,7 +175,7 @@ def _check_part(
 ) -> None:
     path = data / part.name
     if not path.exists():
-        part.present, part.fault = False, f"{path} is not there"
+        part.present, part.fault = False, f"{path} does not exist"
         return
     try:
         with _copy(path) as store:
@@ -185,16 +187,16 @@ def _check_part(
     except StoreUnavailable:
         raise
     except LedgerError as error:
-        part.fault = str(error).removesuffix(_LOOK)
+        part.fault = str(error).removesuffix(_CHECK_ADVICE)
 
 
 def read_what_is_out_of_use(store: Store) -> None:
-    """Step over every key. LevelDB reads what was deleted or replaced on the way, as it will to rewrite its tables."""
+    """Iterate over every key, so that LevelDB also reads deleted and overwritten records, as compaction will."""
     for _ in store.iterate(b"", _BEHIND_ALL_KEYS):
         pass
 
 
-def _read_promises(report: Report, store: Store) -> None:
+def _read_raft_state(report: Report, store: Store) -> None:
     if RaftStore.is_new(store):
         raise UnknownDurableState("the Raft log does not name its validator: its records are lost")
     state, first, last, promise = RaftStore.positions(store)
@@ -215,11 +217,11 @@ class Repaired:
 
 
 def repair(data: Path, on_progress: Progress = lambda what, size: None) -> tuple[Report, Repaired | None]:
-    """Set a damaged ledger aside, so that it is derived again; None where everything is whole.
+    """Move a damaged ledger aside so that it is rebuilt. Return the report and the repair, or None if all is intact.
 
-    Raises Refused where the order is damaged, or where nothing says what was signed.
+    Raises Refused if the Raft log is damaged, or if there is no record of what was signed.
     """
-    with _stopped(data):
+    with _lock_stores(data):
         return _repair(data, on_progress)
 
 
@@ -232,10 +234,10 @@ def _repair(data: Path, on_progress: Progress) -> tuple[Report, Repaired | None]
     promise = report.promise
     if promise is None:
         raise Refused(
-            f"the ledger is damaged ({report.ledger.fault}), and nothing else says what was signed, since this release "
-            f"never ran on it; {REPLACE}"
+            f"the ledger is damaged ({report.ledger.fault}), and there is no other record of what was signed, "
+            f"because this release never ran on it; {REPLACE}"
         )
-    # The intent in the ledger may be read and still not be the last one: the ceiling is never too low.
+    # A readable intent in the ledger may not be the latest one, but the ceiling is never too low.
     floor = max(promise.ceiling, promise.floor, report.intent.size if report.intent else 0)
     order = open_checked(data / ORDER)
     try:

@@ -1,12 +1,13 @@
-"""Finds out whether a validator runs on an older copy of its `data`, or was started anew under an old name.
+"""Detects a validator that runs on an older copy of its `data`, or was initialised again under an old name.
 
-The validator itself cannot know this, because its stores agree with each other (docs/design.md#checksums-and-repair).
-But the others remember its newest cosignature, and show it when they connect. Nobody else can make that signature. If
-it is for a larger size than this validator can have signed, the validator has forgotten votes, acknowledgements and
-signatures. It then ends, and writes a mark so that it does not start in this folder again.
+The validator cannot detect this alone, because its stores are consistent with each other
+(docs/design.md#checksums-and-repair). But its peers keep its newest cosignature, which nobody else can create, and
+present it when they connect. If that is for a larger size than this validator can have signed, the validator has lost
+votes, acknowledgements and signatures. It then exits, and writes a marker file that prevents it from starting in this
+folder again.
 
-Does not: notice a copy if nothing was signed after it was made, or if all others have started since: they remember only
-in memory.
+A rollback goes undetected if nothing was signed after the copy was made, or if all peers have restarted since: they
+keep the cosignature only in memory.
 """
 
 from __future__ import annotations
@@ -22,50 +23,55 @@ from comity.ledger.tlog.note import NoteSignature, NoteSigner
 from comity.nodes.finality.cosigning import MAX_LINE_BYTES, ROOT_BYTES
 from comity.nodes.proto import peer_pb2
 
-# In `data`; holds why.
+# The marker file in `data`. It contains the reason.
 FORGOTTEN = "forgotten"
 SIGNED_MAX = 1024
 
 
 class Recollection:
-    """Of one validator. Belongs to the event loop."""
+    """A detector of rolled-back data, which compares our cosignatures with those that peers present.
+
+    Use from the event loop only.
+    """
 
     def __init__(self, name: str, origin: str, key: NoteSigner | None, ceiling: int) -> None:
-        """`ceiling`: no size above it was signed before this start. Without a key nothing ever was."""
+        """`ceiling` is the largest size that may have been signed before this start. Without a key nothing was
+        signed.
+        """
         self._key = None if key is None else cosigner_verifier(name, key.public_key)
         self._origin = origin
         self._ceiling = ceiling
-        # Size and time of what was signed since.
+        # The timestamp of each size signed since startup.
         self._signed: collections.OrderedDict[int, int] = collections.OrderedDict()
-        self._told: dict[str, peer_pb2.Cosignatures] = {}
+        self._peer_cosignatures: dict[str, peer_pb2.Cosignatures] = {}
 
     def own(self, lines: Sequence[NoteSignature]) -> list[NoteSignature]:
-        """Those that are by our own key."""
+        """Return the signature lines made with our own key."""
         key = self._key
         return [] if key is None else [line for line in lines if (line.name, line.key_id) == (key.name, key.key_id)]
 
     def signed(self, size: int, lines: Sequence[NoteSignature]) -> None:
-        """We have; to be called before anybody else hears of it."""
+        """Record our cosignature. Call before broadcasting it."""
         for line in self.own(lines):
             self._signed[size] = cosignature_timestamp_s(line)
         while len(self._signed) > SIGNED_MAX:
-            # Up to there it can no longer be told apart.
+            # Sizes up to the evicted one can no longer be checked.
             self._ceiling = max(self._ceiling, self._signed.popitem(last=False)[0])
 
     def heard(self, peer: str, message: peer_pb2.Cosignatures) -> None:
-        """Remember a peer's newest signature, in case it does not. Whether it holds is for the peer to say."""
-        if peer in self._told and message.size <= self._told[peer].size:
+        """Keep a peer's newest cosignature, in case the peer loses it. The peer verifies it; we do not."""
+        if peer in self._peer_cosignatures and message.size <= self._peer_cosignatures[peer].size:
             return
         own = [line for line in message.lines if line.name == peer and len(line.signature) <= MAX_LINE_BYTES]
         if own and len(message.root) == ROOT_BYTES:
-            self._told[peer] = peer_pb2.Cosignatures(size=message.size, root=message.root, lines=own[:1])
+            self._peer_cosignatures[peer] = peer_pb2.Cosignatures(size=message.size, root=message.root, lines=own[:1])
 
     def told(self, peer: str) -> peer_pb2.Cosignatures | None:
-        """The newest signature that a peer has told of."""
-        return self._told.get(peer)
+        """Return the newest cosignature that a peer has reported."""
+        return self._peer_cosignatures.get(peer)
 
     def forgotten(self, size: int, root: bytes, lines: Sequence[NoteSignature]) -> str | None:
-        """In words, what we signed and do not know of; None if there is no such thing among these lines."""
+        """Describe a valid signature of ours among these lines that we have no record of, or return None."""
         if self._key is None or size <= self._ceiling:
             return None
         for line in self.own(lines):
@@ -77,8 +83,8 @@ class Recollection:
                 continue
             signed_at = time_text(time_s, SHORT)
             return (
-                f"{self._key.name} signed size {size} at {signed_at}, but when it was started on this folder nothing "
-                f"above {self._ceiling} had been: this is an older copy of its data, or another machine runs with the "
-                "same keys"
+                f"{self._key.name} signed size {size} at {signed_at}, but this folder records no signature "
+                f"above size {self._ceiling} before this start: this is an older copy of its data, or another "
+                "machine runs with the same keys"
             )
         return None

@@ -1,17 +1,17 @@
-"""Reads everything that a validator has stored, again and again, to find damage while other validators can still help.
+"""Scrubbing: repeatedly reads all of a validator's stored data, to find damage while other validators can still help.
 
-`walk_order` and `walk_ledger` read a whole store, and compare everything in it: the checksum of every record; the Raft
-log without gaps, with terms that never fall; the hash of every entry, every tile, and the root; the place of every
-statement in each index; every block record; the root in every final checkpoint; and the state, from its values up to
-the root in the last block record. They are generators of `Step`, so the caller decides how fast they run.
-`UnknownDurableState` names the damaged record.
+`walk_order` and `walk_ledger` read a whole store and cross-check it: every record's checksum; a Raft log without gaps
+or decreasing terms; the hash of every entry, every tile and the root; every statement's position in each index; every
+block record; the root in every final checkpoint; and the state, from its values up to the root in the last block
+record. They are generators of `Step`, so the caller controls their speed. `UnknownDurableState` names the damaged
+record.
 
-`Scrub` runs them in a validator at a limited rate, over a view of the store, so that execution continues. Each pass
-begins by writing the write-ahead log into a table, because otherwise it would read those records from memory. A fault
-ends the validator.
+`Scrub` runs them inside a validator at a limited rate, on a view of the store, so that execution continues. Each pass
+first flushes the write-ahead log to a table, because those records would otherwise be read from memory. A fault stops
+the validator.
 
-Does not: see damage on the medium while the operating system has the page in its cache. `comity storage check` reads a
-stopped validator in the same way.
+Damage on the medium is not seen while the operating system has the page cached. `comity storage check` runs the same
+checks on a stopped validator.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ from comity.ledger.tlog.note import parse_note
 from comity.nodes.clock import Clock
 from comity.nodes.ordering.raft_store import verify_log
 
-# How much is read between two looks at the clock.
+# Bytes read between two pauses for rate limiting.
 SLICE_BYTES = 256 * 1024
 _STEP_RECORDS = 64
 _LAST = b"\xff" * 9
@@ -46,20 +46,20 @@ GIVE_WAY_S = 1.0
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """A little more was read: so many bytes, of this."""
+    """One step of a scrub: the number of bytes read, and a description of the position."""
 
     bytes: int
     what: str
 
 
 def walk_order(store: Store) -> Iterator[Step]:
-    """Every record of the order. Raises UnknownDurableState."""
+    """Verify every record of the Raft log store, step by step. Raises UnknownDurableState."""
     for last, size in verify_log(store, _STEP_RECORDS):
         yield Step(size, f"the Raft log up to {last}")
 
 
 def walk_ledger(store: Store) -> Iterator[Step]:
-    """Every record of a ledger that nobody writes to: a view, or one that is stopped. Raises UnknownDurableState."""
+    """Verify every record of a ledger view or a stopped ledger, step by step. Raises UnknownDurableState."""
     chain = Chain.open(store)
     if not chain.initialised:
         return
@@ -68,19 +68,19 @@ def walk_ledger(store: Store) -> Iterator[Step]:
         yield from _indexes(store, chain)
         yield from _notes(store, chain)
         yield from _state(store, chain)
-        yield from _rest(store)
+        yield from _local_records(store)
     except UnknownDurableState:
         raise
     except LedgerError as error:
         raise UnknownDurableState(f"the stored ledger cannot be read: {error}") from error
 
 
-def _wrong(what: str) -> UnknownDurableState:
+def _inconsistency(what: str) -> UnknownDurableState:
     return UnknownDurableState(f"the stored ledger contradicts itself: {what}")
 
 
 def _entries(store: Store, chain: Chain) -> Iterator[Step]:
-    """Leaves, tiles, root; each statement's index, each block record's."""
+    """Verify the leaves, tiles and root, and the index record of each statement and block."""
     head = chain.head
     frontier = Frontier()
     pending: list[bytearray] = [bytearray()]
@@ -97,31 +97,31 @@ def _entries(store: Store, chain: Chain) -> Iterator[Step]:
                 tile = (frontier.size >> TILE_HEIGHT * level) // TILE_WIDTH - 1
                 size += len(pending[level])
                 if store.get(layout.tile_key(level, tile)) != bytes(pending[level]):
-                    raise _wrong(f"tile {tile} of level {level} is not that of the entries")
+                    raise _inconsistency(f"tile {tile} of level {level} does not match the entries")
                 pending[level].clear()
         if next_block == layout.block_at_key(index):
             record = BlockRecord.decode(raw)
             height += 1
-            # Empty where the block was copied from others and not executed here.
+            # Empty if the block was copied from a peer rather than executed here.
             if position and not applied < int.from_bytes(position, "big") <= head.applied:
-                raise _wrong(f"block {height} is said to come from position {position.hex()} of the Raft log")
+                raise _inconsistency(f"block {height} has the invalid Raft log position {position.hex()}")
             applied = int.from_bytes(position, "big") or applied
             if record.height != height:
-                raise _wrong(f"entry {index} is the record of block {record.height}, expected {height}")
+                raise _inconsistency(f"entry {index} is the record of block {record.height}, expected {height}")
             key, name = layout.numbered_key(layout.BLOCK_BY_HEIGHT, height), f"index of block {height}"
             next_block, position = next(blocks, _NO_MORE)
         else:
             key, name = layout.STATEMENT + leaf, f"index of the statement at entry {index}"
         if index and store.get(key) != index.to_bytes(8, "big"):
-            raise _wrong(f"{name} is missing or wrong")
+            raise _inconsistency(f"{name} is missing or wrong")
         size += len(raw)
         if index % _STEP_RECORDS == 0:
             yield Step(size, f"entry {index} of {head.size}")
             size = 0
     if frontier.root() != head.root or tuple(map(bytes, pending)) != head.tails:
-        raise _wrong(f"the entries hash to root {frontier.root().hex()}, expected {head.root.hex()}")
+        raise _inconsistency(f"the entries hash to root {frontier.root().hex()}, expected {head.root.hex()}")
     if height != head.height:
-        raise _wrong(f"there are records of {height} blocks, expected {head.height}")
+        raise _inconsistency(f"there are records of {height} blocks, expected {head.height}")
     yield Step(size, f"all {head.size} entries")
 
 
@@ -134,12 +134,12 @@ def _count(store: Store, prefix: bytes, what: str, expected: int) -> Iterator[St
             yield Step(size, what)
             size = 0
     if found != expected:
-        raise _wrong(f"{what}: expected {expected}, got {found}")
+        raise _inconsistency(f"{what}: expected {expected}, got {found}")
     yield Step(size, what)
 
 
 def _indexes(store: Store, chain: Chain) -> Iterator[Step]:
-    """Nothing missing was found above for each that has to be there; here, that there are no others."""
+    """Check that the indexes have no extra records; `_entries` has already checked for missing ones."""
     head = chain.head
     statements = head.size - 1 - head.height
     yield from _count(store, layout.STATEMENT, "indexes of statements", statements)
@@ -152,7 +152,7 @@ def _indexes(store: Store, chain: Chain) -> Iterator[Step]:
     while head.size >> TILE_HEIGHT * (level + 1):
         tiles += head.size >> TILE_HEIGHT * (level + 1)
         level += 1
-    yield from _count(store, layout.TILE, "whole tiles", tiles)
+    yield from _count(store, layout.TILE, "full tiles", tiles)
 
 
 def _notes(store: Store, chain: Chain) -> Iterator[Step]:
@@ -160,15 +160,15 @@ def _notes(store: Store, chain: Chain) -> Iterator[Step]:
         size = layout.read_number(key)
         checkpoint = parse_checkpoint(parse_note(note).text)
         if checkpoint.size != size or size > chain.size or checkpoint.root != chain.root_at(size):
-            raise _wrong(f"the final checkpoint of size {size} is not of this ledger")
+            raise _inconsistency(f"the final checkpoint of size {size} does not match this ledger")
         yield Step(len(key) + len(note), f"final checkpoint of size {size}")
 
 
 def _state(store: Store, chain: Chain) -> Iterator[Step]:
-    """Every page as it comes of the values, up to the root."""
+    """Rebuild the state's pages and root from its values, and compare them with the stored ones."""
     builder = StateBuilder(layout.STATE)
     pages = 0
-    # They come from the builder in the order in which they are stored.
+    # The builder produces values in storage order.
     values = store.iterate(layout.STATE + b"v", layout.STATE + b"w")
 
     def compare(writes: dict[bytes, bytes]) -> int:
@@ -179,7 +179,7 @@ def _state(store: Store, chain: Chain) -> Iterator[Step]:
                 found += 1
             stored = next(values, _NO_MORE) if key.startswith(layout.STATE + b"v") else (key, store.get(key))
             if stored != (key, value):
-                raise _wrong(f"page {key.hex()} of the state is not that of its values")
+                raise _inconsistency(f"page {key.hex()} of the state does not match its values")
         nonlocal pages
         pages += found
         return size
@@ -188,14 +188,14 @@ def _state(store: Store, chain: Chain) -> Iterator[Step]:
         yield Step(compare(builder.add(chunk)), f"state, {builder.records} records")
     root, writes = builder.finish()
     if chain.state.root != root:
-        raise _wrong(f"the state hashes to {root.hex()}, expected {chain.state.root.hex()}")
+        raise _inconsistency(f"the state hashes to {root.hex()}, expected {chain.state.root.hex()}")
     if builder.records:
         yield Step(compare(writes), f"state, all {builder.records} records")
     yield from _count(store, layout.STATE + b"p", "pages of the state", pages)
 
 
-def _rest(store: Store) -> Iterator[Step]:
-    """What is a node's own: its checksum is all there is to hold it against."""
+def _local_records(store: Store) -> Iterator[Step]:
+    """Read the node's local records, which can be verified only by their checksums."""
     size = 0
     for number, (key, value) in enumerate(store.iterate(layout.FIRST_FOREIGN_KEY, _LAST * 64)):
         size += len(key) + len(value)
@@ -206,7 +206,9 @@ def _rest(store: Store) -> Iterator[Step]:
 
 
 class Scrub:
-    """Of one running validator. `walks` are its stores by name, each with how to read it from end to end."""
+    """The background scrub of a running validator. `walks` maps each store's name to the store and its walk
+    function.
+    """
 
     def __init__(
         self,
@@ -232,7 +234,7 @@ class Scrub:
         self.at: str | None = None
 
     async def run(self) -> None:
-        """Pass after pass, for ever. Raises UnknownDurableState for a fault."""
+        """Scrub all stores repeatedly, until cancelled. Raises UnknownDurableState on finding damage."""
         if self._rate == 0:
             return
         while True:
@@ -254,7 +256,7 @@ class Scrub:
             self._log.info("scrubbed", passes=self.passes, bytes=self.read_bytes)
 
     def close(self) -> None:
-        """When `run` has ended: wait for the read that is going on."""
+        """Wait for the read in progress. Call after `run` has ended."""
         self._executor.shutdown(wait=True)
 
     async def _pass(self, name: str, store: Store, walk: Callable[[Store], Iterator[Step]]) -> None:
@@ -265,7 +267,7 @@ class Scrub:
         try:
             while True:
                 if self._catching_up():
-                    # Both need the one interpreter, and the network waits for the blocks alone.
+                    # Scrubbing competes with catching up for the GIL, and catching up is more urgent.
                     await asyncio.sleep(GIVE_WAY_S)
                     continue
                 size, what = await loop.run_in_executor(self._executor, _advance, steps)

@@ -1,21 +1,21 @@
-"""Remembers up to which size a validator may have signed, also if its ledger is lost.
+"""Records the largest ledger size that a validator may have signed, so that this survives the loss of its ledger.
 
-If the ledger is lost, the validator can make it again from the Raft log. But it would no longer know what it has
-signed, and could contradict itself. So the store of the Raft log has two numbers:
+A lost ledger can be rebuilt from the Raft log, but the validator would no longer know what it had signed, and could
+contradict itself. So the Raft log's store keeps two numbers:
 
-- The *ceiling*: no size of the ledger above it was ever signed. The validator raises it ahead, in a write that is
-  synced anyway, and signs only sizes up to a ceiling that is on the disk.
-- The *floor*, after `comity storage repair`: the ceiling at the time of the loss. The validator signs nothing at or
-  below it again.
+- The *ceiling*: no larger ledger size was ever signed. The validator raises it in advance, in a write that is synced
+  anyway, and signs only sizes up to the persisted ceiling.
+- The *floor*, set by `comity storage repair`: the ceiling at the time of the loss. The validator never again signs a
+  size at or below it.
 
-The store also keeps the last intent to sign (`nodes.finality.cosigning`). So a ledger that is an older copy, or was cut
-short, is recognised: the validator does not start with it. A ledger that is made again must contain that root.
+The store also keeps the last signing intent (`nodes.finality.cosigning`). This reveals a stale or truncated ledger,
+with which the validator refuses to start. A rebuilt ledger must contain that intent's root.
 
-Until the new ledger has a signature of its own, each start raises the floor to the ceiling, because this ledger may be
-lost too.
+Until the new ledger has a signature of its own, each startup raises the floor to the ceiling, because this ledger may
+be lost too.
 
-Does not: help if the Raft log is lost. Then the validator has lost its vote as well, and never comes back under its
-name.
+This does not help if the Raft log is lost. The validator has then lost its vote as well, and must never run again under
+its name.
 """
 
 from __future__ import annotations
@@ -37,21 +37,25 @@ from comity.nodes.ordering.blocks import decode_block
 from comity.nodes.small_records import read_small_record
 
 MAX_PROMISE_BYTES = 512
-# How much of the order is read at a time where no ceiling was kept yet.
+# Bytes of the Raft log read at a time when computing the first ceiling.
 READ_MAX_BYTES = 4 * 1024 * 1024
-# Positions that are remembered one by one while they wait for execution.
+# Unexecuted log entries that are tracked individually; older ones are merged.
 MAX_PENDING = 16_384
 
 
 @dataclass(frozen=True, slots=True)
 class Promise:
-    """No size above `ceiling` was signed. `size`, `root`, `time_s`: the last intent known then; size 0 if none."""
+    """The persisted signing watermark: no size above `ceiling` has been signed.
+
+    `size`, `root` and `time_s` describe the last signing intent known when it was written; `size` is 0 if there was
+    none.
+    """
 
     ceiling: int
     size: int = 0
     root: bytes = b""
     time_s: int = 0
-    # Nothing up to here is signed again; 0 if the ledger was never lost.
+    # No size up to this one is signed again; 0 if the ledger was never lost.
     floor: int = 0
 
     def encode(self) -> bytes:
@@ -67,12 +71,12 @@ class Promise:
 
     @classmethod
     def decode(cls, data: bytes) -> Promise:
-        """Raises UnknownDurableState."""
+        """Decode a stored record. Raises UnknownDurableState."""
         types = {"ceiling": int, "size": int, "root": bytes, "time_s": int, "floor": int}
         return cls(**read_small_record(data, "record of what may have been signed", MAX_PROMISE_BYTES, **types))
 
     def knowing(self, intent: Intent | None) -> Promise:
-        """With a later intent, if this is one."""
+        """Return a copy updated with `intent`, or this record if the intent is missing or older."""
         if intent is None or intent.size < self.size:
             return self
         floor = self.floor if intent.size <= self.floor else 0
@@ -80,11 +84,11 @@ class Promise:
 
 
 class Order(Protocol):
-    """Where promises are kept: `nodes.ordering.raft_store.RaftStore`."""
+    """The store that holds the watermark and the Raft log: `nodes.ordering.raft_store.RaftStore`."""
 
     @property
     def promise(self) -> bytes | None:
-        """What was kept last and is on the disk."""
+        """The encoded watermark that was last synced to disk."""
 
     def put_promise(self, promise: bytes) -> None: ...
 
@@ -96,7 +100,7 @@ class Order(Protocol):
 
 
 def growth(entry: Entry) -> int:
-    """By how many entries the ledger grows at most when this position of the order is executed."""
+    """Return the most entries that executing this Raft log entry can add to the ledger."""
     if not entry.data:
         return 0
     try:
@@ -106,10 +110,13 @@ def growth(entry: Entry) -> int:
 
 
 class Promises:
-    """Of one validator. `appended` and `ahead` on the event loop; `permits` where blocks are executed."""
+    """The tracker that raises the signing ceiling and decides whether a checkpoint may be signed.
+
+    Call `appended` and `ahead` on the event loop, and `permits` in the thread that executes blocks.
+    """
 
     def __init__(self, order: Order, chain: Chain, intent: Intent | None) -> None:
-        """Raises UnknownDurableState where the ledger is not the one that was signed from."""
+        """Load the watermark. Raises UnknownDurableState if the ledger contradicts an earlier signature."""
         self._order = order
         self._chain = chain
         self._log = structlog.get_logger().bind(part="promises")
@@ -119,37 +126,37 @@ class Promises:
             _check(known, chain, intent)
         known = known.knowing(intent)
         if known.floor and intent is None and known.ceiling > known.floor:
-            # Nothing here shows that this ledger is the one begun after the repair: that one may have signed above the
-            # floor before it was lost as well.
+            # This may not be the first ledger rebuilt after the repair: an earlier one may have signed above the floor
+            # before it was lost too.
             known = replace(known, floor=known.ceiling)
             order.put_promise(known.encode())
         if stored is None or known.ceiling < chain.size:
             known = replace(known, ceiling=max(known.ceiling, chain.size) + self._unexecuted())
             order.put_promise(known.encode())
-        self._first = known
-        # Covered by the ceiling found at the start: what was in the order then.
-        self._old_until = order.last_index()
-        # Not executed yet: first and last position, and by how much they may let the ledger grow.
+        self._at_start = known
+        # The Raft log's end at startup. The initial ceiling covers the entries up to here.
+        self._last_index_at_start = order.last_index()
+        # Unexecuted ranges: first index, last index, and the most they can add to the ledger.
         self._pending: collections.deque[tuple[int, int, int]] = collections.deque()
         self._pending_growth = 0
-        self._passed = known.floor == 0 or known.size == 0 or chain.size >= known.size
+        self._signed_root_verified = known.floor == 0 or known.size == 0 or chain.size >= known.size
         self.applied: Callable[[], int] = lambda: chain.applied
         self.intent: Callable[[], Intent | None] = lambda: intent
 
     @property
     def floor(self) -> int:
-        """Nothing up to here is signed again; 0 for a validator that never lost its ledger."""
-        return self._first.floor
+        """The size up to which nothing is signed again; 0 for a validator that never lost its ledger."""
+        return self._at_start.floor
 
     @property
     def ceiling_at_start(self) -> int:
-        """No size above it had been signed when this validator started."""
-        return self._first.ceiling
+        """The largest size that may have been signed before this validator started."""
+        return self._at_start.ceiling
 
     @property
     def last_time_s(self) -> int:
-        """The time of the last signature that the order knows of: of one that comes after the ledger was lost, too."""
-        return self._first.time_s
+        """The time of the last signature recorded in the Raft log's store, which survives the loss of the ledger."""
+        return self._at_start.time_s
 
     def _unexecuted(self) -> int:
         order, total = self._order, 0
@@ -160,10 +167,10 @@ class Promises:
                 index = entry.index + 1
         return total
 
-    # --- ahead of the blocks -----------------------------------------------------------------------------------------
+    # --- raising the ceiling -----------------------------------------------------------------------------------------
 
     def appended(self, index: int, grows_by: int) -> None:
-        """A position of the order is about to be written; what stood there and behind it is not."""
+        """Record that Raft log entry `index` is about to be written, replacing any entries from that index on."""
         pending = self._pending
         while pending and pending[-1][0] >= index:
             self._pending_growth -= pending.pop()[2]
@@ -173,37 +180,38 @@ class Promises:
         pending.append((index, index, grows_by))
         self._pending_growth += grows_by
         if len(pending) > MAX_PENDING:
-            # Whoever has halted executes nothing, and the order goes on. Too high a ceiling promises nothing wrong.
+            # A halted validator executes nothing while the Raft log grows. Merging only raises the ceiling, which is
+            # safe.
             (first, _, one), (_, last, other) = pending.popleft(), pending.popleft()
             pending.appendleft((first, last, one + other))
 
     def ahead(self) -> bytes:
-        """What to write in the batch of the positions that were appended."""
-        # The position first: a ledger that grows meanwhile is counted twice, not missed.
+        """Return the encoded watermark to write in the same batch as the appended entries."""
+        # Read the applied index first, so that concurrent growth of the ledger is counted twice rather than missed.
         applied = self.applied()
         while self._pending and self._pending[0][1] <= applied:
             self._pending_growth -= self._pending.popleft()[2]
         base = self._chain.size
-        if applied < self._old_until:
-            base = max(base, self._first.ceiling)
-        promise = replace(self._first, ceiling=base + self._pending_growth).knowing(self.intent())
+        if applied < self._last_index_at_start:
+            base = max(base, self._at_start.ceiling)
+        promise = replace(self._at_start, ceiling=base + self._pending_growth).knowing(self.intent())
         return promise.encode()
 
     # --- before signing ----------------------------------------------------------------------------------------------
 
     def permits(self, checkpoint: Checkpoint) -> bool:
-        """Whether this may be signed. To be asked about every checkpoint that is come to, in order.
+        """Return whether this checkpoint may be signed. Call for every checkpoint, in order.
 
-        Raises UnknownDurableState where a ledger that was derived anew is not the one that was signed from.
+        Raises UnknownDurableState if a rebuilt ledger contradicts an earlier signature.
         """
-        first = self._first
-        if not self._passed and checkpoint.size >= first.size:
+        first = self._at_start
+        if not self._signed_root_verified and checkpoint.size >= first.size:
             if checkpoint.size != first.size or checkpoint.root != first.root:
                 raise UnknownDurableState(
-                    f"the ledger that was made again has root {checkpoint.root.hex()} at size {checkpoint.size}, "
-                    f"but size {first.size} was signed with root {first.root.hex()}: keep the folder, it is evidence"
+                    f"the rebuilt ledger has root {checkpoint.root.hex()} at size {checkpoint.size}, but size "
+                    f"{first.size} was signed with root {first.root.hex()}: keep the folder, it is evidence"
                 )
-            self._passed = True
+            self._signed_root_verified = True
         if checkpoint.size <= first.floor:
             return False
         stored = self._order.promise
@@ -216,12 +224,12 @@ class Promises:
 def _check(known: Promise, chain: Chain, intent: Intent | None) -> None:
     if known.size and chain.size >= known.size and chain.root_at(known.size) != known.root:
         raise UnknownDurableState(
-            f"by the Raft log, size {known.size} was signed with root {known.root.hex()}, but the ledger has "
-            f"root {chain.root_at(known.size).hex()} there"
+            f"according to the Raft log, size {known.size} was signed with root {known.root.hex()}, but the "
+            f"ledger has root {chain.root_at(known.size).hex()} there"
         )
     if known.floor == 0 and (0 if intent is None else intent.size) < known.size:
         raise UnknownDurableState(
-            f"by the Raft log, size {known.size} was signed, but the ledger has only "
-            f"{0 if intent is None else intent.size}: it is an older copy. Put back the folder as it was when "
+            f"according to the Raft log, size {known.size} was signed, but the ledger has only "
+            f"{0 if intent is None else intent.size}: it is an older copy. Restore the folder as it was when "
             "the validator last stopped, or run `comity storage repair`"
         )

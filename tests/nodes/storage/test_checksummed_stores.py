@@ -74,7 +74,7 @@ def test_damage_in_a_ledger_is_named(key: bytes, name: str) -> None:
 
 def test_damage_in_an_order_is_named() -> None:
     assert order_record(b"e" + (7).to_bytes(8, "big")) == "entry 7 of the Raft log"
-    assert order_record(b"c" + (7).to_bytes(8, "big")) == "mark of the change of the membership at 7 of the Raft log"
+    assert order_record(b"c" + (7).to_bytes(8, "big")) == "marker of the membership change at 7 of the Raft log"
     assert order_record(b"s") == "record of term and vote"
     assert order_record(b"\x00x") == "record 0078"
 

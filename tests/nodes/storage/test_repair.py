@@ -115,7 +115,7 @@ def test_a_file_that_leveldb_cannot_read_is_named_where_it_is(data: Path) -> Non
     """And nobody is told to run the command that is running."""
     (data / "ledger" / "CURRENT").unlink()
     fault = check(data).ledger.fault
-    assert fault == f"store {data / 'ledger'} is corrupt: it has lost its file CURRENT"
+    assert fault == f"store {data / 'ledger'} is corrupt: its file CURRENT is missing"
 
 
 def test_what_is_out_of_use_is_read_too_before_leveldb_meets_its_damage(tmp_path: Path) -> None:
@@ -219,7 +219,7 @@ def test_a_damaged_ledger_whose_promises_nobody_kept_is_not_repaired(data: Path)
     below(data, "order", lambda store: store.write({b"p": None}))
     flip(data, "ledger", layout.numbered_key(layout.ENTRY, 7))
     assert check(data).verdict == "replace"
-    with pytest.raises(Refused, match="nothing else says what was signed"):
+    with pytest.raises(Refused, match="no other record of what was signed"):
         repair(data)
 
 
@@ -309,7 +309,7 @@ def test_a_folder_that_may_not_be_read_is_not_available_and_no_bug(
     def refuse(*_: object, **__: object) -> None:
         raise PermissionError(13, "Permission denied")
 
-    monkeypatch.setattr("comity.nodes.storage.repair._stopped", refuse)
+    monkeypatch.setattr("comity.nodes.storage.repair._lock_stores", refuse)
     monkeypatch.setattr("comity.nodes.storage.checksummed_stores.LevelDBStore", refuse)
     result = CliRunner().invoke(comity, ["storage", command, str(data)])
     assert (result.exit_code, "Permission denied" in result.output) == (3, True)

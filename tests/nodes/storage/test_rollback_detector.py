@@ -40,7 +40,7 @@ def test_what_was_signed_in_another_life_is_known_by_its_size_and_its_signature(
     why = ours.forgotten(12, ROOT, lines(12))
     assert why is not None
     assert "kz-kgd-1 signed size 12 at 2027-01-15 08:00:00 UTC" in why
-    assert "nothing above 11" in why
+    assert "no signature above size 11" in why
     assert ours.forgotten(11, ROOT, lines(11)) is None
 
 
