@@ -1,7 +1,5 @@
-"""Stores bytes under keys: one interface, in memory or in LevelDB, with a checksum on every record.
+"""Key-value stores: one interface, implemented in memory and on LevelDB, with a checksum on every record.
 
-Promises: a batch is written whole or not at all. If it is written with `sync`, as is usual, it is on the disk when the
-call returns.
-
-Does not: know what a record means.
+Guarantees: a batch is written atomically. With `sync`, the default, it is on disk when the call returns. Records are
+opaque bytes here.
 """

@@ -1,28 +1,28 @@
-"""A store with a checksum over the key and the value of every record.
+"""A store wrapper that adds a checksum over the key and value of every record.
 
-Promises: you get the value that was written under this key, or `DamagedRecord` names the record. This catches a flipped
-bit, a value that was cut or extended, and the value of another key, whatever caused it: memory, the database, the disk
-or its controller. If acknowledged writes are missing at the end, this is noticed when the store is opened, provided
+Guarantees: a read returns the value that was written under this key, or raises `DamagedRecord` naming the record. This
+catches a flipped bit, a truncated or extended value, and another key's value, whether caused by memory, the database,
+the disk or its controller. Acknowledged writes missing from the end are detected when the store is opened, provided
 that `acknowledged` keeps their number.
 
-Does not: notice a single record that is gone, or an older value of the same key. What refers to that record notices it
-when it is read and in every scrub: a log without gaps, the roots of tree and state. A checksum does not help against
-somebody who changes the file on purpose. Hashes, cosignatures and the copy of the other authority do.
+It does not detect a single missing record or an older value of the same key. The structures that refer to the record (a
+log without gaps, the tree and state roots) reveal that on reading and in every scrub. A checksum is no defence against
+deliberate changes to the file; hashes, cosignatures and the other authority's copy are.
 
-Record: the value, then 4 bytes, big-endian: the CRC-32 (zlib's) of the key and the value, with the length of the key as
-start value. It catches every burst of up to 32 bits, every error of two bits, of three in a record of up to 11 KB, and
-all but one in 2^32 of the rest. LevelDB has its own checksums of blocks, by CRC-32C. The two polynomials differ, so a
-fault that one of them misses is hardly ever missed by the other.
+Record format: the value, then 4 bytes, big-endian: the CRC-32 (zlib's) of the key and the value, seeded with the key's
+length. It catches every burst of up to 32 bits, every two-bit error, every three-bit error in a record of up to 11 KB,
+and all but one in 2^32 of the rest. LevelDB checksums its blocks with CRC-32C. The two polynomials differ, so a fault
+that one misses is almost never missed by the other.
 
-A store whose end is cut off looks like one that never had it. So synced writes are numbered, and the number of the last
-acknowledged one is kept outside the store (`Acknowledged`). It is written after the sync, without a sync of its own, so
+A truncated store looks like one that never had the lost writes. So synced writes are numbered, and the number of the
+last acknowledged one is kept outside the store (`Acknowledged`). It is written after the sync and not synced itself, so
 it may be too low but never too high. A store that ends before this number has lost acknowledged data (Alagappan et al.,
-FAST 2018, section 3.3.3: telling corruption from a crash).
+FAST 2018, section 3.3.3: distinguishing corruption from a crash).
 
-Keys below `01` belong to the store itself: its format, and the number of its last synced write. A store of the earlier
-format, without checksums, is rewritten when it is opened, some records at a time; after a crash this continues. A
-program of the earlier version refuses the new format, because the first record that it reads is four bytes too long.
-`write_unchecked` converts a store back.
+Keys below `01` are reserved for the store's format marker and the number of its last synced write. A store in the
+earlier format, without checksums, is migrated in batches when it is opened; the migration resumes after a crash. The
+earlier release refuses the new format, because the first record it reads is four bytes too long. `write_unchecked`
+converts a store back.
 """
 
 from __future__ import annotations
@@ -45,12 +45,12 @@ _CHECKED: Final = b"comity store 2"
 _REWRITING: Final = b"comity store 1 to 2 up to "
 _REWRITING_BACK: Final = b"comity store 2 to 1 up to "
 REWRITE_BATCH_BYTES = 4 * 1024 * 1024
-# How many records of a store without a mark are looked at before it is believed to be of the format before.
+# How many records are sampled before a store without a format marker is assumed to have the earlier format.
 _PROBES = 8
 
 
 class DamagedRecord(UnknownDurableState):
-    """A record is not what was written; `key` is whose."""
+    """A stored record failed its checksum or is missing. `key` identifies the record."""
 
     def __init__(self, message: str, key: bytes) -> None:
         super().__init__(message)
@@ -62,27 +62,27 @@ def checksum(key: bytes, value: bytes) -> bytes:
 
 
 def sealed(key: bytes, value: bytes) -> bytes:
-    """The value as it is stored."""
+    """Return the value with its checksum appended, as it is stored."""
     return value + zlib.crc32(value, zlib.crc32(key, len(key))).to_bytes(CHECKSUM_BYTES, "big")
 
 
 def holds(key: bytes, record: bytes) -> bool:
-    """Whether a stored record is what was written under this key."""
+    """Return whether a stored record's checksum is valid for this key."""
     return len(record) >= CHECKSUM_BYTES and checksum(key, record[:-CHECKSUM_BYTES]) == record[-CHECKSUM_BYTES:]
 
 
 class Acknowledged(Protocol):
-    """Where the number of the last acknowledged write is kept, beside the store."""
+    """Storage, outside the store, for the sequence number of the last acknowledged write."""
 
     def read(self) -> int | None:
-        """None where nothing was kept, or what was kept cannot be read."""
+        """Return the saved number, or None if there is none or it is unreadable."""
 
     def note(self, number: int) -> None:
-        """Keep a number. Need not be durable, must never survive a crash that its write did not."""
+        """Save a number. It need not be durable, but must never survive a crash that its write did not."""
 
 
 class _CheckedReads:
-    """Reading, checked: of a store, or of a view of one."""
+    """Checksum-verifying read access to a store or a view."""
 
     def __init__(self, inner: Store, name: str, describe: Callable[[bytes], str]) -> None:
         self._inner = inner
@@ -99,9 +99,9 @@ class _CheckedReads:
         return value
 
     def iterate(self, start: bytes, stop: bytes, reverse: bool = False) -> Iterator[tuple[bytes, bytes]]:
-        # Not a generator: the cursor below is opened now, so that what it sees is fixed when the caller asks.
+        # Not a generator: the cursor opens now, so it sees the store as of this call.
         pairs = self._steps(self._inner.iterate(start, stop, reverse))
-        # The store's own records are read and not shown: who reads everything has to meet damage among them too.
+        # Reserved records are verified but not returned, so that a full scan finds damage in them too.
         return pairs if start >= _FIRST_KEY else (pair for pair in pairs if pair[0] >= _FIRST_KEY)
 
     def _steps(self, pairs: Iterator[tuple[bytes, bytes]]) -> Iterator[tuple[bytes, bytes]]:
@@ -124,16 +124,16 @@ class _CheckedReads:
         raise Misuse("a view of a store cannot be written")
 
     def view(self) -> Store:
-        raise Misuse("a view has no views of its own")
+        raise Misuse("cannot create a view of a view")
 
     def close(self) -> None:
         self._inner.close()
 
 
 class CheckedStore(_CheckedReads):
-    """A `Store` over another one. `describe` says in words which record a key is; `name` which store this is.
+    """A `Store` that adds checksums to another one. `describe` names a record and `name` the store in errors.
 
-    Opening an old store rewrites it, and tells `on_rewritten` how many records are done.
+    Opening a store in the earlier format migrates it, calling `on_rewritten` with the number of records done.
     """
 
     def __init__(
@@ -158,14 +158,16 @@ class CheckedStore(_CheckedReads):
         if mark.startswith(_REWRITING):
             self._rewrite(mark[len(_REWRITING) :], on_rewritten)
         elif mark.startswith(_REWRITING_BACK):
-            raise UnknownDurableState(f"{name}: going back to the format without checksums was begun and must be ended")
+            raise UnknownDurableState(
+                f"{name}: the conversion back to the format without checksums was interrupted and must be finished"
+            )
         elif mark != _CHECKED:
             raise UnknownDurableState(f"{name}: has a format that this program does not know: {mark[:64]!r}")
         self._number = self._last_number()
         expected = acknowledged.read() if acknowledged is not None else None
         if expected is not None and self._number < expected:
             raise UnknownDurableState(
-                f"{name}: has lost what it had acknowledged: its last write is number {self._number}, but number "
+                f"{name}: has lost acknowledged writes: its last write is number {self._number}, but number "
                 f"{expected} was on the disk"
             )
 
@@ -178,7 +180,7 @@ class CheckedStore(_CheckedReads):
         return int.from_bytes(record[:-CHECKSUM_BYTES], "big")
 
     def _begin(self) -> None:
-        """There is no mark: this is a new store, or one of the format before."""
+        """Write the format marker of a new store, or start migrating a store in the earlier format."""
         probes = [pair for pair, _ in zip(self._inner.iterate(_FIRST_KEY, b"\xff" * 64), range(_PROBES), strict=False)]
         if any(holds(key, record) for key, record in probes):
             raise DamagedRecord(f"{self._name}: the record of its format is missing", FORMAT_KEY)
@@ -197,7 +199,7 @@ class CheckedStore(_CheckedReads):
             size += len(key) + len(value)
             done += 1
             if size >= REWRITE_BATCH_BYTES:
-                # Synced: after a crash all up to the mark has to be rewritten.
+                # Synced, so that after a crash all records up to the marker are already migrated.
                 self._put_mark(batch, _REWRITING + key, sync=True)
                 batch, size = {}, 0
                 on_rewritten(done)
@@ -207,7 +209,7 @@ class CheckedStore(_CheckedReads):
     def write(self, batch: Batch, sync: bool = True) -> None:
         crc32 = zlib.crc32
         if batch and min(batch) < _FIRST_KEY:
-            raise Misuse(f"key belongs to the store: {min(batch).hex()}")
+            raise Misuse(f"key is reserved for the store: {min(batch).hex()}")
         records = {
             key: value if value is None else value + crc32(value, crc32(key, len(key))).to_bytes(4, "big")
             for key, value in batch.items()
@@ -226,12 +228,12 @@ class CheckedStore(_CheckedReads):
         return _CheckedReads(self._inner.view(), self._name, self._describe)
 
     def flush(self) -> None:
-        """Have the store below write what is only in its log into its tables, if it has such a thing."""
+        """Flush the underlying store's write-ahead log to its tables, if it has one."""
         flush(self._inner)
 
 
 def write_unchecked(inner: Store, *, name: str = "store", on_rewritten: Callable[[int], None] = lambda _: None) -> None:
-    """Rewrite a checked store to the format before, for the release before this one; a crash in between goes on."""
+    """Convert a checksummed store back to the earlier release's format. If interrupted, call again to resume."""
     mark = inner.get(FORMAT_KEY)
     if mark is None:
         return

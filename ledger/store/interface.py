@@ -1,14 +1,12 @@
 """The interface of all stores: an ordered map of bytes to bytes, written in atomic batches (docs/design.md#storage).
 
-Promises: keys are ordered as unsigned bytes. A batch is written completely or not at all. If it is written with
-``sync``, it is on the disk when ``write`` returns. Reading is safe while another thread writes, and an iteration sees
-the store as it was when the iteration began.
+Guarantees: keys are ordered as unsigned bytes. A batch is written completely or not at all. With ``sync``, it is on
+disk when ``write`` returns. Reading is safe while another thread writes, and an iteration sees the store as it was when
+the iteration began. Two calls of ``get`` may see different states; use `Store.view` for a consistent snapshot.
 
-Does not: promise anything across two calls of ``get``. Use `Store.view` for that; it stays as the store was.
-
-There are three errors. `StoreUnavailable`: the call did nothing, and may be tried again. `UnknownDurableState`: nobody
-knows whether the batch is on the disk, or the stored data contradicts itself; close the store, open it again, and
-compute everything anew. `Misuse`: the store was closed, or a key or batch is too large.
+There are three errors. `StoreUnavailable`: the call had no effect and may be retried. `UnknownDurableState`: it is not
+known whether the batch is on disk, or the stored data is inconsistent; close the store, reopen it and recompute all
+derived state. `Misuse`: the store is closed, or a key or batch is too large.
 """
 
 from __future__ import annotations
@@ -27,14 +25,14 @@ MAX_BATCH_BYTES = 256 * 1024 * 1024
 
 
 class StoreUnavailable(LedgerError):
-    """Nothing was written (the disk is full, say), and the same write may be tried again later."""
+    """The store is temporarily unavailable, for example because the disk is full. Nothing was written; retry later."""
 
 
 Batch = Mapping[bytes, bytes | None]
 
 
 class Store(Protocol):
-    """What the ledger needs of a database: `MemoryStore` here, `ledger.store.leveldb.LevelDBStore` on disk."""
+    """An ordered key-value store: `MemoryStore` in memory, or `ledger.store.leveldb.LevelDBStore` on disk."""
 
     def get(self, key: bytes) -> bytes | None:
         """Return the value of ``key``, or None."""
@@ -46,17 +44,17 @@ class Store(Protocol):
         """Apply every put (bytes) and delete (None) of ``batch``, or none of them."""
 
     def view(self) -> Store:
-        """Return the store as it is now, to be read while this one is written; close it soon, it keeps what was.
+        """Return a read-only snapshot of the store. Close it promptly, because it retains overwritten data.
 
-        Writing to a view is `Misuse`.
+        Writing to a view raises `Misuse`.
         """
 
     def close(self) -> None:
-        """Release what the store holds; closing twice is harmless."""
+        """Release the store's resources. Closing twice is harmless."""
 
 
 def check_batch(batch: Batch) -> int:
-    """Return the size of ``batch`` in bytes; raise `Misuse` where it exceeds a limit."""
+    """Return the size of ``batch`` in bytes; raise `Misuse` if it exceeds a limit."""
     longest_bytes = max(map(len, batch), default=0)
     if longest_bytes > MAX_KEY_BYTES:
         raise Misuse(f"key is too long: expected at most {MAX_KEY_BYTES} bytes, got {longest_bytes}")
@@ -67,9 +65,10 @@ def check_batch(batch: Batch) -> int:
 
 
 def flush(store: Store) -> None:
-    """Have a store on disk write what only its log holds into its tables, synced. Others have no such thing.
+    """Flush an on-disk store's write-ahead log to its tables and sync them. Does nothing for other stores.
 
-    Of what was written without a sync, a later write with one makes only that part durable which is in the same log.
+    A later synced write is no substitute: it makes earlier unsynced writes durable only if they are in the same log
+    file.
     """
     method = getattr(store, "flush", None)
     if method is not None:
@@ -77,11 +76,11 @@ def flush(store: Store) -> None:
 
 
 class MemoryStore:
-    """A `Store` that forgets: for tests, and for the state that an auditor re-derives."""
+    """An in-memory `Store`, for tests and for the state that an auditor recomputes."""
 
     def __init__(self) -> None:
         self._values: dict[bytes, bytes] = {}
-        # Sorted only when somebody iterates: most users only ever get.
+        # Sorted lazily, because most callers never iterate.
         self._ordered: list[bytes] | None = None
         self._lock = Lock()
         self._closed = False
@@ -121,7 +120,7 @@ class MemoryStore:
         self._closed = True
 
     def reopen(self) -> MemoryStore:
-        """Return a second store over what this one holds, as a process that starts again would find it."""
+        """Return a new store with the same contents, as a restarted process would see them."""
         survivor = MemoryStore()
         survivor._values = dict(self._values)
         return survivor
@@ -135,7 +134,7 @@ class MemoryStore:
 
 
 class _MemoryView(MemoryStore):
-    """What a `MemoryStore` held at one moment."""
+    """A read-only snapshot of a `MemoryStore`."""
 
     def __init__(self, values: dict[bytes, bytes]) -> None:
         super().__init__()

@@ -1,24 +1,22 @@
-"""The store on disk: LevelDB through plyvel, or plyvel-next for newer Pythons (docs/design.md#storage).
+"""The on-disk store: LevelDB through plyvel, or plyvel-next for newer Pythons (docs/design.md#storage).
 
-Promises: everything that `ledger.store.interface` promises. Every checksum is verified on every read of a file. A
-batch is one record of LevelDB's log, so after a crash all of it is there, or nothing. If data cannot be read as it was
-written, the error is `UnknownDurableState`. If the disk is almost full, mounted read only, or the process has no free
-file descriptor, this is noticed before anything is written: `StoreUnavailable`.
+Guarantees: those of `ledger.store.interface`. Every checksum is verified on every file read. A batch is one record of
+LevelDB's log, so it is atomic across a crash. Data that cannot be read back as written raises `UnknownDurableState`. A
+nearly full or read-only disk, or a lack of file descriptors, is detected before anything is written and raises
+`StoreUnavailable`.
 
-Does not: repair anything except the last record of a log, which was not yet on the disk when the machine lost power
-(`ledger.store.leveldb_log`).
+The only damage that is repaired is a log's last record, torn by a power loss (`ledger.store.leveldb_log`).
 
-Three peculiarities of LevelDB, and what this module does:
+This module works around three behaviours of LevelDB:
 
-- After a failed write, nobody knows whether the record is in the log. A second sync could succeed although the data is
-  lost. So the store raises `WriteFailed` for this and every later call, until it is closed and opened again. It does
+- After a failed write, it is not known whether the record is in the log, and a second sync could succeed although the
+  data is lost. So the store raises `WriteFailed` for this and every later call until it is closed and reopened. It does
   not close itself, because another thread may be reading.
-- LevelDB's own look-up of one key is never used; a cursor finds the key. That look-up says that the keys of a missing
-  table do not exist, and execution would sign what follows from that. And it has a table merged into those below it
-  after some hundred keys that were not in it. Every new statement is such a key, so the whole ledger would be rewritten
-  every few thousand statements.
-- LevelDB syncs a new log file but not its name. So the directory is synced too, before a synced write is acknowledged,
-  whenever a file in it was created or deleted.
+- LevelDB's point lookup is never used; a cursor finds the key instead. The point lookup reports the keys of a missing
+  table as absent, and execution would sign the result. It also triggers compaction of a table after a few hundred
+  misses. Every new statement is such a miss, so the whole ledger would be rewritten every few thousand statements.
+- LevelDB syncs a new log file but not its directory entry. So whenever a file was created or deleted, the directory is
+  synced before a synced write is acknowledged.
 
 This is the only module of `ledger` that needs plyvel.
 """
@@ -43,25 +41,25 @@ from comity.ledger.store.interface import Batch, Store, StoreUnavailable, check_
 from comity.ledger.store.leveldb_log import drop_torn_tail, has_hole
 from comity.ledger.store.read_cache import RecentReads
 
-# Twice LevelDB's own: what is rewritten in the background grows with every level, and the levels with small buffers.
+# Twice LevelDB's default: background compaction grows with every level, and small buffers mean more levels.
 WRITE_BUFFER_BYTES = 8 * 1024 * 1024
 BLOCK_CACHE_BYTES = 8 * 1024 * 1024
 MAX_OPEN_FILES = 256
-# None: cursors do not ask these filters.
+# Disabled, because cursors do not use Bloom filters.
 BLOOM_FILTER_BITS_PER_KEY = 0
-# Half of LevelDB's own: to find a key, a cursor verifies one block of every level.
+# Half of LevelDB's default: to find a key, a cursor verifies one block of every level.
 TABLE_BLOCK_BYTES = 2048
 # Below this much free space nothing is written: compaction needs room to finish what was already accepted.
 DISK_RESERVE_BYTES = 64 * 1024 * 1024
-# Two changes of a directory closer together than this may bear one time.
+# Two changes to a directory within this interval may get the same timestamp.
 DIRECTORY_TIME_NS = 50_000_000
 
-_WHAT_TO_DO = "stop, and look with `comity storage check`"
+_WHAT_TO_DO = "stop the validator and run `comity storage check`"
 _BEHIND_ALL_KEYS = b"\xff" * 64
 _LOCKED = "LOCK: "
 _NO_DESCRIPTOR = "Too many open files"
-# What LevelDB says of a table that ends before what is to be read in it.
-_CUT_SHORT = ".ldb: Invalid argument"
+# LevelDB's error text for a truncated table.
+_TRUNCATED_TABLE = ".ldb: Invalid argument"
 
 
 class LevelDBStore:
@@ -84,11 +82,11 @@ class LevelDBStore:
         self._directory_time_ns = 0
 
     def _open(self) -> plyvel.DB:
-        # LevelDB takes a folder without this file for a new one, and removes what it finds there.
+        # LevelDB treats a folder without this file as new, and deletes the files in it.
         if not (self._path / "CURRENT").exists() and any(
             file.suffix in (".ldb", ".sst", ".log") for file in self._path.iterdir()
         ):
-            raise UnknownDurableState(f"store {self._path} is corrupt: it has lost its file CURRENT; {_WHAT_TO_DO}")
+            raise UnknownDurableState(f"store {self._path} is corrupt: its file CURRENT is missing; {_WHAT_TO_DO}")
         if has_hole(self._path) and (not drop_torn_tail(self._path) or has_hole(self._path)):
             raise UnknownDurableState(f"store {self._path} is corrupt: its log has a hole; {_WHAT_TO_DO}")
         try:
@@ -99,8 +97,8 @@ class LevelDBStore:
         except (plyvel.Error, OSError) as error:
             if _LOCKED in str(error):
                 raise StoreUnavailable(
-                    f"store {self._path} cannot be opened: another process has it open, a validator that runs already "
-                    "or a `comity storage` command; stop that one first, or start no second"
+                    f"store {self._path} cannot be opened: another process has it open, either a running "
+                    "validator or a `comity storage` command; stop that process first"
                 ) from error
             raise StoreUnavailable(f"store {self._path} cannot be opened: {error}") from error
         try:
@@ -118,7 +116,7 @@ class LevelDBStore:
             block_size=TABLE_BLOCK_BYTES,
             max_open_files=MAX_OPEN_FILES,
             bloom_filter_bits=BLOOM_FILTER_BITS_PER_KEY,
-            # Nearly all of it is hashes, signatures and keys: packing them costs more than executing a statement does.
+            # The data is mostly hashes, signatures and keys: compressing it costs more than executing a statement.
             compression=None,
         )
 
@@ -145,7 +143,7 @@ class LevelDBStore:
     def iterate(self, start: bytes, stop: bytes, reverse: bool = False) -> Iterator[tuple[bytes, bytes]]:
         if self._failed is not None:
             raise self._closed()
-        # The cursor is opened here, not at the first step, so that what it sees is fixed when the caller asks.
+        # Open the cursor here, not at the first step, so that it sees the store as of this call.
         try:
             cursor = self._database.raw_iterator(verify_checksums=True, fill_cache=False)
         except RuntimeError as error:
@@ -155,8 +153,8 @@ class LevelDBStore:
     def _steps(
         self, cursor: plyvel._plyvel.RawIterator, start: bytes, stop: bytes, reverse: bool
     ) -> Iterator[tuple[bytes, bytes]]:
-        # The raw iterator asks LevelDB after each step whether it is still well. plyvel's other one takes a table that
-        # cannot be read for the end of the data, and says nothing.
+        # The raw iterator checks LevelDB's status after each step. plyvel's ordinary iterator silently treats an
+        # unreadable table as the end of the data.
         try:
             with contextlib.closing(cursor):
                 if reverse:
@@ -181,7 +179,7 @@ class LevelDBStore:
                         cursor.next()
         except (plyvel.IteratorInvalidError, RuntimeError) as error:
             raise self._closed() from error
-        except plyvel.Error as error:  # a table that is gone is neither corruption nor an input error to LevelDB
+        except plyvel.Error as error:  # LevelDB reports a missing table as neither corruption nor an I/O error
             raise self._unreadable(error) from error
 
     def write(self, batch: Batch, sync: bool = True) -> None:
@@ -197,35 +195,36 @@ class LevelDBStore:
                         else:
                             record.put(key, value)
                 if sync:
-                    self._sync_names()
+                    self._sync_directory()
             except plyvel.CorruptionError as error:
-                # Rewriting its tables, LevelDB met one that is damaged. Opening it again would end here again.
+                # Compaction found a damaged table. Reopening would fail in the same way.
                 self._failed = f"store {self._path} is corrupt: {error}; {_WHAT_TO_DO}"
                 self._failed_as = UnknownDurableState
                 raise self._closed() from error
             except (plyvel.Error, OSError) as error:
-                if _CUT_SHORT in str(error):
-                    self._failed = f"store {self._path} is corrupt: a table has lost its end: {error}; {_WHAT_TO_DO}"
+                if _TRUNCATED_TABLE in str(error):
+                    self._failed = f"store {self._path} is corrupt: a table is truncated: {error}; {_WHAT_TO_DO}"
                     self._failed_as = UnknownDurableState
                     raise self._closed() from error
                 self._failed = (
-                    f"a write to {self._path} failed and may be there in part: {error}; open it again to know"
+                    f"a write to {self._path} failed and may or may not be on disk: {error}; reopen the store "
+                    "to find out"
                 )
                 raise self._closed() from error
             except RuntimeError as error:
                 raise self._closed() from error
 
-    def _sync_names(self) -> None:
-        """Make the names of new files durable; their contents are."""
+    def _sync_directory(self) -> None:
+        """Sync the directory if it has changed, so that the names of new files are durable."""
         changed_ns = os.fstat(self._directory).st_mtime_ns
         if changed_ns != self._directory_time_ns:
             os.fsync(self._directory)
-            # What happens in the same tick of the clock as the last change seen would not be told from it.
+            # A further change within the same clock tick would have the same timestamp and go unnoticed.
             settled = time.time_ns() - changed_ns > DIRECTORY_TIME_NS
             self._directory_time_ns = changed_ns if settled else 0
 
     def flush(self) -> None:
-        """Write what only the log holds into a table, so that reading every record reads all there is on the disk."""
+        """Flush the write-ahead log to a table, so that a full scan reads every record from disk."""
         with self._flush_lock:
             self._check_usable()
             self._check_disk(self._buffer_bytes)
@@ -237,13 +236,13 @@ class LevelDBStore:
 
     def _check_disk(self, size_bytes: int) -> None:
         try:
-            # LevelDB may need one for its next log.
+            # Check that a file descriptor is free: LevelDB may need one for its next log.
             os.close(os.dup(self._directory))
             disk = os.fstatvfs(self._directory)
         except OSError as error:
             if error.errno == errno.EMFILE:
                 raise StoreUnavailable(f"no file descriptor is left to write {self._path} with") from error
-            raise StoreUnavailable(f"the disk of {self._path} does not answer: {error}") from error
+            raise StoreUnavailable(f"the disk of {self._path} does not respond: {error}") from error
         if disk.f_flag & os.ST_RDONLY:
             raise StoreUnavailable(f"the disk of {self._path} is mounted read only")
         free_bytes = disk.f_bavail * disk.f_frsize
@@ -277,7 +276,7 @@ class LevelDBStore:
 
 
 class _LevelDBView:
-    """A `LevelDBStore` as it was when `view` was called. It ends with the store: closing that ends this."""
+    """A read-only snapshot of a `LevelDBStore`. Closing the store also closes the view."""
 
     def __init__(self, store: LevelDBStore, snapshot: plyvel._plyvel.Snapshot) -> None:
         self._store = store
@@ -300,7 +299,7 @@ class _LevelDBView:
         raise Misuse("a view of a store cannot be written")
 
     def view(self) -> Store:
-        raise Misuse("a view has no views of its own")
+        raise Misuse("cannot create a view of a view")
 
     def close(self) -> None:
         if self._open:

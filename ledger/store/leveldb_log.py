@@ -1,16 +1,16 @@
 """Repairs the end of LevelDB's write-ahead logs after a power cut.
 
-After a crash of the process, the log ends early, and LevelDB accepts that. After a power cut, the file may also have
-its new length but not its new contents: zeros inside the last record, and a wrong checksum. That write was never
-acknowledged as durable, because no sync of this log had returned since.
+After a process crash the log is merely truncated, which LevelDB accepts. After a power cut the file may have its new
+length but not its new contents: zeros inside the last record, and a wrong checksum. That write was never acknowledged
+as durable, because no sync of this log had returned since.
 
-While LevelDB writes a full log into a table, there are two. The older one may end so too: beginning another log does
-not sync the one before, and later syncs concern the new one only.
+While LevelDB writes a full log into a table, there are two logs. The older one may be torn too: starting a new log does
+not sync the previous one, and later syncs cover only the new one.
 
-Promises: only such a last record of a log is removed, so nothing acknowledged is lost.
+Guarantees: only such a torn last record is removed, so nothing acknowledged is lost.
 
-Does not: touch any other damage. It may concern acknowledged data, so the caller must refuse the store. `has_hole`
-finds zeros in the middle of a log: LevelDB would skip what follows them, and say nothing.
+Other damage is left alone. It may affect acknowledged data, so the caller must refuse the store. `has_hole` finds zeros
+in the middle of a log, after which LevelDB would silently skip data.
 
 Format: blocks of 32 KiB; a record is masked CRC-32C (4 bytes), length (2), type (1), all little-endian, then the data;
 a trailer of fewer than 7 bytes at the end of a block is padding (LevelDB `doc/log_format.md`).
@@ -49,9 +49,9 @@ def drop_torn_tail(directory: Path) -> bool:
 
 
 def has_hole(directory: Path) -> bool:
-    """Whether a log has zeros where a record should begin, and more behind them.
+    """Return whether a log has zeros where a record should begin, followed by more data.
 
-    LevelDB takes such zeros for space set aside in advance and passes over what follows in that block without a word.
+    LevelDB treats such zeros as preallocated space and silently skips the rest of that block.
     """
     for path in directory.glob("*.log"):
         if path.stat().st_size <= MAX_LOG_BYTES and _begins_with_zeros_somewhere(path.read_bytes()):
@@ -73,7 +73,7 @@ def _begins_with_zeros_somewhere(log: bytes) -> bool:
 
 
 def find_torn_tail(log: bytes) -> int | None:
-    """Return the offset at which the torn last batch of ``log`` begins; None if there is no such thing."""
+    """Return the offset at which the torn last batch of ``log`` begins, or None if it is not torn."""
     offset = 0
     batch_start = 0  # a batch may span several records; it is dropped as one
     unfinished = False
@@ -85,7 +85,7 @@ def find_torn_tail(log: bytes) -> int | None:
         kind = log[offset + 6] if offset + 6 < len(log) else 0
         if kind in (1, 2):  # full, first
             batch_start = offset
-        elif kind not in (3, 4):  # the header itself is missing: of a batch that began before, if one is unfinished
+        elif kind not in (3, 4):  # the header is missing: assume it continues an unfinished batch, if any
             kind = 3 if unfinished else 0
         end = _record_end(log, offset)
         if end is None:
@@ -97,7 +97,7 @@ def find_torn_tail(log: bytes) -> int | None:
 
 
 def _has_unwritten_sector(log: bytes, start: int) -> bool:
-    """Whether a disk sector from ``start`` on, or the part of it that belongs to this record, holds zeros only."""
+    """Return whether any disk sector from ``start`` on (or its part in this record) contains only zeros."""
     position = start
     while position < len(log):
         boundary = min(len(log), position - position % SECTOR_BYTES + SECTOR_BYTES)
@@ -108,7 +108,7 @@ def _has_unwritten_sector(log: bytes, start: int) -> bool:
 
 
 def _record_end(log: bytes, offset: int) -> int | None:
-    """Where the record at ``offset`` ends; None if there is no whole record."""
+    """Return where the record at ``offset`` ends, or None if it is incomplete or invalid."""
     header = log[offset : offset + HEADER_BYTES]
     if len(header) < HEADER_BYTES or not 1 <= header[6] <= 4:
         return None
@@ -119,9 +119,9 @@ def _record_end(log: bytes, offset: int) -> int | None:
 
 
 def _batch_follows(log: bytes, torn: int) -> bool:
-    """Whether another batch (a record of kind full or first) begins after ``torn``: then it was not the last thing.
+    """Return whether another batch (a record of type full or first) begins after ``torn``, so that it is not the last.
 
-    Later parts of the torn batch itself may have reached the disk; they do not count.
+    Later fragments of the torn batch itself may have reached the disk; they do not count.
     """
     block_end = torn - torn % BLOCK_BYTES + BLOCK_BYTES
     for offset in range(torn + HEADER_BYTES, min(block_end, len(log)) - HEADER_BYTES + 1):
@@ -153,7 +153,7 @@ _TABLE = _crc_table()
 
 
 def _masked_crc(data: bytes) -> int:
-    """LevelDB's masked CRC-32C: slow in Python, and used only after LevelDB has refused to open."""
+    """Compute LevelDB's masked CRC-32C. Slow in Python, so it is used only on a log that looks damaged."""
     value = 0xFFFFFFFF
     for byte in data:
         value = value >> 8 ^ _TABLE[(value ^ byte) & 0xFF]

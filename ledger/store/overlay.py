@@ -1,9 +1,9 @@
-"""A store that lies over another one: what differs is kept apart, and the one below stays as it is.
+"""A copy-on-write store: writes go to an upper store, and the lower store stays unchanged.
 
-Promises: reading shows what the store below would hold if everything written here had been written there. `fold` then
-does that, and may do it again from the beginning after a crash, since it puts and removes the same each time.
+Guarantees: reads return what the lower store would contain if all writes had been applied to it. `fold` applies them,
+and is idempotent, so it can be repeated from the start after a crash.
 
-Does not: notice that the store below is written meanwhile. Hand in a view of it, or see to it that nobody does.
+Concurrent writes to the lower store are not detected. Pass a view of it, or make sure that nothing writes to it.
 """
 
 from __future__ import annotations
@@ -13,13 +13,13 @@ from collections.abc import Iterator
 from comity.ledger.errors import UnknownDurableState
 from comity.ledger.store.interface import Batch, Store, flush
 
-# What a record of the upper store begins with: a value follows, or the key is gone.
-_PRESENT, _GONE = b"\x01", b"\x00"
+# The first byte of a record in the upper store: a value follows, or the key is deleted.
+_PRESENT, _DELETED = b"\x01", b"\x00"
 FOLD_BATCH_BYTES = 4 * 1024 * 1024
 
 
 class OverlayStore:
-    """`above` belongs to this store alone; see the module."""
+    """A copy-on-write `Store` that reads through to `below` and writes to `above`, which nothing else may use."""
 
     def __init__(self, below: Store, above: Store) -> None:
         self._below = below
@@ -30,24 +30,24 @@ class OverlayStore:
         return self._below.get(key) if record is None else _value(key, record)
 
     def own(self, key: bytes) -> bytes | None:
-        """The value of a key if it was written here; what is below does not count."""
+        """Return a key's value from the upper store only."""
         record = self._above.get(key)
         return None if record is None else _value(key, record)
 
     def iterate(self, start: bytes, stop: bytes, reverse: bool = False) -> Iterator[tuple[bytes, bytes]]:
-        # Not a generator: what both show is fixed now.
+        # Not a generator: both cursors see their stores as of this call.
         return _merged(self._below.iterate(start, stop, reverse), self._above.iterate(start, stop, reverse), reverse)
 
     def write(self, batch: Batch, sync: bool = True) -> None:
         self._above.write(
-            {key: _GONE if value is None else _PRESENT + value for key, value in batch.items()}, sync=sync
+            {key: _DELETED if value is None else _PRESENT + value for key, value in batch.items()}, sync=sync
         )
 
     def view(self) -> Store:
         return OverlayStore(self._below.view(), self._above.view())
 
     def changes(self, start: bytes, stop: bytes) -> Iterator[tuple[bytes, bytes | None]]:
-        """What was written here, in order of key; None where the key goes."""
+        """Yield the overlay's writes in key order; the value is None for a deleted key."""
         for key, record in self._above.iterate(start, stop):
             yield key, record[1:] if record[:1] == _PRESENT else _value(key, record)
 
@@ -62,9 +62,9 @@ class OverlayStore:
 def _value(key: bytes, record: bytes) -> bytes | None:
     if record[:1] == _PRESENT:
         return record[1:]
-    if record == _GONE:
+    if record == _DELETED:
         return None
-    raise UnknownDurableState(f"record {key.hex()} is not one of a store that lies over another")
+    raise UnknownDurableState(f"record {key.hex()} is not a valid overlay record")
 
 
 def _merged(
@@ -88,10 +88,10 @@ def _merged(
 
 
 def fold(over: OverlayStore, into: Store, start: bytes = b"", stop: bytes = b"\xff" * 64) -> None:
-    """Write to a store what was written here under the keys ``start`` <= key < ``stop``, a bounded batch at a time.
+    """Apply the overlay's writes with ``start`` <= key < ``stop`` to the store ``into``, in bounded batches.
 
-    Each is synced. Else a power cut could tear the log of a store that others rely on, which then cannot be opened; or
-    lose an older log of LevelDB's, though what was written after it is there.
+    Each batch is synced. Otherwise a power cut could tear the target's write-ahead log so that it cannot be opened, or
+    lose an older LevelDB log while later writes survive.
     """
     batch: dict[bytes, bytes | None] = {}
     size = 0

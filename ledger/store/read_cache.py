@@ -1,11 +1,10 @@
-"""Remembers the small records that were read from a store lately, and the keys that had none.
+"""A cache of small records recently read from a store, and of keys that had no record.
 
-Parameters, contract versions and the passages under way are asked for again and again, by several threads.
+Parameters, contract versions and movements in progress are read repeatedly, by several threads.
 
-Promises: what is remembered is what the store has. The keys of a batch are forgotten before it is written, and nothing
-is remembered of a read that a write overlapped. So nobody sees an old value after anybody has seen the new one.
-
-Does not: keep two writes apart; the store does.
+Guarantees: the cache always agrees with the store. A batch's keys are evicted before it is written, and a read that
+overlaps a write is not cached, so no reader sees an old value after any reader has seen the new one. The store, not the
+cache, must serialise writes.
 """
 
 from __future__ import annotations
@@ -16,51 +15,53 @@ from threading import Lock
 
 from comity.ledger.store.interface import Batch
 
-# Most are keys without a record.
+# Most cached keys have no record.
 REMEMBERED_MAX_KEYS = 8192
 REMEMBERED_MAX_VALUE_BYTES = 1024
 
 
 class RecentReads:
-    """Any thread may `get`, also while another is `writing`."""
+    """A thread-safe read cache for a store. Any thread may call `get`, even while another is in `writing`."""
 
     def __init__(self) -> None:
-        self._known: dict[bytes, bytes | None] = {}
+        self._cache: dict[bytes, bytes | None] = {}
         self._lock = Lock()
         # Odd while a batch is being written.
         self._writes = 0
 
     def get(self, key: bytes, read: Callable[[bytes], bytes | None]) -> bytes | None:
-        """The value of a key; ``read`` asks the store."""
+        """Return a key's value from the cache, calling ``read`` on a miss."""
         with self._lock:
-            if key in self._known:
-                return self._known[key]
+            if key in self._cache:
+                return self._cache[key]
             before = self._writes
         value = read(key)
         with self._lock:
             if before == self._writes and not before & 1:
-                self._remember(key, value)
+                self._put(key, value)
         return value
 
     @contextmanager
     def writing(self, batch: Batch) -> Iterator[None]:
-        """Around the write of a batch. If that raises, its keys stay forgotten."""
+        """Keep the cache consistent while a batch is written in this context. If the write fails, its keys stay
+        evicted.
+        """
         with self._lock:
             self._writes += 1
-            wanted = self._known.keys() & batch.keys()
-            for key in wanted:
-                del self._known[key]
+            cached = self._cache.keys() & batch.keys()
+            for key in cached:
+                del self._cache[key]
         try:
             yield
             with self._lock:
-                for key in wanted:
-                    self._remember(key, batch[key])
+                for key in cached:
+                    self._put(key, batch[key])
         finally:
             with self._lock:
                 self._writes += 1
 
-    def _remember(self, key: bytes, value: bytes | None) -> None:
+    def _put(self, key: bytes, value: bytes | None) -> None:
         if value is None or len(value) <= REMEMBERED_MAX_VALUE_BYTES:
-            if len(self._known) >= REMEMBERED_MAX_KEYS:
-                self._known.clear()
-            self._known[key] = value
+            if len(self._cache) >= REMEMBERED_MAX_KEYS:
+                self._cache.clear()
+            self._cache[key] = value

@@ -50,7 +50,7 @@ def test_what_was_written_comes_back_and_the_format_is_nobodys_record(disk: Stor
 
 @pytest.mark.parametrize("key", [b"", FORMAT_KEY, b"\x00\x01", b"\x00\xff"])
 def test_the_stores_own_key_is_not_for_its_users(key: bytes) -> None:
-    with pytest.raises(Misuse, match="belongs to the store"):
+    with pytest.raises(Misuse, match="reserved for the store"):
         CheckedStore(MemoryStore()).write({key: b"x"})
 
 
@@ -183,7 +183,7 @@ def test_a_way_back_that_is_cut_off_anywhere_is_ended_later_and_not_opened_befor
             survivor = MemoryStore()
             survivor.write(everything(disk) if keeps_unsynced else disk.synced)
             if survivor.get(FORMAT_KEY) is not None:
-                with pytest.raises(UnknownDurableState, match="going back"):
+                with pytest.raises(UnknownDurableState, match="conversion back"):
                     CheckedStore(survivor)
             write_unchecked(survivor)
             assert everything(survivor) == old

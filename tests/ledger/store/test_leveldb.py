@@ -193,7 +193,7 @@ def test_a_table_that_is_gone_while_the_store_is_open_is_unknown_durable_state(t
     store = LevelDBStore(tmp_path)
     (table,) = tmp_path.glob("*.ldb")
     table.unlink()  # as whoever clears away old files does
-    with pytest.raises(UnknownDurableState, match=r"cannot be read back.*; stop, and look with"):
+    with pytest.raises(UnknownDurableState, match=r"cannot be read back.*; stop the validator and run"):
         list(store.iterate(b"", b"\xff"))
     store.close()
 
@@ -433,7 +433,9 @@ def test_damage_that_a_write_meets_is_damage_and_not_a_write_to_be_tried_again(
             store.flush,
         )
         for act in acts:
-            with pytest.raises(UnknownDurableState, match=r"block checksum mismatch.*; stop, and look with") as raised:
+            with pytest.raises(
+                UnknownDurableState, match=r"block checksum mismatch.*; stop the validator and run"
+            ) as raised:
                 act()
             assert not isinstance(raised.value, WriteFailed)
     store.close()
@@ -456,7 +458,7 @@ def test_a_table_that_lost_its_end_is_damage_and_not_a_write_to_be_tried_again(t
                 store.write({b"%06d" % (number * 100 + each): bytes(3_000) for each in range(100)}, sync=False)
             store._database.compact_range()
 
-    with pytest.raises(UnknownDurableState, match="a table has lost its end") as raised:
+    with pytest.raises(UnknownDurableState, match="a table is truncated") as raised:
         write_all_again()
     assert not isinstance(raised.value, WriteFailed)
     store.close()
@@ -478,7 +480,7 @@ def test_a_write_that_failed_is_never_tried_again_on_the_same_handle(
         with pytest.raises(WriteFailed, match="Input/output error"):
             store.write({b"a": b"2"})
     for act in (lambda: store.write({b"a": b"3"}), lambda: store.get(b"a"), store.flush, store.view):
-        with pytest.raises(WriteFailed, match="open it again to know"):
+        with pytest.raises(WriteFailed, match="reopen the store to find out"):
             act()
     store.close()
     again = LevelDBStore(tmp_path)
