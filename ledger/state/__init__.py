@@ -1,7 +1,5 @@
-"""The state as a map with one root hash: proofs of what is in it and of what is not, and its transfer to other
-validators.
+"""The ledger's state as a Merkle map: one root hash, proofs of presence and absence, and transfer between validators.
 
-Promises: the same records always give the same root, in whatever order they were written.
-
-Does not: decide what is written.
+Guarantees: the same records always give the same root, in whatever order they were written. The contracts, not this
+package, decide what is written.
 """

@@ -1,13 +1,13 @@
-"""A state map brought to another state by a stream of that state's records: only what differs is hashed and written.
+"""Updates a state map to match a stream of another state's records, hashing and writing only the differences.
 
-The stream is that of `ledger.state.statestream`, records in order of path. It is laid beside the records that the map
-has, in the same order: one that is the same byte for byte costs a comparison, one that is new or altered is set, one
-that the stream passes over is removed. Which map it was before makes no difference to the root that comes out, so a
-stream that was cut off is followed by any newer one. Where the sender has said in which parts the two states differ
-(`ledger.state.statepages`), only those are read, and records of others are refused.
+The stream is that of `ledger.state.statestream`: records in path order. It is merged with the map's own records. An
+identical record costs one comparison, a new or changed one is set, and one missing from the stream is removed. The
+resulting root does not depend on the map's previous contents, so an interrupted stream can be followed by any newer
+one. If the sender has listed the parts that differ (`ledger.state.statepages`), only those are read, and records of
+other parts are refused.
 
-Promises: as `StateBuilder`, records out of order and what is no record are refused, and whether the records are the
-right ones shows when the root is compared, at the end, by the caller. One piece changes a bounded number of records.
+Guarantees: as in `StateBuilder`, malformed and out-of-order records are refused, and the caller verifies the records by
+comparing the root at the end. One chunk changes a bounded number of records.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from comity.ledger.state.statestream import LENGTH_BYTES
 from comity.ledger.store.interface import Store
 from comity.ledger.store.sequential_reader import InOrder
 
-# In one piece, removed ones included: an honest piece of `statestream.CHUNK_BYTES` is far below. About 2 KB each.
+# Changes per chunk, including removals, at about 2 KB each. An honest chunk of `statestream.CHUNK_BYTES` has far fewer.
 MAX_CHANGES = 50_000
 
 _HEAD = struct.Struct(">IH")
@@ -32,13 +32,16 @@ _PATH_BYTES = 32
 
 
 class StateChange:
-    """`add` chunk after chunk and write what it returns, in order; then `finish`, and compare the root."""
+    """A receiver that updates an existing state map from a stream of records.
+
+    Call `add` for each chunk and write its results in order; then call `finish` and compare the root.
+    """
 
     def __init__(self, store: Store, prefix: bytes = b"") -> None:
         self._store = store
         self._map = StateMap(store, prefix, find_page=self._find_page)
         self._page_prefix = prefix + b"p"
-        # By depth, during one update.
+        # A page reader for each depth, during one update.
         self._pages: dict[int, InOrder] = {}
         self._value_prefix = prefix + b"v"
         self._path = b""
@@ -49,20 +52,22 @@ class StateChange:
 
     @property
     def fraction(self) -> float:
-        """How much of the state has come, from 0 to 1: paths are hashes, so they are spread evenly."""
+        """The fraction of the state received, from 0 to 1, estimated from the last path: paths are evenly spread
+        hashes.
+        """
         return 1.0 if self._finished else int.from_bytes(self._path[:4], "big") / 2**32
 
     def only(self, depth: int, bits: bytes) -> None:
-        """Records come of these parts alone: the others are the same. Raises Malformed, Misuse once records came."""
+        """Expect records only for these parts. Raises Malformed, or Misuse if records have already arrived."""
         if self._parts is not None or self._path:
-            raise Misuse("the parts that differ come once, before the records")
+            raise Misuse("the list of differing parts must be sent once, before the records")
         self._parts = Parts(depth, bits)
 
     def add(self, chunk: bytes, names: list[bytes] | None = None) -> Mapping[bytes, bytes | None]:
-        """Return the writes for the records of a chunk, and append the keys of those that differ to ``names``.
+        """Return the writes for a chunk's records, and append the keys of the changed ones to ``names``.
 
-        Raises `Malformed` for what is no chunk, `Untrue` for records out of order or too much that differs; after
-        either, begin anew.
+        Raises `Malformed` for an invalid chunk, and `Untrue` for out-of-order records or too many changes. After
+        either, start again with a new object.
         """
         records = list(self._split(chunk))
         if not records:
@@ -93,7 +98,7 @@ class StateChange:
             if self._parts is not None and path not in self._parts:
                 raise Untrue(
                     "state_out_of_order",
-                    f"record {self.records} of the state or a later one is not of a part that differs",
+                    f"record {self.records} of the state or a later one is outside the parts that differ",
                 )
             _put(changes, name, record[2 + len(name) :])
             if names is not None:
@@ -121,13 +126,12 @@ class StateChange:
             update = self._map.update(changes)
         finally:
             self._pages.clear()
-        # Before it is written: the map has the pages of the last updates in memory, and whoever fails to write them
-        # begins anew.
+        # Adopt before writing: the map caches the pages of recent updates, and a caller whose write fails starts again.
         self._map.adopt(update)
         return update.writes
 
     def _find_page(self, key: bytes) -> bytes | None:
-        """An update goes through the pages of each depth in order."""
+        """Read a page with a sequential reader, since an update visits the pages of each depth in order."""
         depth = key[len(self._page_prefix)]
         pages = self._pages.get(depth)
         if pages is None:
@@ -135,23 +139,23 @@ class StateChange:
         return pages.get(key)
 
     def _split(self, chunk: bytes) -> Iterator[bytes]:
-        """The records of a chunk, each as the map stores it."""
+        """Yield the records of a chunk in the map's storage format."""
         position, end = 0, len(chunk)
         while position < end:
             if position + _HEAD.size > end:
-                raise self._cut_short()
+                raise self._truncation_error()
             length, name_length = _HEAD.unpack_from(chunk, position)
             start = position + LENGTH_BYTES
             position = start + length
             if position > end or 2 + name_length > length or name_length > MAX_STATE_KEY_BYTES:
-                raise self._cut_short()
+                raise self._truncation_error()
             yield chunk[start:position]
 
-    def _cut_short(self) -> Malformed:
-        return Malformed("bad_state_chunk", f"record {self.records} of the state or a later one is cut short")
+    def _truncation_error(self) -> Malformed:
+        return Malformed("bad_state_chunk", f"record {self.records} of the state or a later one is truncated")
 
     def _present(self, after: bytes, last: bytes) -> Iterator[tuple[bytes, bytes]]:
-        """The records that the map has with ``after`` < path <= ``last``."""
+        """Yield the map's (path, record) pairs with ``after`` < path <= ``last``."""
         prefix = self._value_prefix
         if self._parts is not None:
             yield from self._parts.records(self._store, prefix, after, last)

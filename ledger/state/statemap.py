@@ -1,24 +1,24 @@
-"""A map of all records with one root hash, and with proofs that a key has a value, or has none.
+"""A Merkle map of all state records, with one root hash and proofs that a key has a value or has none.
 
-Reasons: docs/design.md#state-map.
+Rationale: docs/design.md#state-map.
 
-Promises: the root depends on the contents alone, not on the order in which they were written. `StateMap.update` only
-computes: the caller writes the returned batch together with the rest of the block, and then lets the map `adopt` it. If
-that write fails, the map is as it was before.
+Guarantees: the root depends only on the contents, not on the order of writes. `StateMap.update` only computes: the
+caller writes the returned batch together with the rest of the block, and then calls `adopt`. If that write fails, the
+map is unchanged.
 
-The place of a key is its path: SHA-256 of its UTF-8 text, read as 64 digits of four bits. For all entries whose paths
-have the same first *d* digits:
+A key's position is its path: the SHA-256 of its UTF-8 text, read as 64 digits of four bits. The hash of all entries
+whose paths share the first *d* digits is:
 
     no entry        32 zero bytes
     one entry       leaf(path, value) = SHA-256(0x01 || path || SHA-256(value))
-    more            page = SHA-256(0x02 || quad 0 .. quad 3), over the sixteen sets that digit *d* tells apart, where
+    more            page = SHA-256(0x02 || quad 0 .. quad 3), over the sixteen subsets given by digit *d*, where
                     quad = SHA-256(0x03 || child 0 .. child 3), or 32 zero bytes if all four are empty
 
-So a single entry is stored as high as possible, and removing an entry gives the same map as if it had never been there.
-A page has sixteen children because pages are read and written as a whole. Four children share a hash because that keeps
+So a single entry is stored as high as possible, and removing an entry gives the same map as if it had never existed. A
+page has sixteen children because pages are read and written as a unit. Four children share a hash because that keeps
 proofs short.
 
-In the store, under a prefix: ``r`` the root; ``p`` + depth + path digits, a page; ``v`` + path, a key and its value.
+Store keys, under a prefix: ``r`` the root; ``p`` + depth + path digits, a page; ``v`` + path, a key and its value.
 """
 
 from __future__ import annotations
@@ -37,12 +37,12 @@ MAX_STATE_KEY_BYTES = 512
 MAX_STATE_VALUE_BYTES = 1024 * 1024
 # About 1 KB each in memory.
 CACHE_PAGES = 16 * 1024
-# How often a proof is read again because an update overtook it.
+# How many times a proof is attempted when concurrent updates invalidate it.
 MAX_PROOF_ATTEMPTS = 100
 
 
 class Slot(NamedTuple):
-    """A subtree as its parent sees it: empty, a lone leaf (which has a path), or a page."""
+    """A child of a page: empty, a single leaf (which has a path), or another page."""
 
     hash: bytes
     leaf_path: bytes | None
@@ -54,26 +54,26 @@ _LEAF, _QUAD, _PAGE = b"\x01", b"\x03", b"\x02"
 _ALL_USED = 0xFFFF
 _ALL_QUADS = 0xF
 _PATH_BITS = 256
-# In the slot of a page that is still open: anything but empty.
+# Placeholder in the slot of a page that is still open; any non-empty value works.
 _NOT_YET_HASHED = b"\xff" * 32
-# From this many used slots on, a page is stored as it is in memory.
+# A page with at least this many used slots is stored in its dense in-memory layout.
 _DENSE_SLOTS = 9
 _DENSE_BYTES = 4 + 512 + 128
 _BYTES = tuple(bytes((value,)) for value in range(256))
-# The quads of a set of four, as a bitmap.
+# For each four-bit mask, the quads that it selects.
 _QUADS = tuple(tuple(quad for quad in range(4) if mask >> quad & 1) for mask in range(16))
 
 
 @cache
 def _offsets(used: int) -> tuple[int, ...]:
-    """Where in a page the hashes of the slots of a bitmap begin. There are 65,536 bitmaps, a few hundred in use."""
+    """Return the byte offsets of the slots set in a bitmap. Of the 65,536 bitmaps, only a few hundred occur."""
     return tuple(index * 32 for index in range(16) if used >> index & 1)
 
 
 class Page:
-    """Sixteen slots: their hashes end to end, which are used, which of those are leaves, the paths of the leaves.
+    """An inner node of the map with sixteen slots: their hashes, bitmaps of used slots and leaves, and leaf paths.
 
-    Flat, because a page is loaded, hashed and stored far more often than one slot of it is looked at.
+    The layout is flat because a page is loaded, hashed and stored far more often than a single slot is read.
     """
 
     __slots__ = ("at", "hashes", "key", "leaf_bits", "leaf_paths", "quads", "shrunk", "stale", "used")
@@ -84,9 +84,10 @@ class Page:
         self.used = used
         self.leaf_bits = leaf_bits
         self.leaf_paths = leaf_paths
-        # The rest is of a `Batch` that has the page open. The quads whose slots were set since they were hashed:
+        # The remaining fields are used by the `Batch` that has the page open. A bitmap of the quads that need
+        # rehashing.
         self.stale = 0
-        # whether it may hold too little to be a page; its key, and its place in the page above it.
+        # Whether it may now be too small to be a page; its store key; and its slot in the parent page.
         self.shrunk = False
         self.key = b""
         self.at = 0
@@ -123,7 +124,7 @@ class Page:
             self.leaf_paths = self.leaf_paths[:offset] + leaf_path + self.leaf_paths[after:]
 
     def rehash(self) -> None:
-        """Hash anew the quads that are stale."""
+        """Recompute the hashes of the stale quads."""
         for quad in _QUADS[self.stale]:
             if self.used >> quad * 4 & 0xF:
                 children = self.hashes[quad * 128 : quad * 128 + 128]
@@ -133,7 +134,7 @@ class Page:
         self.stale = 0
 
     def lone_slot(self) -> Slot | None:
-        """The only slot that is not empty, `EMPTY_SLOT` if all are, None if there are two or more."""
+        """Return the only used slot, `EMPTY_SLOT` if none is used, or None if two or more are."""
         used = self.used
         if used & used - 1:
             return None
@@ -143,10 +144,10 @@ class Page:
         return sha256(_PAGE + self.quads).digest()
 
     def encode(self) -> bytes:
-        """Two bitmaps (which slots are leaves, which are used), the used hashes, the paths of the leaves.
+        """Encode the page: two bitmaps (leaf slots, used slots), the used hashes, and the leaf paths.
 
-        A page more than half full has 0xFFFF for its second bitmap, then all its hashes and its quads as they are in
-        memory: taking it apart, and hashing the quads again, would cost more than the bytes.
+        A page more than half full has 0xFFFF as its second bitmap, followed by all its hashes and quads as they are in
+        memory: packing them and rehashing the quads would cost more than the extra bytes.
         """
         used = self.used
         head = self.leaf_bits.to_bytes(2, "big")
@@ -162,7 +163,7 @@ class Page:
         leaf_bits, used = int.from_bytes(data[:2], "big"), int.from_bytes(data[2:4], "big")
         paths_start = _DENSE_BYTES if used == _ALL_USED else 4 + 32 * used.bit_count()
         if len(data) < 4 or leaf_bits & ~used or len(data) != paths_start + 32 * leaf_bits.bit_count():
-            raise UnknownDurableState(f"a page of the state map has a wrong shape: {len(data)} bytes")
+            raise UnknownDurableState(f"a page of the state map is malformed: {len(data)} bytes")
         if used == _ALL_USED:
             hashes = bytearray(data[4:516])
             if EMPTY in data[4:516]:
@@ -179,7 +180,7 @@ class Page:
 
 @dataclass(frozen=True, slots=True)
 class StateUpdate:
-    """What a batch of changes comes to: the new root, and the writes that must be durable before `StateMap.adopt`."""
+    """The result of a batch of changes: the new root, and the writes to persist before `StateMap.adopt`."""
 
     root: bytes
     writes: Mapping[bytes, bytes | None]
@@ -189,7 +190,7 @@ class StateUpdate:
 
 
 class ProvenRecord(NamedTuple):
-    """A value (None: no record) and the proof of it under ``root``."""
+    """A record's value (None if it does not exist) with its proof under ``root``."""
 
     root: bytes
     value: bytes | None
@@ -197,7 +198,7 @@ class ProvenRecord(NamedTuple):
 
 
 class StateMap:
-    """The map under ``prefix`` of ``store``. One thread updates; any thread may `get` and `prove`."""
+    """The Merkle map stored under ``prefix`` in ``store``. One thread updates; any thread may `get` and `prove`."""
 
     def __init__(
         self,
@@ -207,18 +208,18 @@ class StateMap:
         cache_pages: int = CACHE_PAGES,
         find_page: Callable[[bytes], bytes | None] | None = None,
     ) -> None:
-        """`find_page`: what updates read pages with, where the caller knows a quicker way than the store's `get`."""
+        """`find_page` is an optional faster replacement for the store's `get`, used when updates read pages."""
         self._store = store
         self._find_page = find_page
         self._root_key = prefix + b"r"
         self._page_prefix = prefix + b"p"
         self._value_prefix = prefix + b"v"
-        # Two generations: a page used since the last turn is in the young one, and the old one is dropped whole.
+        # A two-generation page cache: recently used pages are in the young one, and the old one is dropped on rotation.
         self._young: dict[bytes, Page | None] = {}
         self._old: dict[bytes, Page | None] = {}
         self._generation_pages = max(1, cache_pages // 2)
-        # Pages are altered in place, which is half as dear as copying them first; only updates look at them. So until
-        # the latest update is adopted, those in memory are of a state that may never be.
+        # Pages are modified in place, which costs half as much as copying them; only updates read the cache. Until the
+        # latest update is adopted, the cached pages may therefore describe a state that is never committed.
         self._altered = False
         self._latest: StateUpdate | None = None
         self._top = self._load_top()
@@ -232,7 +233,7 @@ class StateMap:
         return self._read_value(state_path(key), key)
 
     def items(self) -> Iterator[tuple[str, bytes]]:
-        """Yield every key and value, in the order of their paths, without holding them all."""
+        """Yield every key and value in path order, without loading them all into memory."""
         start = self._value_prefix
         for stored_key, record in self._store.iterate(start, start + b"\xff" * 33):
             key, value = _decode_value(record)
@@ -241,9 +242,9 @@ class StateMap:
             yield key, value
 
     def update(self, changes: Mapping[str, bytes | None]) -> StateUpdate:
-        """Return what setting (bytes) and removing (None) the keys of ``changes`` would make of the map."""
+        """Compute, without writing, the update that sets (bytes) or removes (None) each key of ``changes``."""
         if self._altered:
-            self._forget_pages()
+            self._clear_page_cache()
         writes: dict[bytes, bytes | None] = {}
         leaves: list[tuple[bytes, bytes]] = []
         value_prefix = self._value_prefix
@@ -261,7 +262,7 @@ class StateMap:
         if leaves:
             leaves.sort()
             self._altered = True
-            batch = Batch(self._hot_page, self._page_prefix)
+            batch = Batch(self._cached_page, self._page_prefix)
             pages = batch.pages
             top = batch.set(top, leaves)
             for page_key, page in pages.items():
@@ -271,15 +272,15 @@ class StateMap:
         return self._latest
 
     def adopt(self, update: StateUpdate) -> None:
-        """Take ``update`` for the present state: its writes are durable."""
+        """Make ``update`` the current state. Call after its writes are durable."""
         if update.base != self._top.hash:
             raise Misuse("the update was computed from another state root")
         if update is not self._latest:
-            self._forget_pages()
+            self._clear_page_cache()
         self._latest = None
         self._altered = False
         self._young.update(update.pages)
-        self._turn()
+        self._rotate_page_cache()
         self._top = update.top
 
     def prove(self, key: str) -> StateProof:
@@ -287,10 +288,10 @@ class StateMap:
         return self.prove_record(key).proof
 
     def prove_record(self, key: str) -> ProvenRecord:
-        """Return the value of ``key``, its proof, and the root that this is under, all of one moment.
+        """Return a consistent set of the value of ``key``, its proof, and the root that the proof leads to.
 
-        A proof that an update overtook would mix two states. So the root is read from the store first, the proof is
-        checked against it, and if an update came in between, all is read again.
+        A concurrent update could mix two states in one proof. So the root is read first, the proof is checked against
+        it, and everything is read again if an update intervened.
         """
         path = state_path(key)
         for _ in range(MAX_PROOF_ATTEMPTS):
@@ -333,7 +334,7 @@ class StateMap:
         return StateProof(tuple(siblings), other), value
 
     def verify_all(self) -> None:
-        """Raise `UnknownDurableState` unless the values, hashed anew, come to `root`. Reads everything."""
+        """Rehash all values, and raise `UnknownDurableState` unless they give `root`. Reads the whole map."""
         leaves = ((state_path(key), leaf_hash(state_path(key), sha256(value).digest())) for key, value in self.items())
         found = root_of_sorted_leaves(leaves)
         if found != self.root:
@@ -364,29 +365,29 @@ class StateMap:
             raise UnknownDurableState(f"page {page_key.hex()} of the state map is missing")
         return Page.decode(data)
 
-    def _hot_page(self, page_key: bytes) -> Page:
+    def _cached_page(self, page_key: bytes) -> Page:
         page = self._young.get(page_key)
         if page is None:
             page = self._old.get(page_key) or self._read_page(page_key, self._find_page)
             self._young[page_key] = page
         return page
 
-    def _forget_pages(self) -> None:
-        """An update has altered pages and was not adopted: what the store has is what they are."""
+    def _clear_page_cache(self) -> None:
+        """Drop the page cache, which an update that was never adopted has modified."""
         self._young = {}
         self._old = {}
         self._altered = False
 
-    def _turn(self) -> None:
+    def _rotate_page_cache(self) -> None:
         if len(self._young) >= self._generation_pages:
             self._old = self._young
             self._young = {}
 
 
 class Batch:
-    """One update in the making. `load` gives a page that the batch may alter; ``pages`` are those that it did.
+    """One update of the state map in progress. `load` returns a page to modify; ``pages`` collects the modified ones.
 
-    Here the empty hash is always the object `EMPTY` itself, so that ``is`` tells it: this is the innermost loop of all.
+    The empty hash is always the `EMPTY` object itself here, so that the innermost loop can test it with ``is``.
     """
 
     def __init__(self, load: Callable[[bytes], Page], page_prefix: bytes) -> None:
@@ -395,9 +396,10 @@ class Batch:
         self.pages: dict[bytes, Page | None] = {}
 
     def set(self, top: Slot, leaves: list[tuple[bytes, bytes]]) -> Slot:
-        """Return what ``top`` becomes when each (path, leaf hash or EMPTY) of ``leaves``, in order of path, is set.
+        """Apply ``leaves``, pairs of path and leaf hash (or EMPTY to remove) in path order, and return the new top
+        slot.
 
-        The pages on the way to a leaf stay open until a leaf parts from that way above them: so each is loaded and
+        The pages on the path to a leaf stay open until a later leaf branches off above them, so each page is loaded and
         hashed once, however many leaves are below it.
         """
         path, leaf = leaves[0]
@@ -435,7 +437,7 @@ class Batch:
                     break
                 elif leaf is EMPTY:
                     break
-                else:  # another leaf has the place: they part further down
+                else:  # another leaf occupies the slot: the two diverge further down
                     other = page.slot(index)
                     page.put(index, _NOT_YET_HASHED, None)
                     depth += 1
@@ -453,7 +455,7 @@ class Batch:
         return page
 
     def _open_new(self, depth: int, path: bytes, other: Slot) -> Page:
-        """A page that was not there, with what was there in its place: a leaf, or nothing."""
+        """Create a page in place of a slot, moving the slot's leaf (if any) into it."""
         key = stored_page_key(self._page_prefix, depth, path)
         page = self.pages[key] = Page.empty()
         page.key = key
@@ -463,7 +465,7 @@ class Batch:
         return page
 
     def _close(self, way: list[Page]) -> None:
-        """Hash the last page of the way into the one above it."""
+        """Hash the deepest open page into its parent."""
         child = way.pop()
         page, index = way[-1], child.at
         if child.shrunk:
@@ -476,11 +478,11 @@ class Batch:
         page.stale |= 1 << (index >> 2)
 
     def _hashed(self, page: Page) -> Slot:
-        """What a page is to the one above it, when all below it is set. One that has come to a lone leaf goes."""
+        """Return the slot that represents a finished page in its parent. A page with at most one leaf is removed."""
         if page.shrunk:
             page.shrunk = False
             lone = page.lone_slot()
-            # A page alone in its parent stays: it holds two entries, which part further down.
+            # A page whose only child is a page stays: it holds at least two entries, which diverge further down.
             if lone is not None and (lone.leaf_path is not None or lone is EMPTY_SLOT):
                 self.pages[page.key] = None
                 return lone
@@ -489,26 +491,26 @@ class Batch:
 
 
 def root_of_sorted_leaves(leaves: Iterable[tuple[bytes, bytes]]) -> bytes:
-    """Root of (path, leaf hash) pairs in order of path, holding no more than one path's pages at a time."""
-    # One open page a depth along the path of the last leaf; a page closes when a path leaves it.
+    """Compute the root of (path, leaf hash) pairs in path order, keeping only one path's pages in memory."""
+    # One open page per depth along the last leaf's path; a page closes when a later path leaves it.
     open_pages: list[Page] = []
-    held: Slot = EMPTY_SLOT  # the last leaf, not yet placed: its depth is known once its neighbour is
+    pending: Slot = EMPTY_SLOT  # the last leaf, not yet placed: its depth depends on the next one
     shared_before = -1
     for path, leaf in leaves:
-        if held.leaf_path is not None:
-            if path <= held.leaf_path:
+        if pending.leaf_path is not None:
+            if path <= pending.leaf_path:
                 raise Misuse("leaves are out of order")
-            shared = _shared_digits(held.leaf_path, path)
-            _place(open_pages, held, max(shared, shared_before))
-            _close(open_pages, held.leaf_path, shared)
+            shared = _shared_digits(pending.leaf_path, path)
+            _place(open_pages, pending, max(shared, shared_before))
+            _close(open_pages, pending.leaf_path, shared)
             shared_before = shared
-        held = Slot(leaf, path)
-    if held.leaf_path is None:
+        pending = Slot(leaf, path)
+    if pending.leaf_path is None:
         return EMPTY
     if shared_before < 0:
-        return held.hash
-    _place(open_pages, held, shared_before)
-    _close(open_pages, held.leaf_path, 0)
+        return pending.hash
+    _place(open_pages, pending, shared_before)
+    _close(open_pages, pending.leaf_path, 0)
     return open_pages[0].hash()
 
 
@@ -521,7 +523,7 @@ def _place(open_pages: list[Page], leaf: Slot, depth: int) -> None:
 
 
 def _close(open_pages: list[Page], path: bytes, depth: int) -> None:
-    """Hash every page below ``depth`` on the way to ``path`` into its parent."""
+    """Hash every page below ``depth`` along ``path`` into its parent."""
     while len(open_pages) > depth + 1:
         closed = open_pages.pop()
         _set(open_pages[-1], digit(path, len(open_pages) - 1), closed.hash())
@@ -540,7 +542,9 @@ def _shared_digits(one: bytes, other: bytes) -> int:
 
 
 def stored_page_key(prefix: bytes, depth: int, path: bytes) -> bytes:
-    """Key of the page at ``depth`` on the way to ``path``: its first ``depth`` digits, the odd one padded with zero."""
+    """Return the key of the page at ``depth`` along ``path``: its first ``depth`` digits, zero-padded to whole
+    bytes.
+    """
     half = depth >> 1
     if depth & 1:
         return prefix + _BYTES[depth] + path[:half] + _BYTES[path[half] & 0xF0]
@@ -548,12 +552,12 @@ def stored_page_key(prefix: bytes, depth: int, path: bytes) -> bytes:
 
 
 def slots_of(page: bytes) -> Iterator[tuple[int, bytes, bytes | None]]:
-    """Yield the used slots of a stored page: which of the sixteen, its hash, and the path if it is a lone leaf."""
+    """Yield the used slots of a stored page: the slot index, its hash, and the path if it is a leaf."""
     leaf_bits, used = int.from_bytes(page[:2], "big"), int.from_bytes(page[2:4], "big")
     dense = used == _ALL_USED
     at, path_at = 4, _DENSE_BYTES if dense else 4 + 32 * used.bit_count()
     if len(page) != path_at + 32 * leaf_bits.bit_count() or leaf_bits & ~used:
-        raise UnknownDurableState(f"a page of the state map has a wrong shape: {len(page)} bytes")
+        raise UnknownDurableState(f"a page of the state map is malformed: {len(page)} bytes")
     for index in range(16):
         if not used >> index & 1:
             continue
@@ -567,7 +571,7 @@ def slots_of(page: bytes) -> Iterator[tuple[int, bytes, bytes | None]]:
 
 
 def top_of(store: Store, prefix: bytes) -> Slot:
-    """The root of the map under ``prefix``, as what it is: nothing, a lone leaf or a page."""
+    """Read the root slot of the map under ``prefix``: empty, a single leaf or a page."""
     return _decode_top(store.get(prefix + b"r"))
 
 
@@ -580,7 +584,7 @@ def _decode_top(data: bytes | None) -> Slot:
 
 
 def check_sizes(name: bytes, value: bytes) -> None:
-    """Raise Misuse for a key or value that no state may hold."""
+    """Raise Misuse if a state key or value exceeds its size limit."""
     if len(name) > MAX_STATE_KEY_BYTES:
         raise Misuse(f"state key is too long: expected at most {MAX_STATE_KEY_BYTES} bytes, got {len(name)}")
     if len(value) > MAX_STATE_VALUE_BYTES:
@@ -595,7 +599,7 @@ def _encode_value(name: bytes, value: bytes) -> bytes:
 def _decode_value(record: bytes) -> tuple[str, bytes]:
     split = 2 + int.from_bytes(record[:2], "big")
     if len(record) < max(split, 2):
-        raise UnknownDurableState("a value of the state map is cut short")
+        raise UnknownDurableState("a value of the state map is truncated")
     try:
         return record[2:split].decode(), record[split:]
     except UnicodeDecodeError as error:

@@ -1,12 +1,12 @@
-"""Which parts of two state maps differ, found by the hashes of their pages at one depth.
+"""Finds which parts of two state maps differ by comparing the hashes of their pages at one depth.
 
-A part is all records whose paths begin with the same digits. Its hash in the map says what is in it, whatever the shape
-above, so two maps with the same hash there have the same records. Who wants to know sends the first bytes of its
-hashes (`part_hashes`); who has the other map answers with one bit a part (`differing`), and then with the records of
-those.
+A part is the set of records whose paths begin with the same digits. Its hash depends only on those records, so two maps
+with the same hash for a part have the same records in it. The receiver sends truncated hashes of its parts
+(`part_hashes`); the sender responds with one bit per part (`differing`), and then with the records of the differing
+parts.
 
-Promises: parts that are the same are never called different. Two that differ are called the same with a chance of one
-in 2^48, or by a lie: either way another root comes out than the one that was signed.
+Guarantees: equal parts are never reported as different. Different parts are reported as equal with a probability of one
+in 2^48, or by a dishonest sender; either way the resulting root differs from the signed one.
 """
 
 from __future__ import annotations
@@ -22,15 +22,15 @@ PART_HASH_BYTES = 6
 # A million parts: 6 MB of hashes, 128 KB of bits.
 MAX_PART_DEPTH = 5
 _LENGTHS = {PART_HASH_BYTES * 16**depth: depth for depth in range(1, MAX_PART_DEPTH + 1)}
-# About so many records are to be in a part: fewer would cost more hashes than records are saved.
+# The target number of records per part: with fewer, the extra hashes would cost more than they save.
 RECORDS_IN_PART = 8
 _SAMPLE_RECORDS = 512
-# Over so few parts that are the same a reader goes on: to begin anew behind them takes longer.
+# A gap of up to this many equal parts is scanned, because a new seek would take longer.
 _GAP_PARTS = 6
 
 
 def usual_depth(store: Store, prefix: bytes) -> int:
-    """How many digits parts have of which each holds a few records. Paths are hashes, so a sample tells how dense."""
+    """Return the depth at which each part has a few records, estimated from a sample of the evenly spread paths."""
     start = prefix + b"v"
     count, last = 0, b""
     for key, _ in islice(store.iterate(start, start + b"\xff" * 33), _SAMPLE_RECORDS):
@@ -43,7 +43,7 @@ def usual_depth(store: Store, prefix: bytes) -> int:
 
 
 def part_hashes(store: Store, prefix: bytes, depth: int) -> bytes:
-    """The first bytes of the hash of each part of the map under ``prefix``, end to end; zeros where there is none."""
+    """Return the concatenated truncated hashes of all parts of the map under ``prefix``; zeros for an empty part."""
     found = bytearray(PART_HASH_BYTES * 16**depth)
 
     def put(part: int, hash_: bytes) -> None:
@@ -70,12 +70,12 @@ def _part(path: bytes, depth: int) -> int:
 
 
 def are_part_hashes(data: bytes) -> bool:
-    """Whether there are as many as a state has parts at some depth."""
+    """Return whether `data` has the length of the part hashes of some depth."""
     return len(data) in _LENGTHS
 
 
 def depth_of_hashes(hashes: bytes) -> int:
-    """The depth of the parts that these are the hashes of. Raises Malformed."""
+    """Return the depth that these part hashes belong to, from their length. Raises Malformed."""
     depth = _LENGTHS.get(len(hashes))
     if depth is None:
         raise Malformed("bad_state_parts", f"expected one of {list(_LENGTHS)} bytes of hashes, got {len(hashes)}")
@@ -83,7 +83,7 @@ def depth_of_hashes(hashes: bytes) -> int:
 
 
 class Parts:
-    """Some of the parts of a state; ``bits`` has one a part, the first part's the highest of the first byte."""
+    """A subset of a state's parts, as a bitmap with one bit per part, most significant bit first."""
 
     def __init__(self, depth: int, bits: bytes) -> None:
         if len(bits) * 8 != 16**depth:
@@ -97,7 +97,7 @@ class Parts:
         return bool(self.bits[part >> 3] & 0x80 >> (part & 7))
 
     def records(self, store: Store, value_prefix: bytes, after: bytes, last: bytes) -> Iterator[tuple[bytes, bytes]]:
-        """Path and record of what a map has in these parts with ``after`` < path <= ``last``, in order."""
+        """Yield a map's (path, record) pairs in these parts with ``after`` < path <= ``last``, in path order."""
         low = int.from_bytes(after[:4], "big") >> self._shift if after else 0
         high = int.from_bytes(last[:4], "big") >> self._shift
         bits, shift = self.bits, self._shift
@@ -108,12 +108,12 @@ class Parts:
             stop = last + b"\x00" if end > high else (end << self._shift).to_bytes(4, "big")
             for key, record in store.iterate(value_prefix + start, value_prefix + stop):
                 path = key[-32:]
-                part = int.from_bytes(path[:4], "big") >> shift  # as `in`, without a call for each record
+                part = int.from_bytes(path[:4], "big") >> shift  # `__contains__`, inlined for speed
                 if bits[part >> 3] & 0x80 >> (part & 7):
                     yield path, record
 
     def _runs(self, low: int, stop: int) -> Iterator[tuple[int, int]]:
-        """From which to before which part there are some that belong here, with short gaps."""
+        """Yield half-open ranges that cover the selected parts, merging ranges separated by short gaps."""
         first = end = -1
         part, bits = low, self.bits
         while part < stop:
@@ -133,7 +133,7 @@ class Parts:
 
 
 def differing(store: Store, prefix: bytes, theirs: bytes) -> Parts:
-    """The parts that are not the same in the map under ``prefix`` and in that of these hashes. Raises Malformed."""
+    """Return the parts in which the map under ``prefix`` differs from the hashes `theirs`. Raises Malformed."""
     depth = depth_of_hashes(theirs)
     ours = part_hashes(store, prefix, depth)
     width = 8 * PART_HASH_BYTES

@@ -1,17 +1,17 @@
-"""Proves that a key of the state has a value, or has none, under a state root.
+"""Proofs that a state key has a value, or has none, under a state root.
 
 `ledger.state.statemap` describes the map and its hashes. This module needs no store, and is all that a verifier runs. A
 proof is canonical CBOR, an array of three:
 
     bitmaps   byte string, one byte for each page from the root down: bit 0..2 the other children of the key's quad,
-              bit 3..5 the other quads of the page, in order; 1 where that hash follows, 0 where it is empty
-    hashes    byte string: those hashes, end to end
-    other     null, or path || SHA-256(value) of the entry that is alone where the key would be (non-membership)
+              bit 3..5 the other quads of the page, in order; 1 if that hash follows, 0 if it is empty
+    hashes    byte string: those hashes, concatenated
+    other     null, or path || SHA-256(value) of the single entry that occupies the key's position (non-membership)
 
-Promises: each proof has exactly one form. Unused bits are zero, an empty hash is never written out, and no byte may
-follow.
+Guarantees: each proof has one canonical encoding. Unused bits are zero, an empty hash is never written out, and there
+are no trailing bytes.
 
-Does not: say whether anybody signed the state root; `ledger.state.status_proof` does.
+Whether the state root is signed is checked by `ledger.state.status_proof`, not here.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ _EMPTY_QUAD = bytes(128)
 
 
 def state_path(key: str) -> bytes:
-    """Where ``key`` sits in the map."""
+    """Return the path of ``key`` in the map: the SHA-256 of its UTF-8 text."""
     return sha256(key.encode()).digest()
 
 
@@ -45,18 +45,22 @@ def leaf_hash(path: bytes, value_hash: bytes) -> bytes:
 
 
 def quad_hash(children: bytes | bytearray) -> bytes:
-    """Hash of four children, end to end."""
+    """Return the hash of a quad, given its four children's concatenated hashes."""
     return EMPTY if children == _EMPTY_QUAD else sha256(b"\x03" + children).digest()
 
 
 def page_hash(quads: bytes | bytearray) -> bytes:
-    """Hash of four quads, end to end."""
+    """Return the hash of a page, given its four quads' concatenated hashes."""
     return sha256(b"\x02" + quads).digest()
 
 
 @dataclass(frozen=True, slots=True)
 class StateProof:
-    """``siblings``: for each page from the root down, three of the quad and three quads. ``other``: see the module."""
+    """A Merkle proof that a state key has a value, or has none.
+
+    ``siblings`` has six hashes for each page from the root down: three sibling children, then three sibling quads. In a
+    proof of absence, ``other`` is the path and value hash of the entry that occupies the key's position, if any.
+    """
 
     siblings: tuple[tuple[bytes, ...], ...]
     other: tuple[bytes, bytes] | None = None
@@ -93,7 +97,7 @@ class StateProof:
 
 
 def parse_state_proof(data: bytes) -> StateProof:
-    """Return the proof that ``data`` encodes; raise `Malformed`."""
+    """Decode a state proof. Raises `Malformed`."""
     if len(data) > MAX_STATE_PROOF_BYTES:
         raise Malformed(
             "too_large", f"state proof is too large: expected at most {MAX_STATE_PROOF_BYTES} bytes, got {len(data)}"
@@ -120,7 +124,9 @@ def parse_state_proof(data: bytes) -> StateProof:
                 page[at] = hashes[offset : offset + 32]
                 offset += 32
                 if page[at] == EMPTY:
-                    raise Malformed("bad_state_proof", "state proof spells out an empty hash")
+                    raise Malformed(
+                        "bad_state_proof", "state proof is not canonical: it contains an explicit empty hash"
+                    )
         siblings.append(tuple(page))
     if other is None:
         return StateProof(tuple(siblings))

@@ -1,16 +1,14 @@
-"""Sends the records of a state as a stream in order of path, and builds the same map from such a stream.
+"""Streams a state's records in path order, and rebuilds the same map from such a stream.
 
-A stream is cut into pieces of whole records. Before each record stands its length in four bytes; the record is as the
-map stores it (length of the key in two bytes, key, value).
+A stream is split into chunks of whole records. Each record is preceded by its length in four bytes, and has the map's
+storage format (key length in two bytes, key, value).
 
-Promises: `StateBuilder` writes exactly the keys and bytes that a `StateMap` with the same records has. It needs memory
-only for the open pages along one path. Records that are not in strictly ascending order of path are refused, and so is
-everything that is no record.
+Guarantees: `StateBuilder` writes exactly the keys and bytes of a `StateMap` with the same records. It needs memory only
+for the open pages along one path. Malformed records, and records not in strictly ascending path order, are refused.
 
-Does not: say whether anybody vouches for these records. The caller compares the root at the end, and uses nothing
-before that.
+The records are not authenticated here: the caller must compare the root at the end, and use nothing before that.
 
-This code runs once for each of millions of records, so its loops are written out.
+This code runs once for each of millions of records, so its loops are inlined by hand.
 """
 
 from __future__ import annotations
@@ -25,7 +23,7 @@ from comity.ledger.state.statepages import Parts
 from comity.ledger.state.stateproof import EMPTY
 from comity.ledger.store.interface import Store
 
-# A record behind its length. A chunk is as long as its sender likes, up to `MAX_CHUNK_BYTES`, and holds whole records.
+# Each record follows its length. The sender chooses the chunk size, up to `MAX_CHUNK_BYTES`; records are never split.
 LENGTH_BYTES = 4
 MAX_RECORD_BYTES = 2 + MAX_STATE_KEY_BYTES + MAX_STATE_VALUE_BYTES
 CHUNK_BYTES = 256 * 1024
@@ -33,24 +31,24 @@ MAX_CHUNK_BYTES = 4 * 1024 * 1024
 
 _LEAF, _PAGE, _QUAD = b"\x01", b"\x02", b"\x03"
 _PATH_BITS = 256
-# From this many used slots on, a page is stored with all of them: see `ledger.state.statemap.Page.encode`.
+# A page with at least this many used slots is stored densely: see `ledger.state.statemap.Page.encode`.
 _DENSE_SLOTS = 9
 _ALL_EMPTY = (EMPTY,) * 16
-# So many empty slots end to end.
+# `_GAP[n]` is n concatenated empty hashes.
 _GAP = tuple(EMPTY * count for count in range(4))
 # Length of a record, length of its key.
 _HEAD = struct.Struct(">IH")
 
-# A slot of an open page: which of the sixteen, its hash, and the path if it is a lone leaf.
+# A slot of an open page: its index, its hash, and the path if it is a leaf.
 _Slot = tuple[int, bytes, bytes | None]
 
 
 def state_chunks(
     store: Store, prefix: bytes, chunk_bytes: int = CHUNK_BYTES, only: Parts | None = None
 ) -> Iterator[bytes]:
-    """Yield the records of the map under ``prefix`` of ``store`` in chunks of about ``chunk_bytes``, never none.
+    """Yield the records of the map under ``prefix`` of ``store`` in non-empty chunks of about ``chunk_bytes``.
 
-    `only`: those of these parts.
+    `only` restricts the records to those parts.
     """
     parts: list[bytes] = []
     size = 0
@@ -69,12 +67,15 @@ def state_chunks(
 
 
 class StateBuilder:
-    """`add` chunk after chunk and write what it returns; then `finish`, and compare the root."""
+    """A receiver that builds a new state map from a stream of records.
+
+    Call `add` for each chunk and write its results; then call `finish` and compare the root.
+    """
 
     def __init__(self, prefix: bytes = b"") -> None:
         self._prefix = prefix
-        # One open page a depth along the path of the last leaf. That leaf is not placed before its neighbour is known,
-        # for it sits just below where it parts from the nearer of the two.
+        # One open page per depth along the last leaf's path. That leaf is placed only when the next one is known,
+        # because it sits just below the point where it diverges from its closer neighbour.
         self._open: list[list[_Slot]] = []
         self._path = b""
         self._leaf = b""
@@ -84,16 +85,19 @@ class StateBuilder:
 
     @property
     def fraction(self) -> float:
-        """How much of the state has come, from 0 to 1: paths are hashes, so they are spread evenly."""
+        """The fraction of the state received, from 0 to 1, estimated from the last path: paths are evenly spread
+        hashes.
+        """
         return 1.0 if self._finished else int.from_bytes(self._path[:4], "big") / 2**32
 
     def add(self, chunk: bytes, names: list[bytes] | None = None) -> dict[bytes, bytes]:
-        """Return the writes for the records of a chunk, and append their keys to ``names``.
+        """Return the writes for a chunk's records, and append their keys to ``names``.
 
-        Raises `Malformed` for what is no chunk, `Untrue` for records out of order; after either, build anew.
+        Raises `Malformed` for an invalid chunk and `Untrue` for out-of-order records. After either, start again with a
+        new builder.
         """
         if self._finished:
-            raise Misuse("the state is finished")
+            raise Misuse("cannot add records: the state is finished")
         writes: dict[bytes, bytes] = {}
         value_prefix = self._prefix + b"v"
         pages, close = self._open, self._close
@@ -104,13 +108,13 @@ class StateBuilder:
         count = 0
         while position < end:
             if position + _HEAD.size > end:
-                raise self._cut_short(count)
+                raise self._truncation_error(count)
             length, name_length = unpack(chunk, position)
             start = position + LENGTH_BYTES
             position = start + length
             value_start = start + 2 + name_length
             if position > end or value_start > position or name_length > MAX_STATE_KEY_BYTES:
-                raise self._cut_short(count)
+                raise self._truncation_error(count)
             name = chunk[start + 2 : value_start]
             path = hashed(name).digest()
             if path <= previous:
@@ -136,8 +140,8 @@ class StateBuilder:
         self.records += count
         return writes
 
-    def _cut_short(self, count: int) -> Malformed:
-        return Malformed("bad_state_chunk", f"record {self.records + count} of the state is cut short")
+    def _truncation_error(self, count: int) -> Malformed:
+        return Malformed("bad_state_chunk", f"record {self.records + count} of the state is truncated")
 
     def finish(self) -> tuple[bytes, dict[bytes, bytes]]:
         """Return the root and the last writes."""
@@ -156,7 +160,7 @@ class StateBuilder:
         return root, writes
 
     def _close(self, path: bytes, depth: int, writes: dict[bytes, bytes]) -> None:
-        """Hash every page below ``depth`` on the way to ``path`` into the one above it."""
+        """Hash every page below ``depth`` along ``path`` into its parent."""
         pages = self._open
         key_prefix = self._prefix + b"p"
         while len(pages) > depth + 1:
@@ -169,7 +173,7 @@ class StateBuilder:
 
 
 def _page(slots: list[_Slot]) -> tuple[bytes, bytes]:
-    """Hash and stored form of a page, its slots in order: what `ledger.state.statemap.Page` would make of them."""
+    """Return a page's hash and encoding from its ordered slots, as `ledger.state.statemap.Page` would."""
     if len(slots) == 2:
         return _page_of_two(slots)
     children = list(_ALL_EMPTY)
@@ -196,7 +200,7 @@ def _page(slots: list[_Slot]) -> tuple[bytes, bytes]:
 
 
 def _page_of_two(slots: list[_Slot]) -> tuple[bytes, bytes]:
-    """The same for the page that three of four are: two leaves that parted here."""
+    """Return the same as `_page` for a page with two slots: a fast path for three pages out of four."""
     (one, one_hash, one_path), (other, other_hash, other_path) = slots
     first, second = one >> 2, other >> 2
     if first == second:

@@ -1,17 +1,17 @@
-"""Proves how one record stands now, or that it does not exist, under a cosigned checkpoint.
+"""Status proofs: the current value of one record, or its absence, under a cosigned checkpoint.
 
     ["comity.status.v1", key, value, state proof, block record, path, checkpoint note]      deterministic CBOR
 
-`value` is the bytes of the record, or null if it does not exist. The state proof (`ledger.state.stateproof`) leads from
-it to the state root in the block record. The path (RFC 6962, hashes one after the other) leads from the block record to
-the root of the checkpoint.
+`value` is the record's bytes, or null if it does not exist. The state proof (`ledger.state.stateproof`) leads from it
+to the state root in the block record. The path (RFC 6962, concatenated hashes) leads from the block record to the
+checkpoint's root.
 
-Promises: each proof has exactly one form. It is verified in this order: the checkpoint under the policy, the block
-record as *the last entry* of its tree, the record under the state root of that block. The block record must be the last
-entry: otherwise somebody could show an old state under a new checkpoint, and hide a suspension. So the state is as new
-as the cosignatures.
+Guarantees: each proof has one canonical encoding. It is verified in this order: the checkpoint against the policy, the
+block record as *the last entry* of its tree, and the record under that block's state root. If the block record did not
+have to be the last entry, someone could present an old state under a new checkpoint and hide a suspension. So the state
+is as recent as the cosignatures.
 
-Does not: say whether there is a newer checkpoint, or read the record; `contracts` knows what its bytes mean.
+A proof does not show whether a newer checkpoint exists. The record's bytes are interpreted by `contracts`.
 """
 
 from __future__ import annotations
@@ -40,13 +40,13 @@ MAX_STATUS_PROOF_BYTES = (
     + 64
 )
 STATUS_TYPE = "comity.status.v1"
-# How every status proof begins: an array of seven, and the type.
+# The prefix of every status proof: the header of an array of seven, and the type.
 STATUS_START = cbor.head(4, 7) + cbor.encode(STATUS_TYPE)
 
 
 @dataclass(frozen=True, slots=True)
 class StatusProof:
-    """A record of the state, or that there is none, as of a checkpoint."""
+    """A proof of a state record's value, or of its absence, as of a checkpoint."""
 
     key: str
     value: bytes | None
@@ -61,7 +61,7 @@ class StatusProof:
         return parse_checkpoint(parse_note(self.checkpoint_note).text)
 
     def encode(self) -> bytes:
-        """Return the proof as a file. Misuse if it breaks a rule of the format."""
+        """Encode the proof as the contents of a file. Raises Misuse if it breaks a rule of the format."""
         data = cbor.encode(
             [
                 STATUS_TYPE,
@@ -76,12 +76,12 @@ class StatusProof:
         try:
             parse_status_proof(data)
         except Malformed as error:
-            raise Misuse(f"no such status proof can be: {error}") from error
+            raise Misuse(f"cannot encode an invalid status proof: {error}") from error
         return data
 
 
 def parse_status_proof(data: bytes) -> StatusProof:
-    """Return the proof that the file is; Malformed unless it is its one spelling. Nothing is verified."""
+    """Decode a status proof without verifying it. Raises Malformed unless the encoding is canonical."""
     if len(data) > MAX_STATUS_PROOF_BYTES:
         raise Malformed(
             "too_large", f"status proof is too large: expected at most {MAX_STATUS_PROOF_BYTES} bytes, got {len(data)}"
@@ -116,7 +116,7 @@ def verify_block_record(proof: StatusProof, checkpoint: Checkpoint) -> None:
 
 
 def verify_status_proof(proof: StatusProof, policy: Policy) -> Checkpoint:
-    """Return the checkpoint as of which the state has the record, or has none; Untrue otherwise."""
+    """Verify a status proof against a policy and return its checkpoint. Raises Untrue if it is invalid."""
     checkpoint = verify_checkpoint(proof.checkpoint_note, policy)
     verify_block_record(proof, checkpoint)
     verify_state_proof(proof.block.state_root, proof.key, proof.value, proof.state_proof)

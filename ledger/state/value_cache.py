@@ -1,12 +1,12 @@
-"""Remembers the values that execution has read or written lately, in front of the state map.
+"""A cache, in front of the state map, of the values that execution has recently read or written.
 
-A block reads about twenty records that the block before it read too: parameters, contract versions, busy participants
-and movements. Each read from the store is checked and copied.
+A block reads about twenty records that the previous block also read: parameters, contract versions, busy participants
+and movements. Each read from the store costs a checksum and a copy.
 
-Promises: a remembered value is the one in the state map. Values of a block are remembered only after the block is on
-the disk. The number of values is limited; the ones in use stay.
+Guarantees: a cached value equals the one in the state map. A block's values are cached only after the block is
+persisted. The cache is bounded, and keeps the values in use.
 
-Does not: allow several threads. It belongs to the one thread that executes, in a validator or in an audit.
+It is not thread-safe: it belongs to the thread that executes blocks, in a validator or an audit.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ class State(Protocol):
 
 
 class RecentState:
-    """A view of the state for executing a block; `written` after each block, and never before it is on the disk."""
+    """A read cache over the state, for executing blocks. Call `written` after each block, once it is persisted."""
 
     def __init__(self, state: State, max_values: int = REMEMBERED_MAX_VALUES) -> None:
         self._state = state
@@ -42,7 +42,7 @@ class RecentState:
         return value
 
     def written(self, changes: Mapping[str, bytes | None]) -> None:
-        """The state map has taken these in."""
+        """Update the cache with changes that have been written to the state map."""
         for key, value in changes.items():
             self._put(key, value)
 
