@@ -1,6 +1,5 @@
-"""The ledger in a store: entries, tree, state and indexes are written together, one block at a time.
+"""The stored ledger: entries, Merkle tree, state and indexes, written together one block at a time.
 
-Promises: after a crash at any moment, the ledger ends after a whole block, never within one.
-
-Does not: execute contracts, or sign.
+Guarantees: after a crash at any moment, the ledger ends at a block boundary. This package neither executes contracts
+nor signs.
 """

@@ -1,19 +1,18 @@
 """The ledger on disk: entries, tree, state and indexes, with one synced atomic write for each block.
 
-Reasons: docs/design.md#storage.
+Rationale: docs/design.md#storage.
 
-Promises: a block is on the disk with everything that follows from it, or not at all. If a write fails with
-`StoreUnavailable`, the chain is as it was before; after `UnknownDurableState`, it has to be opened again. After a
-crash, `Chain.open` finds the last whole block, and checks the roots of tree and state; with `thorough`, it checks every
-entry and record. Memory does not grow with the length of the log. No entry is ever deleted.
+Guarantees: a block and everything derived from it are persisted atomically. If a write fails with `StoreUnavailable`,
+the chain is unchanged; after `UnknownDurableState` it must be reopened. After a crash, `Chain.open` finds the last
+complete block and checks the tree and state roots; with `thorough`, it checks every entry and record. Memory does not
+grow with the length of the log. No entry is ever deleted.
 
-One thread appends, and any thread may read at the same time. Whoever takes the immutable `head` sees entries and tree
-as they are after a whole block. Whoever reads `state` while a block is written may already see the new records:
-`growths` shows whether this was the case.
+One thread appends while any thread may read. A reader of the immutable `head` sees the entries and tree at a block
+boundary. A reader of `state` may already see the records of a block that is being written; `growths` reveals this.
 
-Does not: judge statements (`contracts` does, and hands over the changes), order them, or sign.
+This module does not validate statements (`contracts` does, and supplies the changes), order them, or sign.
 
-Every block ends with its block record. So the last entry of the log is always a block record, or the genesis record.
+Every block ends with its block record, so the log's last entry is always a block record or the genesis record.
 """
 
 from __future__ import annotations
@@ -69,7 +68,7 @@ Extra = Mapping[bytes, bytes] | Callable[[Checkpoint], Mapping[bytes, bytes | No
 
 @dataclass(frozen=True, slots=True)
 class Head:
-    """Where the ledger stands after a block: all that changes, in one object that does not."""
+    """An immutable summary of the ledger after a block: size, roots, applied index and last block record."""
 
     size: int
     root: bytes
@@ -77,7 +76,7 @@ class Head:
     state_root: bytes
     last_block: BlockRecord | None
     last_record_hash: bytes
-    # The hashes of the last, partial tile of each level, end to end; level 0 first.
+    # The concatenated hashes of each level's last, partial tile; level 0 first.
     tails: tuple[bytes, ...]
 
     @property
@@ -86,8 +85,8 @@ class Head:
 
 
 @dataclass(frozen=True, slots=True)
-class _Growth:
-    """What appending leaves would make of the tree; nothing of it holds until it is written."""
+class _TreeExtension:
+    """The result of appending leaves to the tree. It takes effect only once it is written."""
 
     frontier: Frontier
     tails: tuple[bytes, ...]
@@ -96,7 +95,10 @@ class _Growth:
 
 
 class Chain:
-    """See the module. `Chain.open` finds what is in the store; an empty store wants `initialise` first."""
+    """The append-only ledger in a store: entries, Merkle tree, state and indexes.
+
+    Use `Chain.open` to load it, and call `initialise` first if the store is empty.
+    """
 
     def __init__(self, store: Store) -> None:
         self._store = store
@@ -107,18 +109,18 @@ class Chain:
         self._head: Head | None = None
         self._genesis: Genesis | None = None
         self._failed: UnknownDurableState | None = None
-        # Odd while a block is being written: the store may already show a state that `head` does not name yet. Whoever
-        # reads beside the writer reads again unless this is even, and the same before and after.
+        # A sequence lock, odd while a block is being written: the store may then be ahead of `head`. A concurrent
+        # reader must retry unless the value is even and the same before and after its read.
         self.growths = 0
 
     # --- opening -----------------------------------------------------------------------------------------------------
 
     @classmethod
     def open(cls, store: Store, *, thorough: bool = False) -> Chain:
-        """Return the ledger in ``store``; `UnknownDurableState` where what is stored contradicts itself.
+        """Load the ledger in ``store``. Raises `UnknownDurableState` if the stored data is inconsistent.
 
-        Always checked: the tree's root from its tiles, the state's root, and the last block record. ``thorough`` hashes
-        every entry and every state value as well.
+        The tree's root (from its tiles), the state's root and the last block record are always checked. ``thorough``
+        also hashes every entry and every state value.
         """
         chain = cls(store)
         stored = store.get(HEAD)
@@ -131,8 +133,8 @@ class Chain:
                 chain.verify_all()
         elif store.get(TAKING_OVER) is not None:
             raise UnknownDurableState(
-                "newer entries are being put into the ledger: start the validator, which ends that; if it cannot, "
-                "`comity storage repair` has it make the ledger again"
+                "newer entries are only partly merged into the ledger: start the validator to finish that; "
+                "if it cannot, run `comity storage repair` to have the ledger rebuilt"
             )
         elif next(store.iterate(ENTRY, ENTRY + b"\xff"), None) is not None:
             raise _contradiction("there are entries but no record of where the ledger ends")
@@ -165,7 +167,7 @@ class Chain:
         if size > 1:
             last_block = BlockRecord.decode(last)
             if last_block.state_root != state_root or last_block.first + last_block.count != size - 1:
-                raise _contradiction("the last block record is not of the last block")
+                raise _contradiction("the last block record does not match the last block")
         if self._leaf(tails, size - 1) != leaf_hash(last):
             raise _contradiction("the last entry does not hash to its leaf")
         self._head = Head(size, root, applied, state_root, last_block, leaf_hash(last), tails)
@@ -199,7 +201,7 @@ class Chain:
         return hashes[at * HASH_BYTES : (at + 1) * HASH_BYTES]
 
     def verify_all(self) -> None:
-        """Hash every entry, every tile and every state value anew; `UnknownDurableState` where one does not fit."""
+        """Rehash every entry, tile and state value. Raises `UnknownDurableState` on any mismatch."""
         head = self.head
         frontier = Frontier()
         pending: list[bytearray] = [bytearray()]
@@ -212,13 +214,13 @@ class Chain:
                 if len(pending[level]) == _TILE_BYTES:
                     index = (frontier.size >> TILE_HEIGHT * level) // TILE_WIDTH - 1
                     if self._full_tile(level, index) != pending[level]:
-                        raise _contradiction(f"tile {index} of level {level} is not that of the entries")
+                        raise _contradiction(f"tile {index} of level {level} does not match the entries")
                     pending[level].clear()
         if frontier.root() != head.root or tuple(map(bytes, pending)) != head.tails:
             raise _contradiction(f"the entries hash to root {frontier.root().hex()}, expected {head.root.hex()}")
         self._state.verify_all()
 
-    # --- what it is now ----------------------------------------------------------------------------------------------
+    # --- current state -----------------------------------------------------------------------------------------------
 
     @property
     def initialised(self) -> bool:
@@ -226,7 +228,7 @@ class Chain:
 
     @property
     def head(self) -> Head:
-        """Everything about the present that belongs together; take it once and read from it."""
+        """A consistent summary of the current ledger. Read it once and use that object for related values."""
         if self._head is None:
             raise Misuse("the ledger has no genesis yet")
         return self._head
@@ -256,18 +258,18 @@ class Chain:
 
     @property
     def applied(self) -> int:
-        """The last position of the order that was executed; 0 before any."""
+        """The last Raft log index that was executed; 0 if none."""
         return 0 if self._head is None else self._head.applied
 
     @property
     def state(self) -> StateMap:
-        """The records: ``get``, ``items`` and ``prove``. Whoever holds it must not update it."""
+        """The state map, for ``get``, ``items`` and ``prove``. Callers must not update it."""
         return self._state
 
-    # --- growing -----------------------------------------------------------------------------------------------------
+    # --- appending ---------------------------------------------------------------------------------------------------
 
     def initialise(self, genesis: Genesis, initial_state: Mapping[str, bytes]) -> Checkpoint:
-        """Begin the ledger with its genesis record; `Misuse` if it has begun."""
+        """Write the genesis record and the initial state. Raises `Misuse` if the ledger is already initialised."""
         if self._head is not None:
             raise Misuse("the ledger has a genesis already")
         raw = genesis.encode()
@@ -292,9 +294,9 @@ class Chain:
     ) -> Checkpoint:
         """Append accepted ``statements`` and their block record, with the state ``changes`` that they make.
 
-        ``extra`` are keys of the caller's own for the same batch, or a function of the new checkpoint that gives them
-        (None: the key goes).
-        If it raises `StoreUnavailable`, nothing has happened; after `UnknownDurableState`, open the chain anew.
+        ``extra`` holds the caller's own keys to write in the same batch (None deletes a key), or is a function of the
+        new checkpoint that returns them. After `StoreUnavailable` nothing has changed; after `UnknownDurableState`,
+        reopen the chain.
         """
         head = self.head
         self._check_block(head, applied, time_ms, statements)
@@ -325,11 +327,11 @@ class Chain:
         return checkpoint
 
     def advance(self, applied: int) -> None:
-        """Note that the order was executed up to ``applied`` and that nothing of it came onto the log."""
+        """Record that the Raft log was executed up to ``applied`` without adding any entry to the ledger."""
         head = self.head
         self._check_usable()
         if applied < head.applied:
-            raise Misuse(f"the Raft log goes back: expected at least {head.applied}, got {applied}")
+            raise Misuse(f"the applied index must not decrease: expected at least {head.applied}, got {applied}")
         advanced = Head(
             head.size, head.root, applied, head.state_root, head.last_block, head.last_record_hash, head.tails
         )
@@ -339,10 +341,10 @@ class Chain:
     def _check_block(self, head: Head, applied: int, time_ms: int, statements: Sequence[Statement]) -> None:
         self._check_usable()
         if applied <= head.applied:
-            raise Misuse(f"the Raft log goes back: expected more than {head.applied}, got {applied}")
+            raise Misuse(f"the applied index must increase: expected more than {head.applied}, got {applied}")
         not_before_ms = self.genesis.time_ms if head.last_block is None else head.last_block.time_ms
         if time_ms < not_before_ms:
-            raise Misuse(f"block time goes back: expected at least {not_before_ms} ms, got {time_ms}")
+            raise Misuse(f"block time must not decrease: expected at least {not_before_ms} ms, got {time_ms}")
         if len(statements) > MAX_BLOCK_STATEMENTS:
             raise Misuse(f"block is too large: expected at most {MAX_BLOCK_STATEMENTS}, got {len(statements)}")
         if len({statement.id for statement in statements}) != len(statements):
@@ -350,7 +352,7 @@ class Chain:
         if len({(statement.iss, statement.cti) for statement in statements}) != len(statements):
             raise Misuse("an issuer's cti occurs twice in one block")
 
-    def _grow(self, size: int, tails: tuple[bytes, ...], leaves: Sequence[bytes]) -> _Growth:
+    def _grow(self, size: int, tails: tuple[bytes, ...], leaves: Sequence[bytes]) -> _TreeExtension:
         """Append ``leaves`` to the tree of ``size`` leaves whose partial tiles are ``tails``."""
         frontier = self._frontier.copy()
         added: list[list[bytes]] = [[]]
@@ -371,22 +373,22 @@ class Chain:
             grown_tails[level], grown_chunks[level] = _extend_tile(
                 writes, level, index, grown_tails[level], grown_chunks[level], b"".join(hashes)
             )
-        return _Growth(frontier, tuple(grown_tails), tuple(grown_chunks), writes)
+        return _TreeExtension(frontier, tuple(grown_tails), tuple(grown_chunks), writes)
 
     def _commit(
         self,
         checkpoint: Checkpoint,
         head: Head,
-        growth: _Growth,
+        growth: _TreeExtension,
         update: StateUpdate,
         writes: dict[bytes, bytes | None],
         extra: Extra,
     ) -> None:
-        """Write everything in one batch; only then let memory follow."""
+        """Write everything in one batch, and update the in-memory state only afterwards."""
         own = extra(checkpoint) if callable(extra) else extra
         for key in own:
             if key < FIRST_FOREIGN_KEY:
-                raise Misuse(f"key belongs to the ledger: {key.hex()}")
+                raise Misuse(f"key is reserved for the ledger: {key.hex()}")
         batch = {**writes, **growth.writes, **update.writes, **own, HEAD: _encode_head(head)}
         self.growths += 1
         try:
@@ -407,7 +409,7 @@ class Chain:
 
     def _check_usable(self) -> None:
         if self._failed is not None:
-            raise UnknownDurableState(f"an earlier write may be there in part, open the ledger anew: {self._failed}")
+            raise UnknownDurableState(f"an earlier write may or may not be on disk; reopen the ledger: {self._failed}")
 
     # --- reading entries ---------------------------------------------------------------------------------------------
 
@@ -434,11 +436,11 @@ class Chain:
             raise _contradiction(f"entry {expected} is missing")
 
     def find(self, statement_id: bytes) -> int | None:
-        """Return where the statement of this id is, or None."""
+        """Return the entry index of the statement with this id, or None."""
         return self._find(STATEMENT + statement_id)
 
     def find_cti(self, iss: str, cti: bytes) -> int | None:
-        """Return where this issuer's statement with this ``cti`` is, or None."""
+        """Return the entry index of this issuer's statement with this ``cti``, or None."""
         return self._find(cti_key(iss, cti))
 
     def block_of(self, index: int) -> BlockRecord:
@@ -460,7 +462,7 @@ class Chain:
         return self._record(index)
 
     def order_of_block(self, height: int) -> int | None:
-        """Return the position of the order that the block came from; None if it was not executed here but copied."""
+        """Return the Raft log index that a block came from, or None if it was copied rather than executed here."""
         index = self._find(numbered_key(BLOCK_BY_HEIGHT, height))
         return (self._find(block_at_key(index)) or None) if index is not None else None
 
@@ -478,7 +480,7 @@ class Chain:
     # --- tiles and proofs --------------------------------------------------------------------------------------------
 
     def tile(self, path: str) -> bytes:
-        """Return what C2SP tlog-tiles serves under ``path``; `Misuse` if the tree has no such tile yet."""
+        """Return the C2SP tlog-tiles resource at ``path``. Raises `Misuse` if the tree has no such tile yet."""
         level, index, width = parse_tile_path(path)
         head = self.head
         if width > tile_width(level, index, head.size):
@@ -493,7 +495,7 @@ class Chain:
         return inclusion_proof(index, size, self._reader(size))
 
     def consistency_proof(self, old_size: int, new_size: int) -> list[bytes]:
-        """Return the hashes that show the tree at ``old_size`` to be the beginning of that at ``new_size``."""
+        """Return the hashes that prove the tree at ``old_size`` to be a prefix of the tree at ``new_size``."""
         return consistency_proof(old_size, new_size, self._reader(new_size))
 
     def root_at(self, size: int) -> bytes:
@@ -508,7 +510,7 @@ class Chain:
         return lambda level, index, width: self._tile(head, level, index)
 
     def _tile(self, head: Head, level: int, index: int) -> bytes:
-        """The tile as wide as it is at ``head``, whatever has been appended since."""
+        """Return a tile as of ``head``, ignoring anything appended since."""
         if index < (head.size >> TILE_HEIGHT * level) // TILE_WIDTH:
             return self._full_tile(level, index)
         return head.tails[level]
@@ -516,9 +518,9 @@ class Chain:
     # --- final checkpoints -------------------------------------------------------------------------------------------
 
     def put_cosigned(self, size: int, note: bytes, *, sync: bool = True) -> None:
-        """Keep the note of a final checkpoint, so that the proofs made from it stay the same for good.
+        """Store the note of a final checkpoint, so that proofs made from it never change.
 
-        Without ``sync`` it is on the disk with the next block at the latest; signatures can be asked for again.
+        Without ``sync`` it is persisted with the next block at the latest; the signatures can be requested again.
         """
         if not 1 <= size <= self.size:
             raise Misuse(f"no such size: expected at most {self.size}, got {size}")
@@ -560,12 +562,12 @@ class Chain:
     def _full_tile(self, level: int, index: int) -> bytes:
         hashes = self._store.get(tile_key(level, index))
         if hashes is None or len(hashes) != _TILE_BYTES:
-            raise _contradiction(f"tile {index} of level {level} is missing or cut short")
+            raise _contradiction(f"tile {index} of level {level} is missing or truncated")
         return hashes
 
 
 def _index_writes(first: int, statements: Sequence[Statement]) -> dict[bytes, bytes | None]:
-    """The entries of a block's statements, and the ways to find them."""
+    """Return the writes for a block's statements and their index records."""
     writes: dict[bytes, bytes | None] = {}
     for index, statement in enumerate(statements, first):
         number = index.to_bytes(8, "big")
@@ -579,10 +581,10 @@ def _index_writes(first: int, statements: Sequence[Statement]) -> dict[bytes, by
 def _extend_tile(
     writes: dict[bytes, bytes | None], level: int, index: int, tail: bytes, chunks: tuple[int, ...], hashes: bytes
 ) -> tuple[bytes, tuple[int, ...]]:
-    """Add ``hashes`` to the partial tile ``tail``; return the partial tile that remains and where its chunks begin.
+    """Add ``hashes`` to the partial tile ``tail``; return the remaining partial tile and its chunk offsets.
 
-    A partial tile is stored as the chunks in which it came, so that a block writes only its own hashes; they give way
-    to the whole tile when it is full.
+    A partial tile is stored in the chunks in which it arrived, so that a block writes only its own hashes. The chunks
+    are replaced by the full tile when it is complete.
     """
     while len(tail) + len(hashes) >= _TILE_BYTES:
         room = _TILE_BYTES - len(tail)
@@ -604,5 +606,5 @@ def _encode_head(head: Head) -> bytes:
 
 def _contradiction(what: str) -> UnknownDurableState:
     return UnknownDurableState(
-        f"the stored ledger contradicts itself: {what}; stop, and look with `comity storage check`"
+        f"the stored ledger contradicts itself: {what}; stop the validator and run `comity storage check`"
     )

@@ -1,18 +1,18 @@
-"""What a ledger lacks of a newer one, verified like a snapshot and kept apart until it is whole.
+"""Builds an increment: the difference between a ledger and a newer one, verified like a snapshot and staged separately.
 
-The present ledger stays as it is, below; everything new is written over it (`ledger.store.overlay`). Full bundles that
-the ledger has are not asked for: their hashes take part in the root that leads to the final checkpoint, so a ledger
-that is not the beginning of the cosigned log is noticed before the first piece is taken. Of the state only records that
-differ are hashed and written (`ledger.state.statechange`). All other checks are those of
-`ledger.chain.snapshot_builder`, in the same order.
+The current ledger is unchanged; all new data goes to an overlay (`ledger.store.overlay`). Full bundles that the ledger
+already has are not requested. Their hashes are part of the root that leads to the final checkpoint, so a ledger that is
+not a prefix of the cosigned log is detected before the first bundle is accepted. Only the state records that differ are
+hashed and written (`ledger.state.statechange`). All other checks are those of `ledger.chain.snapshot_builder`, in the
+same order.
 
-Nobody looks for a statement before it is in the ledger. So those of full bundles wait in parcels, and so do the keys to
-find them by: the chain that `finish` returns has blocks, tree and state. Only where it goes beyond the final
-checkpoint, and has to be executed again, does it have the statements too.
+Statements are not looked up before the increment is merged, so those of full bundles and their index records are staged
+in packed batches ("parcels"). The chain that `finish` returns has blocks, tree and state; it also has the statements
+only if it extends beyond the final checkpoint and must be re-executed.
 
-`take_over` folds a whole increment into the ledger, with nobody using it. First the head of the ledger goes, so that no
-program takes what is half done for a ledger; the new head comes last, synced. After a crash in between, `take_over`
-begins again and comes to the same end.
+`take_over` merges a complete increment into the ledger, which must not be in use. The ledger's head is deleted first,
+so that no program mistakes a partial merge for a ledger; the new head is written last and synced. After a crash,
+`take_over` starts again and reaches the same result.
 """
 
 from __future__ import annotations
@@ -32,10 +32,10 @@ from comity.ledger.store.interface import Store
 from comity.ledger.store.overlay import OverlayStore, fold
 from comity.ledger.tlog.tiles import tile_path
 
-# Size and root of the ledger below.
+# The size and root of the ledger that the increment extends.
 BASE = MAKING + b"base"
-# + prefix of the keys in it + index of the bundle -> a CBOR map. Those of one prefix go into the ledger together, where
-# they then lie in few tables.
+# + key prefix + bundle index -> a CBOR map of records. Records with the same prefix are merged into the ledger
+# together, so that they end up in few tables.
 PARCEL = MAKING + b"parcel/"
 UNPACK_BATCH_BYTES = 4 * 1024 * 1024
 
@@ -45,9 +45,9 @@ def base_of(chain: Chain) -> bytes:
 
 
 def open_increment(below: Store, above: Store) -> OverlayStore | None:
-    """The beginnings of an increment to the ledger of ``below``, or new ones if ``above`` is empty.
+    """Open the staged increment to the ledger in ``below``, starting a new one if ``above`` is empty.
 
-    None if what is there belongs to a ledger that has grown since.
+    Returns None if the staged data belongs to a ledger that has grown since.
     """
     chain = Chain.open(below)
     over = OverlayStore(below, above)
@@ -71,7 +71,7 @@ def _bundle_roots(chain: Chain, bundles: int) -> Iterator[bytes]:
 
 
 def _progress_at(chain: Chain, bundles: int) -> Progress:
-    """What a builder knows that has taken so many full bundles of this ledger."""
+    """Return the progress that a builder would have after the first `bundles` full bundles of this ledger."""
     size = bundles * TILE_WIDTH
     if size == 0:
         return Progress(0, 0, 1, leaf_hash(chain.entry(0)))
@@ -82,10 +82,10 @@ def _progress_at(chain: Chain, bundles: int) -> Progress:
 
 
 class IncrementBuilder(SnapshotBuilder):
-    """See the module. Over a store of `open_increment`."""
+    """A snapshot builder that stages only what the current ledger lacks. Its store comes from `open_increment`."""
 
     def _begin_state(self) -> None:
-        """What an earlier attempt has brought stays: the next one sets right whatever differs."""
+        """Keep the state from an earlier attempt: the next stream corrects whatever differs."""
         self._state = self._change = StateChange(self._store, STATE)
 
     def _statement_writes(self, bundle: int, records: dict[bytes, bytes]) -> Mapping[bytes, bytes]:
@@ -98,37 +98,37 @@ class IncrementBuilder(SnapshotBuilder):
         return super().finish()
 
     def state_parts(self) -> bytes:
-        """The parts of the state that is here, to ask a sender with for those that differ."""
+        """Return the part hashes of the local state, which the sender uses to find the parts that differ."""
         return part_hashes(self._store, STATE, usual_depth(self._store, STATE))
 
     def expect_parts(self, asked: bytes, bits: bytes) -> None:
-        """The sender's answer: which of the parts differ. A wrong one leads to another root than the signed one."""
+        """Record the sender's list of differing parts. A false list leads to a root other than the signed one."""
         if not self.entries_complete:
-            raise Misuse("the entries come before the state")
+            raise Misuse("all entries must arrive before the state")
         self._change.only(depth_of_hashes(asked), bits)
 
 
 def is_taking_over(ledger: Store) -> bool:
-    """Whether an increment is being folded in, which a crash interrupted."""
+    """Return whether the merge of an increment was interrupted by a crash."""
     return ledger.get(TAKING_OVER) is not None
 
 
 def take_over(ledger: Store, above: Store) -> None:
-    """Fold a whole increment into the ledger that it was made for; go on with that after a crash.
+    """Merge a complete increment into the ledger that it was built for, resuming after a crash if necessary.
 
-    Raises UnknownDurableState if it is of another ledger.
+    Raises UnknownDurableState if it belongs to another ledger.
     """
     over = OverlayStore(ledger, above)
     base, head = over.own(BASE), over.own(HEAD)
     if base is None or head is None:
-        raise UnknownDurableState("the increment to the ledger is not whole")
+        raise UnknownDurableState("the increment to the ledger is incomplete")
     begun = ledger.get(TAKING_OVER)
     if begun is None:
         if base_of(Chain.open(ledger)) != base:
             raise UnknownDurableState("the increment belongs to another ledger")
         ledger.write({HEAD: None, TAKING_OVER: base}, sync=True)
     elif begun != base:
-        raise UnknownDurableState("another increment was being folded into the ledger")
+        raise UnknownDurableState("another increment was being merged into the ledger")
     _unpack(over.changes(PARCEL, PARCEL + b"\xff"), ledger)
     for start, stop in ((b"", HEAD), (HEAD + b"\x00", MAKING), (MAKING + b"\xff", b"\xff" * 64)):
         fold(over, ledger, start, stop)
@@ -136,7 +136,7 @@ def take_over(ledger: Store, above: Store) -> None:
 
 
 def _unpack(parcels: Iterable[tuple[bytes, bytes | None]], into: Store) -> None:
-    """Write what is in the parcels, some at a time. Synced, for the reasons of `ledger.store.overlay.fold`."""
+    """Write the records packed in the parcels, in batches. Each is synced, as in `ledger.store.overlay.fold`."""
     batch: dict[bytes, bytes] = {}
     size = 0
     for key, parcel in parcels:
@@ -145,7 +145,7 @@ def _unpack(parcels: Iterable[tuple[bytes, bytes | None]], into: Store) -> None:
         except cbor2.CBORDecodeError:
             records = None
         if not isinstance(records, dict):
-            raise UnknownDurableState(f"record {key.hex()} of the increment is no parcel of keys")
+            raise UnknownDurableState(f"record {key.hex()} of the increment is not a CBOR map of records")
         batch.update(records)
         size += len(parcel or b"")
         if size >= UNPACK_BATCH_BYTES:

@@ -1,8 +1,8 @@
-"""The keys under which `ledger.chain.chain` stores things.
+"""The store keys used by `ledger.chain.chain`.
 
-Keys from 0x01 up to 0x10 belong to the ledger, and those below to the store itself (`ledger.store.checksummed`). In the
-same store, a node keeps its own records under readable names. Numbers are eight bytes, big-endian, so the order of keys
-is the order of numbers.
+Keys from 0x01 up to 0x10 belong to the ledger, and lower ones to the store itself (`ledger.store.checksummed`). A node
+keeps its own records in the same store under readable names. Numbers are eight bytes, big-endian, so key order is
+numeric order.
 """
 
 from __future__ import annotations
@@ -17,13 +17,13 @@ STATEMENT = b"\x01i"  # + statement id -> index
 CTI = b"\x01c"  # + cti + issuer -> index
 SUBJECT = b"\x01s"  # + length of subject (2 bytes) + subject + index -> empty
 BLOCK_BY_HEIGHT = b"\x01b"  # + height -> index of the block record
-# + index of a block record -> position of the order that the block was executed at; empty if it was not executed here
+# + index of a block record -> Raft log index of the block; empty if it was not executed here
 BLOCK_AT = b"\x01r"
 TILE = b"\x01t"  # + level (1 byte) + tile index -> 256 hashes
 CHUNK = b"\x01p"  # + level (1 byte) + tile index + offset (1 byte) -> hashes of a tile that is not yet full
 NOTE = b"\x01n"  # + size -> note of a final checkpoint
 STATE = b"\x02"  # prefix of the state map
-# There while an increment is being folded in (`ledger.chain.increment_builder`), and `HEAD` is not.
+# Present, instead of `HEAD`, while an increment is being merged (`ledger.chain.increment_builder`).
 TAKING_OVER = b"\x01o"
 
 # Readable names begin above this.
@@ -35,7 +35,7 @@ def numbered_key(prefix: bytes, number: int) -> bytes:
 
 
 def read_number(key: bytes) -> int:
-    """The number at the end of ``key``."""
+    """Return the number in the last eight bytes of ``key``."""
     return int.from_bytes(key[-8:], "big")
 
 
@@ -53,7 +53,7 @@ def subject_key(sub: str, index: int) -> bytes:
 
 
 def subject_range(sub: str, first: int) -> tuple[bytes, bytes]:
-    """Start and stop of the keys of ``sub`` with an index of at least ``first``."""
+    """Return the start and stop keys for the entries of ``sub`` with an index of at least ``first``."""
     stop = subject_key(sub, 0)[:-8] + b"\xff" * 8
     return subject_key(sub, max(0, first)), stop
 
@@ -64,10 +64,10 @@ def tile_key(level: int, index: int) -> bytes:
 
 def chunk_key(level: int, index: int, offset: int) -> bytes:
     if not 0 <= offset < TILE_WIDTH:
-        raise Misuse(f"no such place in a tile: expected less than {TILE_WIDTH}, got {offset}")
+        raise Misuse(f"tile offset is out of range: expected less than {TILE_WIDTH}, got {offset}")
     return CHUNK + bytes((level,)) + index.to_bytes(8, "big") + bytes((offset,))
 
 
 def encode_head(*, applied: int, root: bytes, size: int, state_root: bytes) -> bytes:
-    """The value of `HEAD`: where the ledger ends."""
+    """Encode the value of `HEAD`, the record of where the ledger ends."""
     return cbor.encode({"applied": applied, "root": root, "size": size, "state_root": state_root})

@@ -1,20 +1,20 @@
-"""Splits a ledger, as it was after one block, into pieces that can be sent to a validator that has fallen behind.
+"""Splits a ledger, as of one block, into pieces that can be sent to a lagging validator.
 
-The order of the pieces: a `Descriptor`; the hashes of level 1 of the tree, one for each full bundle of 256 entries; the
-bundles (C2SP tlog-tiles, "Log Entries"), the last one partial; the records of the state in order of path
+The pieces, in order: a `Descriptor`; the level 1 hashes of the tree, one for each full bundle of 256 entries; the
+bundles (C2SP tlog-tiles, "Log Entries"), the last one partial; the state records in path order
 (`ledger.state.statestream`).
 
-The descriptor has a final checkpoint, of the same size as the snapshot or larger, and the proof that the larger tree
-continues the smaller one. From this and a policy, the receiver knows the root of the tree before it has one entry, and
-verifies each bundle as it arrives (`ledger.chain.snapshot_builder`). Bundles are always the same, whoever sends them.
-So an interrupted transfer continues, also with another sender. The state changes with each block, so its transfer
-begins again. If an authority has lost all its validators, nothing new becomes final until it has others. Then the
-checkpoint may be smaller than the snapshot, and the receiver executes the rest itself.
+The descriptor has a final checkpoint at least as large as the snapshot, and a consistency proof between the two. From
+these and a policy, the receiver knows the tree's root before it has any entry, and verifies each bundle on arrival
+(`ledger.chain.snapshot_builder`). Bundles are identical on all validators, so an interrupted transfer can resume with
+any sender. The state changes with each block, so its transfer restarts. If an authority has lost all its validators,
+nothing becomes final until it has new ones; the checkpoint may then be smaller than the snapshot, and the receiver
+executes the rest itself.
 
-`applied`, the position of the block in the Raft log, is the only number that the ledger cannot prove.
-docs/design.md#snapshots says who must confirm it.
+`applied`, the block's Raft log index, is the only number that the ledger cannot prove. docs/design.md#snapshots says
+who must confirm it.
 
-Does not: send anything, or hold more than one piece in memory.
+This module does no networking, and holds one piece in memory at a time.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ _KEYS = {"applied", "consistency", "height", "note", "size", "state_root", "tail
 
 @dataclass(frozen=True, slots=True)
 class Descriptor:
-    """Which moment a snapshot is of, and why to believe it."""
+    """The header of a snapshot: the block that it was taken at, and the final checkpoint that authenticates it."""
 
     size: int
     height: int
@@ -51,12 +51,12 @@ class Descriptor:
     # A final checkpoint, and the consistency proof (RFC 6962 section 2.1.2) between `size` and its size.
     note: bytes
     consistency: tuple[bytes, ...]
-    # The leaf hashes of the last, partial bundle, end to end.
+    # The concatenated leaf hashes of the last, partial bundle.
     tail: bytes
 
     @property
     def bundles(self) -> int:
-        """How many full bundles the log has."""
+        """The number of full bundles in the log."""
         return self.size // TILE_WIDTH
 
     def encode(self) -> bytes:
@@ -74,7 +74,7 @@ class Descriptor:
 
     @classmethod
     def decode(cls, data: bytes) -> Descriptor:
-        """Raises Malformed unless this is the one spelling of a descriptor whose lengths fit its size."""
+        """Decode a descriptor. Raises Malformed unless it is canonical and its lengths match its size."""
         value = cbor.decode(data, max_bytes=MAX_DESCRIPTOR_BYTES)
         if not isinstance(value, dict) or value.keys() != _KEYS:
             raise _bad(f"expected a map of {', '.join(sorted(_KEYS))}")
@@ -92,11 +92,11 @@ class Descriptor:
         if not isinstance(note, bytes) or not 1 <= len(note) <= MAX_NOTE_BYTES:
             raise _bad(f"note: expected 1 to {MAX_NOTE_BYTES} bytes")
         if not isinstance(consistency, bytes) or len(consistency) % HASH_BYTES:
-            raise _bad("consistency: expected hashes end to end")
+            raise _bad("consistency: expected concatenated hashes")
         if len(consistency) > MAX_CONSISTENCY_HASHES * HASH_BYTES:
             raise _bad(f"consistency: expected at most {MAX_CONSISTENCY_HASHES} hashes")
         if not isinstance(tail, bytes) or len(tail) != size % TILE_WIDTH * HASH_BYTES:
-            raise _bad(f"tail: expected {size % TILE_WIDTH} hashes end to end")
+            raise _bad(f"tail: expected {size % TILE_WIDTH} concatenated hashes")
         proof = tuple(consistency[at : at + HASH_BYTES] for at in range(0, len(consistency), HASH_BYTES))
         return cls(size, height, applied, state_root, note, proof, tail)
 
@@ -106,7 +106,10 @@ def _bad(what: str) -> Malformed:
 
 
 class SnapshotSource:
-    """The ledger of ``store`` as it is now. `describe` once a checkpoint covering it is final; `close` at the end."""
+    """A point-in-time view of the ledger in ``store``, from which a snapshot's pieces are read.
+
+    Call `describe` once a checkpoint that covers it is final, and `close` when done.
+    """
 
     def __init__(self, store: Store) -> None:
         self._view = store.view()
@@ -128,8 +131,9 @@ class SnapshotSource:
         return self._chain.applied
 
     def describe(self, present: Chain, *, beyond: bool = False) -> Descriptor | None:
-        """Return the descriptor, or None if no checkpoint that covers this size is final in ``present`` yet. `beyond`:
-        the newest that is final will do.
+        """Return the descriptor, or None if no checkpoint that covers this size is final in ``present`` yet.
+
+        With `beyond`, the newest final checkpoint is used even if it is smaller.
         """
         head = self._chain.head
         final = present.cosigned_at_or_after(head.size)
@@ -149,7 +153,7 @@ class SnapshotSource:
         )
 
     def hashes(self, first_bundle: int = 0) -> Iterator[bytes]:
-        """Yield the roots of the full bundles from ``first_bundle`` on, end to end, in chunks."""
+        """Yield the concatenated roots of the full bundles from ``first_bundle`` on, in chunks."""
         bundles = self._chain.size // TILE_WIDTH
         parts: list[bytes] = []
         position = first_bundle
@@ -171,11 +175,11 @@ class SnapshotSource:
             yield self._chain.tile(entries_path(index, min(TILE_WIDTH, size - index * TILE_WIDTH)))
 
     def differing(self, part_hashes: bytes) -> Parts:
-        """The parts of the state that a receiver has otherwise whose hashes these are. Raises Malformed."""
+        """Return the parts of the state that differ from the receiver's part hashes. Raises Malformed."""
         return differing(self._view, STATE, part_hashes)
 
     def state(self, chunk_bytes: int = CHUNK_BYTES, only: Parts | None = None) -> Iterator[bytes]:
-        """Yield the records of the state in order of path; `only`: those of these parts."""
+        """Yield chunks of state records in path order, restricted to the parts in `only` if it is given."""
         return state_chunks(self._view, STATE, chunk_bytes, only)
 
     def close(self) -> None:

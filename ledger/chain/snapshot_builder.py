@@ -1,29 +1,29 @@
-"""Builds a ledger from a snapshot that somebody sent, and verifies all of it before it can be used.
+"""Builds a ledger from a received snapshot, and verifies all of it before it can be used.
 
-The checks, in this order. Each failure ends the attempt with `Malformed` or `Untrue`:
+The checks, in order. Any failure ends the attempt with `Malformed` or `Untrue`:
 
-1. The note is a checkpoint of our log, and final under one of the given policies. The signature of the log's own key
-   may be judged at the end, from the state (`JudgeNote`).
-2. The hashes of level 1 and the last bundle give a root, and the consistency proof leads from it to the checkpoint.
-3. Each bundle has its hash of level 1. It contains entries, and whole blocks in order.
-4. The last block record has the state root of the descriptor.
-5. The records of the state, all of them and no others, give that root.
-6. What this state says about the log's keys agrees with the signatures of the note, if the caller judges that.
+1. The note is a checkpoint of our log, and final under one of the given policies. The log's own signature may instead
+   be checked at the end, against the state (`JudgeNote`).
+2. The level 1 hashes and the last bundle give a root, and the consistency proof leads from it to the checkpoint.
+3. Each bundle matches its level 1 hash, and contains valid entries that form complete blocks in order.
+4. The last block record has the descriptor's state root.
+5. The state records, all of them and no others, hash to that root.
+6. The note's signatures match the log keys recorded in this state, if the caller checks that.
 
-Entries are verified bundle by bundle, as they arrive. The records of the state are verified when all of them are here.
-Of a final statement only the header is parsed: its hash shows that these are the bytes that both authorities executed.
+Entries are verified bundle by bundle as they arrive; the state is verified once it is complete. Only the header of a
+final statement is parsed: its hash shows that these are the bytes that both authorities executed.
 
-Promises: a record that was changed, left out, added or moved is noticed before anything is used, because the store is
-no ledger until `finish` has written its head. The places of statements, `cti`, subjects and blocks are computed here,
-never taken from the sender. After an interruption, a new builder over the same store continues after the last full
-bundle, with any newer snapshot; the state begins again. Memory holds 32 bytes for each 256 entries, and the open pages
-of the state.
+Guarantees: a changed, missing, extra or moved record is detected before anything is used, because the store is not a
+ledger until `finish` has written its head. The indexes of statements, `cti`, subjects and blocks are computed here,
+never taken from the sender. After an interruption, a new builder on the same store resumes after the last full bundle,
+with any newer snapshot; the state transfer restarts. Memory use is 32 bytes per 256 entries, plus the state's open
+pages.
 
-Does not: accept a snapshot that is newer than the newest final checkpoint, unless the caller asks for it in `begin`.
-Nobody vouches for the end of such a log, so the caller must execute it again (`beyond_final`) before using it.
+A snapshot that extends beyond the newest final checkpoint is refused unless the caller allows it in `begin`. No
+cosignature covers the end of such a log, so the caller must re-execute it (`beyond_final`) before using it.
 
-Only what `finish` writes is synced. LevelDB keeps writes in order: after a power cut, the store is as it was at some
-earlier moment, or cannot be opened. After `finish`, close the store and open it again before you use it.
+Only the writes of `finish` are synced. LevelDB keeps writes in order, so after a power cut the store is in some earlier
+state or cannot be opened. After `finish`, close and reopen the store before using it.
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.policy import Policy
 from comity.ledger.tlog.tiles import decode_entry_bundle
 
-# What is kept under keys that begin so is of no use once the ledger is whole.
+# The prefix of temporary records, which are obsolete once the ledger is complete.
 MAKING = b"snapshot/"
 PROGRESS = MAKING + b"progress"
 STATE_BEGUN = MAKING + b"state"
@@ -74,15 +74,15 @@ MAX_PROGRESS_BYTES = 256
 # Deleted in one batch.
 CLEAR_KEYS = 10_000
 
-# Given the keys of state records, returns what to write for them beside the state.
+# Takes the keys of state records, and returns the index records to write for them.
 IndexRecords = Callable[[Sequence[bytes]], Mapping[bytes, bytes]]
-# Given the whole state, the note, height and block time of the snapshot, and whether the note is of a later block:
-# raises Untrue where the log's lines are not by keys that the state says count.
+# Takes the complete state, the note, the snapshot's height and block time, and whether the note is for a later block.
+# Raises Untrue unless the note is signed with log keys that are valid in that state.
 JudgeNote = Callable[[StateMap, bytes, int, int, bool], None]
 
 
 class StateReceiver(Protocol):
-    """What takes the records of a state: `ledger.state.statestream.StateBuilder` promises it."""
+    """A consumer of streamed state records, such as `ledger.state.statestream.StateBuilder`."""
 
     records: int
 
@@ -95,13 +95,16 @@ class StateReceiver(Protocol):
 
 
 def bundle_key(index: int) -> bytes:
-    """Where the root of a verified bundle is kept."""
+    """Return the store key for the root of a verified bundle."""
     return numbered_key(BUNDLE, index)
 
 
 @dataclass(frozen=True, slots=True)
 class Progress:
-    """After so many full bundles: the height so far, where the block begins that is under way, the record before it."""
+    """The resume point of a snapshot after `bundles` full bundles.
+
+    It has the height so far, the first entry of the unfinished block, and the hash of the record before that block.
+    """
 
     bundles: int
     height: int
@@ -126,14 +129,14 @@ class Progress:
                 and isinstance(previous, bytes)
             ):
                 return cls(bundles, height, first, previous)
-        raise Malformed("bad_snapshot_store", "the record of how far it goes cannot be read")
+        raise Malformed("bad_snapshot_store", "the snapshot's progress record cannot be read")
 
 
 class SnapshotBuilder:
-    """See the module. `begin`, `add_hashes` until `hashes_missing` is 0, `add_bundle` until `entries_complete`,
-    `add_state`, `finish`.
+    """A builder that verifies a snapshot's pieces and writes them to a store as a new ledger.
 
-    Raises `Malformed` when the store holds the beginnings of no snapshot: then begin with an empty one.
+    Call `begin`, `add_hashes` until `hashes_missing` is 0, `add_bundle` until `entries_complete`, `add_state`, and
+    `finish`. Raises `Malformed` if the store contains anything but a partial snapshot; start with an empty store then.
     """
 
     def __init__(
@@ -145,7 +148,7 @@ class SnapshotBuilder:
         index_records: IndexRecords = lambda _: {},
         judge_note: JudgeNote | None = None,
     ) -> None:
-        """`judge_note`: without it the policy alone says by which key the log has to have signed."""
+        """Without `judge_note`, the policy alone determines which log key must have signed the checkpoint."""
         self._store = store
         self._policies = policies
         self._genesis = genesis
@@ -153,35 +156,35 @@ class SnapshotBuilder:
         self._genesis_state_root = genesis_state_root
         self._index_records = index_records
         self._judge_note = judge_note
-        self._time_ms = genesis.time_ms  # of the last block of the snapshot at hand
+        self._time_ms = genesis.time_ms  # of the current snapshot's last block
         self._descriptor: Descriptor | None = None
         self._final: Checkpoint | None = None
         self._root = b""
         self._state: StateReceiver = StateBuilder(STATE)
-        # What the bundle at the end comes to, if it is not full: written with the head, at most 255 entries.
+        # The writes for the last, partial bundle (at most 255 entries), deferred until the head is written.
         self._partial: dict[bytes, bytes] = {}
         self.entries_complete = False
         if store.get(HEAD) is not None:
-            raise Misuse("the store holds a whole ledger already")
+            raise Misuse("the store already contains a complete ledger")
         stored = store.get(PROGRESS)
         if stored is None and next(store.iterate(b"", b"\xff"), None) is not None:
-            raise Malformed("bad_snapshot_store", "there are records but none of how far they go")
+            raise Malformed("bad_snapshot_store", "the store has records but no snapshot progress record")
         self._at = Progress(0, 0, 1, leaf_hash(self._genesis_raw)) if stored is None else Progress.decode(stored)
-        # The roots of full bundles: those that are here, then those that the descriptor at hand vouches for.
+        # The roots of full bundles: first those already stored, then those of the current descriptor.
         self._hashes = bytearray(b"".join(value for _, value in store.iterate(BUNDLE, _AFTER_BUNDLES)))
         if len(self._hashes) != self._at.bundles * HASH_BYTES:
-            raise Malformed("bad_snapshot_store", "the hashes of the bundles so far are not all here")
+            raise Malformed("bad_snapshot_store", "hashes of the stored bundles are missing")
 
-    # --- what is there -----------------------------------------------------------------------------------------------
+    # --- progress ----------------------------------------------------------------------------------------------------
 
     @property
     def bundles(self) -> int:
-        """How many full bundles are here, verified."""
+        """The number of full bundles verified and stored."""
         return self._at.bundles
 
     @property
     def records(self) -> int:
-        """How many records of the state are here."""
+        """The number of state records received."""
         return self._state.records
 
     @property
@@ -199,37 +202,37 @@ class SnapshotBuilder:
         return self.descriptor.bundles - len(self._hashes) // HASH_BYTES
 
     def bundle_hash(self, index: int) -> bytes:
-        """The verified root of the full bundle ``index`` of the snapshot at hand."""
+        """Return the verified root of full bundle ``index`` of the current snapshot."""
         if self.hashes_missing or not 0 <= index < self.descriptor.bundles:
             raise Misuse(f"no such bundle: expected one of {self.descriptor.bundles}, got {index}")
         return bytes(self._hashes[index * HASH_BYTES : (index + 1) * HASH_BYTES])
 
     def _verified(self, note: bytes) -> Checkpoint:
-        """The checkpoint of a note by one of the policies; what the last of them has against it, if none takes it."""
+        """Return the note's checkpoint if any policy accepts it; otherwise raise the last policy's error."""
         refused: Untrue | None = None
         for policy in self._policies:
             try:
                 result = policy.check(parse_note(note))
-                # Which key the log has to have signed by, the state itself says at the end.
+                # With `judge_note`, the log's key is checked at the end, against the state.
                 if self._judge_note is None or not result.quorum_met:
                     result.check()
                 return result.checkpoint
             except Untrue as error:
                 refused = error
-        raise refused or Misuse("a snapshot is verified by at least one policy")
+        raise refused or Misuse("at least one policy is required to verify a snapshot")
 
-    # --- taking pieces -----------------------------------------------------------------------------------------------
+    # --- receiving pieces --------------------------------------------------------------------------------------------
 
     @property
     def beyond_final(self) -> bool:
-        """Whether the snapshot at hand ends behind the checkpoint that vouches for it."""
+        """Whether the current snapshot extends beyond its final checkpoint."""
         return self._final is not None and self._final.size < self.descriptor.size
 
     def begin(self, descriptor: Descriptor, policies: Sequence[Policy] | None = None, *, beyond: bool = False) -> None:
-        """Take a snapshot's descriptor: the first, or a newer one in place of one that was cut off.
+        """Start a snapshot from its descriptor, or replace an interrupted one with a newer one.
 
-        `policies`: those of now, where more has been learnt of who the members are since the builder was made.
-        `beyond`: see the module.
+        `policies` replaces the builder's policies if the membership has changed since. `beyond` allows a snapshot that
+        extends beyond its final checkpoint, which the caller must then re-execute.
         """
         if policies is not None:
             self._policies = policies
@@ -259,7 +262,7 @@ class SnapshotBuilder:
         self._state = StateBuilder(STATE)
 
     def add_hashes(self, hashes: bytes) -> None:
-        """Take the next roots of full bundles, end to end."""
+        """Add the next concatenated roots of full bundles."""
         missing = self.hashes_missing
         if not hashes or len(hashes) % HASH_BYTES or len(hashes) // HASH_BYTES > missing:
             raise Malformed(
@@ -287,11 +290,11 @@ class SnapshotBuilder:
             del self._hashes[self.bundles * HASH_BYTES :]
             raise
         if self.bundles * TILE_WIDTH == descriptor.size:
-            # All were here before the last attempt was cut off, and none comes that would say so.
+            # An earlier attempt stored all entries, so no further bundle will trigger the final check.
             self._end_entries(self._at.first, self._store.get(ENTRY + (descriptor.size - 1).to_bytes(8, "big")) or b"")
 
     def add_bundle(self, data: bytes) -> None:
-        """Take the next bundle of entries: verified, parsed and indexed, then written, not synced."""
+        """Verify, parse and index the next bundle of entries, and write it without a sync."""
         descriptor = self.descriptor
         if self.hashes_missing or self.entries_complete:
             raise Misuse("no bundle is expected now")
@@ -302,7 +305,7 @@ class SnapshotBuilder:
         tile = b"".join(leaves)
         found, expected = (_root_of_256(leaves), self.bundle_hash(index)) if full else (tile, descriptor.tail)
         if found != expected:
-            raise Untrue("snapshot_bundle_differs", f"bundle {index} of the log is not that of the final checkpoint")
+            raise Untrue("snapshot_bundle_differs", f"bundle {index} of the log does not match the final checkpoint")
         after, writes, of_statements = self._take_entries(index * TILE_WIDTH, entries, leaves)
         for each in of_statements:
             writes.update(self._statement_writes(index, each) if full and each else each)
@@ -313,21 +316,22 @@ class SnapshotBuilder:
             self._store.write({**writes, PROGRESS: at.encode()}, sync=False)
             self._at = at
         else:
-            # It comes again with the next snapshot, and that one may be shorter: what it lacks must never be found.
+            # Do not store it yet: the next snapshot resends it and may be shorter, which would leave stale entries.
             self._partial = writes
             self._store.write({PROGRESS: self._at.encode()}, sync=False)
         if not full or (index + 1) * TILE_WIDTH == descriptor.size:
             self._end_entries(after.first, entries[-1])
 
     def _statement_writes(self, bundle: int, records: dict[bytes, bytes]) -> Mapping[bytes, bytes]:
-        """What to write for the statements of a full bundle, or for one of the ways to find them."""
+        """Return the writes for a full bundle's statements, or for one of their indexes. Subclasses may pack them."""
         return records
 
     def _take_entries(
         self, first: int, entries: Sequence[bytes], leaves: Sequence[bytes]
     ) -> tuple[Progress, dict[bytes, bytes], Sequence[dict[bytes, bytes]]]:
-        """The writes for entries that are known to be the log's, as `Chain.append_block` makes them. Apart from the
-        others: the statements, and those by which they are found, by id, by `cti` and by subject.
+        """Return the new progress and the writes for verified entries, as `Chain.append_block` would make them.
+
+        The statements and their indexes by id, `cti` and subject are returned separately from the other writes.
         """
         writes: dict[bytes, bytes] = {}
         statements: dict[bytes, bytes] = {}
@@ -368,10 +372,10 @@ class SnapshotBuilder:
         )
 
     def _end_entries(self, block_first: int, last: bytes) -> None:
-        """All entries are here: does the log say the state that the descriptor promises?"""
+        """Check that the complete log ends with the height and state root that the descriptor claims."""
         descriptor = self.descriptor
         if block_first != descriptor.size:
-            raise Untrue("snapshot_within_a_block", f"entry {descriptor.size - 1} ends no block")
+            raise Untrue("snapshot_within_a_block", f"entry {descriptor.size - 1} is not the end of a block")
         height, state_root = 0, self._genesis_state_root
         if descriptor.size > 1:
             record = BlockRecord.decode(last)
@@ -381,18 +385,19 @@ class SnapshotBuilder:
         if state_root != descriptor.state_root:
             raise Untrue(
                 "snapshot_state_differs",
-                f"the last block says state root {state_root.hex()}, got {descriptor.state_root.hex()}",
+                f"the last block has state root {state_root.hex()}, but the descriptor has "
+                f"{descriptor.state_root.hex()}",
             )
         self.entries_complete = True
 
     def add_state(self, chunk: bytes) -> None:
-        """Take the next records of the state; whether they are the right ones shows in `finish`."""
+        """Add the next chunk of state records. They are verified against the root in `finish`."""
         self.write_state(self.state_writes(chunk))
 
     def state_writes(self, chunk: bytes) -> dict[bytes, bytes | None]:
-        """The first half of `add_state`: what to write, which costs the interpreter and not the disk."""
+        """Compute the writes for a chunk of state records: the CPU-bound first half of `add_state`."""
         if not self.entries_complete:
-            raise Misuse("the entries come before the state")
+            raise Misuse("all entries must arrive before the state")
         if len(chunk) > MAX_CHUNK_BYTES:
             raise Malformed("bad_state_chunk", f"expected at most {MAX_CHUNK_BYTES} bytes, got {len(chunk)}")
         names: list[bytes] = []
@@ -402,11 +407,14 @@ class SnapshotBuilder:
         return writes
 
     def write_state(self, writes: Mapping[bytes, bytes | None]) -> None:
-        """The second half, in order and none left out; in another thread it goes on beside the next first half."""
+        """Write a result of `state_writes`: the second half of `add_state`.
+
+        Write every result, in order. This may run in another thread while the next chunk is computed.
+        """
         self._store.write(writes, sync=False)
 
     def _clear_state(self) -> None:
-        """Forget the state of an earlier moment: a record of it that is gone since would be found for ever."""
+        """Delete the state of an earlier attempt, or records removed since then would stay forever."""
         batch: dict[bytes, None] = {}
         for key, _ in self._store.iterate(STATE, STATE + b"\xff"):
             batch[key] = None
@@ -416,7 +424,7 @@ class SnapshotBuilder:
         self._store.write({**batch, STATE_BEGUN: None}, sync=False)
 
     def finish(self) -> Chain:
-        """Verify the state's root, give the ledger its end, synced, and return it opened."""
+        """Verify the state's root, write and sync the ledger's head, and return the opened ledger."""
         descriptor = self.descriptor
         if not self.entries_complete:
             raise Misuse("the entries are not complete")
@@ -438,11 +446,11 @@ class SnapshotBuilder:
         return Chain.open(self._store)
 
     def _judge(self, last: Mapping[bytes, bytes | None]) -> None:
-        """Is the note signed by log keys that count by this state? `last`: what the state's map still lacks."""
+        """Check that the note is signed with log keys valid in this state. `last` holds the state's final writes."""
         descriptor, final = self.descriptor, self._final
         if self._judge_note is None or final is None:
             return
-        # Without a head it is no ledger yet, and the next descriptor has the state begin anew.
+        # Safe to write: without a head this is not a ledger yet, and the next descriptor restarts the state.
         self._store.write({**last, STATE_BEGUN: b""}, sync=False)
         later = final.size > descriptor.size
         self._judge_note(StateMap(self._store, STATE), descriptor.note, descriptor.height, self._time_ms, later)
@@ -457,9 +465,9 @@ class SnapshotBuilder:
         self._store.write(batch, sync=False)
 
     def _upper_tiles(self, writes: dict[bytes, bytes | None]) -> None:
-        """The tiles of level 1 and above, and the beginnings of those that are not full yet."""
+        """Add the writes for the tiles of level 1 and above, and for all partial tiles."""
         descriptor = self.descriptor
-        # Of the ledger that this one continues, if it does.
+        # Delete the partial tiles of the ledger that this one extends, if any.
         writes.update((key, None) for key, _ in self._store.iterate(CHUNK, CHUNK + b"\xff"))
         if descriptor.tail:
             writes[chunk_key(0, descriptor.bundles, 0)] = descriptor.tail
@@ -477,7 +485,7 @@ class SnapshotBuilder:
 
 
 def _root_of_256(row: Sequence[bytes]) -> bytes:
-    """Root over the hashes of a full tile."""
+    """Return the Merkle root of a full tile's 256 hashes."""
     while len(row) > 1:
         row = [sha256(b"\x01" + row[at] + row[at + 1]).digest() for at in range(0, len(row), 2)]
     return row[0]

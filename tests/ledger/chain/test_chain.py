@@ -331,7 +331,7 @@ def test_missing_pieces_are_named_when_they_are_read() -> None:
             ask()
     world.store.write(dict.fromkeys((key for key, _ in world.store.iterate(BLOCK_AT, BLOCK_AT + b"\xff" * 9))))
     # The ledger is not to be set aside by hand: without it nothing says what was signed, and no validator starts.
-    with pytest.raises(UnknownDurableState, match=r"look with `comity storage check`$"):
+    with pytest.raises(UnknownDurableState, match=r"and run `comity storage check`$"):
         world.chain.block_of(1)
 
 

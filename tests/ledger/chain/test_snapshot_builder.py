@@ -350,7 +350,7 @@ def test_state_before_the_entries_are_complete_is_refused(world: World, honest: 
 
 
 def test_a_store_that_holds_a_ledger_or_something_else_takes_no_snapshot(world: World) -> None:
-    with pytest.raises(Misuse, match="whole ledger"):
+    with pytest.raises(Misuse, match="complete ledger"):
         make_builder(world, world.store)
     store = MemoryStore()
     store.write({b"x": b""})
