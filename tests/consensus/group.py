@@ -1,4 +1,4 @@
-"""A few nodes wired together, every message delivered but to those cut off: for tests of behaviour, not of faults."""
+"""A small Raft group in which every message is delivered unless a node is cut off, for tests of normal behaviour."""
 
 from __future__ import annotations
 

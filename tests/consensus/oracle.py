@@ -1,4 +1,4 @@
-"""The rules of membership said again, with dictionaries and counting: member to role, nothing derived, nothing fast.
+"""A simple, slow reference implementation of the membership rules, using dictionaries from member to role.
 
 A role is `voter of X`, `witness` or `learner`. A membership is one such dictionary, or two while it is joint.
 """

@@ -1,4 +1,4 @@
-"""Changes of the membership against an oracle of dictionaries, and their bytes against every other bytes."""
+"""Membership changes compared with a reference implementation, and their canonical encoding."""
 
 from __future__ import annotations
 
@@ -67,9 +67,7 @@ def test_a_membership_changes_as_the_oracle_says(membership: Membership, script:
 
 
 @given(genesis(), st.lists(changes(), max_size=5))
-def test_quorums_of_memberships_that_follow_each_other_meet(
-    membership: Membership, script: list[ConfigurationChange]
-) -> None:
+def test_quorums_of_consecutive_memberships_overlap(membership: Membership, script: list[ConfigurationChange]) -> None:
     for change in script:
         try:
             after = apply_change(membership, change)
@@ -80,7 +78,7 @@ def test_quorums_of_memberships_that_follow_each_other_meet(
 
 
 @given(genesis(), st.lists(changes(), max_size=5))
-def test_every_commit_quorum_holds_every_authority_in_both_halves(
+def test_every_commit_quorum_includes_every_authority_in_both_halves(
     membership: Membership, script: list[ConfigurationChange]
 ) -> None:
     for change in script:
@@ -128,7 +126,7 @@ JOINT = Membership(PAIR.incoming, PAIR.incoming)
         (PAIR, [Step(Action.ADD_LEARNER, f"l{n}") for n in range(2, 2 + MAX_STEPS)], None),
     ],
 )
-def test_a_change_that_may_not_be_is_refused_and_says_why(
+def test_an_invalid_change_is_refused_with_a_reason(
     membership: Membership, steps: list[Step], code: str | None
 ) -> None:
     change = ConfigurationChange(tuple(steps))
@@ -140,13 +138,13 @@ def test_a_change_that_may_not_be_is_refused_and_says_why(
     assert refused.value.code == code
 
 
-def test_a_membership_that_is_full_takes_nobody_else() -> None:
+def test_a_full_membership_refuses_new_members() -> None:
     full = {"c1": "cn"} | {f"k{n}": "kz" for n in range(MAX_MEMBERS - 1)}
     with pytest.raises(ChangeRefused, match="bad_configuration"):
         enter(Membership(Configuration(full)), ConfigurationChange((Step(Action.ADD_LEARNER, "one-more"),)))
 
 
-def test_what_is_not_joint_is_not_left() -> None:
+def test_leaving_a_configuration_that_is_not_joint_is_refused() -> None:
     with pytest.raises(ChangeRefused, match="not_joint"):
         leave(PAIR)
 
@@ -170,12 +168,12 @@ def any_changes(draw: st.DrawFn) -> ConfigurationChange:
 
 
 @given(any_changes())
-def test_a_change_comes_back_from_its_bytes(change: ConfigurationChange) -> None:
+def test_a_change_survives_an_encoding_round_trip(change: ConfigurationChange) -> None:
     assert decode_change(encode_change(change)) == change
 
 
 @given(st.binary(max_size=60) | any_changes().map(encode_change), st.data())
-def test_no_other_bytes_say_the_same(raw: bytes, data: st.DataObject) -> None:
+def test_the_encoding_of_a_change_is_canonical(raw: bytes, data: st.DataObject) -> None:
     mutated = bytearray(raw)
     if mutated:
         mutated[data.draw(st.integers(0, len(mutated) - 1))] ^= data.draw(st.integers(0, 255))
@@ -202,7 +200,7 @@ def test_no_other_bytes_say_the_same(raw: bytes, data: st.DataObject) -> None:
         (bytes(MAX_CHANGE_BYTES + 1), "too large"),
     ],
 )
-def test_bytes_that_are_no_change_are_refused(raw: bytes, says: str) -> None:
+def test_a_malformed_change_is_refused(raw: bytes, says: str) -> None:
     with pytest.raises(ChangeRefused, match=says):
         decode_change(raw)
 

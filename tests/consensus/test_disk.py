@@ -1,4 +1,4 @@
-"""A disk that cannot be read for a moment, or hangs: the thesis takes it for granted, an operator does not."""
+"""The Raft core on a disk that is temporarily unreadable or hangs, which the thesis does not cover."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from tests.consensus.group import work
 from tests.consensus.thesis_support import TRIO, lead, node_of
 
 
-def test_a_leader_whose_log_cannot_be_read_now_goes_on_and_sends_what_is_lacking_later() -> None:
+def test_a_leader_with_an_unreadable_log_continues_and_sends_the_missing_entries_later() -> None:
     # After a start nothing of the log is in memory.
     leader, storage = node_of("k1", TRIO, (1, 1))
     term = lead(leader, storage, "k2", "c1")
@@ -28,7 +28,7 @@ def test_a_leader_whose_log_cannot_be_read_now_goes_on_and_sends_what_is_lacking
     assert [entry.index for message in sent for entry in message.entries] == [1, 2, 3, 4]
 
 
-def test_a_follower_whose_disk_hangs_keeps_one_answer_to_all_heartbeats() -> None:
+def test_a_follower_whose_disk_hangs_queues_only_one_heartbeat_response() -> None:
     follower, storage = node_of("k2", TRIO)
     follower.step(Message(MessageType.APPEND, "k2", "k1", 1, entries=(Entry(1, 1, data=b"x"),)))
     written = follower.ready()

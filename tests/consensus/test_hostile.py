@@ -1,4 +1,4 @@
-"""Whatever a peer sends: nothing but MessageRefused comes of it, and nothing that the disk must not say."""
+"""Arbitrary peer messages raise nothing but MessageRefused, and never put invalid data on disk."""
 
 from __future__ import annotations
 
@@ -85,7 +85,7 @@ def messages(draw: st.DrawFn) -> Message:
 
 
 @given(st.lists(messages() | st.sampled_from(["tick", "work", "campaign", "propose", "read", "restart"]), max_size=40))
-def test_no_message_breaks_a_node_or_takes_an_authority_its_voters(script: list[Message | str]) -> None:
+def test_no_message_breaks_a_node_or_removes_all_voters_of_an_authority(script: list[Message | str]) -> None:
     storage = MemoryStorage(GENESIS)
     node = RawNode(Config("k1", 1, election_timeout_ticks=3, authorise=allow), storage)
     sides = oracle.authorities(oracle.halves_of(GENESIS)[0])

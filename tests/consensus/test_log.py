@@ -1,4 +1,4 @@
-"""The log with its tail in memory against a plain list, under everything a follower and its disk do to it."""
+"""The log with its in-memory tail, compared with a plain list under all follower and disk operations."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ operations = st.lists(
 
 
 @given(operations, st.sampled_from([1, 20, 1000]))
-def test_the_log_is_a_list(script: list[tuple[str, int]], max_tail_bytes: int) -> None:
+def test_the_log_behaves_like_a_list(script: list[tuple[str, int]], max_tail_bytes: int) -> None:
     storage = MemoryStorage(Membership(Configuration({"k1": "kz"})))
     log = Log(storage, commit=0, applied=0, max_tail_bytes=max_tail_bytes, max_uncommitted_bytes=1000)
     model: list[Entry] = []
@@ -69,7 +69,7 @@ def test_the_log_is_a_list(script: list[tuple[str, int]], max_tail_bytes: int) -
         assert log.unvouched(log.last_index) == (len(waiting), sum(waiting))
 
 
-def test_what_is_on_disk_leaves_the_memory_though_nothing_of_it_is_committed() -> None:
+def test_persisted_entries_are_evicted_from_memory_even_if_uncommitted() -> None:
     storage = MemoryStorage(Membership(Configuration({"k1": "kz"})))
     log = Log(storage, commit=0, applied=0, max_tail_bytes=1000, max_uncommitted_bytes=10**9)
     model = [Entry(1, index, data=b"x" * 100) for index in range(1, 201)]
@@ -83,7 +83,7 @@ def test_what_is_on_disk_leaves_the_memory_though_nothing_of_it_is_committed() -
 
 
 @given(st.integers(0, 8), st.integers(1, 500))
-def test_a_log_on_disk_is_measured_from_its_end_until_it_is_enough(commit: int, enough: int) -> None:
+def test_uncommitted_bytes_are_counted_from_the_end_of_the_stored_log_up_to_the_limit(commit: int, enough: int) -> None:
     storage = MemoryStorage(Membership(Configuration({"k1": "kz"})))
     storage.append([Entry(1, index, data=b"x" * 10 * index) for index in range(1, 9)])
     log = Log(storage, commit=commit, applied=0, max_tail_bytes=1000, max_uncommitted_bytes=enough)
@@ -99,7 +99,9 @@ def test_a_log_on_disk_is_measured_from_its_end_until_it_is_enough(commit: int, 
 
 
 @given(st.lists(st.integers(0, 2), min_size=1, max_size=12), st.integers(0, 14), st.integers(0, 12))
-def test_backtracking_finds_the_newest_entry_of_a_term_no_later(steps: list[int], index: int, term: int) -> None:
+def test_backtracking_finds_the_newest_entry_with_at_most_the_given_term(
+    steps: list[int], index: int, term: int
+) -> None:
     storage = MemoryStorage(Membership(Configuration({"k1": "kz"})))
     log = Log(storage, commit=0, applied=0, max_tail_bytes=1000, max_uncommitted_bytes=1000)
     terms = [0]

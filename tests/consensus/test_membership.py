@@ -1,4 +1,6 @@
-"""Changes of the membership from the caller's side: who may vote when, what is refused, what a restart brings back."""
+"""Membership changes through `RawNode`: when members may vote, which changes are refused, and what survives a
+restart.
+"""
 
 from __future__ import annotations
 
@@ -50,7 +52,7 @@ def remove(*members: str) -> ConfigurationChange:
     return change(*((Action.REMOVE, member) for member in members))
 
 
-def test_a_new_member_learns_then_votes() -> None:
+def test_a_new_member_is_a_learner_before_it_votes() -> None:
     group = Group(PAIR).elect("k1")
     group.change("k1", learner("k2"))
     group.join("k2")
@@ -66,7 +68,7 @@ def test_a_new_member_learns_then_votes() -> None:
     assert group.nodes["k2"].status().applied_index == group.nodes["k1"].status().last_index
 
 
-def test_nobody_votes_before_it_has_the_log() -> None:
+def test_a_learner_cannot_become_a_voter_before_it_has_caught_up() -> None:
     group = Group(PAIR).elect("k1")
     for wanted in (voter("k2", "kz"), change((Action.ADD_WITNESS, "k2"))):
         with pytest.raises(ChangeRefused, match="not_caught_up"):
@@ -83,7 +85,7 @@ def test_nobody_votes_before_it_has_the_log() -> None:
     assert group.nodes["k1"].status().followers["k2"].caught_up
 
 
-def test_several_at_once_go_through_a_joint_configuration_which_the_leader_leaves() -> None:
+def test_a_multi_step_change_goes_through_a_joint_configuration_that_the_leader_leaves() -> None:
     group = Group(FOUR).elect("k1")
     group.change("k1", learner("k3"))
     group.change("k1", learner("c3"))
@@ -132,7 +134,7 @@ def test_no_authority_is_left_without_a_voter_not_even_for_a_moment(steps: int) 
         assert group.nodes[follower].status().last_index == last
 
 
-def test_a_change_that_is_not_authorised_is_neither_proposed_nor_taken() -> None:
+def test_an_unauthorised_change_is_neither_proposed_nor_accepted() -> None:
     def authorise(asked: ConfigurationChange, before: Membership) -> None:
         if asked.authorisation != b"kz and cn" or before != PAIR:
             raise MessageRefused("unauthorised", "not signed by both")
@@ -156,14 +158,14 @@ def test_a_change_that_is_not_authorised_is_neither_proposed_nor_taken() -> None
     assert group.nodes["k1"].status().membership == PAIR
 
 
-def test_without_somebody_to_ask_no_change_is_authorised() -> None:
+def test_no_change_is_authorised_without_an_authorise_callback() -> None:
     node = RawNode(Config("c1", 1), MemoryStorage(PAIR))
     entry = Entry(1, 1, EntryType.CONFIGURATION, encode_change(learner("k2")))
     with pytest.raises(MessageRefused, match="unauthorised"):
         node.step(Message(MessageType.APPEND, "c1", "k1", 1, entries=(entry,)))
 
 
-def test_a_leader_that_is_removed_leads_until_that_is_committed_and_another_takes_over_at_once() -> None:
+def test_a_removed_leader_leads_until_its_removal_is_committed_and_then_hands_over() -> None:
     group = Group(FOUR).elect("k1")
     group.cut("c1", "c2")
     group.nodes["k1"].propose_change(remove("k1"))
@@ -185,9 +187,7 @@ def test_a_leader_that_is_removed_leads_until_that_is_committed_and_another_take
 
 
 @pytest.mark.parametrize("guarded", [True, False])
-def test_two_leaders_in_turn_do_not_reach_majorities_that_do_not_meet(
-    guarded: bool, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_successive_leaders_cannot_reach_disjoint_majorities(guarded: bool, monkeypatch: pytest.MonkeyPatch) -> None:
     """The erratum to section 4.2, played out: without the guard a leader is elected who lacks what is committed."""
     group = Group(Membership(Configuration(FOUR.incoming.voters, learners=frozenset({"k3"})))).elect("k1")
     group.tick("k1", 2)
@@ -241,7 +241,7 @@ def test_a_restart_finds_the_membership_in_the_log() -> None:
     assert (status.membership.incoming.learners, status.membership_index) == (frozenset({"k2"}), 3)
 
 
-def test_a_change_that_is_cut_off_is_taken_back() -> None:
+def test_a_truncated_change_is_reverted() -> None:
     storage = MemoryStorage(FOUR)
     node = RawNode(Config("c1", 1, authorise=lambda _change, _before: None), storage)
     entry = Entry(1, 1, EntryType.CONFIGURATION, encode_change(remove("k2")))
@@ -254,7 +254,7 @@ def test_a_change_that_is_cut_off_is_taken_back() -> None:
     assert node.ready().membership == FOUR
 
 
-def test_a_log_with_a_change_that_cannot_be_is_fatal() -> None:
+def test_a_log_with_an_invalid_change_is_fatal() -> None:
     for data in (b"not a change", encode_change(remove("c1"))):
         storage = MemoryStorage(PAIR)
         storage.set_hard_state(HardState(1, None, 0))

@@ -1,4 +1,4 @@
-"""What it costs that a validator runs on an older copy of its disk, and votes again (docs/threat-model.md)."""
+"""The consequences of a validator that runs on an older copy of its disk and votes again (docs/threat-model.md)."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def forget(membership: Membership, leader: str, copied: str, absent: str) -> Gro
 
 
 @pytest.mark.parametrize(("leader", "copied", "absent"), list(permutations(sorted(FOUR.members), 3)))
-def test_with_two_on_each_side_no_second_leader_comes_of_it_and_nothing_committed_is_lost(
+def test_with_two_voters_per_authority_there_is_no_second_leader_and_no_committed_entry_is_lost(
     leader: str, copied: str, absent: str
 ) -> None:
     """A majority is three of four, so two of them would have to vote a second time."""
@@ -39,7 +39,7 @@ def test_with_two_on_each_side_no_second_leader_comes_of_it_and_nothing_committe
     assert payloads == [b"committed", b"after"]
 
 
-def test_with_one_on_one_side_it_can_cost_an_entry_that_was_committed() -> None:
+def test_with_a_single_voter_in_one_authority_a_committed_entry_can_be_lost() -> None:
     """Not one that was final: the only validator of its authority had to sign that, and is shown so."""
     group = forget(THREE, "k1", "c1", "k2")
     group.cut("k1")

@@ -1,4 +1,4 @@
-"""What the leader believes about a follower, answer by answer."""
+"""How each response changes the leader's replication progress for a follower."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ def test_a_probe_waits_for_its_answer() -> None:
     assert (progress.next, progress.blocked) == (5, False)
 
 
-def test_a_late_rejection_of_something_else_changes_nothing() -> None:
+def test_a_stale_rejection_changes_nothing() -> None:
     progress = fresh()
     assert not progress.rejected(3, 1)
     assert progress.next == 10
 
 
-def test_a_rejection_never_goes_behind_what_the_follower_has() -> None:
+def test_a_rejection_never_moves_next_below_the_match_index() -> None:
     progress = fresh()
     progress.acknowledged(9)
     progress.become_probe()
@@ -52,7 +52,7 @@ def test_the_window_is_counted_in_messages_and_in_bytes() -> None:
     assert by_size.blocked
 
 
-def test_an_old_acknowledgement_is_no_news() -> None:
+def test_a_stale_acknowledgement_does_not_advance_the_match_index() -> None:
     progress = fresh()
     assert progress.acknowledged(9)
     assert not progress.acknowledged(9)
@@ -60,7 +60,7 @@ def test_an_old_acknowledgement_is_no_news() -> None:
     assert (progress.match, progress.next) == (9, 10)
 
 
-def test_after_a_snapshot_the_next_thing_is_what_follows_it() -> None:
+def test_replication_resumes_after_the_snapshot_index() -> None:
     progress = fresh()
     progress.become_snapshot(50)
     assert progress.blocked
@@ -69,7 +69,7 @@ def test_after_a_snapshot_the_next_thing_is_what_follows_it() -> None:
     assert (progress.state, progress.next) == (ProgressState.PROBE, 51)
 
 
-def test_after_a_snapshot_that_did_not_arrive_everything_is_asked_again() -> None:
+def test_a_failed_snapshot_restarts_probing_from_the_match_index() -> None:
     progress = fresh()
     progress.acknowledged(3)
     progress.become_snapshot(50)

@@ -75,7 +75,7 @@ def test_an_election_is_decided_when_no_further_vote_can_change_it(
 
 
 @given(configurations(), configurations(), matches, ballots)
-def test_a_joint_membership_demands_both(
+def test_a_joint_membership_requires_both_quorums(
     incoming: Configuration, outgoing: Configuration, match: dict[str, int], votes: dict[str, bool]
 ) -> None:
     joint = Membership(incoming, outgoing)
@@ -90,7 +90,7 @@ def test_a_joint_membership_demands_both(
 
 
 @given(configurations())
-def test_every_election_quorum_meets_every_commit_quorum(configuration: Configuration) -> None:
+def test_every_election_quorum_overlaps_every_commit_quorum(configuration: Configuration) -> None:
     # Why an election needs no more than a majority: thesis section 3.6.3.
     electors = set(configuration.voters) | configuration.witnesses
     electing = [
@@ -115,7 +115,7 @@ def test_an_authority_is_missing_when_none_of_its_voters_is_there(
     assert set(configuration.missing_authorities(present)) == expected
 
 
-def test_two_and_two_need_three_of_which_one_is_from_each_side() -> None:
+def test_two_plus_two_voters_need_three_including_one_from_each_authority() -> None:
     both = Configuration({"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn"})
     assert both.committed_index({"k1": 9, "k2": 9}) == 0
     assert both.committed_index({"k1": 9, "k2": 9, "c1": 4}) == 4
@@ -140,7 +140,7 @@ def test_a_majority_of_one_side_and_a_witness_commits_nothing() -> None:
         ({f"n{n}": "kz" for n in range(MAX_MEMBERS + 1)}, (), (), "too many"),
     ],
 )
-def test_a_configuration_that_makes_no_sense_is_refused(
+def test_an_invalid_configuration_is_refused(
     voters: dict[str, str], witnesses: tuple[str, ...], learners: tuple[str, ...], says: str
 ) -> None:
     with pytest.raises(ValueError, match=says):

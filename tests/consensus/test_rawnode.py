@@ -1,4 +1,4 @@
-"""The five verbs from the caller's side: what is refused, what waits, what a restart brings back."""
+"""The `RawNode` API: which calls are refused, what waits for the disk, and what survives a restart."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def test_a_lone_voter_leads_and_commits_once_its_own_disk_has_it() -> None:
     assert node.status().applied_index == 2
 
 
-def test_a_proposal_without_a_leader_is_dropped_and_says_so() -> None:
+def test_a_proposal_without_a_leader_is_dropped_with_a_reason() -> None:
     node = RawNode(Config("k1", 1), MemoryStorage(BOTH))
     with pytest.raises(ProposalDropped) as dropped:
         node.propose(b"lodge")
@@ -79,7 +79,7 @@ def test_proposals_beyond_the_limit_wait_until_something_is_committed() -> None:
     node.propose([b"x", b"y"])
 
 
-def test_a_new_leader_waits_for_what_earlier_ones_left_and_a_restart_does_not_forget_it() -> None:
+def test_entries_of_earlier_leaders_count_towards_the_uncommitted_limit_even_after_a_restart() -> None:
     storage = MemoryStorage(BOTH)
     storage.set_hard_state(HardState(1, "k1", 0))
     storage.append([Entry(1, 1, data=b"larger than ten")])
@@ -97,7 +97,7 @@ def test_a_new_leader_waits_for_what_earlier_ones_left_and_a_restart_does_not_fo
     node.propose(b"x")
 
 
-def test_many_small_proposals_wait_as_well() -> None:
+def test_the_number_of_uncommitted_entries_is_limited_too() -> None:
     node, storage = lone_leader()
     node.propose([b"x"] * MAX_UNCOMMITTED_ENTRIES)
     with pytest.raises(ProposalDropped) as dropped:
@@ -107,7 +107,7 @@ def test_many_small_proposals_wait_as_well() -> None:
     node.propose(b"x")
 
 
-def test_a_batch_that_could_never_fit_is_misuse() -> None:
+def test_a_batch_that_could_never_fit_is_a_usage_error() -> None:
     node, _ = lone_leader(max_uncommitted_bytes=10)
     for batch in ([b"123456", b"12345"], [b"x"] * (MAX_UNCOMMITTED_ENTRIES + 1)):
         with pytest.raises(Misuse, match=r"proposal too large: expected at most \d+ entries"):
@@ -148,7 +148,7 @@ def test_a_leader_that_never_commits_fills_neither_the_memory_nor_the_disk(
         append(first, commit=first - 1)
 
 
-def test_a_follower_that_takes_back_what_it_has_does_not_fill_the_memory_of_its_leader() -> None:
+def test_a_follower_that_rejects_acknowledged_entries_does_not_fill_the_leaders_memory() -> None:
     """Each of its answers is a few bytes, and would have a whole window sent again before any of it has left."""
     storage = MemoryStorage(WITH_LEARNER)
     node = RawNode(Config("k1", 1, max_append_bytes=1000, max_inflight_bytes=2000), storage)
@@ -172,7 +172,7 @@ def test_a_follower_that_takes_back_what_it_has_does_not_fill_the_memory_of_its_
     assert has == node.status().last_index
 
 
-def test_another_leader_may_put_its_own_entries_in_the_place_of_those_never_committed() -> None:
+def test_a_new_leader_may_replace_uncommitted_entries() -> None:
     storage = MemoryStorage(Membership(Configuration({"k1": "kz", "c1": "cn"}, witnesses=frozenset({"w1"}))))
     node = RawNode(Config("k1", 1, max_uncommitted_bytes=100), storage)
     old = tuple(Entry(1, index, data=b"x" * 100) for index in range(1, 11))
@@ -187,7 +187,7 @@ def test_another_leader_may_put_its_own_entries_in_the_place_of_those_never_comm
     assert storage.entries(1, 3, 1000) == [old[0], new[0]]
 
 
-def test_an_empty_or_an_oversized_proposal_is_misuse() -> None:
+def test_an_empty_or_oversized_proposal_is_a_usage_error() -> None:
     node, _ = lone_leader()
     for data in (b"", [], [b"x", b""], b"x" * (MAX_ENTRY_BYTES + 1)):
         with pytest.raises(Misuse):
@@ -263,7 +263,7 @@ def test_the_written_commit_index_never_runs_ahead_of_the_disk() -> None:
     assert ready.committed_entries == ()
 
 
-def test_a_restart_hands_out_again_what_was_not_applied() -> None:
+def test_a_restart_delivers_unapplied_entries_again() -> None:
     node, storage = lone_leader()
     node.propose([b"a", b"b", b"c"])
     work(node, storage)
@@ -271,7 +271,7 @@ def test_a_restart_hands_out_again_what_was_not_applied() -> None:
     assert [entry.data for entry in again.ready().committed_entries] == [b"b", b"c"]
 
 
-def test_an_applied_index_ahead_of_the_noted_commit_index_is_believed() -> None:
+def test_an_applied_index_ahead_of_the_stored_commit_index_is_trusted() -> None:
     node, storage = lone_leader()
     node.propose([b"a", b"b"])
     work(node, storage)
@@ -302,7 +302,7 @@ def test_a_vote_without_a_term_is_fatal() -> None:
         RawNode(Config("k1", 1), storage)
 
 
-def test_entries_of_a_later_term_than_the_noted_one_prove_that_it_began() -> None:
+def test_stored_entries_of_a_later_term_advance_the_stored_term() -> None:
     storage = MemoryStorage(BOTH)
     storage.set_hard_state(HardState(1, "k1", 0))
     storage.append([Entry(4, 1, data=b"a")])
@@ -350,7 +350,7 @@ def test_a_passive_node_acknowledges_and_votes() -> None:
     ]
 
 
-def test_a_hand_over_that_crosses_our_own_campaign_is_no_lie() -> None:
+def test_a_leadership_transfer_that_crosses_our_own_campaign_is_not_refused() -> None:
     node = RawNode(Config("k1", 1), MemoryStorage(BOTH))
     node.step(Message(MessageType.HEARTBEAT, "k1", "c1", term=1))
     node.campaign()
@@ -367,7 +367,7 @@ def message_in_the_last_term(kind: MessageType, membership: Membership) -> Messa
 
 
 @pytest.mark.parametrize("kind", [kind for kind in MessageType if kind is not MessageType.PRE_VOTE])
-def test_no_message_takes_us_to_the_last_term(kind: MessageType) -> None:
+def test_no_message_advances_a_node_to_the_maximum_term(kind: MessageType) -> None:
     storage = MemoryStorage(BOTH)
     node = RawNode(Config("k1", 1), storage)
     with pytest.raises(MessageRefused) as refused:
@@ -380,7 +380,7 @@ def test_no_message_takes_us_to_the_last_term(kind: MessageType) -> None:
     assert [message.term for message in work(node, storage)] == [MAX_TERM_JUMP + 1]
 
 
-def test_a_pre_vote_or_a_grant_of_any_term_moves_ours_by_nothing() -> None:
+def test_a_pre_vote_or_its_grant_never_changes_our_term() -> None:
     for message in (
         Message(MessageType.PRE_VOTE, "k1", "c1", term=MAX_TERM),
         Message(MessageType.PRE_VOTE_RESPONSE, "k1", "c1", term=MAX_TERM),
@@ -391,14 +391,14 @@ def test_a_pre_vote_or_a_grant_of_any_term_moves_ours_by_nothing() -> None:
         assert (node.status().term, node.status().role) == (0, Role.PRE_CANDIDATE)
 
 
-def test_a_jump_that_is_just_not_too_far_is_followed() -> None:
+def test_a_term_jump_at_the_limit_is_accepted() -> None:
     node = RawNode(Config("k1", 1), MemoryStorage(BOTH))
     node.step(Message(MessageType.HEARTBEAT, "k1", "c1", term=MAX_TERM_JUMP))
     assert (node.status().term, node.status().leader_id) == (MAX_TERM_JUMP, "c1")
 
 
 @pytest.mark.parametrize("passive", [False, True])
-def test_an_honest_node_that_a_liar_drove_far_ahead_finds_the_others_again(passive: bool) -> None:
+def test_a_node_pushed_many_terms_ahead_converges_with_the_others(passive: bool) -> None:
     storages = {member: MemoryStorage(BOTH) for member in ("k1", "c1")}
     nodes = {member: RawNode(Config(member, 1), storages[member]) for member in storages}
     # Step by step, each as large as may be.
@@ -426,7 +426,7 @@ def test_a_learner_never_campaigns() -> None:
     assert work(node, storage) == []
 
 
-def test_whoever_is_no_member_follows_and_never_campaigns() -> None:
+def test_a_non_member_follows_and_never_campaigns() -> None:
     storage = MemoryStorage(BOTH)
     node = RawNode(Config("zz", 1), storage)
     for _ in range(100):
@@ -449,7 +449,7 @@ def test_compaction_goes_no_further_than_what_was_applied() -> None:
     assert node.compact(1) == 2
 
 
-def test_the_same_seed_gives_the_same_time_outs_and_another_id_others() -> None:
+def test_election_time_outs_depend_on_the_seed_and_the_id() -> None:
     def first_campaign(member: str, seed: int) -> int:
         node = RawNode(Config(member, seed, election_timeout_ticks=1000), MemoryStorage(BOTH))
         ticks = 0
@@ -462,7 +462,7 @@ def test_the_same_seed_gives_the_same_time_outs_and_another_id_others() -> None:
     assert len({first_campaign("k1", 7), first_campaign("c1", 7), first_campaign("k1", 8)}) == 3
 
 
-def test_a_grant_is_written_before_it_leaves() -> None:
+def test_a_vote_is_persisted_before_it_is_sent() -> None:
     node = RawNode(Config("k1", 1), MemoryStorage(BOTH))
     node.step(Message(MessageType.VOTE, "k1", "c1", term=3))
     ready = node.ready()
@@ -482,6 +482,6 @@ def test_a_grant_is_written_before_it_leaves() -> None:
         {"max_tail_bytes": -1},
     ],
 )
-def test_a_configuration_that_cannot_work_is_misuse(options: dict[str, Any]) -> None:
+def test_an_invalid_config_is_a_usage_error(options: dict[str, Any]) -> None:
     with pytest.raises(Misuse):
         Config("k1", 1, **options)

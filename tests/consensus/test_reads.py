@@ -1,4 +1,4 @@
-"""Reads from the caller's side: each is answered once or dropped once, whatever gets lost or comes twice."""
+"""Reads through `RawNode`: each is answered or dropped exactly once, even if messages are lost or duplicated."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def rounds(group: Group) -> set[bytes]:
     return {message.context for message in group.sent if message.type is MessageType.HEARTBEAT and message.context}
 
 
-def test_whoever_asks_is_told_what_was_committed() -> None:
+def test_a_read_on_any_node_returns_the_commit_index() -> None:
     group = Group(FOUR).elect("k1")
     group.propose("k1", b"lodge")
     for name in group.nodes:
@@ -67,7 +67,7 @@ def test_a_learner_confirms_nothing() -> None:
     assert group.reads["k1"] == []
 
 
-def test_while_joint_both_halves_confirm() -> None:
+def test_both_halves_of_a_joint_configuration_must_confirm_a_read() -> None:
     group = Group(FOUR).elect("k1")
     group.tick("k1", 2)
     # Old: k1 k2 c1 c2, new: k1 c1 c2 l1.
@@ -82,7 +82,7 @@ def test_while_joint_both_halves_confirm() -> None:
     assert [state.context for state in group.reads["k1"]] == [b"read"]
 
 
-def test_a_heartbeat_that_is_lost_is_said_again() -> None:
+def test_a_lost_heartbeat_is_resent() -> None:
     group = Group(FOUR).elect("k1")
     group.cut("k1")
     group.nodes["k1"].read_index(b"read")
@@ -92,7 +92,7 @@ def test_a_heartbeat_that_is_lost_is_said_again() -> None:
     assert group.reads["k1"] == [ReadState(1, b"read")]
 
 
-def test_a_question_or_an_answer_that_is_lost_is_given_up() -> None:
+def test_a_read_whose_request_or_response_is_lost_times_out() -> None:
     group = Group(FOUR).elect("k1")
     group.nodes["l1"].read_index(b"read")
     group.work("l1")
@@ -106,7 +106,7 @@ def test_a_question_or_an_answer_that_is_lost_is_given_up() -> None:
     assert group.reads["l1"] == []
 
 
-def test_an_answer_counts_once_and_from_the_leader_only() -> None:
+def test_a_read_response_counts_once_and_only_from_the_leader() -> None:
     group = Group(FOUR).elect("k1")
     node = group.nodes["l1"]
     node.read_index(b"read")
@@ -116,7 +116,7 @@ def test_an_answer_counts_once_and_from_the_leader_only() -> None:
     assert group.reads["l1"] == [ReadState(1, b"read")]
 
 
-def test_a_follower_that_is_asked_says_that_it_does_not_lead() -> None:
+def test_a_follower_rejects_a_forwarded_read() -> None:
     group = Group(FOUR).elect("k1")
     group.nodes["c1"].step(Message(MessageType.READ_INDEX, "c1", "l1", 1, context=b"read"))
     (answer,) = group.work("c1")
@@ -127,7 +127,7 @@ def test_a_follower_that_is_asked_says_that_it_does_not_lead() -> None:
     assert [dropped.reason for dropped in group.dropped["l1"]] == [DropReason.LEADER_CHANGED]
 
 
-def test_an_answer_to_a_heartbeat_that_was_never_sent_is_a_lie() -> None:
+def test_a_response_to_a_heartbeat_that_was_never_sent_is_refused() -> None:
     group = Group(FOUR).elect("k1")
     for context in ((1).to_bytes(8, "big"), b"short"):
         with pytest.raises(MessageRefused) as refused:
@@ -144,7 +144,7 @@ def test_a_read_without_a_context_is_refused() -> None:
             group.nodes["k1"].read_index(context)
 
 
-def test_a_context_is_not_used_twice_at_a_time() -> None:
+def test_a_context_cannot_be_reused_while_its_read_is_pending() -> None:
     group = Group(FOUR).elect("k1")
     group.nodes["l1"].read_index(b"read")
     with pytest.raises(Misuse, match="in use"):
@@ -153,14 +153,14 @@ def test_a_context_is_not_used_twice_at_a_time() -> None:
     group.nodes["l1"].read_index(b"read")
 
 
-def test_without_a_leader_there_is_nobody_to_ask() -> None:
+def test_a_read_without_a_leader_is_dropped() -> None:
     node = RawNode(Config("k1", 1), MemoryStorage(FOUR))
     with pytest.raises(ProposalDropped) as dropped:
         node.read_index(b"read")
     assert dropped.value.reason is DropReason.NO_LEADER
 
 
-def test_reads_that_wait_have_a_limit_here_and_at_the_leader() -> None:
+def test_pending_reads_are_limited_locally_and_at_the_leader() -> None:
     group = Group(FOUR).elect("k1")
     group.cut("k1", "l1")
     for number in range(MAX_WAITING_READS):
@@ -170,7 +170,7 @@ def test_reads_that_wait_have_a_limit_here_and_at_the_leader() -> None:
     assert dropped.value.reason is DropReason.TOO_MANY_READS
 
 
-def test_a_member_that_asks_for_ever_takes_no_room_from_the_others() -> None:
+def test_one_member_cannot_use_up_the_read_quota_of_others() -> None:
     group = Group(FOUR).elect("k1")
     leader = group.nodes["k1"]
     for number in range(MAX_WAITING_READS + 10):
@@ -184,7 +184,7 @@ def test_a_member_that_asks_for_ever_takes_no_room_from_the_others() -> None:
     assert sum(message.to == "l1" for message in answers) == MAX_WAITING_READS
 
 
-def test_reads_that_were_given_up_make_room_again() -> None:
+def test_expired_reads_free_their_quota() -> None:
     group = Group(FOUR).elect("k1")
     group.cut("k1", "k2", "c1", "c2", "l1")
     for number in range(MAX_WAITING_READS):
@@ -199,7 +199,7 @@ def test_reads_that_were_given_up_make_room_again() -> None:
     assert group.reads["k1"][-1].context == b"again"
 
 
-def test_who_asks_in_a_term_that_it_has_not_written_down_has_said_nothing_that_a_crash_could_unsay() -> None:
+def test_a_read_request_in_an_unpersisted_term_is_safe_across_a_crash() -> None:
     """Its disk is full: the question leaves, the term does not stay. After the crash it still votes once a term."""
     storage = MemoryStorage(FOUR)
     storage.set_hard_state(HardState(3, "k2"))

@@ -1,4 +1,6 @@
-"""An authority has lost all its voters, and both have signed who takes their place: what the core makes of that."""
+"""Recovery in the Raft core, after an authority has lost all its voters and both authorities have signed
+replacements.
+"""
 
 from __future__ import annotations
 
@@ -60,7 +62,7 @@ def restart(group: Group, name: str) -> RawNode:
     return group.nodes[name]
 
 
-def test_the_network_goes_on_with_all_that_was_committed() -> None:
+def test_the_network_resumes_with_all_committed_entries() -> None:
     group = Group(FOUR).elect("k1")
     group.propose("k1", b"everybody has it")
     group.cut("c2")
@@ -84,7 +86,7 @@ def test_the_network_goes_on_with_all_that_was_committed() -> None:
         assert node.status().membership.lost == {"k1", "k2"}
 
 
-def test_given_to_one_of_those_who_are_left_it_changes_nothing() -> None:
+def test_a_recovery_given_to_only_one_survivor_changes_nothing() -> None:
     group = Group(FOUR).elect("k1")
     group.join("k8", "k9")
     give(group, NEW, "c1")
@@ -101,7 +103,7 @@ def test_given_to_one_of_those_who_are_left_it_changes_nothing() -> None:
     assert data(group, "c1") == [b"goes on"]
 
 
-def test_a_vote_of_somebody_who_still_listens_to_the_lost_does_not_count() -> None:
+def test_a_vote_from_a_survivor_unaware_of_the_recovery_does_not_count() -> None:
     group = Group(FOUR).elect("k1")
     lose(group, "k1", "k2")
     group.join("k8", "k9")
@@ -114,7 +116,7 @@ def test_a_vote_of_somebody_who_still_listens_to_the_lost_does_not_count() -> No
 
 
 @pytest.mark.parametrize("cut_off", ["c1", "c2"])
-def test_it_is_not_committed_while_one_who_is_left_lacks_it(cut_off: str) -> None:
+def test_a_recovery_is_not_committed_while_a_survivor_lacks_it(cut_off: str) -> None:
     group = Group(FOUR).elect("k1")
     lose(group, "k1", "k2")
     group.join("k8", "k9")
@@ -133,7 +135,7 @@ def test_it_is_not_committed_while_one_who_is_left_lacks_it(cut_off: str) -> Non
     assert not any(node.status().change_pending for node in group.nodes.values())
 
 
-def test_machines_that_come_back_from_the_dead_are_not_heard() -> None:
+def test_lost_members_that_return_are_ignored() -> None:
     group = Group(FIVE).elect("k1")
     group.propose("k1", b"before")
     dead = lose(group, "k1", "k2", "k3")
@@ -177,7 +179,7 @@ def test_a_restart_in_the_middle_changes_nothing() -> None:
     assert all(node.status().membership == leave(enter(FOUR, NEW)) for node in group.nodes.values())
 
 
-def test_a_change_that_was_under_way_need_not_be_finished() -> None:
+def test_a_change_in_progress_need_not_finish_before_a_recovery() -> None:
     """k2 was being replaced by k3, and c2 by c3, when the others were lost."""
     group = Group(FOUR).elect("k1")
     for name, authority in (("k3", "kz"), ("c3", "cn")):
@@ -222,7 +224,7 @@ def test_a_change_that_was_under_way_need_not_be_finished() -> None:
         ),
     ],
 )
-def test_what_is_no_recovery_is_refused(change: ConfigurationChange, code: str) -> None:
+def test_an_invalid_recovery_is_refused(change: ConfigurationChange, code: str) -> None:
     with pytest.raises(ChangeRefused, match=code):
         enter(FOUR, change)
     group = Group(FOUR)
@@ -231,14 +233,14 @@ def test_what_is_no_recovery_is_refused(change: ConfigurationChange, code: str) 
     assert group.nodes["c1"].status().term == 0
 
 
-def test_all_voters_of_both_lost_is_no_recovery() -> None:
+def test_a_recovery_is_refused_if_both_authorities_lost_all_voters() -> None:
     steps = [Step(Action.REMOVE, name) for name in ("k1", "k2", "c1", "c2")]
     steps += [Step(Action.ADD_VOTER, "k8", "kz"), Step(Action.ADD_VOTER, "c8", "cn")]
     with pytest.raises(ChangeRefused, match="nothing_left"):
         enter(FOUR, ConfigurationChange(tuple(steps), recovery=True))
 
 
-def test_it_is_given_and_not_proposed() -> None:
+def test_a_recovery_cannot_be_proposed_to_a_leader() -> None:
     group = Group(FOUR).elect("c1")
     with pytest.raises(ChangeRefused, match="not_proposed"):
         group.nodes["c1"].propose_change(NEW)
@@ -246,7 +248,7 @@ def test_it_is_given_and_not_proposed() -> None:
         group.nodes["c1"].recover(ConfigurationChange((Step(Action.REMOVE, "k1"),)))
 
 
-def test_its_bytes_are_read_again_and_differ_from_an_ordinary_change() -> None:
+def test_a_recovery_round_trips_and_is_encoded_differently_from_an_ordinary_change() -> None:
     encoded = encode_change(NEW)
     assert decode_change(encoded) == NEW
     ordinary = encode_change(ConfigurationChange(NEW.steps, NEW.authorisation))

@@ -1,4 +1,4 @@
-"""Recoveries while everything goes wrong: nothing is found in the code as it is, and every planted bug is."""
+"""Simulated recoveries under faults: the real code passes, and every planted bug is found."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Every rule of the thesis, and of its errata, that is easy to get wrong: one test each, in the order of the sections.
+"""One test for each rule of the Raft thesis and its errata that is easy to get wrong, in section order.
 
-Sections are of Ongaro, *Consensus: Bridging Theory and Practice* (2014). What a rule looks like on the wire is in the
-transcripts; that it holds whatever goes wrong, and that breaking it shows, is in `test_simulation.py`.
+Section numbers refer to Ongaro, *Consensus: Bridging Theory and Practice* (2014). The transcripts show each rule's
+messages; `test_simulation.py` checks the rules under faults, and that breaking one is detected.
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ def change(*steps: Step) -> ConfigurationChange:
 # Chapter 3: the basic algorithm.
 
 
-def test_3_4_a_vote_is_on_disk_before_the_answer_leaves() -> None:
+def test_3_4_a_vote_is_persisted_before_the_response_is_sent() -> None:
     node, storage = node_of("k1", TRIO)
     node.step(Message(MessageType.VOTE, "k1", "c1", 1))
     ready = node.ready()
@@ -73,7 +73,7 @@ def test_3_4_a_candidates_own_vote_counts_once_it_is_on_disk() -> None:
     assert node.status().role is Role.LEADER
 
 
-def test_3_4_one_vote_a_term_however_often_it_is_asked() -> None:
+def test_3_4_a_node_votes_once_per_term_however_often_it_is_asked() -> None:
     node, _ = node_of("k1", TRIO)
     for candidate in ("c1", "k2", "c1"):
         node.step(Message(MessageType.VOTE, "k1", candidate, 1))
@@ -81,7 +81,7 @@ def test_3_4_one_vote_a_term_however_often_it_is_asked() -> None:
     assert [(answer.to, answer.reject) for answer in answers] == [("c1", False), ("k2", True), ("c1", False)]
 
 
-def test_3_4_who_gets_entries_needs_no_heartbeat_and_who_gets_none_does() -> None:
+def test_3_4_heartbeats_go_only_to_followers_that_get_no_entries() -> None:
     group = Group(FOUR, heartbeat_ticks=2, max_inflight_messages=4).elect("k1")
 
     def heartbeats(work: Callable[[], None]) -> set[str]:
@@ -112,7 +112,7 @@ def test_3_5_an_append_is_on_disk_before_it_is_acknowledged() -> None:
     assert [message.index for message in ready.messages_after_persist] == [1]
 
 
-def test_3_5_an_append_that_arrives_late_cuts_nothing_off() -> None:
+def test_3_5_a_late_append_truncates_nothing() -> None:
     """Only an entry that conflicts is removed with what follows it: the log may be longer than an old message says."""
     node, storage = node_of("k1", TRIO, (1, 1, 1))
     node.step(Message(MessageType.APPEND, "k1", "c1", 1, entries=(Entry(1, 1, data=b"1"),)))
@@ -128,7 +128,7 @@ def test_3_5_the_commit_index_never_goes_beyond_what_the_message_showed() -> Non
     assert node.status().committed_index == 1
 
 
-def test_3_5_the_commit_index_never_goes_back() -> None:
+def test_3_5_the_commit_index_never_decreases() -> None:
     node, storage = node_of("k1", TRIO, (1, 1, 1))
     for commit in (3, 1):
         node.step(Message(MessageType.APPEND, "k1", "c1", 1, 1, 3, commit=commit))
@@ -137,7 +137,7 @@ def test_3_5_the_commit_index_never_goes_back() -> None:
     assert node.status().committed_index == 3
 
 
-def test_3_5_a_match_index_never_goes_back_on_answers_out_of_order() -> None:
+def test_3_5_reordered_responses_never_decrease_a_match_index() -> None:
     node, storage = node_of("k1", TRIO)
     term = lead(node, storage, "c1")
     node.propose([b"a", b"b"])
@@ -148,7 +148,7 @@ def test_3_5_a_match_index_never_goes_back_on_answers_out_of_order() -> None:
     assert node.status().committed_index == 3
 
 
-def test_3_6_1_a_vote_goes_to_no_shorter_log_and_to_no_older_last_term() -> None:
+def test_3_6_1_no_vote_is_granted_to_a_shorter_log_or_an_older_last_term() -> None:
     for terms, granted in (((1, 2), True), ((1, 2, 2), True), ((1, 1, 1, 1), False), ((1,), False)):
         node, _ = node_of("k1", TRIO, (1, 2))
         node.step(Message(MessageType.VOTE, "k1", "c1", 3, terms[-1], len(terms)))
@@ -184,7 +184,7 @@ def test_3_8_the_term_and_the_vote_survive_a_restart_the_commit_index_need_not()
     assert (status.term, status.vote) == (4, "c1")
 
 
-def test_3_10_leadership_goes_only_to_whom_has_the_whole_log() -> None:
+def test_3_10_leadership_is_transferred_only_to_a_voter_with_the_full_log() -> None:
     group = Group(TRIO).elect("k1")
     group.cut("c1")
     group.nodes["k1"].propose(b"lodge")
@@ -210,7 +210,7 @@ def test_4_1_a_configuration_is_used_as_soon_as_it_is_appended() -> None:
     assert (node.status().change_pending, "c2" in node.status().membership.members) == (True, False)
 
 
-def test_4_1_and_given_up_when_its_entry_is_cut_off() -> None:
+def test_4_1_a_configuration_is_reverted_when_its_entry_is_truncated() -> None:
     node, storage = node_of("k1", FOUR)
     entry = Entry(1, 1, EntryType.CONFIGURATION, encode_change(change(Step(Action.REMOVE, "c2"))))
     node.step(Message(MessageType.APPEND, "k1", "c1", 1, entries=(entry,)))
@@ -219,14 +219,14 @@ def test_4_1_and_given_up_when_its_entry_is_cut_off() -> None:
     assert node.status().membership == FOUR
 
 
-def test_4_1_appends_are_taken_from_a_leader_that_is_no_member() -> None:
+def test_4_1_appends_are_accepted_from_a_leader_that_is_not_a_member() -> None:
     node, storage = node_of("k3", TRIO)
     stranger = Message(MessageType.APPEND, "k3", "k9", 1, entries=(Entry(1, 1, data=b"a"),))
     node.step(stranger)
     assert [(answer.to, answer.index, answer.reject) for answer in work(node, storage)] == [("k9", 1, False)]
 
 
-def test_4_1_votes_are_given_to_a_candidate_that_is_no_member() -> None:
+def test_4_1_votes_are_granted_to_a_candidate_that_is_not_a_member() -> None:
     """The vote of whoever does not know the newest configuration may be needed to find a leader in it."""
     node, storage = node_of("k1", TRIO)
     for kind in (MessageType.PRE_VOTE, MessageType.VOTE):
@@ -288,7 +288,7 @@ def test_4_2_2_a_removed_leader_does_not_count_itself_and_steps_down_once_that_i
     assert (node.status().role, node.status().committed_index) == (Role.FOLLOWER, 2)
 
 
-def test_4_2_2_whoever_is_removed_still_campaigns_until_that_is_committed() -> None:
+def test_4_2_2_a_removed_voter_campaigns_until_its_removal_is_committed() -> None:
     """Figure 4.6: its log may be the only one that is long enough. Its own vote does not count."""
     entry = Entry(1, 1, EntryType.CONFIGURATION, encode_change(change(Step(Action.REMOVE, "k1"))))
     for commit, role in ((0, Role.PRE_CANDIDATE), (1, Role.FOLLOWER)):
@@ -307,7 +307,7 @@ def test_4_2_2_whoever_is_removed_still_campaigns_until_that_is_committed() -> N
     assert node.status().role is Role.CANDIDATE
 
 
-def test_4_2_3_a_disruptive_server_is_not_listened_to_while_a_leader_is_heard() -> None:
+def test_4_2_3_a_disruptive_server_is_ignored_while_a_leader_is_active() -> None:
     group = Group(FOUR).elect("k1")
     for kind in (MessageType.PRE_VOTE, MessageType.VOTE):
         group.nodes["c1"].step(Message(kind, "c1", "k2", 7, 6, 99))
@@ -317,14 +317,14 @@ def test_4_2_3_a_disruptive_server_is_not_listened_to_while_a_leader_is_heard() 
     assert group.nodes["k1"].status().role is Role.LEADER
 
 
-def test_4_2_3_unless_the_leader_has_asked_it_to_take_over() -> None:
+def test_4_2_3_a_leadership_transfer_overrides_the_lease() -> None:
     group = Group(FOUR).elect("k1")
     group.nodes["k1"].transfer_leadership("c2")
     group.settle()
     assert group.nodes["c2"].status().role is Role.LEADER
 
 
-def test_4_3_a_joint_configuration_decides_by_both_halves() -> None:
+def test_4_3_a_joint_configuration_needs_both_halves() -> None:
     joint = Membership(Configuration({"k2": "kz", "c2": "cn"}), Configuration({"k1": "kz", "c1": "cn"}))
     for having in ({"k1", "c1"}, {"k2", "c2"}, {"k1", "c1", "k2"}, {"k1", "k2", "c2"}):
         assert joint.committed_index(dict.fromkeys(having, 1)) == 0
@@ -371,7 +371,7 @@ def test_5_a_stale_snapshot_changes_nothing() -> None:
     assert (storage.last_index(), node.status().membership) == (3, TRIO)
 
 
-def test_5_a_snapshot_of_what_the_log_has_keeps_the_log_behind_it() -> None:
+def test_5_a_snapshot_that_the_log_covers_keeps_the_later_entries() -> None:
     node, storage = node_of("k1", TRIO, (1, 1, 1))
     node.step(Message(MessageType.SNAPSHOT, "k1", "c1", 1, snapshot=Snapshot(SnapshotMetadata(2, 1, TRIO))))
     work(node, storage)
@@ -387,7 +387,7 @@ def test_5_a_snapshot_brings_the_membership_as_of_its_index() -> None:
     assert RawNode(Config("k1", 1, applied=9), storage).status().membership == FOUR
 
 
-def test_5_what_follows_a_snapshot_is_kept_for_who_gets_it_but_not_for_ever() -> None:
+def test_5_entries_after_a_snapshot_are_retained_for_its_receiver_for_a_limited_time() -> None:
     group = Group(FOUR).elect("k1")
     group.cut("c2")
     for number in range(3):
@@ -462,7 +462,7 @@ def test_5_a_snapshot_that_changes_the_authorities_is_refused() -> None:
 # Chapter 6: clients.
 
 
-def test_6_2_a_leader_that_hears_no_majority_steps_down() -> None:
+def test_6_2_a_leader_that_reaches_no_majority_steps_down() -> None:
     group = Group(FOUR).elect("k1")
     group.cut("k1", "k2")
     group.tick("k1", 21)
@@ -504,7 +504,7 @@ def test_6_4_a_new_leader_answers_no_read_before_an_entry_of_its_term_is_committ
     assert node.ready().read_states == (ReadState(2, b"early"),)
 
 
-def test_6_4_a_read_never_rests_on_a_clock() -> None:
+def test_6_4_a_read_never_depends_on_a_clock() -> None:
     """Section 6.4.1 would answer within the lease. Ours waits for the round, however fresh the lease is."""
     group = Group(FOUR).elect("k1")
     group.tick("k1", 1)
@@ -515,7 +515,7 @@ def test_6_4_a_read_never_rests_on_a_clock() -> None:
     assert group.reads["k1"] == []
 
 
-def test_6_4_a_read_that_waits_is_dropped_with_the_leadership() -> None:
+def test_6_4_a_pending_read_is_dropped_when_leadership_is_lost() -> None:
     group = Group(FOUR).elect("k1")
     group.cut("k1")
     group.nodes["k1"].read_index(b"read")
@@ -528,7 +528,7 @@ def test_6_4_a_read_that_waits_is_dropped_with_the_leadership() -> None:
 # Chapter 9 and 10: elections and performance.
 
 
-def test_9_6_a_pre_vote_moves_nobodys_term_and_nothing_onto_a_disk() -> None:
+def test_9_6_a_pre_vote_changes_no_term_and_writes_nothing_to_disk() -> None:
     node, storage = node_of("k1", TRIO, (1,), HardState(1, "c1", 0))
     node.campaign()
     ready = node.ready()
@@ -553,7 +553,7 @@ def test_9_6_a_node_that_was_cut_off_deposes_nobody_when_it_comes_back() -> None
     assert group.nodes["k2"].status().leader_id == "k1"
 
 
-def test_10_2_1_the_leaders_disk_counts_only_when_it_has_written() -> None:
+def test_10_2_1_the_leader_counts_itself_only_after_persisting() -> None:
     node, storage = node_of("k1", WITNESSED)
     term = lead(node, storage, "c1")
     node.step(Message(MessageType.APPEND_RESPONSE, "k1", "c1", term, index=1))

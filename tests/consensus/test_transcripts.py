@@ -1,4 +1,4 @@
-"""Every transcript says what it said when somebody last read it."""
+"""Every golden transcript still produces its reviewed output."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""What is checked of a member that was away while the others were exchanged: docs/model/Absence.tla.
+"""Model checks of a member that was offline while all the others were replaced: docs/model/Absence.tla.
 
-As in `instances`: the specification holds in every state, and with a rule left out TLC has to find what breaks.
+As in `instances`, the invariants must be true in every state, and TLC must find a violation when a rule is removed.
 """
 
 from __future__ import annotations

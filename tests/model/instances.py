@@ -1,8 +1,8 @@
-"""What is checked: small networks, each large enough for the rules it is there for, and the rules left out one by one.
+"""The model instances to check: small networks, each large enough for its rules, and variants with one rule removed.
 
-An `Instance` holds: every state within its bounds is explored, and every invariant is true in each. A `Planted` must
-not: one rule is left out of the specification (`Broken`), or one promise is asked for that cannot be given, and TLC has
-to find the invariant that breaks. An invariant that nothing breaks would prove nothing.
+An `Instance` must pass: every state within its bounds is explored, and every invariant is true in each. A `Planted`
+must fail: one rule is removed from the specification (`Broken`) or an impossible guarantee is required, and TLC must
+find the violated invariant. An invariant that nothing can break would prove nothing.
 """
 
 from __future__ import annotations

@@ -1,10 +1,10 @@
-"""The simulation of the core, writing down what every machine did, in the words of the model.
+"""Records a simulation of the Raft core as a trace in the model's terms.
 
-One line for each step of one machine, with what its memory looks like after it: docs/model/CoreTrace.tla says what a
-line claims. The lines are made from what can be seen of the core, before and after: whatever is seen to change without
-a line that explains it is an `Unexplained`, never left out.
+Each line is one step of one node, with its state afterwards; docs/model/CoreTrace.tla defines what a line claims. Lines
+are derived from the core's observable state before and after the step. A change that no line explains raises
+`Unexplained` and is never omitted.
 
-Snapshots and compaction are not in the model, so nothing is compacted in a run that is recorded.
+The model has no snapshots or compaction, so a recorded run does not compact.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""What is checked of the recovery of an authority that lost all its validators: docs/model/Recovery.tla.
+"""Model checks of the recovery of an authority that lost all its validators: docs/model/Recovery.tla.
 
-As in `instances`: the specification holds in every state, and with a rule left out TLC has to find what breaks. Those
-searches are given who campaigns in which term: what they find is found all the same.
+As in `instances`, the invariants must be true in every state, and TLC must find a violation when a rule is removed.
+Those searches are narrowed by fixing who campaigns in which term; a violation found that way is still real.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The tables of what is checked keep up with the specification."""
+"""The tables of model instances stay in step with the specification."""
 
 from __future__ import annotations
 
@@ -17,17 +17,17 @@ DEFINED = set(re.findall(r"^(\w+)(?:\([^)]*\))? *==", TEXT, re.M))
 RULES = set(re.findall(r'Broken (?:=|#) "(\w+)"', TEXT)) - {"nothing"}
 
 
-def test_every_rule_that_can_be_left_out_is_left_out_once_and_has_to_be_found() -> None:
+def test_every_removable_rule_has_one_planted_instance() -> None:
     assert sorted(planted.broken for planted in PLANTED if planted.broken != "nothing") == sorted(RULES)
 
 
-def test_every_invariant_that_is_asked_for_is_in_the_specification() -> None:
+def test_every_checked_invariant_exists_in_the_specification() -> None:
     asked = {name for instance in INSTANCES for name in instance.invariants}
     asked |= {name for planted in PLANTED for name in (*planted.finds, *planted.instance.invariants)}
     assert asked <= DEFINED
 
 
-def test_every_rule_about_absence_is_left_out_once_and_found_by_an_invariant_that_is_asked_for() -> None:
+def test_every_absence_rule_has_one_planted_instance_with_a_checked_invariant() -> None:
     text = (SPECIFICATIONS / "Absence.tla").read_text()
     rules = set(re.findall(r'Broken (?:=|#) "(\w+)"', text)) - {"nothing"}
     left_out = [absence for absence in ABSENCES if absence.broken != "nothing"]
@@ -37,7 +37,7 @@ def test_every_rule_about_absence_is_left_out_once_and_found_by_an_invariant_tha
     assert all(absence.finds is None for absence in ABSENCES if absence not in left_out)
 
 
-def test_every_rule_of_a_recovery_is_left_out_once_and_found() -> None:
+def test_every_recovery_rule_has_one_planted_instance() -> None:
     text = (SPECIFICATIONS / "Recovery.tla").read_text()
     rules = set(re.findall(r'Broken (?:=|#) "(\w+)"', text))
     assert sorted(each.broken for each in RECOVERIES if each.finds) == sorted(rules)
@@ -46,7 +46,7 @@ def test_every_rule_of_a_recovery_is_left_out_once_and_found() -> None:
 
 
 @pytest.mark.parametrize("planted", PLANTED, ids=lambda planted: planted.name)
-def test_what_has_to_be_found_is_looked_for(planted) -> None:  # type: ignore[no-untyped-def]
+def test_the_expected_violation_is_among_the_checked_invariants(planted) -> None:  # type: ignore[no-untyped-def]
     assert set(planted.finds) <= set(planted.instance.invariants)
 
 
@@ -63,19 +63,19 @@ The depth of the complete state graph search is 7.
 """
 
 
-def test_an_answer_is_read_with_its_figures() -> None:
+def test_tlc_output_is_parsed_with_its_figures() -> None:
     result = read(0, HOLDS)
     assert (result.violated, result.states, result.distinct, result.depth) == (None, 20, 12, 7)
 
 
-def test_a_violation_is_read_with_its_name() -> None:
+def test_a_violation_is_parsed_with_its_name() -> None:
     text = (
         "Error: Invariant OneVote is violated.\n9 states generated, 8 distinct states found, 3 states left on queue.\n"
     )
     assert read(12, text).violated == "OneVote"
 
 
-def test_an_answer_that_was_cut_is_taken_for_one_only_where_there_was_a_limit() -> None:
+def test_incomplete_output_is_accepted_only_under_a_time_limit() -> None:
     text = HOLDS.replace("0 states left", "4 states left")
     result = read(0, text, may_be_cut=True)
     assert (result.violated, result.cut, result.depth) == (None, True, 7)
@@ -86,7 +86,7 @@ SCENARIOS = [planted for planted in PLANTED if planted.scenario is not None]
 
 
 @pytest.mark.parametrize("planted", SCENARIOS, ids=lambda planted: planted.name)
-def test_a_scenario_gives_every_term_and_nobody_that_is_not_there_a_part(planted) -> None:  # type: ignore[no-untyped-def]
+def test_a_scenario_covers_every_term_and_names_only_existing_nodes(planted) -> None:  # type: ignore[no-untyped-def]
     machines = set(planted.instance.nodes.split())
     scenario = planted.scenario
     assert len(scenario.elections) == planted.instance.max_term
@@ -99,7 +99,7 @@ def test_a_scenario_gives_every_term_and_nobody_that_is_not_there_a_part(planted
     assert "OnlyHere ==" in directed(planted.instance, planted.scenario)
 
 
-def test_what_has_to_hold_is_never_narrowed_to_a_scenario() -> None:
+def test_an_instance_that_must_pass_is_never_narrowed_to_a_scenario() -> None:
     assert all("CONSTRAINT" not in configuration(instance) for instance in INSTANCES)
 
 
@@ -113,6 +113,6 @@ def test_what_has_to_hold_is_never_narrowed_to_a_scenario() -> None:
         (143, "killed"),
     ],
 )
-def test_whatever_is_no_answer_is_not_taken_for_one(status: int, text: str) -> None:
+def test_unrecognised_output_is_not_accepted_as_a_result(status: int, text: str) -> None:
     with pytest.raises(CheckFailed):
         read(status, text)

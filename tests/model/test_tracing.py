@@ -1,4 +1,4 @@
-"""What the core does is what the model allows, and a trace that says otherwise is refused at the right line."""
+"""Traces of the Raft core conform to the model, and a non-conforming trace is refused at the right line."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def test_a_seed_gives_the_same_trace_twice() -> None:
     assert record(SEED, STEPS) == record(SEED, STEPS)
 
 
-def test_everything_that_a_machine_can_do_is_in_some_trace() -> None:
+def test_every_kind_of_step_occurs_in_some_trace() -> None:
     """`Unexplained` is raised if the core ever does what no line says."""
     seen = {line["event"] for seed in range(1, 9) for line in record(seed, 600)[1]}
     assert seen >= {
@@ -71,7 +71,7 @@ def test_a_trace_in_which_a_vote_answers_before_it_is_persisted_is_refused() -> 
 
 
 @needs_checker
-def test_a_core_without_the_authority_rule_is_found_out_by_its_trace() -> None:
+def test_the_trace_of_a_core_without_the_authority_rule_is_refused() -> None:
     def majority_only(self: Configuration, match: Mapping[str, int]) -> int:
         return sorted((match.get(elector, 0) for elector in self.electors), reverse=True)[self.majority - 1]
 

@@ -1,4 +1,4 @@
-"""What whole validators do with the order is what the model allows, and a trace that says otherwise is refused."""
+"""Traces of complete validators conform to the model, and a non-conforming trace is refused."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ def _of_one_authority(lines: list[Line]) -> int:
 
 @needs_checker
 @pytest.mark.parametrize("alter", [_without_a_sync, _another_root, _of_one_authority], ids=lambda alter: alter.__name__)
-def test_a_trace_that_says_what_may_not_be_is_refused_at_that_line(alter: Callable[[list[Line]], int]) -> None:
+def test_a_trace_with_a_forbidden_step_is_refused_at_that_line(alter: Callable[[list[Line]], int]) -> None:
     recording = copy.deepcopy(run())
     at = alter(recording.lines)
     verdict = judge_validators(recording)
@@ -100,7 +100,7 @@ def _at(lines: list[Line], event: str, after: int = 0) -> int:
     return next(at for at, line in enumerate(lines) if at >= after and (line["event"], line["node"]) == (event, AWAY))
 
 
-def test_a_validator_that_was_away_for_long_comes_back_by_a_snapshot_and_goes_on_behind_it() -> None:
+def test_a_validator_that_was_long_offline_catches_up_by_snapshot_and_continues() -> None:
     lines = came_back().lines
     at = _at(lines, "snapshot")
     assert lines[_at(lines, "restart", at)]["applied"] == lines[at]["index"]
@@ -110,7 +110,7 @@ def test_a_validator_that_was_away_for_long_comes_back_by_a_snapshot_and_goes_on
 
 
 @needs_checker
-def test_coming_back_by_a_snapshot_is_a_behaviour_of_the_model() -> None:
+def test_catching_up_by_snapshot_is_a_behaviour_of_the_model() -> None:
     verdict = judge_validators(came_back())
     assert verdict.accepted, f"line {verdict.explained + 1}: {came_back().lines[verdict.explained]}"
 
@@ -137,7 +137,7 @@ def _of_another_ledger(lines: list[Line]) -> int:
 @pytest.mark.parametrize(
     "alter", [_of_what_nobody_agreed, _of_less_than_it_brought, _of_another_ledger], ids=lambda alter: alter.__name__
 )
-def test_a_snapshot_that_may_not_be_is_refused_at_its_line(alter: Callable[[list[Line]], int]) -> None:
+def test_an_invalid_snapshot_is_refused_at_its_line(alter: Callable[[list[Line]], int]) -> None:
     recording = copy.deepcopy(came_back())
     at = alter(recording.lines)
     verdict = judge_validators(recording)

@@ -1,9 +1,8 @@
-"""A recorded run as a module of the model, and TLC's verdict on it.
+"""Converts a recorded run to a TLA+ module, and checks it against the model with TLC.
 
-Accepted means: TLC went along the whole trace, every line being a step that the model allows, and every invariant held
-on the way. TLC says so by finding `Unfinished` violated; that is the last of the invariants, so that whatever else is
-violated in the same state comes first. Where a trace is refused, the depth of the search is the line that no step
-explains.
+A trace is accepted if TLC follows it to the end, with every line a step that the model allows and every invariant true
+throughout. TLC signals this by finding `Unfinished` violated; that is the last invariant, so any other violation in the
+same state is reported first. For a refused trace, the search depth is the line that no step explains.
 """
 
 from __future__ import annotations

@@ -1,10 +1,10 @@
-"""The simulation of whole validators, writing down what each did to its order, its ledger and its signatures.
+"""Records a simulation of complete validators as a trace of their Raft logs, ledgers and signatures.
 
-One line for each thing that the judge sees: what came into an order and what of it is synced, what was executed and to
-which root, which cosignatures left, which notes were kept as final, and what was left after a crash.
-docs/model/ValidatorTrace.tla says what a line claims. Entries are named by number, and described once.
+Each line is one event that the oracle observes: entries appended and synced, entries executed and the resulting root,
+cosignatures sent, notes stored as final, and the state left after a crash. docs/model/ValidatorTrace.tla defines what a
+line claims. Entries are referred to by number and described once.
 
-Of a run in which nobody lies: what a liar does, the model has no trace of.
+Only runs without dishonest validators are recorded, because the model has no trace steps for them.
 """
 
 from __future__ import annotations

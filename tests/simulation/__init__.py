@@ -1,1 +1,3 @@
-"""The whole validator in one thread, on a machine that does what a seed says. Start at `simulation`."""
+"""A deterministic, single-threaded simulation of complete validators, driven by a seed. Start reading at
+`simulation`.
+"""

@@ -1,9 +1,9 @@
-"""`make simulate` and `make soak`: many seeds, or one. Prints the commit and the seeds first.
+"""The command behind `make simulate` and `make soak`: runs one seed or many, printing the commit and seeds first.
 
-A seed that fails prints the end of its trace and the one line that brings it back; the others go on. `--bugs` plants
-every bug of the table and prints how soon each is found; `--write` puts the figures of either into the docs.
+A failing seed prints the end of its trace and the command that reproduces it; the other seeds continue. `--bugs` plants
+every bug in the table and prints how quickly each is found; `--write` puts the figures of either mode into the docs.
 
-Exit status: 0 if every invariant held (or no more failed than `--allow` says), 1 if not, 130 if it was interrupted.
+Exit status: 0 if no invariant was violated (or no more than `--allow` permits), 1 otherwise, 130 if interrupted.
 """
 
 from __future__ import annotations

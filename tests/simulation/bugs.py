@@ -1,8 +1,7 @@
-"""Planted bugs: each makes a validator wrong in one known way, and the simulator has to find it.
+"""Planted bugs: each breaks the validator in one known way, and the simulator must find it.
 
-A bug is a patch of the real code for the time of a run, of all validators alike, and says in how many seeds it is to be
-found at most and which invariants may be the ones to find it. One that is not found means that the simulator is not
-done.
+A bug patches the real code of all validators for the duration of a run. It states the number of seeds within which it
+must be found, and which invariants may find it. A bug that is not found shows a gap in the simulator.
 """
 
 from __future__ import annotations

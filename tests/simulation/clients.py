@@ -1,8 +1,7 @@
-"""Gateways with statements: fresh ones, the same again, forgeries, two with one `cti`; sent, and sent again until
-answered.
+"""Simulated gateways that submit fresh, duplicate and forged statements, and pairs that share a `cti`.
 
-A client hands statements to the validators of its own authority, by their own service, and keeps at it as a gateway
-does: another validator after a time-out, a pause after a refusal. What it was told goes to the oracle.
+A client submits to its own authority's validators through their real service, and retries as a gateway does: with
+another validator after a time-out, and after a pause following a refusal. Every response is passed to the oracle.
 """
 
 from __future__ import annotations

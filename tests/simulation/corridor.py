@@ -1,7 +1,7 @@
-"""The networks that are simulated: genesis, files and keys, the same for ever, and statements signed in advance.
+"""The simulated networks: fixed genesis records, files and keys, and statements signed in advance.
 
-Every key is derived from its name, so a signature, and with it the trace of a seed, is the same in every process. One
-network of each shape is made once in a process, in a temporary folder, and read by the code that reads real ones.
+Every key is derived from its name, so signatures, and therefore a seed's trace, are the same in every process. Each
+network topology is created once per process in a temporary folder, and loaded by the production code.
 """
 
 from __future__ import annotations

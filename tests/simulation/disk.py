@@ -1,13 +1,13 @@
-"""The disk of a simulated node: what outlives a crash, and what does not.
+"""The disk of a simulated node, which models what survives a crash.
 
-`Platter` is one store as LevelDB is one: batches go to a log in order; a synced batch makes everything before it in
-this log durable; when the power goes, of what was not synced a beginning may be left, batch by batch, none of them in
-part. Now and then a new log begins. What was not synced in the older one is at risk until there is a table of it,
-whatever is synced since. A process that is merely killed loses nothing that it wrote.
+`Platter` models one LevelDB store: batches are appended to a log in order, and a synced batch makes everything before
+it in that log durable. After a power cut, some prefix of the unsynced batches survives, each one atomically.
+Occasionally a new log is started; unsynced data in the older log stays at risk until it is written to a table,
+regardless of later syncs. Killing only the process loses nothing.
 
-`Disk` counts what is done to it and can end the node just before, in the middle of or just after the n-th operation. It
-can be full (`StoreUnavailable`, nothing written), fail (`UnknownDurableState`, the batch may be there or not), be slow,
-fail to read, and turn a bit of what it keeps over: that is for `ledger.store.checksummed` above it to notice.
+`Disk` counts operations and can crash the node just before, during or just after the n-th. It can be full
+(`StoreUnavailable`, nothing written), fail (`UnknownDurableState`, the batch may or may not be stored), be slow, fail
+to read, and flip a stored bit, which `ledger.store.checksummed` must detect.
 """
 
 from __future__ import annotations

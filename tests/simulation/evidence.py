@@ -1,4 +1,4 @@
-"""What a stranger makes of the bundles that simulated validators made by themselves."""
+"""Verifies, as an outsider would, the evidence bundles that simulated validators produced."""
 
 from __future__ import annotations
 

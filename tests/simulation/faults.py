@@ -1,7 +1,7 @@
-"""What goes wrong, and when: drawn from the seed.
+"""Fault injection: which faults occur and when, drawn from the seed.
 
-A fault has a beginning and mostly an end. `heal` ends all of them. Whoever must never be lost for the network to go on
-(a majority, and one validator of each authority) is never lost for good; everything else is fair.
+Most faults have an end, and `heal` ends all of them. The validators needed for progress (a majority, and one of each
+authority) are never lost permanently; any other fault is allowed.
 """
 
 from __future__ import annotations

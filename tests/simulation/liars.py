@@ -1,7 +1,7 @@
-"""One validator that lies, of an authority that has another one. What it does is not believed; what the others do is.
+"""Dishonest validators: one per run, in an authority that also has an honest one. Only the honest ones are checked.
 
-Each kind is the real validator with one thing changed. A lie of the kind that leaves evidence has to leave it: whoever
-was shown another root at a size that it had executed keeps the note that proves it.
+Each kind is the real validator with one behaviour changed. Misbehaviour that should leave evidence must do so: a
+validator that was shown a different root for a size it has executed must keep the note that proves it.
 """
 
 from __future__ import annotations

@@ -1,9 +1,9 @@
-"""The network between simulated validators: the bytes of production, and everything that can happen to them.
+"""The network between simulated validators, which carries the production wire format and injects faults.
 
-There is a stream from each validator to each other one, as `nodes.transport.peers` makes them: what is sent is
-serialised, what arrives is parsed; a stream breaks when its other end dies or after some seconds of a partition, is
-made again after a pause, and what was on its way on it is lost. Beyond what TCP would do, envelopes may be dropped,
-doubled and overtake each other: Raft and the anti-entropy have to bear that in any case.
+Each validator has a stream to every other, as in `nodes.transport.peers`: messages are serialised and parsed. A stream
+breaks when its other end dies or after a few seconds of partition, loses the messages in flight, and reconnects after a
+pause. Unlike over TCP, envelopes may also be dropped, duplicated and reordered, which Raft and anti-entropy must
+tolerate anyway.
 """
 
 from __future__ import annotations

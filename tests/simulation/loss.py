@@ -1,8 +1,8 @@
-"""An authority loses all its machines at once, and its people go on with others.
+"""The scenario in which an authority loses all its machines at once, and its operators recover with new ones.
 
-It happens in the middle of everything else, at a moment at which no change of the membership is under way, and where
-the other side has all its voters: more than that the registrars cannot mend. Who is gone does not come back, or it
-does when somebody has been told that it is gone: with its disk, its votes and its keys.
+The loss happens amid other faults, but while no membership change is in progress and the other authority has all its
+voters: the registrars cannot recover from more. The lost machines either stay down, or return with their disks, votes
+and keys after they have been declared lost.
 """
 
 from __future__ import annotations

@@ -1,9 +1,9 @@
-"""Who belongs to the order, as the judge has it: read from the bytes of the log, by rules written a second time.
+"""The oracle's view of the Raft membership, decoded from the log's bytes by an independent implementation.
 
-A change of the membership is an entry; it is in force from the moment its leader appends it (thesis section 4.1), and
-one of several steps is joint until an entry without steps leaves it (section 4.3). A recovery is joint with all who are
-left of those who voted, and they decide unanimously. Nothing here asks `consensus` or `nodes` what a change means, nor
-`ledger.tlog.membership` whether it is signed.
+A membership change is an entry that takes effect when its leader appends it (thesis section 4.1). A multi-step change
+is joint until an entry without steps leaves it (section 4.3). A recovery is joint with all surviving voters, who must
+agree unanimously. This module does not use `consensus` or `nodes` to interpret a change, nor `ledger.tlog.membership`
+to verify its signatures.
 """
 
 from __future__ import annotations

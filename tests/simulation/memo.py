@@ -1,8 +1,8 @@
-"""What the validators of one process would compute again from the same bytes, computed once.
+"""Memoises pure computations that all simulated validators in one process would repeat on the same bytes.
 
-Only what bytes alone decide: whether they carry a signature, what statement or block they are, who a certificate names.
-Whatever a validator has a state for, it computes for itself: executing, hashing the ledger, ordering, counting votes.
-So two that compute differently still differ, and `test_memo.py` holds every answer against the function itself.
+Only results that depend on the bytes alone are cached: signature checks, decoded statements and blocks, and the name in
+a certificate. Each validator does all stateful work itself: executing, hashing the ledger, ordering and counting votes.
+So validators that diverge still diverge, and `test_memo.py` compares every cached result with the real function.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""One simulated validator: the real `Validator` over a simulated machine, from start to crash to start.
+"""One simulated validator: the real `Validator` on a simulated machine, across crashes and restarts.
 
-What outlives a start is the disk and the wall clock's error. `serve_validator` is followed step by step, with the same
-exit statuses for the same troubles; who starts it again, and when, is for `faults`.
+The disk and the wall clock's error survive a restart. The steps and exit statuses follow `serve_validator`; `faults`
+decides when a node restarts.
 """
 
 from __future__ import annotations

@@ -1,11 +1,10 @@
-"""Those who change the membership while everything else goes wrong: newcomers, promotions, removals, joint changes.
+"""Simulated operators who change the membership amid faults: additions, promotions, removals and joint changes.
 
-They know what the judge has seen committed, make the next change of that as `comity membership` does, have both
-registrars sign it, and hand it in to some validator again and again until it is committed. Between that they make
-the mistakes that people make: hand in what only one authority has signed, or the one of two competing changes that
-lost, or an old one.
+They build each change on the membership that the oracle has seen committed, as `comity membership` does, have both
+registrars sign it, and resubmit it until it is committed. They also make human mistakes: submitting a change that only
+one authority signed, the loser of two competing changes, or an old one.
 
-They are careful in one thing: a majority, and a voter of each authority, are always left that are sound.
+They always leave a healthy majority, with a healthy voter of each authority.
 """
 
 from __future__ import annotations

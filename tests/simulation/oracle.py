@@ -1,8 +1,8 @@
-"""The judge: sees every write, every message, every execution and every answer, and believes none of them.
+"""The oracle: observes every write, message, execution and response, and checks the invariants.
 
-Everything here is recomputed from what was seen, by rules written a second time and as plainly as possible; nothing
-asks the code under test for its opinion. References: the invariants of the Raft thesis, figure 3.2; "persist before
-answering", figure 3.1; the commit rule with a voter of each authority and the one of finality, `docs/architecture.md`.
+Everything is recomputed from the observations by simple, independent rules that do not call the code under test.
+References: the invariants of the Raft thesis, figure 3.2; "persist before answering", figure 3.1; the commit rule with
+a voter of each authority and the finality rule, `docs/architecture.md`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The judge's own model of what an order holds: what was written, what a crash takes back, what is there for good."""
+"""The oracle's model of a node's Raft log: which entries are written, which a crash can lose, and which are durable."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
-"""People of both sides at work while everything goes wrong: declarations and movements with all that a border has.
+"""Simulated participants of both countries who run realistic declaration and movement workflows amid faults.
 
-Stories are told line by line: the next line is said once the one before it is acknowledged. So none may ever be
-refused: what was acknowledged comes before what was said after it, on every validator. Which stories a run tells, and
-when each begins, its seed draws.
+A workflow ("story") submits each statement once the previous one is acknowledged, so none may be rejected: on every
+validator, an acknowledged statement precedes those submitted after it. The seed decides which workflows run and when
+each starts.
 """
 
 from __future__ import annotations

@@ -1,14 +1,14 @@
-"""One run of the whole network from one seed: trouble for a while, then peace, and a look at what is left.
+"""One simulation of the whole network from one seed: a period of faults, a quiet period, and final checks.
 
     python -m tests.simulation --seed 7                one run
-    python -m tests.simulation --seeds 300             that many fresh ones
-    python -m tests.simulation --minutes 30            as many as there is time for
+    python -m tests.simulation --seeds 300             that many random seeds
+    python -m tests.simulation --minutes 30            as many as fit in the time
 
-Real: consensus, ordering, execution, contracts, the ledger and its state, cosigning, finality, divergence, the
-service to gateways, the protocol buffers, every signature. Simulated: time, threads, disks, the network, and who uses
-it.
-The oracle looks at every step; at the end the network heals, and within `HEALING_BOUND_US` a fresh statement of each
-authority is final on every validator.
+Real: consensus, ordering, execution, contracts, the ledger and its state, cosigning, finality, divergence, the service
+to gateways, the protocol buffers and every signature. Simulated: time, threads, disks, the network and the users.
+
+The oracle checks every step. At the end the network heals, and within `HEALING_BOUND_US` a fresh statement of each
+authority must be final on every validator.
 """
 
 from __future__ import annotations

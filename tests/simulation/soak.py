@@ -1,7 +1,7 @@
-"""Many seeds, for a minute or a night: each failure is kept and the rest goes on; at the end there is a tally.
+"""Soak testing: runs many seeds, records each failure without stopping, and ends with a tally.
 
-The tally is written to a file again and again, so that a night that is cut short has its figures. What failed can be
-tried at another commit: a fresh seed may meet a fault that is older than the change that it was run for.
+The tally is saved periodically, so an interrupted run keeps its figures. A failing seed can be retried at another
+commit, because a random seed may hit a fault that is older than the change under test.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Proof that the simulator bites: bugs are planted, and it has to find them. The whole table under `make soak`."""
+"""The simulator finds planted bugs. `make soak` runs the whole table."""
 
 from __future__ import annotations
 
@@ -31,20 +31,20 @@ def test_a_planted_bug_is_found(name: str) -> None:
     assert found.invariant in bug.invariants, str(found.violation)
 
 
-def test_there_are_enough_of_them_and_each_says_what_is_wrong() -> None:
+def test_there_are_enough_planted_bugs_and_each_has_a_description() -> None:
     assert len(BUGS) >= 20
     words = [bug.words for bug in BUGS.values()]
     assert all(words)
     assert len(set(words)) == len(BUGS)
 
 
-def test_what_each_replaces_is_still_there() -> None:
+def test_every_patched_attribute_still_exists() -> None:
     for bug in BUGS.values():
         with planted(bug):
             pass
 
 
-def test_what_another_process_found_arrives_and_is_shown_with_the_line_that_brings_it_back(
+def test_a_bug_found_in_another_process_is_shown_with_its_reproduction_command(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
     bug = BUGS["answers_before_it_writes"]
@@ -66,7 +66,7 @@ def test_what_another_process_found_arrives_and_is_shown_with_the_line_that_brin
     assert "old" not in written
 
 
-def test_a_bug_that_is_not_found_is_said_and_fails_the_hunt(
+def test_a_bug_that_is_not_found_is_reported_and_fails_the_run(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     sound = Bug("sound", list, 0, ("commit rule",))

@@ -1,4 +1,4 @@
-"""The simulated disk: what the judge is told of is what happened to the bytes."""
+"""The simulated disk reports to the oracle exactly what happened to the bytes."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class _Told:
         ("after", True, ["applied"]),
     ],
 )
-def test_a_write_that_a_crash_cut_off_is_not_told_of_with_the_next_one(how: str, synced: bool, told: list[str]) -> None:
+def test_a_write_lost_in_a_crash_is_not_reported_with_the_next_one(how: str, synced: bool, told: list[str]) -> None:
     """Found by a fresh seed: an entry that was never written counted as written with the first one after."""
     disk = Disk("kz-kgd-1", random.Random(1), crash_at=1, crash_how=how)
     platter = disk.platter(Path("order"))
@@ -50,7 +50,7 @@ def test_a_write_that_a_crash_cut_off_is_not_told_of_with_the_next_one(how: str,
     assert (b"e" in platter.values) == synced
 
 
-def test_what_a_new_log_has_survives_without_the_end_of_the_older_one() -> None:
+def test_a_new_log_can_survive_without_the_tail_of_the_older_one() -> None:
     platter = Platter("ledger")
     platter.apply({b"a": b"0", b"gone": b"0"}, sync=True)
     platter.apply({b"a": b"1"}, sync=False)
@@ -65,7 +65,7 @@ def test_what_a_new_log_has_survives_without_the_end_of_the_older_one() -> None:
     assert platter.values == {b"a": b"1", b"b": b"4", b"c": b"3", b"gone": b"0"}
 
 
-def test_the_end_of_an_older_log_is_safe_once_there_is_a_table_of_it() -> None:
+def test_the_tail_of_an_older_log_is_safe_once_it_is_in_a_table() -> None:
     platter = Platter("ledger", rng=SimpleNamespace(randrange=lambda _: 0))
     platter.apply({b"a": b"1"}, sync=False)
     for _ in range(TABLE_AFTER_WRITES):

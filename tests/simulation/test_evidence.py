@@ -1,4 +1,4 @@
-"""The simulator's liars leave evidence that convinces a stranger; honest validators leave none."""
+"""Dishonest validators leave evidence that an outsider can verify; honest validators leave none."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def accusers(simulation: Simulation, folder: Path) -> set[str]:
     return found
 
 
-def test_what_a_liar_leaves_with_the_others_convinces_comity_verify(tmp_path: Path) -> None:
+def test_evidence_against_a_dishonest_validator_passes_comity_verify(tmp_path: Path) -> None:
     """Whom it lies to, and whether that validator had executed the size by then, is the seed's."""
     for seed in range(1, 17):
         simulation, faults = run(seed, "two_cosignatures")
@@ -51,7 +51,7 @@ def test_what_a_liar_leaves_with_the_others_convinces_comity_verify(tmp_path: Pa
     raise AssertionError("no bundle names the liar")
 
 
-def test_honest_validators_in_trouble_leave_no_evidence() -> None:
+def test_honest_validators_under_faults_leave_no_evidence() -> None:
     for seed in range(1, 17):
         simulation, faults = run(seed, None)
         if not any(node.lies for node in simulation.nodes.values()) and any(faults.values()):

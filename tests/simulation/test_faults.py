@@ -1,4 +1,4 @@
-"""Faults that wait for their moment."""
+"""Faults that are triggered by an event."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ BEFORE = Members(dict.fromkeys(("kz-kgd-1", "kz-kgd-2", "cn-gacc-1", "cn-gacc-2"
 AFTER = Members(dict.fromkeys(("kz-kgd-2", "kz-kgd-3", "cn-gacc-1", "cn-gacc-2"), "voter"), PARTIES)
 
 
-def test_whoever_leaves_is_cut_off_once_the_change_is_joint_and_not_before() -> None:
+def test_a_departing_member_is_cut_off_only_once_the_change_is_joint() -> None:
     simulation = Simulation(1, shape="kz-kgd:2 cn-gacc:2", season="renewals")
     world, faults, blocked = simulation.world, simulation.faults, simulation.links.blocked
     present = [InForce(BEFORE)]

@@ -1,4 +1,4 @@
-"""The judge's own reading of changes of the membership, held against the code that makes them."""
+"""The oracle's decoding of membership changes, compared with the production code."""
 
 from __future__ import annotations
 
@@ -51,17 +51,19 @@ def test_a_change_is_read_as_it_was_written() -> None:
         (("cn-gacc",), {"kz-kgd"}),
     ],
 )
-def test_whose_signature_is_missing_is_found_without_the_verifier(signers: tuple[str, ...], missing: set[str]) -> None:
+def test_missing_signatures_are_found_without_the_production_verifier(
+    signers: tuple[str, ...], missing: set[str]
+) -> None:
     data = note(CORRIDOR, CORRIDOR.newcomers["kz-kgd-3"], signers=signers)
     assert unsigned_by(CORRIDOR.genesis, data) == missing
 
 
-def test_a_signature_of_another_text_is_none() -> None:
+def test_a_signature_over_another_text_does_not_count() -> None:
     data = note(CORRIDOR, CORRIDOR.newcomers["kz-kgd-3"]).replace(b"kz-kgd-3", b"kz-kgd-9")
     assert unsigned_by(CORRIDOR.genesis, data) == {"kz-kgd", "cn-gacc"}
 
 
-def test_what_is_said_and_what_is_done_agree_for_what_the_leader_proposes() -> None:
+def test_a_leaders_proposed_steps_match_the_signed_change() -> None:
     register = Register.of_genesis(CORRIDOR.genesis)
     steps = (CORRIDOR.newcomers["kz-kgd-3"], SignedStep(Verb.DEMOTE, "cn-gacc-2"), SignedStep(Verb.REMOVE, "kz-kgd-2"))
     change = register.change(steps)
@@ -72,7 +74,7 @@ def test_what_is_said_and_what_is_done_agree_for_what_the_leader_proposes() -> N
 
 
 @pytest.mark.parametrize("holders", range(1 << len(NAMES)))
-def test_who_may_commit_is_what_the_rule_of_the_core_allows(holders: int) -> None:
+def test_the_oracles_commit_rule_matches_the_cores(holders: int) -> None:
     """Two implementations, every set of disks; one authority has a voter, an observer and the other's two beside it."""
     roles = {"k1": "voter", "k2": "observer", "c1": "voter", "c2": "voter", "w1": "witness"}
     members = Members(roles, PARTIES)

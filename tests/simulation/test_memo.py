@@ -1,4 +1,4 @@
-"""What is computed once for all validators of a run is what each would have computed."""
+"""Results memoised for all validators of a run equal what each would have computed."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def outcome(function: object, *arguments: bytes) -> object:
         return type(error), str(error)
 
 
-def test_an_answer_that_is_remembered_is_that_of_the_function() -> None:
+def test_a_cached_result_equals_the_real_functions() -> None:
     inputs = [
         (RAW,),
         (RAW[:-1],),
@@ -43,14 +43,14 @@ def test_an_answer_that_is_remembered_is_that_of_the_function() -> None:
                 assert outcome(remembered, *arguments) == outcome(function, *arguments)
 
 
-def test_only_a_run_remembers() -> None:
+def test_results_are_cached_only_during_a_run() -> None:
     with remembering():
         assert CHECKING.parse_statement is not parse_statement
         assert CHECKING.parse_statement(RAW) is CHECKING.parse_statement(RAW)
     assert CHECKING.parse_statement is parse_statement
 
 
-def test_no_validator_alters_what_all_share() -> None:
+def test_no_validator_modifies_a_shared_result() -> None:
     """Else one could change what the next one reads, and two that differ would agree."""
     simulations: list[Simulation] = []
     assert simulate(4, prepare=simulations.append).violation is None

@@ -1,4 +1,4 @@
-"""The judge alone: what it lets pass, and what it does not."""
+"""The oracle in isolation: which behaviours it accepts and which it reports."""
 
 from __future__ import annotations
 
@@ -47,9 +47,7 @@ def test_an_entry_is_accepted_once_it_is_on_the_disk_or_replaced_there_by_a_late
 @pytest.mark.parametrize(
     ("committed_in", "found"), [(2, None), (3, "commits by its own term"), (None, "commits by its own term")]
 )
-def test_a_leader_may_say_late_what_was_committed_in_a_term_before_its_own(
-    committed_in: int | None, found: str | None
-) -> None:
+def test_a_leader_may_announce_an_earlier_terms_commit_late(committed_in: int | None, found: str | None) -> None:
     """Found by a fresh seed: who had committed an entry was cut off before it said so, and was elected once more."""
     simulation = Simulation(1, shape="kz-kgd:2 cn-gacc:2")
     oracle = simulation.oracle
@@ -70,20 +68,20 @@ LEADS = (MessageType.APPEND, MessageType.HEARTBEAT)
 
 
 @pytest.mark.parametrize("kind", QUESTIONS)
-def test_a_question_may_be_asked_in_a_term_that_a_crash_takes_back(kind: MessageType) -> None:
+def test_a_read_may_be_requested_in_a_term_that_a_crash_reverts(kind: MessageType) -> None:
     """Found by a fresh seed: the disk was full, a read was asked for, and the power went."""
     assert speak_and_come_back(kind) is None
 
 
 @pytest.mark.parametrize("kind", [each for each in MessageType if each not in (*QUESTIONS, *LEADS)])
-def test_whatever_else_is_said_in_a_term_is_said_once_that_is_on_the_disk(kind: MessageType) -> None:
+def test_every_other_message_requires_its_term_to_be_persisted(kind: MessageType) -> None:
     assert speak_and_come_back(kind) == "persist, then answer"
 
 
 @pytest.mark.parametrize(
     ("on_disk_of", "may_leave"), [({"kz-kgd-1", "kz-kgd-2", "cn-gacc-1"}, True), ({"kz-kgd-2"}, False)]
 )
-def test_who_is_removed_may_leave_once_enough_disks_have_it(on_disk_of: set[str], may_leave: bool) -> None:
+def test_a_removed_member_may_leave_once_enough_disks_have_the_change(on_disk_of: set[str], may_leave: bool) -> None:
     """Found by a fresh seed: the only leader that knew it committed stopped before it executed it, and came back."""
     simulation = Simulation(1, shape="kz-kgd:2 cn-gacc:2")
     oracle = simulation.oracle

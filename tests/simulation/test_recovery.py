@@ -1,4 +1,4 @@
-"""An authority loses all its machines under load, and goes on with others: every promise holds all the time."""
+"""An authority loses all its machines under load and recovers with new ones, without violating any invariant."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ SHAPE = "kz-kgd:2 cn-gacc:2"
 
 
 @pytest.mark.parametrize("seed", [202, 207])
-def test_the_ledger_goes_on_with_all_that_was_acknowledged(seed: int) -> None:
+def test_the_ledger_resumes_with_all_acknowledged_statements(seed: int) -> None:
     """In one of them machines that were declared lost come back, with their votes."""
     result = simulate(seed, season="lost_side", shape=SHAPE, trouble_us=6_000_000)
     assert result.violation is None, "\n".join(result.trace[-40:])

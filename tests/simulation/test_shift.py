@@ -1,4 +1,4 @@
-"""The stories that people at work tell in the simulator: each comes to its end where nothing goes wrong."""
+"""Every simulated workflow completes when there are no faults."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ registry.assign_post registry.describe registry.succeed
 """
 
 
-def test_every_story_comes_to_its_end_where_nothing_goes_wrong(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_every_workflow_completes_without_faults(monkeypatch: pytest.MonkeyPatch) -> None:
     for chance in ("LIARS", "SEASONAL", "STORMY", "SILENT", "CHANGING"):
         monkeypatch.setattr(f"tests.simulation.simulation.{chance}", 0)
     monkeypatch.setattr(shift, "TOLD", (len(shift.STORIES),))

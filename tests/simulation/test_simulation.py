@@ -1,4 +1,4 @@
-"""A few seeds of the whole network in every test run, and that a seed means one run. `make simulate` runs many."""
+"""A few seeds of the whole network, and a check that a seed is deterministic. `make simulate` runs many more."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ SEEDS = (1, 2, 3, 4)
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_a_network_in_trouble_keeps_every_promise(seed: int) -> None:
+def test_a_network_under_faults_keeps_every_invariant(seed: int) -> None:
     result = simulate(seed, trouble_us=4_000_000)
     assert result.violation is None, "\n".join(result.trace[-40:])
     assert result.answers > 0
@@ -26,9 +26,7 @@ def test_a_network_in_trouble_keeps_every_promise(seed: int) -> None:
 
 
 @pytest.mark.parametrize("seed", [1, 2])
-def test_a_network_whose_members_change_meanwhile_keeps_every_promise(
-    seed: int, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_network_with_membership_changes_keeps_every_invariant(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     """Without liars and broken disks: operators give up a change that would leave one of them a vote."""
     monkeypatch.setattr("tests.simulation.simulation.LIARS", 0)
 
@@ -48,7 +46,7 @@ def test_the_trace_of_events_says_who_the_members_are_after_each_change() -> Non
     assert all("kz-kgd-" in each and "cn-gacc-" in each for each in members)
 
 
-def test_a_seed_is_one_run_whatever_python_hashes_strings_to() -> None:
+def test_a_seed_gives_the_same_run_under_any_python_hash_seed() -> None:
     program = "from tests.simulation.simulation import simulate; print(simulate(5, trouble_us=2_000_000).trace_hash)"
     found = {
         subprocess.run(
@@ -64,7 +62,7 @@ def test_a_seed_is_one_run_whatever_python_hashes_strings_to() -> None:
 
 
 @pytest.mark.parametrize("seed", [1, 2])
-def test_a_time_server_that_was_an_hour_ahead_holds_up_nobody(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_time_server_that_was_an_hour_ahead_blocks_nobody(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     """Both validators of the side that leads follow it for three seconds. What they wrote down then must not be left to
     stand in everybody's way until its time has come, nor may they go on to sign with that time.
     """
@@ -107,7 +105,7 @@ def test_a_time_server_that_was_an_hour_ahead_holds_up_nobody(seed: int, monkeyp
 
 
 @pytest.mark.parametrize("seed", [1, 2])
-def test_who_was_away_while_everybody_that_it_knew_was_exchanged_comes_back(
+def test_a_validator_rejoins_after_all_members_it_knew_were_replaced(
     seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """It calls machines that are gone, never heard of those that call it, and nobody keeps the order that it lacks."""
@@ -155,7 +153,7 @@ def test_machines_of_both_sides_are_replaced_at_once_and_nobody_is_left_behind(s
     assert result.faults["joint configuration left"] > 0
 
 
-def test_one_validator_that_lies_while_its_colleague_is_away_stops_the_other_side_for_no_longer(
+def test_a_dishonest_validator_stalls_the_other_authority_only_while_its_colleague_is_offline(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Nobody but the liar speaks for its authority: the others halt in doubt. Once its colleague is back they go on by

@@ -1,4 +1,4 @@
-"""A night of seeds: what fails is kept and ends nothing, the tally is in a file, and CI is not held up by chance."""
+"""Soak runs: failures are recorded without stopping, the tally is saved, and random failures do not block CI."""
 
 from __future__ import annotations
 
@@ -40,9 +40,7 @@ def run(*arguments: str) -> Outcome:
     return CliRunner().invoke(main, ["--first", "10", "--processes", "1", *arguments])
 
 
-def test_a_seed_that_fails_ends_nothing_and_stands_in_the_tally(
-    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
-) -> None:
+def test_a_failing_seed_is_tallied_and_the_run_continues(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     pretend(monkeypatch, 11)
     page = tmp_path / "page.md"
     page.write_text(f"before\n{SOAK_BEGIN}\nold\n{SOAK_END}\nafter\n")
@@ -65,7 +63,7 @@ def test_a_seed_that_fails_ends_nothing_and_stands_in_the_tally(
     assert tally["failures"][0]["again"] == "make simulate SEED=11 SHORT=1"
 
 
-def test_a_process_that_ends_takes_only_its_own_seed_with_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_crashed_worker_loses_only_its_own_seed(monkeypatch: pytest.MonkeyPatch) -> None:
     pretend(monkeypatch, ends=15)
     tally, interrupted = soak.soak(14, 6, None, 2, soak.Choice())
     assert not interrupted
@@ -73,7 +71,7 @@ def test_a_process_that_ends_takes_only_its_own_seed_with_it(monkeypatch: pytest
     assert [(each.seed, each.detail) for each in tally.failures] == [(15, "its process ended")]
 
 
-def test_an_interrupted_night_has_its_tally(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_an_interrupted_soak_keeps_its_tally(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     pretend(monkeypatch, wait_s=0.01)
     said: list[str] = []
 
@@ -88,7 +86,9 @@ def test_an_interrupted_night_has_its_tally(monkeypatch: pytest.MonkeyPatch, tmp
     assert json.loads((tmp_path / "tally.json").read_text())["seeds"] == tally.seeds >= 1
 
 
-def test_nights_add_up_while_validators_stay_the_same(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_tallies_accumulate_while_the_validator_code_is_unchanged(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
     pretend(monkeypatch, 11)
     changed: list[str] = []
     monkeypatch.setattr(soak, "validators_have_changed", lambda since: since in changed)
@@ -119,7 +119,7 @@ def test_nights_add_up_while_validators_stay_the_same(monkeypatch: pytest.Monkey
     assert json.loads(kept.read_text()) == tally
 
 
-def test_a_run_says_something_of_validators_and_nothing_of_pages_and_commands() -> None:
+def test_a_tally_depends_on_validator_code_and_not_on_pages_or_commands() -> None:
     root = Path(__file__).parents[2]
     # In a process of its own: this one may have loaded anything.
     program = "from tests.simulation import soak; print(*soak.files_of_a_run(), sep='\\n')"
@@ -131,7 +131,7 @@ def test_a_run_says_something_of_validators_and_nothing_of_pages_and_commands() 
 
 
 @pytest.mark.parametrize(("failing", "there", "status"), [((11,), False, 0), ((11, 12), False, 1), ((11, 12), True, 0)])
-def test_a_change_is_held_up_by_more_than_chance_explains(
+def test_a_change_is_blocked_only_by_more_failures_than_chance_explains(
     monkeypatch: pytest.MonkeyPatch, failing: tuple[int, ...], there: bool, status: int
 ) -> None:
     """One fresh seed may meet an old fault; two that the base does not have are the change's."""

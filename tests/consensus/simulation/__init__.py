@@ -1,18 +1,18 @@
-"""A whole group of voters in one thread, with everything going wrong, from one seed.
+"""A deterministic, single-threaded simulation of a Raft group under faults, driven by one seed.
 
-Messages are lost, doubled, delayed and reordered; links fail one way or both; a whole authority is cut off; nodes crash
-between any two parts of the `Ready` contract, losing what was not synced, keeping a part of it, or forgetting what
-the state machine applied last; and the membership changes under all of it, one at a time and jointly, by nodes that
-join, vote, are demoted and leave. Reads are asked everywhere. After every step the invariants of the thesis (figure
-3.2) and of chapter 4 are checked, and the commit rule is recomputed from the disks by hand, not with the code under
-test (`tests.consensus.oracle`). At the end the network heals, and everybody must agree within a bound.
+Messages are lost, duplicated, delayed and reordered; links fail in one or both directions; a whole authority is cut
+off; nodes crash between any two steps of the `Ready` contract, losing some or all unsynced data or the state machine's
+last applied entries; and meanwhile the membership changes, singly and jointly, as nodes join, vote, are demoted and
+leave. Reads are requested on all nodes. After every step the invariants of the thesis (figure 3.2 and chapter 4) are
+checked, and the commit rule is recomputed from the disks independently of the code under test
+(`tests.consensus.oracle`). At the end the network heals, and all nodes must agree within a time limit.
 
     python -m tests.consensus.simulation --seed 7 --steps 4000      one run
-    python -m tests.consensus.simulation --seeds 1000               a soak: so many, from one that is drawn and printed
+    python -m tests.consensus.simulation --seeds 1000               a soak test, from a random seed that is printed
 
-Prints the commit and the seed first: with both the run comes back, step by step.
+The commit and the seed are printed first; together they reproduce the run exactly.
 
-`weather`: the topologies, and how bad it gets. `world`: what must always be true. `run`: nodes, network, faults.
+`weather` has the topologies and fault rates, `world` the invariants, and `run` the nodes, network and faults.
 """
 
 from tests.consensus.simulation.run import DEFAULT_STEPS, Simulation

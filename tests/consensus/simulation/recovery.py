@@ -1,9 +1,8 @@
-"""The run in which an authority loses all its machines, and both sign who takes their place.
+"""A simulation in which an authority loses all its machines, and both authorities sign a recovery that replaces them.
 
-The lost machines are gone, or they are not: in half of the runs they live on, with their votes and their disks, beside
-those who were told that they are lost. Whoever is left is given the recovery one after the other, in any order, while
-everything else goes wrong; where the log has gone on meanwhile, another one is signed. Nothing that was committed by
-whomever is lost, and there is one history.
+In half of the runs the "lost" machines keep running, with their votes and disks. The survivors receive the recovery one
+by one, in any order, amid other faults; if the log has advanced meanwhile, a new recovery is signed. No committed entry
+may be lost, and there must be a single history.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The run: nodes that start, crash and work, a network between them, and everything that goes wrong."""
+"""One simulation run: nodes that start, work and crash, the network between them, and the injected faults."""
 
 from __future__ import annotations
 

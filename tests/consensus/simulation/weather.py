@@ -1,4 +1,4 @@
-"""Who there is at the beginning, who may join, and how bad it gets: all of it drawn from the seed."""
+"""The initial members, the nodes that may join, and the fault rates of a run, all drawn from the seed."""
 
 from __future__ import annotations
 

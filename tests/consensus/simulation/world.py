@@ -1,8 +1,8 @@
-"""What the whole world has seen, and what must always be true of it.
+"""The global history of a simulation run, and the invariants checked against it.
 
-The invariants of figure 3.2 of the thesis; the commit rule, counted on the disks; of changes of the membership, that
-what is in force is what the log says, that those which follow each other have quorums that meet, that only one is under
-way, and that whoever could be elected has all that is committed; of reads, that none goes back.
+The invariants: those of thesis figure 3.2; the commit rule, counted on the disks; the membership in effect matches the
+log; consecutive memberships have overlapping quorums; only one change is in progress; every electable node has all
+committed entries; and reads never go backwards.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The chain: one batch a block, whatever happens to the write; and every read against a second, simpler log."""
+"""The chain: one atomic batch per block under write failures, and all reads compared with a simpler reference log."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def contents(store: Store) -> list[tuple[bytes, bytes]]:
     return list(store.iterate(b"", b"\xff" * 8))
 
 
-def test_an_empty_store_wants_a_genesis_and_takes_it_once() -> None:
+def test_an_empty_store_needs_a_genesis_and_accepts_only_one() -> None:
     chain = Chain.open(MemoryStore())
     assert (chain.size, chain.height, chain.applied, chain.last_block) == (0, 0, 0, None)
     with pytest.raises(Misuse):
@@ -77,7 +77,7 @@ def test_an_empty_store_wants_a_genesis_and_takes_it_once() -> None:
     assert world.chain.root == leaf_hash(world.genesis.encode())
 
 
-def test_a_block_is_its_statements_and_a_record_of_them(store: Store) -> None:
+def test_a_block_consists_of_its_statements_and_a_block_record(store: Store) -> None:
     world = World(store)
     enrol = world.enrol("kz/truck/1")
     checkpoint = world.append(enrol, world.add("kz/truck/1", "c1", 5))
@@ -136,7 +136,7 @@ def test_tiles_and_proofs_agree_with_the_definition_at_every_size_across_tile_bo
     assert sum(len(hashes) for _, hashes in store.iterate(CHUNK, CHUNK + b"\xff")) == 32 * (size % 256 + size // 256)
 
 
-def test_a_chain_opened_again_goes_on_as_if_it_had_never_stopped() -> None:
+def test_a_reopened_chain_resumes_where_it_stopped() -> None:
     one, other = World(seed="same"), MemoryStore()
     again = Chain.open(other)
     again.initialise(one.genesis, one.replay.genesis_state(one.genesis))
@@ -158,7 +158,7 @@ def test_a_chain_opened_again_goes_on_as_if_it_had_never_stopped() -> None:
 
 @pytest.mark.parametrize("persists", [False, True])
 @pytest.mark.parametrize("step", ["initialise", "append", "advance", "note", "fill a tile"])
-def test_a_write_that_fails_leaves_the_chain_as_it_was_and_the_store_whole(step: str, persists: bool) -> None:
+def test_a_failed_write_leaves_the_chain_unchanged_and_the_store_consistent(step: str, persists: bool) -> None:
     store = FailingStore()
     world = World(store)
     world.append(world.enrol("kz/truck/1"))
@@ -216,7 +216,7 @@ def test_a_full_disk_leaves_nothing_behind_and_the_same_block_can_be_tried_again
     assert world.chain.root != reference.chain.root
 
 
-def test_a_block_is_one_write_and_what_the_node_is_about_to_sign_is_in_it() -> None:
+def test_a_block_and_its_signing_intent_are_one_write() -> None:
     store = FailingStore()
     world = World(store)
     writes = store.writes
@@ -238,7 +238,7 @@ def test_a_block_is_one_write_and_what_the_node_is_about_to_sign_is_in_it() -> N
         assert contents(store) == before
 
 
-def test_a_rejected_block_moves_the_applied_position_and_no_byte_of_the_log() -> None:
+def test_a_rejected_block_advances_the_applied_index_and_leaves_the_log_unchanged() -> None:
     world = World()
     world.append(world.enrol("kz/truck/1"))
     head = world.chain.head
@@ -251,7 +251,7 @@ def test_a_rejected_block_moves_the_applied_position_and_no_byte_of_the_log() ->
         world.chain.append_block(7, START_MS + 900, "kz-kgd-1", [], {})
 
 
-def test_what_no_honest_caller_asks_for_is_misuse() -> None:
+def test_invalid_arguments_are_usage_errors() -> None:
     world = World()
     statement = world.enrol("kz/truck/1")
     chain = world.chain
@@ -289,7 +289,7 @@ def test_final_notes_are_kept_by_size_so_that_a_proof_stays_the_same() -> None:
 
 
 @pytest.mark.parametrize("thorough", [False, True])
-def test_a_store_that_contradicts_itself_does_not_open(thorough: bool) -> None:
+def test_an_inconsistent_store_does_not_open(thorough: bool) -> None:
     world = World()
     world.grow(70)
     size = world.chain.size
@@ -335,7 +335,7 @@ def test_missing_pieces_are_named_when_they_are_read() -> None:
         world.chain.block_of(1)
 
 
-def test_whoever_reads_beside_the_writer_can_tell_that_a_block_is_half_there() -> None:
+def test_a_concurrent_reader_can_detect_a_block_being_written() -> None:
     world, seen = World(), list[tuple[int, int, bool]]()
     world.append(world.enrol("kz/truck/1"))
     write = world.store.write
@@ -352,7 +352,7 @@ def test_whoever_reads_beside_the_writer_can_tell_that_a_block_is_half_there() -
     assert (world.chain.growths % 2, world.chain.growths != before, world.chain.size > size) == (0, True, True)
 
 
-def test_readers_in_other_threads_always_see_a_whole_block(tmp_path: Path) -> None:
+def test_readers_in_other_threads_always_see_a_complete_block(tmp_path: Path) -> None:
     world = World(LevelDBStore(tmp_path / "db"))
     world.append(world.enrol("kz/truck/1"))
     stop, faults = threading.Event(), list[BaseException]()

@@ -1,4 +1,4 @@
-"""A ledger that lacks the newest entries becomes the one that others have, and nothing else, whoever lies or dies."""
+"""An increment brings a lagging ledger to exactly the sender's, despite dishonest senders and crashes."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ def check(ledger: MemoryStore, world: World) -> None:
     assert ledger_records(ledger) == ledger_records(world.store)  # type: ignore[arg-type]
 
 
-def test_an_increment_makes_of_the_old_ledger_the_one_that_the_others_have(away: Away) -> None:
+def test_an_increment_turns_the_old_ledger_into_the_senders(away: Away) -> None:
     ledger, above = away.ledger(), MemoryStore()
     builder = away.builder(begun(ledger, above))
     assert builder.bundles == away.size // 256 > 0
@@ -93,7 +93,7 @@ def test_an_increment_makes_of_the_old_ledger_the_one_that_the_others_have(away:
 
 
 @pytest.mark.parametrize("damaged", [b"", b"\x80", b"\xa1\x41"])
-def test_no_ledger_comes_of_a_parcel_that_cannot_be_read(away, damaged):
+def test_an_unreadable_parcel_produces_no_ledger(away, damaged):
     ledger, above = away.ledger(), MemoryStore()
     store = begun(ledger, above)
     builder = away.builder(store)
@@ -105,7 +105,7 @@ def test_no_ledger_comes_of_a_parcel_that_cannot_be_read(away, damaged):
     assert is_taking_over(ledger)
 
 
-def test_an_increment_that_goes_beyond_the_final_checkpoint_has_every_entry_to_be_executed_again() -> None:
+def test_an_increment_beyond_the_final_checkpoint_has_every_entry_for_re_execution() -> None:
     away = Away(blocks=80)
     world, ledger, above = away.world, away.ledger(), MemoryStore()
     builder = away.builder(begun(ledger, above))
@@ -136,9 +136,7 @@ class Cut(MemoryStore):
         super().write(batch, sync)
 
 
-def test_wherever_the_power_is_cut_the_old_ledger_or_the_new_one_comes_back(
-    away: Away, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_power_cut_at_any_point_leaves_the_old_or_the_new_ledger(away: Away, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comity.ledger.store.overlay.FOLD_BATCH_BYTES", 20_000)
     monkeypatch.setattr("comity.ledger.chain.increment_builder.UNPACK_BATCH_BYTES", 10_000)
     above = MemoryStore()
@@ -178,7 +176,7 @@ def without(pieces: Sequence[Piece], kind: str, which: int) -> list[Piece]:
     return [*pieces[:position], *pieces[position + 1 :]]
 
 
-def test_what_a_liar_alters_drops_repeats_or_swaps_is_refused_and_the_next_attempt_sets_it_right(away: Away) -> None:
+def test_altered_dropped_repeated_or_swapped_pieces_are_refused_and_a_retry_succeeds(away: Away) -> None:
     ledger, above = away.ledger(), MemoryStore()
     lies = (
         lambda pieces: altered(pieces, "hashes"),
@@ -203,7 +201,7 @@ def test_what_a_liar_alters_drops_repeats_or_swaps_is_refused_and_the_next_attem
     check(ledger, away.world)
 
 
-def test_what_has_come_is_kept_over_a_restart_and_a_state_that_moved_on_meanwhile_is_taken() -> None:
+def test_received_data_survives_a_restart_and_a_newer_state_is_accepted() -> None:
     away = Away()
     ledger, above = away.ledger(), MemoryStore()
     builder = away.builder(begun(ledger, above))
@@ -222,7 +220,7 @@ def test_what_has_come_is_kept_over_a_restart_and_a_state_that_moved_on_meanwhil
     check(ledger, away.world)
 
 
-def test_a_ledger_that_is_not_the_beginning_of_the_cosigned_log_gets_no_increment(away: Away) -> None:
+def test_a_ledger_that_is_not_a_prefix_of_the_cosigned_log_gets_no_increment(away: Away) -> None:
     other = Away(blocks=1)
     other.world.__dict__.update({name: away.world.__dict__[name] for name in ("genesis",)})
     store = begun(other.ledger(), MemoryStore())
@@ -233,7 +231,7 @@ def test_a_ledger_that_is_not_the_beginning_of_the_cosigned_log_gets_no_incremen
         take(builder, pieces_of(away.world, builder.bundles))
 
 
-def test_an_increment_is_folded_into_no_other_ledger_than_its_own(away: Away) -> None:
+def test_an_increment_is_merged_only_into_its_own_ledger(away: Away) -> None:
     ledger, above = away.ledger(), MemoryStore()
     builder = away.builder(begun(ledger, above))
     with pytest.raises(UnknownDurableState, match="not whole"):

@@ -1,4 +1,4 @@
-"""A ledger built from a snapshot is the sender's, key for key; one altered bit anywhere, and there is no ledger."""
+"""A ledger built from a snapshot equals the sender's, key for key; a single altered bit produces no ledger."""
 
 from __future__ import annotations
 
@@ -61,9 +61,7 @@ def test_the_ledger_built_is_the_senders_key_for_key(world: World, honest: list[
     assert chain.latest_final == (world.chain.size, world.note())
 
 
-def test_a_block_that_was_copied_has_no_position_of_the_order_and_a_later_one_has(
-    world: World, honest: list[Piece]
-) -> None:
+def test_a_copied_block_has_no_raft_log_index_and_a_later_executed_one_has(world: World, honest: list[Piece]) -> None:
     chain = receive(world, honest)
     assert [world.chain.order_of_block(height) for height in (0, 1, 5, world.chain.height + 1)] == [None, 1, 5, None]
     assert chain.order_of_block(5) is None
@@ -73,7 +71,7 @@ def test_a_block_that_was_copied_has_no_position_of_the_order_and_a_later_one_ha
 
 
 @pytest.mark.parametrize("blocks", [0, 1, 24, 25, 26, 51])
-def test_ledgers_about_as_long_as_one_two_or_no_bundles_are_built_and_grow_on(blocks: int) -> None:
+def test_ledgers_near_a_bundle_boundary_are_built_and_can_grow(blocks: int) -> None:
     world = World()
     if blocks:
         world.grow(blocks - 1, statements=9)
@@ -95,7 +93,7 @@ def test_a_log_of_exactly_full_bundles_is_built() -> None:
 
 
 @pytest.mark.parametrize("restarted", [False, True])
-def test_a_log_of_exactly_full_bundles_is_built_though_the_state_was_cut_off(*, restarted: bool) -> None:
+def test_a_log_of_exactly_full_bundles_is_built_after_an_interrupted_state_transfer(*, restarted: bool) -> None:
     """No bundle comes any more that would say that the entries are complete."""
     full = World()
     full.append(*(full.enrol(f"kz/truck/{number}") for number in range(TILE_WIDTH - 2)))
@@ -109,7 +107,7 @@ def test_a_log_of_exactly_full_bundles_is_built_though_the_state_was_cut_off(*, 
     assert builder.finish().size == TILE_WIDTH
 
 
-def test_a_later_final_checkpoint_vouches_for_an_earlier_size() -> None:
+def test_a_later_final_checkpoint_authenticates_an_earlier_size() -> None:
     world = World()
     world.grow(30)
     source = SnapshotSource(world.store)
@@ -135,7 +133,7 @@ def test_a_later_final_checkpoint_vouches_for_an_earlier_size() -> None:
     assert chain.latest_final is None  # of a size that this ledger does not have yet
 
 
-def test_another_sender_goes_on_with_bundles_where_the_first_was_cut_off(world: World, honest: list[Piece]) -> None:
+def test_another_sender_resumes_the_bundles_after_an_interruption(world: World, honest: list[Piece]) -> None:
     store = MemoryStore()
     first = make_builder(world, store)
     bundles = [piece for piece in honest if piece.kind == "bundle"]
@@ -147,7 +145,7 @@ def test_another_sender_goes_on_with_bundles_where_the_first_was_cut_off(world: 
     assert second.finish().root == world.chain.root
 
 
-def test_a_newer_snapshot_replaces_the_state_of_one_that_was_cut_off() -> None:
+def test_a_newer_snapshot_replaces_the_state_of_an_interrupted_one() -> None:
     world = World()
     world.grow(30)
     store = MemoryStore()
@@ -166,7 +164,7 @@ def test_a_newer_snapshot_replaces_the_state_of_one_that_was_cut_off() -> None:
     assert of_ledger(survivor) == of_ledger(world.store)
 
 
-def test_an_older_snapshot_than_what_is_here_is_refused(world: World, honest: list[Piece]) -> None:
+def test_a_snapshot_older_than_the_stored_bundles_is_refused(world: World, honest: list[Piece]) -> None:
     store = MemoryStore()
     builder = make_builder(world, store)
     take(builder, [piece for piece in honest if piece.kind != "state"])
@@ -206,7 +204,7 @@ def test_one_altered_bit_in_any_piece_is_refused(data: st.DataObject) -> None:
     bit = data.draw(st.integers(0, 7), label="bit")
     altered = content[:at] + bytes((content[at] ^ 1 << bit,)) + content[at + 1 :]
     if kind == "descriptor" and Descriptor.decode(content).applied != _applied_of(altered):
-        return  # the one number that the log does not vouch for: see `test_the_position_of_the_order_is_taken_as_it_is`
+        return  # the one number that the log does not vouch for: see `test_the_raft_log_index_is_accepted_unverified`
     refused(world, [*honest[:which], Piece(kind, altered), *honest[which + 1 :]])
 
 
@@ -219,7 +217,7 @@ def _applied_of(data: bytes) -> int | None:
 
 @settings(deadline=None)
 @given(data=st.data())
-def test_a_piece_left_out_doubled_or_moved_is_refused(data: st.DataObject) -> None:
+def test_a_missing_duplicated_or_moved_piece_is_refused(data: st.DataObject) -> None:
     world, honest = _small()
     which = data.draw(st.integers(0, len(honest) - 1), label="piece")
     piece, rest = honest[which], [*honest[:which], *honest[which + 1 :]]
@@ -296,7 +294,7 @@ def test_a_size_within_a_block_is_refused_though_the_tree_has_it(world: World, h
     assert code_of(error) == "snapshot_within_a_block"
 
 
-def test_another_height_or_state_root_than_the_last_block_says_is_refused(world: World, honest: list[Piece]) -> None:
+def test_a_height_or_state_root_that_differs_from_the_last_block_is_refused(world: World, honest: list[Piece]) -> None:
     descriptor = Descriptor.decode(honest[0].data)
     for altered, code in (
         (replace(descriptor, height=descriptor.height - 1), "snapshot_height_differs"),
@@ -306,13 +304,13 @@ def test_another_height_or_state_root_than_the_last_block_says_is_refused(world:
         assert code_of(error) == code
 
 
-def test_the_position_of_the_order_is_taken_as_it_is(world: World, honest: list[Piece]) -> None:
+def test_the_raft_log_index_is_accepted_unverified(world: World, honest: list[Piece]) -> None:
     """No hash covers it, so no check here can: `nodes.statesync.fetch` has both authorities agree on it."""
     descriptor = replace(Descriptor.decode(honest[0].data), applied=77)
     assert receive(world, [Piece("descriptor", descriptor.encode()), *honest[1:]]).applied == 77
 
 
-def test_a_cosigned_log_that_is_no_log_of_ours_is_refused_all_the_same() -> None:
+def test_a_cosigned_log_with_an_invalid_structure_is_refused() -> None:
     """Both authorities would have to sign it; then they were both wrong, and we do not follow."""
     world = World()
     world.grow(3)
@@ -349,7 +347,7 @@ def test_state_before_the_entries_are_complete_is_refused(world: World, honest: 
         builder.finish()
 
 
-def test_a_store_that_holds_a_ledger_or_something_else_takes_no_snapshot(world: World) -> None:
+def test_a_store_with_a_ledger_or_other_data_refuses_a_snapshot(world: World) -> None:
     with pytest.raises(Misuse, match="complete ledger"):
         make_builder(world, world.store)
     store = MemoryStore()
@@ -374,7 +372,7 @@ def test_a_descriptor_whose_parts_do_not_fit_is_malformed(honest: list[Piece], c
         Descriptor.decode(replace(descriptor, **change).encode())  # type: ignore[arg-type]
 
 
-def test_nothing_is_left_of_the_end_of_a_longer_snapshot_that_was_cut_off() -> None:
+def test_the_tail_of_a_longer_interrupted_snapshot_is_discarded() -> None:
     world = World()
     world.grow(30, statements=9)
     shorter = pieces_of(world)
@@ -400,7 +398,7 @@ def test_nothing_is_left_of_the_end_of_a_longer_snapshot_that_was_cut_off() -> N
     assert of_ledger(store) == before
 
 
-def test_a_statement_that_no_final_checkpoint_covers_is_parsed_to_its_end() -> None:
+def test_a_statement_that_no_final_checkpoint_covers_is_fully_parsed() -> None:
     world = World()
     world.grow(2)
     chain = world.chain

@@ -1,4 +1,4 @@
-"""A map that is brought to another state by its records is, byte for byte, the one that has that state."""
+"""A map updated from another state's records is byte for byte identical to that state's map."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def changed(store: MemoryStore, chunks: list[bytes]) -> tuple[bytes, int]:
 
 
 @given(states, states, st.integers(1, 100))
-def test_a_map_brought_to_another_state_is_the_map_of_that_state(
+def test_an_updated_map_equals_the_map_of_the_target_state(
     before: dict[str, bytes], after: dict[str, bytes], chunk_bytes: int
 ) -> None:
     store, expected = filled(before), filled(after)
@@ -36,7 +36,7 @@ def test_a_map_brought_to_another_state_is_the_map_of_that_state(
     assert count == sum(before.get(key) != after.get(key) for key in {*before, *after})
 
 
-def test_records_out_of_order_repeated_or_cut_short_are_refused() -> None:
+def test_out_of_order_repeated_or_truncated_records_are_refused() -> None:
     other = filled({f"r{number}": b"new" for number in range(9)})
     chunks = list(state_chunks(other, PREFIX, 1))
     for wrong in (

@@ -1,4 +1,4 @@
-"""The authenticated map against a second implementation that is too simple to be wrong."""
+"""The authenticated map, compared with a trivially simple reference implementation."""
 
 from __future__ import annotations
 
@@ -87,7 +87,7 @@ def test_any_history_gives_the_root_values_and_pages_that_the_contents_alone_def
 
 
 @given(changes_strategy, st.sampled_from(NESTING_KEYS))
-def test_every_key_has_a_proof_of_what_it_is_and_of_nothing_else(changes: dict[str, bytes | None], asked: str) -> None:
+def test_every_key_has_a_proof_of_its_value_and_of_no_other(changes: dict[str, bytes | None], asked: str) -> None:
     store = MemoryStore()
     state = StateMap(store)
     apply(state, store, changes)
@@ -158,7 +158,7 @@ def test_absence_cannot_be_shown_with_an_entry_that_sits_elsewhere() -> None:
 
 
 @pytest.mark.parametrize("data", [b"", b"\x80", b"\x83\x40\x40\xf7", b"\x83\x41\x40\x40\xf6", b"\x83\x41\x01\x40\xf6"])
-def test_malformed_proofs_are_told_from_untrue_ones(data: bytes) -> None:
+def test_malformed_proofs_are_distinguished_from_false_ones(data: bytes) -> None:
     with pytest.raises(Malformed):
         parse_state_proof(data)
 
@@ -195,7 +195,7 @@ def test_an_update_computed_from_another_root_is_not_adopted() -> None:
 
 
 @given(st.lists(st.tuples(changes_strategy, st.sampled_from(["adopt", "drop", "adopt the one before"])), max_size=12))
-def test_updates_that_are_dropped_or_overtaken_leave_nothing_behind_in_memory(
+def test_dropped_or_superseded_updates_leave_nothing_in_the_cache(
     steps: list[tuple[dict[str, bytes | None], str]],
 ) -> None:
     """A write that failed is tried again, after other updates perhaps: pages that it altered must not be used."""

@@ -1,4 +1,4 @@
-"""The parts in which two states differ are found by their pages, and their records are enough to make one the other."""
+"""Page hashes reveal the parts in which two states differ, and those parts' records turn one state into the other."""
 
 from __future__ import annotations
 
@@ -55,14 +55,14 @@ def test_the_records_of_some_parts_are_read_in_order_and_no_others(
         assert [path for path, _ in parts.records(store, PREFIX + b"v", low, high)] == expected
 
 
-def test_parts_are_as_deep_as_leaves_a_few_records_in_each() -> None:
+def test_the_chosen_depth_leaves_a_few_records_in_each_part() -> None:
     for count, depth in ((0, 1), (100, 1), (200, 2), (3000, 3)):
         store = filled({f"r{number}": b"" for number in range(count)})
         assert usual_depth(store, PREFIX) == depth
         assert len(part_hashes(store, PREFIX, depth)) == 16**depth * PART_HASH_BYTES
 
 
-def test_records_of_a_part_that_is_the_same_and_parts_that_are_none_are_refused() -> None:
+def test_records_of_an_equal_part_and_malformed_part_lists_are_refused() -> None:
     store = filled({"a": b"1", "b": b"2"})
     other = filled({"a": b"1", "b": b"2", "c": b"3"})
     with pytest.raises(Malformed):

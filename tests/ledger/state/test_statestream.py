@@ -1,4 +1,4 @@
-"""A state built from a stream is what the map holds that came to it by updates; nothing else is taken."""
+"""A state built from a stream equals one built by updates, and invalid streams are refused."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ records_of_any_kind = st.dictionaries(
 
 
 @given(records_of_any_kind, st.integers(1, 400))
-def test_a_state_built_from_a_stream_is_byte_for_byte_the_one_that_grew(
+def test_a_state_built_from_a_stream_is_identical_to_one_built_by_updates(
     records: dict[str, bytes], chunk_bytes: int
 ) -> None:
     store = filled(records)
@@ -55,7 +55,7 @@ def test_thousands_of_records_fill_dense_and_sparse_pages_alike() -> None:
     assert root != EMPTY
 
 
-def test_the_names_of_the_records_come_along_when_asked_for() -> None:
+def test_the_keys_of_the_records_are_collected_on_request() -> None:
     store = filled({"a": b"1", "b": b"2"})
     names: list[bytes] = []
     builder = StateBuilder(PREFIX)

@@ -1,4 +1,4 @@
-"""Status proofs: a record as it stands, or none, as of a cosigned checkpoint, and never an older one under a newer."""
+"""Status proofs show a record's value or absence as of a cosigned checkpoint, never an older state."""
 
 from __future__ import annotations
 
@@ -26,18 +26,18 @@ ABSENT = started().status("escort/26KZCKKCQSXV2FGVA0")
 
 
 @pytest.mark.parametrize("proof", [PRESENT, ABSENT], ids=["a record", "no record"])
-def test_it_verifies_under_the_policy_as_of_its_checkpoint(proof: StatusProof) -> None:
+def test_a_proof_verifies_under_the_policy_as_of_its_checkpoint(proof: StatusProof) -> None:
     parsed = parse_status_proof(proof.encode())
     assert parsed == proof
     assert verify_status_proof(parsed, PARSED) == started().checkpoint
 
 
-def test_every_file_begins_in_the_same_way() -> None:
+def test_every_proof_begins_with_the_same_prefix() -> None:
     assert PRESENT.encode().startswith(STATUS_START)
     assert STATUS_START == b"\x87\x70comity.status.v1"
 
 
-def test_every_record_of_a_state_and_what_it_lacks_can_be_proven() -> None:
+def test_presence_and_absence_of_every_record_can_be_proven() -> None:
     ledger = c.at("handed_over")
     proven = Proven(ledger.state.records)
     for key in [*ledger.state.records, *(f"{key}x" for key in list(ledger.state.records)[:20])]:
@@ -72,7 +72,7 @@ ATTACKS = {
 
 
 @pytest.mark.parametrize("what", ATTACKS)
-def test_nothing_in_it_can_be_put_in_the_place_of_another(what: str) -> None:
+def test_no_field_of_a_proof_can_be_substituted(what: str) -> None:
     with pytest.raises(Untrue):
         verify_status_proof(ATTACKS[what], PARSED)
 
@@ -104,7 +104,7 @@ def test_every_altered_byte_every_length_and_every_repetition_is_refused() -> No
     assert survivors(good, lambda altered: verify_status_proof(parse_status_proof(altered), PARSED), step=2) == []
 
 
-def test_what_parses_is_its_one_spelling() -> None:
+def test_only_the_canonical_encoding_parses() -> None:
     for _, altered in mutations(ABSENT.encode(), step=3):
         try:
             found = parse_status_proof(altered)
@@ -113,7 +113,7 @@ def test_what_parses_is_its_one_spelling() -> None:
         assert found.encode() == altered
 
 
-def test_what_breaks_a_rule_of_the_format_is_never_made() -> None:
+def test_an_invalid_proof_cannot_be_encoded() -> None:
     for broken in (
         replace(PRESENT, key=""),
         replace(PRESENT, hashes=(b"short",)),
@@ -123,6 +123,6 @@ def test_what_breaks_a_rule_of_the_format_is_never_made() -> None:
             broken.encode()
 
 
-def test_what_is_too_large_is_refused_before_it_is_parsed() -> None:
+def test_an_oversized_proof_is_refused_before_parsing() -> None:
     with pytest.raises(Malformed, match="too_large"):
         parse_status_proof(bytes(MAX_STATUS_PROOF_BYTES + 1))

@@ -1,4 +1,4 @@
-"""What is remembered of the state is never anything else than the state."""
+"""The value cache always agrees with the state."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def test_every_read_gives_what_the_state_holds(steps: list[str | dict[str, bytes
         assert recent.get(f"escort/{number}") == dict.get(state, f"escort/{number}")
 
 
-def test_what_was_read_or_written_lately_is_not_read_again() -> None:
+def test_recently_read_or_written_values_are_served_from_the_cache() -> None:
     state = _Counting({"parameter/posts": b"1"})
     recent = RecentState(state)
     assert recent.get("parameter/posts") == b"1"

@@ -1,4 +1,4 @@
-"""Every record is what was written under its key, or is refused by name; old stores become checked ones."""
+"""Every record reads back as written or is reported as damaged, and stores in the old format are migrated."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def everything(store: Store) -> dict[bytes, bytes]:
     return dict(store.iterate(b"", b"\xff" * 64))
 
 
-def test_what_was_written_comes_back_and_the_format_is_nobodys_record(disk: Store) -> None:
+def test_written_records_read_back_and_the_format_marker_is_hidden(disk: Store) -> None:
     store = CheckedStore(disk)
     store.write({b"a": b"1", b"b": b"", b"c": b"3"})
     store.write({b"c": None})
@@ -49,7 +49,7 @@ def test_what_was_written_comes_back_and_the_format_is_nobodys_record(disk: Stor
 
 
 @pytest.mark.parametrize("key", [b"", FORMAT_KEY, b"\x00\x01", b"\x00\xff"])
-def test_the_stores_own_key_is_not_for_its_users(key: bytes) -> None:
+def test_reserved_keys_cannot_be_written(key: bytes) -> None:
     with pytest.raises(Misuse, match="reserved for the store"):
         CheckedStore(MemoryStore()).write({key: b"x"})
 
@@ -71,7 +71,7 @@ def test_no_bit_of_a_record_flips_unnoticed(key: bytes, value: bytes, data: st.D
 
 
 @given(KEYS, VALUES, st.integers(1, 50))
-def test_no_record_is_cut_short_or_lengthened_unnoticed(key: bytes, value: bytes, cut: int) -> None:
+def test_a_truncated_or_extended_record_is_detected(key: bytes, value: bytes, cut: int) -> None:
     record = sealed(key, value)
     assert holds(key, record)
     for damaged in (record[:-cut], record + bytes(cut), record + record, b""):
@@ -83,7 +83,7 @@ def test_no_record_is_cut_short_or_lengthened_unnoticed(key: bytes, value: bytes
 
 
 @given(KEYS, VALUES, KEYS, VALUES)
-def test_the_record_of_another_key_is_not_taken_for_ones_own(one: bytes, a: bytes, other: bytes, b: bytes) -> None:
+def test_a_record_stored_under_another_key_is_detected(one: bytes, a: bytes, other: bytes, b: bytes) -> None:
     if one == other:
         return
     disk = MemoryStore()
@@ -95,7 +95,7 @@ def test_the_record_of_another_key_is_not_taken_for_ones_own(one: bytes, a: byte
             store.get(key)
 
 
-def test_damage_is_described_in_the_words_of_who_knows_the_keys() -> None:
+def test_damage_is_reported_with_the_callers_description_of_the_record() -> None:
     disk = MemoryStore()
     store = CheckedStore(disk, name="the ledger in d", describe=lambda key: f"entry {key[-1]}")
     store.write({b"e\x07": b"x"})
@@ -144,7 +144,7 @@ class DyingStore(MemoryStore):
 
 
 @pytest.mark.parametrize("keeps_unsynced", [False, True])
-def test_a_rewriting_that_is_cut_off_anywhere_goes_on_at_the_next_start(
+def test_an_interrupted_migration_resumes_at_the_next_start(
     keeps_unsynced: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("comity.ledger.store.checksummed.REWRITE_BATCH_BYTES", 30)
@@ -167,7 +167,7 @@ def test_a_rewriting_that_is_cut_off_anywhere_goes_on_at_the_next_start(
 
 
 @pytest.mark.parametrize("keeps_unsynced", [False, True])
-def test_a_way_back_that_is_cut_off_anywhere_is_ended_later_and_not_opened_before(
+def test_an_interrupted_downgrade_must_be_finished_before_the_store_opens(
     keeps_unsynced: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("comity.ledger.store.checksummed.REWRITE_BATCH_BYTES", 30)
@@ -196,7 +196,7 @@ def test_a_way_back_that_is_cut_off_anywhere_is_ended_later_and_not_opened_befor
     pytest.fail("never came to its end")
 
 
-def test_a_damaged_record_is_not_taken_back_to_where_nothing_would_notice() -> None:
+def test_a_store_with_a_damaged_record_is_not_downgraded() -> None:
     disk = MemoryStore()
     CheckedStore(disk).write({b"aa": b"1", b"bb": b"2"})
     disk.write({b"bb": b"3" + (disk.get(b"bb") or b"")[1:]})
@@ -204,7 +204,7 @@ def test_a_damaged_record_is_not_taken_back_to_where_nothing_would_notice() -> N
         write_unchecked(disk)
 
 
-def test_progress_of_a_rewriting_is_told(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_migration_progress_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comity.ledger.store.checksummed.REWRITE_BATCH_BYTES", 30)
     disk = MemoryStore()
     disk.write({b"key-%02d" % number: b"value" for number in range(20)})
@@ -216,7 +216,7 @@ def test_progress_of_a_rewriting_is_told(monkeypatch: pytest.MonkeyPatch) -> Non
     CheckedStore(disk, on_rewritten=lambda _: pytest.fail("rewritten twice"))
 
 
-def test_a_checked_store_that_lost_its_mark_is_not_taken_for_an_old_one() -> None:
+def test_a_checksummed_store_that_lost_its_marker_is_not_mistaken_for_an_old_one() -> None:
     disk = MemoryStore()
     CheckedStore(disk).write({b"aa": b"1", b"bb": b"2"})
     before = everything(disk)
@@ -227,7 +227,7 @@ def test_a_checked_store_that_lost_its_mark_is_not_taken_for_an_old_one() -> Non
 
 
 @pytest.mark.parametrize("mark", [b"", b"\x00", b"comity store 2", sealed(FORMAT_KEY, b"comity store 3")])
-def test_a_mark_that_is_damaged_or_of_a_later_program_is_refused(mark: bytes) -> None:
+def test_a_damaged_or_newer_format_marker_is_refused(mark: bytes) -> None:
     disk = MemoryStore()
     CheckedStore(disk).write({b"aa": b"1"})
     disk.write({FORMAT_KEY: mark})
@@ -268,7 +268,7 @@ def test_a_store_that_lost_its_last_acknowledged_write_is_refused() -> None:
         CheckedStore(before, acknowledged=noted)
 
 
-def test_what_was_not_synced_may_be_lost_and_a_number_that_is_behind_or_gone_says_nothing() -> None:
+def test_unsynced_writes_may_be_lost_and_a_stale_or_missing_number_is_harmless() -> None:
     disk, noted = MemoryStore(), Noted()
     store = CheckedStore(disk, acknowledged=noted)
     store.write({b"aa": b"1"})

@@ -1,4 +1,4 @@
-"""Every store keeps its promises: order, whole batches, iteration that does not move."""
+"""Every store meets the interface's guarantees: key order, atomic batches and stable iteration."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ def test_a_view_stays_as_the_store_was_and_cannot_be_written(store: Store) -> No
     assert store.get(b"a") == b"2"
 
 
-def test_a_view_ends_with_its_store(store: Store) -> None:
+def test_a_view_is_closed_with_its_store(store: Store) -> None:
     store.write({b"a": b"1"})
     view = store.view()
     store.close()
@@ -69,7 +69,7 @@ def test_a_view_ends_with_its_store(store: Store) -> None:
     view.close()
 
 
-def test_a_closed_store_says_so_and_closes_twice(store: Store) -> None:
+def test_a_closed_store_raises_and_can_be_closed_twice(store: Store) -> None:
     store.close()
     store.close()
     with pytest.raises(Misuse):

@@ -1,4 +1,4 @@
-"""The store on disk: torn writes, damage, a full disk; whatever happens, a block is there whole or not at all."""
+"""The on-disk store under torn writes, damage and a full disk: a block is always stored atomically."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def test_a_log_cut_at_any_byte_of_the_last_batch_opens_with_that_batch_or_withou
         shutil.rmtree(copy)
 
 
-def test_a_block_whose_write_was_torn_anywhere_is_there_whole_or_not_at_all(tmp_path: Path) -> None:
+def test_a_block_with_a_torn_write_is_stored_completely_or_not_at_all(tmp_path: Path) -> None:
     world = World(LevelDBStore(tmp_path / "db"))
     world.append(world.enrol("kz/truck/1"))
     world.append(*(world.add("kz/truck/1", f"c{number}") for number in range(240)))
@@ -70,7 +70,7 @@ def test_a_block_whose_write_was_torn_anywhere_is_there_whole_or_not_at_all(tmp_
 
 
 @pytest.mark.parametrize("kept", [0, 7, 500, 2500, 5000])
-def test_a_last_batch_of_which_sectors_never_reached_the_disk_is_dropped(tmp_path: Path, kept: int) -> None:
+def test_a_last_batch_with_unwritten_sectors_is_dropped(tmp_path: Path, kept: int) -> None:
     log, split = two_batches(tmp_path)
     torn = log[: split + kept] + bytes(len(log) - split - kept)
     newest_log(tmp_path).write_bytes(torn)
@@ -116,7 +116,7 @@ def two_logs(directory: Path) -> tuple[Path, Path, int]:
     return older, newer, splits[1]
 
 
-def test_a_power_cut_just_after_another_log_was_begun_costs_only_what_was_never_synced(tmp_path: Path) -> None:
+def test_a_power_cut_just_after_log_rotation_loses_only_unsynced_writes(tmp_path: Path) -> None:
     """The older log ends with a write that nobody had synced, and the newer one with what was acknowledged."""
     older, _, split = two_logs(tmp_path)
     older.write_bytes(older.read_bytes()[: split + 500] + bytes(older.stat().st_size - split - 500))
@@ -133,7 +133,7 @@ def test_a_torn_end_of_one_log_does_not_excuse_a_hole_in_another(tmp_path: Path)
         LevelDBStore(tmp_path)
 
 
-def test_damage_to_what_was_acknowledged_is_not_taken_for_a_torn_write(tmp_path: Path) -> None:
+def test_damage_to_acknowledged_data_is_not_mistaken_for_a_torn_write(tmp_path: Path) -> None:
     log, split = two_batches(tmp_path)
     path = newest_log(tmp_path)
     for damaged in (
@@ -164,7 +164,7 @@ def test_damage_in_a_table_is_unknown_durable_state_when_it_is_read(tmp_path: Pa
 
 @pytest.mark.parametrize("from_end", [2306055, 5000, 30, 1], ids=["block", "index", "footer", "magic"])
 @pytest.mark.parametrize("reverse", [False, True])
-def test_a_table_that_cannot_be_read_is_never_taken_for_the_end_of_the_data(
+def test_an_unreadable_table_is_never_mistaken_for_the_end_of_the_data(
     tmp_path: Path, from_end: int, reverse: bool
 ) -> None:
     store = LevelDBStore(tmp_path)
@@ -242,7 +242,7 @@ except UnknownDurableState:
 """
 
 
-def test_a_write_that_the_disk_refuses_half_way_ends_the_store_and_opening_it_again_tells(tmp_path: Path) -> None:
+def test_a_partial_write_fails_the_store_and_reopening_shows_the_outcome(tmp_path: Path) -> None:
     done = subprocess.run(
         [sys.executable, "-c", FAILING_WRITE, str(tmp_path)], capture_output=True, text=True, timeout=60, check=False
     )
@@ -264,7 +264,7 @@ while True:
 """
 
 
-def test_what_a_killed_process_had_written_is_there_whole(tmp_path: Path) -> None:
+def test_the_writes_of_a_killed_process_are_complete(tmp_path: Path) -> None:
     with subprocess.Popen(
         [sys.executable, "-c", KILLED_WRITER, str(tmp_path)], stdout=subprocess.PIPE, text=True
     ) as writer:
@@ -290,7 +290,7 @@ def test_a_second_opener_is_told_that_the_store_is_in_use(tmp_path: Path) -> Non
     LevelDBStore(tmp_path).close()
 
 
-def test_an_iteration_over_a_store_that_is_closed_meanwhile_is_misuse(tmp_path: Path) -> None:
+def test_iterating_over_a_store_that_is_closed_meanwhile_is_a_usage_error(tmp_path: Path) -> None:
     store = LevelDBStore(tmp_path)
     store.write({b"a": b"1", b"b": b"2"})
     pairs = store.iterate(b"", b"z")
@@ -300,7 +300,7 @@ def test_an_iteration_over_a_store_that_is_closed_meanwhile_is_misuse(tmp_path: 
         next(pairs)
 
 
-def test_errors_of_the_database_never_come_out_raw(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_database_errors_are_always_wrapped(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     class Broken:
         closed = False
 
@@ -350,7 +350,7 @@ print(len(store.get(b"010000")), store.get(b"a"))
 """
 
 
-def test_without_a_file_descriptor_nothing_is_written_or_lost_and_it_goes_on_when_there_is_one(tmp_path: Path) -> None:
+def test_without_a_file_descriptor_nothing_is_written_or_lost_and_the_store_resumes_later(tmp_path: Path) -> None:
     done = subprocess.run(
         [sys.executable, "-c", FEW_DESCRIPTORS, str(tmp_path)], capture_output=True, text=True, timeout=60, check=False
     )
@@ -376,7 +376,7 @@ def test_a_disk_mounted_read_only_is_waited_for(tmp_path: Path, monkeypatch: pyt
     store.close()
 
 
-def test_the_name_of_a_new_log_is_on_the_disk_before_what_is_in_it_is_acknowledged(
+def test_a_new_logs_directory_entry_is_synced_before_its_writes_are_acknowledged(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A synced file whose name is not in the directory is lost with the power (fsync(2))."""
@@ -399,7 +399,7 @@ def test_the_name_of_a_new_log_is_on_the_disk_before_what_is_in_it_is_acknowledg
     store.close()
 
 
-def test_once_nothing_new_is_in_the_directory_one_write_is_one_sync(
+def test_a_write_costs_one_sync_while_the_directory_is_unchanged(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     store = LevelDBStore(tmp_path)
@@ -413,9 +413,7 @@ def test_once_nothing_new_is_in_the_directory_one_write_is_one_sync(
     store.close()
 
 
-def test_damage_that_a_write_meets_is_damage_and_not_a_write_to_be_tried_again(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_damage_found_by_a_write_is_not_reported_as_retryable(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """LevelDB reads tables when it rewrites them, long after: to open the store again would only end there again."""
     store = LevelDBStore(tmp_path)
 
@@ -441,7 +439,7 @@ def test_damage_that_a_write_meets_is_damage_and_not_a_write_to_be_tried_again(
     store.close()
 
 
-def test_a_table_that_lost_its_end_is_damage_and_not_a_write_to_be_tried_again(tmp_path: Path) -> None:
+def test_a_truncated_table_is_not_reported_as_retryable(tmp_path: Path) -> None:
     """LevelDB opens the store, and calls it an invalid argument when it comes to rewrite the table."""
     store = LevelDBStore(tmp_path)
     for number in range(30):
@@ -525,7 +523,7 @@ for attempt in range(10):
 """
 
 
-def test_a_write_that_fails_while_others_read_ends_their_reading_and_not_the_process(tmp_path: Path) -> None:
+def test_a_failed_write_fails_concurrent_readers_without_crashing_the_process(tmp_path: Path) -> None:
     done = subprocess.run([sys.executable, "-c", FAILING_UNDER_READERS, str(tmp_path)], capture_output=True, text=True)
     assert (done.returncode, done.stderr) == (0, "")
 

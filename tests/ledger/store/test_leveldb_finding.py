@@ -1,4 +1,4 @@
-"""Finding one key on disk: no table is rewritten for it, and none that cannot be read is passed over."""
+"""Key lookups on disk trigger no compaction and never skip an unreadable table."""
 
 from pathlib import Path
 
@@ -9,7 +9,7 @@ from comity.ledger.store.leveldb import LevelDBStore
 
 
 @pytest.mark.parametrize("through", ["store", "view"])
-def test_a_record_whose_table_is_gone_is_never_taken_for_one_that_never_was(tmp_path: Path, through: str) -> None:
+def test_a_record_in_a_missing_table_is_never_reported_as_absent(tmp_path: Path, through: str) -> None:
     store = LevelDBStore(tmp_path)
     for part in range(4):
         store.write({b"%d%06d" % (part, number): bytes(100) for number in range(20_000)})
@@ -38,7 +38,7 @@ def test_a_record_whose_table_is_gone_is_never_taken_for_one_that_never_was(tmp_
 
 
 @pytest.mark.parametrize("through", ["store", "view"])
-def test_looking_for_keys_that_are_new_has_no_table_rewritten(tmp_path: Path, through: str) -> None:
+def test_looking_up_new_keys_triggers_no_compaction(tmp_path: Path, through: str) -> None:
     store = LevelDBStore(tmp_path)
     for first in (0, 1):
         store.write({b"%06d" % number: bytes(8) for number in range(first, 9000, 3)})

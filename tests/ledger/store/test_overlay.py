@@ -1,4 +1,4 @@
-"""A store over another shows what that would hold if it had been written itself, and `fold` makes it so."""
+"""An overlay reads as if its writes had been applied to the lower store, and `fold` applies them."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ batches = st.lists(st.dictionaries(keys, st.none() | st.binary(max_size=3), max_
 
 
 @given(st.dictionaries(keys, st.binary(max_size=3), max_size=12), batches, keys, keys)
-def test_reading_shows_what_the_store_below_would_hold(
+def test_reads_match_a_store_to_which_the_writes_were_applied(
     records: dict[bytes, bytes], written: list[dict[bytes, bytes | None]], one: bytes, other: bytes
 ) -> None:
     below, expected = MemoryStore(), MemoryStore()

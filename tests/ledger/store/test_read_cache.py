@@ -1,4 +1,4 @@
-"""What is remembered of a store is never older than the store, however reads and writes overlap."""
+"""The read cache is never staler than the store, however reads and writes overlap."""
 
 import pytest
 from hypothesis import given
@@ -37,7 +37,7 @@ KEYS = st.sampled_from([b"a", b"b", b"c"])
 
 
 @given(st.lists(KEYS | st.dictionaries(KEYS, st.sampled_from([None, b"", b"1", b"2", LARGE]))))
-def test_every_read_is_that_of_the_store(steps):
+def test_every_read_matches_the_store(steps):
     both = Remembering()
     for step in steps:
         if isinstance(step, dict):
@@ -46,7 +46,7 @@ def test_every_read_is_that_of_the_store(steps):
             assert both.get(step) == both.store.get(step)
 
 
-def test_the_store_is_asked_once_for_a_record_that_is_read_and_written_in_turns():
+def test_a_record_that_is_alternately_read_and_written_is_loaded_once():
     both = Remembering()
     assert both.get(b"a") is None
     for value in (b"1", b"2", None):
@@ -55,14 +55,14 @@ def test_the_store_is_asked_once_for_a_record_that_is_read_and_written_in_turns(
     assert both.asked == [b"a"]
 
 
-def test_a_read_that_a_write_overtook_is_not_remembered():
+def test_a_read_that_overlaps_a_write_is_not_cached():
     both = Remembering()
     both.meanwhile.append(lambda: both.write({b"cti": b"used"}))
     assert both.get(b"cti") is None
     assert both.get(b"cti") == b"used"
 
 
-def test_a_batch_shows_whole_from_the_moment_at_which_the_store_has_it():
+def test_a_batch_is_visible_atomically_once_the_store_has_it():
     both, batch = Remembering(), {b"known": b"1", b"unknown": b"2"}
     both.get(b"known")
     with both.recent.writing(batch):
@@ -72,7 +72,7 @@ def test_a_batch_shows_whole_from_the_moment_at_which_the_store_has_it():
     assert [both.get(key) for key in batch] == [b"1", b"2"]
 
 
-def test_a_write_that_failed_is_not_remembered():
+def test_a_failed_write_is_not_cached():
     both = Remembering()
     both.get(b"a")
     with pytest.raises(OSError, match="full"), both.recent.writing({b"a": b"1"}):
@@ -80,7 +80,7 @@ def test_a_write_that_failed_is_not_remembered():
     assert both.get(b"a") is None
 
 
-def test_neither_large_records_nor_any_number_of_keys_are_kept():
+def test_the_cache_limits_record_size_and_key_count():
     both = Remembering()
     both.write({b"large": LARGE})
     for key in (b"large", b"large", b"first", *(b"%d" % each for each in range(REMEMBERED_MAX_KEYS)), b"first"):

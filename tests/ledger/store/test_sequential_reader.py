@@ -1,4 +1,4 @@
-"""Stepping from key to key gives what the store gives."""
+"""The sequential reader returns the same values as the store."""
 
 import pytest
 from hypothesis import given
@@ -52,7 +52,7 @@ def test_keys_that_lie_close_together_take_one_cursor():
     assert store.finds == 1
 
 
-def test_keys_that_lie_far_apart_take_few_steps_in_vain():
+def test_sparse_keys_waste_few_cursor_steps():
     store = store_of(range(20_000))
     reader = InOrder(store, STOP)
     asked = range(0, 20_000, 4 * MAX_STEPS)

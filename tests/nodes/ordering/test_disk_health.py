@@ -1,4 +1,4 @@
-"""One sync serves many; a disk that is slow or stuck shows, and does not stay a leader's."""
+"""Writes share syncs; a slow or hung disk is reported, and its leader transfers leadership."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class HandClock(SystemClock):
         return self.now_s
 
 
-def test_one_long_write_is_forgiven_and_many_are_not() -> None:
+def test_one_slow_write_is_tolerated_and_many_are_not() -> None:
     clock = HandClock()
     health = DiskHealth(clock)
 
@@ -49,7 +49,7 @@ def test_one_long_write_is_forgiven_and_many_are_not() -> None:
     assert not health.slow
 
 
-def test_a_write_that_does_not_come_back_shows_while_it_is_going_on() -> None:
+def test_a_hung_write_is_reported_while_it_is_pending() -> None:
     clock = HandClock()
     health = DiskHealth(clock)
     health.began()
@@ -61,7 +61,7 @@ def test_a_write_that_does_not_come_back_shows_while_it_is_going_on() -> None:
     assert health.smoothed_s == 0
 
 
-def test_a_leader_hands_over_once_and_not_again_at_once() -> None:
+def test_leadership_transfers_for_a_slow_disk_are_rate_limited() -> None:
     clock = HandClock()
     health = DiskHealth(clock)
     assert not health.shall_hand_over()
@@ -121,7 +121,7 @@ async def begun(ordering: RaftOrdering) -> None:
         await asyncio.sleep(0)
 
 
-async def test_one_sync_serves_all_that_came_while_the_last_one_was_going_on() -> None:
+async def test_one_sync_covers_all_writes_that_arrived_during_the_previous_one() -> None:
     disk = SlowDisk()
     ordering = await ordering_over(disk)
     running = asyncio.create_task(ordering.run())

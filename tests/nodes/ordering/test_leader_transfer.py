@@ -1,4 +1,4 @@
-"""Who is asked to lead in our place, and when."""
+"""When leadership is transferred, and to which voter."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def _made(asked: list[str], **ordering: Any) -> HandingOver:
     return HandingOver(SimpleNamespace(**known | ordering), transport, roster, HandClock(0))  # type: ignore[arg-type]
 
 
-def test_one_after_the_other_is_asked_since_the_first_may_have_halted() -> None:
+def test_transfer_targets_rotate_because_the_first_may_have_halted() -> None:
     asked: list[str] = []
     handing_over = _made(asked)
     for _ in range(4):
@@ -35,7 +35,7 @@ def test_one_after_the_other_is_asked_since_the_first_may_have_halted() -> None:
     assert asked == [*OTHERS, OTHERS[0]]
 
 
-def test_nobody_with_the_same_wrong_clock_is_asked_where_there_is_another() -> None:
+def test_a_voter_with_the_same_wrong_clock_is_avoided_if_there_is_another() -> None:
     asked: list[str] = []
     handing_over = _made(asked, refusers=lambda _: ["cn-gacc-1", "cn-gacc-2"])
     for _ in range(3):
@@ -57,7 +57,7 @@ def test_nobody_with_the_same_wrong_clock_is_asked_where_there_is_another() -> N
         ("another one leads", {"leading": False, "objection_to": lambda _: "ahead"}, 0),
     ],
 )
-def test_the_lead_is_given_away_once_where_there_is_a_reason(why: str, ordering: dict[str, Any], times: int) -> None:
+def test_leadership_is_transferred_once_when_there_is_a_reason(why: str, ordering: dict[str, Any], times: int) -> None:
     asked: list[str] = []
     _made(asked, **ordering).if_better()
     assert len(asked) == times, why

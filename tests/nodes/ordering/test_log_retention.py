@@ -1,4 +1,4 @@
-"""How many blocks of the order, and how many bytes of them, are kept."""
+"""How many blocks and bytes of the Raft log are retained."""
 
 from __future__ import annotations
 
@@ -59,27 +59,27 @@ def counted(tail: OrderTail, applied: int) -> int:
     return now[1]
 
 
-def test_blocks_beyond_the_bytes_need_not_be_kept_though_they_are_few() -> None:
+def test_blocks_beyond_the_byte_limit_may_be_compacted() -> None:
     world = World()
     world.append(*[1000] * 160)
     position = counted(world.tail(max_bytes=50_000), 160)
     assert world.kept(position) <= 50_000 < world.kept(position - BUCKET)
 
 
-def test_blocks_beyond_the_number_need_not_be_kept_though_they_are_small() -> None:
+def test_blocks_beyond_the_count_limit_may_be_compacted() -> None:
     world = World()
     world.append(*[1] * 160)
     assert counted(world.tail(max_entries=100, max_bytes=50_000), 160) == 60
 
 
-def test_what_is_not_executed_is_kept_however_large_it_is() -> None:
+def test_unexecuted_blocks_are_retained_however_large() -> None:
     world = World()
     world.append(*[100_000] * 64)
     assert counted(world.tail(max_bytes=1), 20) <= 20
     assert counted(world.tail(max_bytes=1), 0) <= 0
 
 
-def test_a_start_in_front_of_a_long_order_counts_a_little_at_a_time() -> None:
+def test_a_long_log_is_measured_incrementally_after_startup() -> None:
     world = World()
     world.append(*[COUNT_BYTES // 4] * 64)
     tail = world.tail(max_bytes=2 * COUNT_BYTES)
@@ -88,7 +88,7 @@ def test_a_start_in_front_of_a_long_order_counts_a_little_at_a_time() -> None:
     assert world.kept(counted(tail, 64)) <= 2 * COUNT_BYTES + BUCKET * COUNT_BYTES // 4
 
 
-def test_what_was_forgotten_counts_no_more() -> None:
+def test_compacted_blocks_no_longer_count() -> None:
     world = World()
     world.append(*[1000] * 160)
     tail = world.tail(max_bytes=10**9)
@@ -143,7 +143,7 @@ _STEPS = st.lists(
 
 
 @given(_STEPS, st.integers(1, 40_000), st.integers(1, 60))
-def test_whatever_happens_as_much_is_kept_as_was_asked_for_and_little_more(
+def test_retention_always_meets_the_limits_with_little_excess(
     steps: list[tuple[str, object]], max_bytes: int, max_entries: int
 ) -> None:
     world, applied = World(), 0

@@ -1,4 +1,4 @@
-"""What the others' clocks show: as they said, carried on; what nobody said is no reason for anything."""
+"""Estimates of peers' clocks from their reported times; a peer that reports none causes no objection."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from tests.nodes.world import HandClock
 NOW_MS = 1_800_000_000_000
 
 
-def test_a_clock_is_carried_on_whatever_ours_is_set_to() -> None:
+def test_a_peers_clock_estimate_advances_independently_of_our_wall_clock() -> None:
     clock = HandClock(NOW_MS)
     clocks = PeerClocks(clock)
     clocks.heard("cn-gacc-1", NOW_MS)
@@ -19,13 +19,13 @@ def test_a_clock_is_carried_on_whatever_ours_is_set_to() -> None:
     assert clocks.ahead_ms(NOW_MS, "cn-gacc-1") == -60_000
 
 
-def test_who_does_not_say_counts_as_one_that_agrees() -> None:
+def test_a_peer_that_reports_no_time_is_assumed_to_agree() -> None:
     clocks = PeerClocks(HandClock(NOW_MS))
     clocks.heard("cn-gacc-1", 0)
     assert clocks.ahead_ms(NOW_MS, "cn-gacc-1") == clocks.ahead_ms(NOW_MS, "cn-gacc-2") == 0
 
 
-def test_a_clock_that_is_ahead_is_not_signed_with_for_a_minute_and_no_longer() -> None:
+def test_a_clock_that_is_ahead_suspends_signing_for_at_most_a_minute() -> None:
     clock = HandClock(NOW_MS)
     at_s = [1000.0]
     clock.monotonic_s = lambda: at_s[0]  # type: ignore[method-assign]

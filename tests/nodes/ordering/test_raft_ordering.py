@@ -1,4 +1,4 @@
-"""The Ready loop: nothing is said before it is on the disk, nothing committed is lost on its way to execution."""
+"""The Ready loop: state is persisted before messages are sent, and every committed entry reaches execution."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ PAIR = Membership(Configuration({"a-1": "a", "b-1": "b"}))
 FOUR = Membership(Configuration({"a-1": "a", "a-2": "a", "b-1": "b", "b-2": "b"}))
 
 
-async def test_what_is_submitted_comes_out_everywhere_in_one_order() -> None:
+async def test_submitted_payloads_are_delivered_everywhere_in_the_same_order() -> None:
     async with group(PAIR, {"a-1": Disk(), "b-1": Disk()}) as made:
         leader = await made.leader()
         for number in range(50):
@@ -49,7 +49,7 @@ async def test_what_is_submitted_comes_out_everywhere_in_one_order() -> None:
         assert outs[0] == outs[1] == [b"%d" % number for number in range(50)]
 
 
-async def test_it_is_measured_for_how_long_all_messages_waited() -> None:
+async def test_event_loop_delay_is_measured() -> None:
     async with group(ALONE, {"a-1": Disk()}) as made:
         leader = await made.leader()
         leader._metrics.gauges(dict, {})
@@ -70,7 +70,7 @@ async def test_a_follower_says_who_leads() -> None:
         assert error.value.leader == leader.leader
 
 
-async def test_what_does_not_fit_into_memory_is_read_from_the_disk(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_entries_that_do_not_fit_in_memory_are_read_from_disk(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ordering_module, "WAITING_MAX_BYTES", 25)
     monkeypatch.setattr(ordering_module, "TAKE_MAX_BYTES", 40)
     async with group(ALONE, {"a-1": Disk()}) as made:
@@ -85,7 +85,7 @@ async def test_what_does_not_fit_into_memory_is_read_from_the_disk(monkeypatch: 
         assert await taken(leader, 60) == expected
 
 
-async def test_after_a_start_the_order_goes_on_behind_what_was_executed() -> None:
+async def test_delivery_resumes_after_the_applied_index_on_restart() -> None:
     disk = Disk()
     async with group(ALONE, {"a-1": disk}) as made:
         leader = await made.leader()
@@ -113,7 +113,7 @@ async def test_a_follower_with_a_full_disk_acknowledges_nothing(monkeypatch: pyt
         await until(lambda: made.nodes[name].disk_trouble is None)
 
 
-async def test_an_order_that_cannot_be_read_for_a_moment_is_waited_for(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_temporarily_unreadable_raft_log_is_retried(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ordering_module, "DISK_RETRY_S", 0.02)
     disk = Disk()
     async with group(ALONE, {"a-1": disk}) as made:
@@ -148,7 +148,7 @@ async def test_a_leader_that_stepped_down_while_its_disk_hung_has_nothing_to_han
         await until(lambda: not leader.leading)
 
 
-async def test_an_order_whose_ticks_have_failed_ends(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_the_ready_loop_exits_if_its_ticker_fails(monkeypatch: pytest.MonkeyPatch) -> None:
     def tick(_: RawNode) -> None:
         raise UnknownDurableState("entry 7 is missing")
 
@@ -183,13 +183,13 @@ def test_the_time_of_a_block_is_read_without_decoding_it(time_ms: int) -> None:
     assert block_time_ms(b"") == 0
 
 
-async def test_a_block_dated_ahead_is_never_committed_and_its_sender_loses_the_lead(
+async def test_a_future_dated_block_is_never_committed_and_its_sender_loses_leadership(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     await check_lie_is_not_committed(monkeypatch, lambda liar: encode_block(liar, CLOCK.time_ms + 3_600_000, []))
 
 
-async def test_a_leader_whose_clock_is_ahead_leaves_nothing_behind_that_holds_up_the_others() -> None:
+async def test_a_leader_whose_clock_is_ahead_leaves_nothing_that_blocks_the_others() -> None:
     """What it wrote down nobody would take, and where one more is away, nobody could lead without its vote."""
     names = ["a-1", "a-2", "b-1", "b-2"]
     async with group(FOUR, {name: Disk() for name in names}) as made:
@@ -210,7 +210,7 @@ async def test_a_leader_whose_clock_is_ahead_leaves_nothing_behind_that_holds_up
             assert await taken(made.nodes[other], 1) == [good]
 
 
-async def test_one_clock_that_is_slow_holds_up_nobody() -> None:
+async def test_one_slow_clock_blocks_nobody() -> None:
     async with group(FOUR, {name: Disk() for name in ("a-1", "a-2", "b-1", "b-2")}) as made:
         leader = await made.leader()
         name = next(name for name, node in made.nodes.items() if node is leader)
@@ -222,7 +222,7 @@ async def test_one_clock_that_is_slow_holds_up_nobody() -> None:
         assert await taken(leader, 1) == [block]
 
 
-async def test_a_block_in_anothers_name_is_never_committed_and_its_sender_loses_the_lead(
+async def test_a_block_in_another_name_is_never_committed_and_its_sender_loses_leadership(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     await check_lie_is_not_committed(monkeypatch, lambda liar: encode_block("z" + liar[1:], CLOCK.time_ms, [b"s"]))
@@ -244,7 +244,7 @@ async def check_lie_is_not_committed(monkeypatch: pytest.MonkeyPatch, lie: Calla
             assert await taken(node, 1) == [good]
 
 
-async def test_a_change_that_nobody_authorised_is_not_taken_and_its_sender_loses_the_lead(
+async def test_an_unauthorised_change_is_refused_and_its_sender_loses_leadership(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(ordering_module, "SILENCE_S", 0.3)
@@ -262,7 +262,7 @@ async def test_a_change_that_nobody_authorised_is_not_taken_and_its_sender_loses
             assert victim in node._node.status().membership.electors
 
 
-async def test_what_follows_a_write_that_hangs_is_not_held_against_its_leader() -> None:
+async def test_entries_after_a_hung_write_do_not_count_as_the_leaders_offence() -> None:
     """The register is as of what was written: a second change of the membership seems out of turn until then."""
 
     def offered(index: int, entries: object) -> None:
@@ -326,7 +326,7 @@ def test_the_proposer_of_a_block_is_read_without_decoding_it(
 
 
 @given(st.binary(max_size=40))
-def test_what_is_no_block_has_no_proposer_or_some_bytes_of_its_own(payload: bytes) -> None:
+def test_the_proposer_of_an_invalid_block_is_none_or_a_slice_of_it(payload: bytes) -> None:
     found = block_proposer(payload)
     assert found is None or found in payload
 

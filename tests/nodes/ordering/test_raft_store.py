@@ -1,4 +1,4 @@
-"""The vote and the log of the order on disk."""
+"""The on-disk Raft log and vote."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def test_a_new_disk_is_empty() -> None:
     assert (store.first_index(), store.last_index(), store.term(0)) == (1, 0, 0)
 
 
-def test_what_was_written_is_there_after_a_start() -> None:
+def test_written_data_survives_a_restart() -> None:
     disk = MemoryStore()
     opened(disk).write(HardState(3, "b-1", 2), entries(1, 1, 2, 3), sync=True)
     again = opened(disk.reopen())
@@ -64,7 +64,7 @@ def test_what_was_written_is_there_after_a_start() -> None:
     assert [again.term(index) for index in range(4)] == [0, 1, 2, 3]
 
 
-def test_entries_that_replace_others_take_the_whole_tail_along() -> None:
+def test_replacing_entries_deletes_all_later_ones() -> None:
     disk = MemoryStore()
     store = opened(disk)
     store.write(HardState(1), entries(1, 1, 1, 1, 1), sync=True)
@@ -97,7 +97,7 @@ def test_the_disk_of_another_node_or_network_is_refused(node: str, network: byte
         opened(disk.reopen(), node=node, network=network)
 
 
-def test_records_without_a_mark_of_whose_they_are_are_refused() -> None:
+def test_records_without_an_identity_record_are_refused() -> None:
     disk = MemoryStore()
     disk.write({b"s": b"\x00"})
     with pytest.raises(UnknownDurableState, match="no mark"):
@@ -145,7 +145,7 @@ def test_without_a_provider_there_are_no_snapshots() -> None:
         opened(MemoryStore()).snapshot()
 
 
-def test_a_log_cut_at_any_byte_of_its_last_write_has_that_write_whole_or_not_at_all(tmp_path: Path) -> None:
+def test_a_log_truncated_at_any_byte_of_its_last_write_has_all_or_none_of_that_write(tmp_path: Path) -> None:
     source = tmp_path / "disk"
     disk = LevelDBStore(source)
     store = opened(disk)
@@ -179,7 +179,7 @@ class Oracle:
 
 
 @given(st.lists(st.tuples(st.integers(1, 6), st.integers(1, 4)), max_size=12))
-def test_the_log_is_what_a_list_would_be(writes: list[tuple[int, int]]) -> None:
+def test_the_log_behaves_like_a_list(writes: list[tuple[int, int]]) -> None:
     disk, oracle = MemoryStore(), Oracle()
     store = opened(disk)
     for term, (first, count) in enumerate(writes, 1):
@@ -192,7 +192,7 @@ def test_the_log_is_what_a_list_would_be(writes: list[tuple[int, int]]) -> None:
     assert [entry.term for entry in found] == oracle.terms
 
 
-def test_where_changes_of_the_membership_are_is_known_after_a_restart_and_after_a_cut() -> None:
+def test_membership_change_indexes_survive_a_restart_and_a_truncation() -> None:
     disk = MemoryStore()
     store = opened(disk)
     changes = [Entry(1, index, EntryType.CONFIGURATION, b"change") for index in (3, 4)]
@@ -259,7 +259,7 @@ def contents(store: RaftStore) -> tuple[object, ...]:
     )
 
 
-def test_a_compacted_log_goes_on_behind_its_base() -> None:
+def test_a_compacted_log_continues_after_its_base() -> None:
     disk = MemoryStore()
     store = opened(disk)
     store.write(HardState(2, "a-1", 3), entries(1, 1, 1, 2, 2), sync=True)
@@ -277,7 +277,7 @@ def test_a_compacted_log_goes_on_behind_its_base() -> None:
     assert [key for key, _ in disk.iterate(b"e", b"f")] == [b"e" + n.to_bytes(8, "big") for n in (4, 5)]
 
 
-def test_a_log_compacted_to_its_end_is_empty_and_goes_on() -> None:
+def test_a_fully_compacted_log_is_empty_and_accepts_entries() -> None:
     disk = MemoryStore()
     store = opened(disk)
     store.write(HardState(1, None, 2), entries(1, 1, 1), sync=True)
@@ -290,14 +290,14 @@ def test_a_log_compacted_to_its_end_is_empty_and_goes_on() -> None:
     assert opened(disk.reopen()).last_index() == 3
 
 
-def test_nothing_beyond_the_end_is_forgotten() -> None:
+def test_compaction_beyond_the_end_is_refused() -> None:
     store = opened(MemoryStore())
     store.write(HardState(1), entries(1, 1), sync=True)
     with pytest.raises(Misuse, match="expected at most 1, got 2"):
         store.compact(2)
 
 
-def test_changes_of_the_membership_are_found_at_a_start_and_survive_compaction_in_the_base() -> None:
+def test_membership_changes_are_found_at_startup_and_survive_compaction_in_the_base() -> None:
     disk = MemoryStore()
     store = opened(disk)
     log = [*entries(1, 1), change(1, 2, "a-2"), *entries(3, 1), change(1, 4, "a-3"), *entries(5, 1)]
@@ -314,7 +314,7 @@ def test_changes_of_the_membership_are_found_at_a_start_and_survive_compaction_i
         assert each.membership_at(5) == with_both
 
 
-def test_a_change_that_was_cut_off_leaves_no_mark() -> None:
+def test_a_truncated_change_leaves_no_marker() -> None:
     disk = MemoryStore()
     store = opened(disk)
     store.write(HardState(1), [*entries(1, 1), change(1, 2, "a-2"), change(1, 3, "a-3")], sync=True)
@@ -337,7 +337,7 @@ def test_every_membership_is_read_back_as_it_was() -> None:
         assert decode_membership(cbor.decode(cbor.encode(encode_membership(membership)))) == membership
 
 
-def test_a_snapshot_beyond_the_log_takes_the_place_of_all_of_it() -> None:
+def test_a_snapshot_beyond_the_log_replaces_all_of_it() -> None:
     disk = MemoryStore()
     store = opened(disk)
     store.write(HardState(2, "b-1", 1), [*entries(1, 1), change(1, 2, "a-2"), *entries(3, 1)], sync=True)
@@ -351,7 +351,7 @@ def test_a_snapshot_beyond_the_log_takes_the_place_of_all_of_it() -> None:
     assert opened(disk.reopen()).last_index() == 1_000_001
 
 
-def test_a_snapshot_of_the_logs_own_history_leaves_what_is_behind_it() -> None:
+def test_a_snapshot_that_matches_the_log_keeps_the_later_entries() -> None:
     disk = MemoryStore()
     store = opened(disk)
     store.write(HardState(2, "b-1", 2), entries(1, 1, 1, 2, 2), sync=True)
@@ -361,7 +361,7 @@ def test_a_snapshot_of_the_logs_own_history_leaves_what_is_behind_it() -> None:
         assert list(each.entries(4, 5, 1000)) == entries(4, 2)
 
 
-def test_a_snapshot_of_another_history_takes_the_uncommitted_tail_along() -> None:
+def test_a_conflicting_snapshot_discards_the_uncommitted_tail() -> None:
     disk = MemoryStore()
     store = opened(disk)
     store.write(HardState(2, "b-1", 1), entries(1, 1, 1, 2, 2), sync=True)
@@ -388,7 +388,7 @@ def test_a_snapshot_that_contradicts_what_was_committed_is_refused() -> None:
 @pytest.mark.parametrize("what", ["compact", "install beyond", "install within", "install over another history"])
 @pytest.mark.parametrize("after", [False, True])
 @pytest.mark.parametrize("keeps_unsynced", [False, True])
-def test_a_power_cut_at_any_write_leaves_the_log_as_it_was_or_as_it_is_to_be(
+def test_a_power_cut_at_any_write_leaves_the_old_or_the_new_log(
     what: str, after: bool, keeps_unsynced: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("comity.nodes.ordering.raft_store.DELETE_ENTRIES", 2)
@@ -454,7 +454,7 @@ class FullDisk(MemoryStore):
         super().write(batch, sync)
 
 
-def test_a_disk_that_is_full_while_the_log_is_cut_at_its_beginning_leaves_a_log_that_goes_on(
+def test_a_full_disk_during_compaction_leaves_a_usable_log(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr("comity.nodes.ordering.raft_store.DELETE_ENTRIES", 2)
@@ -502,7 +502,7 @@ def test_opening_looks_at_a_handful_of_records_however_long_the_log_is(compacted
     assert disk.looked_at < 10
 
 
-def test_the_newest_snapshot_is_handed_on_if_it_reaches_the_log() -> None:
+def test_the_newest_snapshot_is_returned_if_it_reaches_the_log() -> None:
     store = opened(MemoryStore())
     store.write(HardState(1, None, 3), entries(1, 1, 1, 1), sync=True)
     store.compact(2)
@@ -515,7 +515,7 @@ def test_the_newest_snapshot_is_handed_on_if_it_reaches_the_log() -> None:
 
 
 @pytest.mark.parametrize("record", [b"", b"\xff", b"\x01", b"\xa0"])
-def test_a_beginning_that_cannot_be_read_stops_the_validator(record: bytes) -> None:
+def test_an_unreadable_base_record_stops_the_validator(record: bytes) -> None:
     disk = MemoryStore()
     store = opened(disk)
     store.write(HardState(1, "a-1", 2), entries(1, 1, 1), sync=True)
@@ -545,7 +545,7 @@ class BasedOracle:
 
 
 @given(st.lists(st.tuples(st.sampled_from(["write", "compact", "install"]), st.integers(1, 9), st.integers(1, 4))))
-def test_whatever_is_written_compacted_and_installed_the_log_is_what_a_list_would_be(
+def test_the_log_behaves_like_a_list_under_writes_compaction_and_snapshots(
     steps: list[tuple[str, int, int]],
 ) -> None:
     disk, oracle = MemoryStore(), BasedOracle()

@@ -1,4 +1,4 @@
-"""Linearizable reads: confirmed by a majority or not given, whoever is asked and whoever leads meanwhile."""
+"""Linearizable reads are confirmed by a majority or fail, on any node and across leader changes."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ async def committed(made: Group, payload: bytes) -> int:
     return leader.committed
 
 
-async def test_whoever_is_asked_names_a_position_that_has_all_that_was_committed() -> None:
+async def test_every_node_returns_an_index_that_covers_all_committed_entries() -> None:
     async with group(FOUR, disks()) as made:
         await made.leader()
         for number in range(5):
@@ -46,7 +46,7 @@ async def test_whoever_is_asked_names_a_position_that_has_all_that_was_committed
                 assert await reads_of(node).confirm() >= index
 
 
-async def test_a_leader_that_was_cut_off_gives_no_older_state_while_another_commits(
+async def test_a_partitioned_leader_returns_no_stale_state_while_another_commits(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr("comity.nodes.ordering.read_index.CONFIRM_TIMEOUT_S", 0.3)
@@ -73,7 +73,7 @@ async def test_a_leader_that_was_cut_off_gives_no_older_state_while_another_comm
             assert await confirmed() >= index
 
 
-async def test_whoever_waits_for_the_disk_is_asked_nothing_that_could_not_leave_before(
+async def test_a_node_waiting_for_its_disk_drops_reads_instead_of_queueing_them(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Each question would be kept until the disk has room again."""
@@ -98,7 +98,7 @@ async def test_whoever_waits_for_the_disk_is_asked_nothing_that_could_not_leave_
             await reads_of(node).settle()
 
 
-async def test_the_answer_waits_until_so_much_is_executed_here(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_read_waits_until_its_index_is_executed_locally(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comity.nodes.ordering.read_index.EXECUTE_TIMEOUT_S", 0.2)
     async with group(FOUR, disks()) as made:
         leader = await made.leader()
@@ -117,7 +117,7 @@ async def test_the_answer_waits_until_so_much_is_executed_here(monkeypatch: pyte
         assert await taken(leader, 1) == [b"x"]
 
 
-async def test_a_validator_that_was_away_has_missed_something_until_it_has_executed_all_of_that() -> None:
+async def test_a_restarted_validator_reports_missed_blocks_until_it_has_caught_up() -> None:
     async with group(FOUR, disks()) as made:
         await made.leader()
         name, away = next((name, node) for name, node in made.nodes.items() if not node.leading)
@@ -137,7 +137,7 @@ async def test_a_validator_that_was_away_has_missed_something_until_it_has_execu
         assert not reads.missed
 
 
-async def test_where_the_leader_cannot_be_asked_nothing_is_said_to_be_missed() -> None:
+async def test_no_missed_blocks_are_reported_when_the_leader_cannot_be_asked() -> None:
     """Its release does not know the question: an upgrade has to go on all the same."""
     async with group(FOUR, disks()) as made:
         assert not FreshReads(await made.leader(), lambda: 0, lambda: "a-1 does not know it: upgrade it").missed
@@ -150,7 +150,7 @@ async def test_a_halted_validator_confirms_nothing() -> None:
             await FreshReads(leader, lambda: 1 << 60, lambda: "this validator has halted").confirm()
 
 
-async def test_the_answer_to_a_read_of_before_a_restart_answers_none_of_after_it() -> None:
+async def test_a_read_response_from_before_a_restart_matches_no_later_read() -> None:
     """Its position is from before what has been committed meanwhile."""
     disk, sent = Disk(), list[Message]()
 
@@ -210,7 +210,7 @@ class Ledger:
         return self.size, self.shown
 
 
-async def test_what_is_read_while_a_block_is_written_is_all_of_before_or_all_of_after_it() -> None:
+async def test_a_read_during_a_block_write_sees_all_or_none_of_the_block() -> None:
     ledger = Ledger()
     assert await whole(ledger, ledger.read) == (1, 1)
     ledger.begin()
@@ -222,7 +222,7 @@ async def test_what_is_read_while_a_block_is_written_is_all_of_before_or_all_of_
     assert await waiting == (2, 2)
 
 
-async def test_a_block_that_begins_while_somebody_reads_makes_it_read_again() -> None:
+async def test_a_read_is_retried_if_a_block_write_starts_during_it() -> None:
     ledger = Ledger()
     times: list[int] = []
 
@@ -238,7 +238,7 @@ async def test_a_block_that_begins_while_somebody_reads_makes_it_read_again() ->
     assert len(times) == 2
 
 
-async def test_where_the_disk_takes_seconds_a_read_is_refused_and_not_waited_for(
+async def test_a_read_fails_instead_of_waiting_for_a_very_slow_disk(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(reading, "WHOLE_TIMEOUT_S", 0.01)

@@ -1,4 +1,4 @@
-"""Validators that fell behind what the others keep of the order, as real processes: they come back by a snapshot."""
+"""Validator processes that fell behind the retained Raft log catch up by snapshot."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ async def has_ended(process_id: int) -> bool:
     return not running(process_id)
 
 
-async def test_a_validator_that_was_away_for_too_long_comes_back_by_a_snapshot_and_cosigns(tmp_path: Path) -> None:
+async def test_a_validator_that_was_offline_too_long_catches_up_by_snapshot_and_cosigns(tmp_path: Path) -> None:
     processes = make_network(tmp_path / "net")
     network = processes.network
     keep_a_short_order(processes)
@@ -94,7 +94,7 @@ def listening(pid: int) -> int:
 
 
 @pytest.mark.soak
-async def test_a_validator_whose_ledger_was_lost_and_whose_order_was_cut_is_repaired_from_the_others_and_cosigns(
+async def test_a_validator_with_a_lost_ledger_and_a_compacted_raft_log_is_repaired_from_peers_and_cosigns(
     tmp_path: Path,
 ) -> None:
     processes = make_network(tmp_path / "net")
@@ -140,7 +140,7 @@ async def test_a_validator_whose_ledger_was_lost_and_whose_order_was_cut_is_repa
 
 
 @pytest.mark.soak
-async def test_a_new_validator_that_is_killed_while_it_fetches_and_while_the_ledgers_change_places_gets_there(
+async def test_a_new_validator_killed_during_download_and_installation_still_catches_up(
     tmp_path: Path,
 ) -> None:
     processes = make_network(tmp_path / "net")

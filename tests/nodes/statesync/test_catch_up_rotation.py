@@ -1,7 +1,6 @@
-"""Coming back by a snapshot across the replacement of a log key: by which key its checkpoint is believed.
+"""Catching up by snapshot across a log key rotation: which key is trusted for the snapshot's checkpoint.
 
-The validator that was away has the policy file of before: it has not heard of the new key, and a thief may have the
-old one.
+The returning validator has the old policy file, which lacks the new key, and the old key may have been stolen.
 """
 
 from __future__ import annotations
@@ -80,7 +79,7 @@ def ended() -> Rotated:
 
 @pytest.mark.parametrize("policy", ["old", "new", "new old"])
 @pytest.mark.parametrize("lines", ["old cn", "old", "cn", "stranger cn", "old stranger cn", "new"])
-def test_a_snapshot_under_the_old_key_or_a_stranger_s_is_refused_once_the_overlap_is_over(
+def test_a_snapshot_under_the_old_or_an_unknown_key_is_refused_after_the_overlap(
     ended: Rotated, policy: str, lines: str
 ) -> None:
     store = MemoryStore()
@@ -91,9 +90,7 @@ def test_a_snapshot_under_the_old_key_or_a_stranger_s_is_refused_once_the_overla
 
 
 @pytest.mark.parametrize("policy", ["old", "new", "new old"])
-def test_a_snapshot_under_the_new_key_is_believed_by_whichever_policy_file_is_there(
-    ended: Rotated, policy: str
-) -> None:
+def test_a_snapshot_under_the_new_key_is_trusted_with_either_policy_file(ended: Rotated, policy: str) -> None:
     chain = ended.receive(ended.offer(ended.note("new cn")), policy)
     assert (chain.size, chain.root) == (ended.world.chain.size, ended.world.chain.root)
 
@@ -107,7 +104,7 @@ def test_in_the_overlap_either_key_is_enough(lines: str) -> None:
 
 
 @pytest.mark.parametrize("decided", ["by one side", "by nobody", "by both, for a later height"])
-def test_a_key_that_is_not_in_force_there_makes_no_snapshot_final(decided: str) -> None:
+def test_a_key_that_is_not_valid_at_that_height_makes_no_snapshot_final(decided: str) -> None:
     """Not even where the policy file names it already: the two authorities have not said so."""
     away = Rotated()
     if decided == "by one side":
@@ -122,9 +119,7 @@ def test_a_key_that_is_not_in_force_there_makes_no_snapshot_final(decided: str) 
 
 
 @pytest.mark.parametrize(("lines", "taken"), [("new cn", True), ("old cn", True), ("stranger cn", False)])
-def test_where_the_checkpoint_is_of_a_later_block_a_key_that_waited_may_have_come_into_force(
-    lines: str, taken: bool
-) -> None:
+def test_a_pending_key_is_accepted_for_the_checkpoint_of_a_later_block(lines: str, taken: bool) -> None:
     """What a sender has is often a block older than the checkpoint that vouches for it."""
     away = Rotated()
     height = away.world.agree("kz-kgd/1", away.world.rotation())
@@ -143,7 +138,7 @@ def test_where_the_checkpoint_is_of_a_later_block_a_key_that_waited_may_have_com
 
 
 @pytest.mark.parametrize("policy", ["old", "new"])
-def test_a_forged_line_of_the_new_key_is_none(ended: Rotated, policy: str) -> None:
+def test_a_forged_signature_of_the_new_key_is_refused(ended: Rotated, policy: str) -> None:
     note = bytearray(ended.note("new cn"))
     at = note.index(b"\n", note.index(b"\n\n") + 2) - 10
     note[at] = ord("A") if note[at] != ord("A") else ord("B")
@@ -170,7 +165,7 @@ def catch_up_of(ended: Rotated, data: Path, peers: Peers, monkeypatch: pytest.Mo
     return make_catch_up(data, ended.world, peers)
 
 
-async def test_a_peer_that_offers_a_snapshot_under_the_old_key_is_told_so_and_an_honest_one_is_asked(
+async def test_a_snapshot_under_the_old_key_is_refused_and_an_honest_peer_is_tried(
     ended: Rotated, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     ended.world.chain.put_cosigned(ended.world.chain.size, ended.note("new cn"))

@@ -1,4 +1,4 @@
-"""A snapshot that only the other side placed: a colleague confirms it later, or the validator halts."""
+"""A snapshot position confirmed only by the other authority is later confirmed by our own, or the validator halts."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def unconfirmed() -> MemoryStore:
     return store
 
 
-async def test_a_colleague_that_confirms_the_place_ends_the_doubt_for_good() -> None:
+async def test_confirmation_by_our_own_authority_is_recorded_permanently() -> None:
     store = unconfirmed()
     colleagues = Colleagues(None, said(Position.UNKNOWN), said(Position.YES))
     corroboration = colleagues.of(store)
@@ -76,7 +76,7 @@ async def test_a_colleague_that_confirms_the_place_ends_the_doubt_for_good() -> 
 @pytest.mark.parametrize(
     "answer", [said(Position.NO), said(Position.YES, term=4), said(Position.YES, members=b"others")]
 )
-async def test_a_colleague_that_contradicts_it_halts_the_validator_and_the_doubt_stays(answer: Position) -> None:
+async def test_a_contradiction_halts_the_validator_and_leaves_the_position_unconfirmed(answer: Position) -> None:
     store = unconfirmed()
     colleagues = Colleagues(answer)
     await colleagues.of(store).run()
@@ -86,7 +86,7 @@ async def test_a_colleague_that_contradicts_it_halts_the_validator_and_the_doubt
     assert store.get(UNCONFIRMED) == PLACE.encode()
 
 
-async def test_as_long_as_nobody_of_our_own_can_be_asked_it_goes_on_asking() -> None:
+async def test_it_keeps_retrying_while_no_validator_of_our_authority_responds() -> None:
     corroboration = Colleagues().of(unconfirmed())
     task = asyncio.create_task(corroboration.run())
     await asyncio.sleep(0)
@@ -95,7 +95,7 @@ async def test_as_long_as_nobody_of_our_own_can_be_asked_it_goes_on_asking() -> 
     assert corroboration.place == PLACE
 
 
-def test_a_record_that_does_not_read_stops_the_start() -> None:
+def test_an_unreadable_record_prevents_startup() -> None:
     store = MemoryStore()
     store.write({UNCONFIRMED: b"\xff"})
     with pytest.raises(UnknownDurableState, match="record of an unconfirmed snapshot cannot be read"):
@@ -105,7 +105,7 @@ def test_a_record_that_does_not_read_stops_the_start() -> None:
 @pytest.mark.parametrize(
     ("peers", "alone"), [(("cn-gacc-1",), True), (("cn-gacc-1", "kz-kgd-2"), False), (("kz-kgd-2", "cn-gacc-1"), False)]
 )
-async def test_that_no_colleague_was_heard_goes_with_the_new_ledger(
+async def test_the_unconfirmed_marker_is_stored_with_the_new_ledger(
     world: World, tmp_path: Path, peers: tuple[str, ...], alone: bool
 ) -> None:
     assert await run(make_catch_up(tmp_path, world, Peers(world, peers)))

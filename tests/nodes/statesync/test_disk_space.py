@@ -1,4 +1,4 @@
-"""Catching up on a disk that is too small for another ledger: nothing is begun that cannot be ended."""
+"""Catching up on a disk too small for another ledger: no download starts that cannot finish."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def telling(peers: Peers, ledger_bytes: int, *names: str) -> Peers:
     return peers
 
 
-async def test_a_snapshot_for_which_there_is_no_room_is_begun_when_there_is(world: World, tmp_path: Path) -> None:
+async def test_a_snapshot_waits_until_there_is_room_for_it(world: World, tmp_path: Path) -> None:
     peers, disk = telling(Peers(world), 10 * GIB), Disk()
     pieces: list[int] = []
     for name in peers.names:
@@ -54,14 +54,14 @@ async def test_a_snapshot_for_which_there_is_no_room_is_begun_when_there_is(worl
     check(tmp_path, world)
 
 
-async def test_one_that_makes_its_ledger_out_to_be_huge_keeps_nobody_away(world: World, tmp_path: Path) -> None:
+async def test_a_peer_that_overstates_its_ledger_size_does_not_block_catching_up(world: World, tmp_path: Path) -> None:
     peers = telling(Peers(world), 1 << 63, "cn-gacc-1")
     assert await run(make_catch_up(tmp_path, world, peers, files=Disk()))
     assert len(peers.asked()) == 2
     check(tmp_path, world)
 
 
-async def test_a_snapshot_of_untold_size_that_filled_the_disk_is_begun_again_only_when_more_is_free(
+async def test_a_snapshot_of_unknown_size_that_filled_the_disk_is_retried_only_with_more_free_space(
     world: World, tmp_path: Path
 ) -> None:
     """A sender of the release before does not say what its ledger takes."""
@@ -93,7 +93,7 @@ async def test_a_snapshot_of_untold_size_that_filled_the_disk_is_begun_again_onl
     check(tmp_path, world)
 
 
-def test_what_a_snapshot_will_take_is_told_from_what_a_whole_ledger_takes() -> None:
+def test_a_snapshots_size_is_estimated_from_the_full_ledgers_size() -> None:
     assert expected_bytes(1000, 100) == 1000
     assert expected_bytes(1000, 100, again=True) == 2000
     assert expected_bytes(1000, 100, have=90) == 200
@@ -113,7 +113,7 @@ def test_a_disk_without_room_for_the_raft_log_is_full_and_not_just_too_small(tmp
     check_room(disk, tmp_path, 1, "it")
 
 
-async def test_a_validator_tells_what_its_ledger_takes_and_operators_that_there_is_no_room(tmp_path: Path) -> None:
+async def test_a_validator_reports_its_ledger_size_to_peers_and_lack_of_space_to_operators(tmp_path: Path) -> None:
     make_network(tmp_path / "n")
     validator = await made(tmp_path / "n")
     ledger = validator.config.data / "ledger"

@@ -1,4 +1,4 @@
-"""Catching up from peers, some of whom lie or die: what is taken, what is refused, and who is asked next."""
+"""Catching up from peers that may be dishonest or crash: what is accepted, what is refused, and who is tried next."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ from tests.nodes.statesync.fetch_support import (
 __all__ = ["impatient", "world"]  # fixtures
 
 
-async def test_a_snapshot_is_taken_from_the_leader_where_a_colleague_agrees_on_its_position(
+async def test_a_snapshot_is_fetched_from_the_leader_if_our_authority_confirms_its_position(
     world: World, tmp_path: Path
 ) -> None:
     peers = Peers(world)
@@ -58,9 +58,7 @@ async def test_a_snapshot_is_taken_from_the_leader_where_a_colleague_agrees_on_i
     check(tmp_path, world)
 
 
-async def test_a_snapshot_that_newcomers_made_final_is_taken_once_peers_have_shown_who_they_are(
-    world: World, tmp_path: Path
-) -> None:
+async def test_a_snapshot_cosigned_by_new_members_is_accepted_once_they_are_known(world: World, tmp_path: Path) -> None:
     """Whoever was away while validators were exchanged begins with the members of before, and refuses everybody."""
     of_now = parse_policy(world.policy())
     of_before = dataclasses.replace(of_now, witnesses=parse_policy(World(seed="before").policy()).witnesses)
@@ -77,7 +75,7 @@ async def test_a_snapshot_that_newcomers_made_final_is_taken_once_peers_have_sho
     check(tmp_path, world)
 
 
-async def test_what_was_verified_is_kept_when_the_peer_dies_and_another_goes_on(world: World, tmp_path: Path) -> None:
+async def test_verified_data_is_kept_when_the_peer_dies_and_another_resumes(world: World, tmp_path: Path) -> None:
     peers = Peers(world)
 
     def die(number: int, piece: Piece) -> Piece:
@@ -92,7 +90,7 @@ async def test_what_was_verified_is_kept_when_the_peer_dies_and_another_goes_on(
     check(tmp_path, world)
 
 
-async def test_what_was_verified_is_kept_over_a_restart(world: World, tmp_path: Path) -> None:
+async def test_verified_data_survives_a_restart(world: World, tmp_path: Path) -> None:
     peers = Peers(world, ("cn-gacc-1", "kz-kgd-2"))
     stuck = asyncio.Event()
 
@@ -118,7 +116,9 @@ async def test_what_was_verified_is_kept_over_a_restart(world: World, tmp_path: 
 
 
 @pytest.mark.parametrize("which", ["beginning", "hashes", "bundle", "state"])
-async def test_who_alters_a_piece_is_refused_and_another_is_asked(world: World, tmp_path: Path, which: str) -> None:
+async def test_a_peer_that_alters_a_piece_is_refused_and_another_is_tried(
+    world: World, tmp_path: Path, which: str
+) -> None:
     peers = Peers(world)
 
     def alter(number: int, piece: Piece) -> Piece:
@@ -155,7 +155,7 @@ class SmallDisk(LevelDBStore):
         super().write(batch, sync)
 
 
-async def test_a_liar_that_fills_the_disk_with_state_is_left_for_another_and_the_disk_is_given_back(
+async def test_a_peer_that_fills_the_disk_with_state_is_abandoned_and_the_space_is_freed(
     world: World, tmp_path: Path
 ) -> None:
     records = {sha256(name).digest(): name for name in (b"junk/%d" % number for number in range(40))}
@@ -187,7 +187,7 @@ async def test_a_liar_that_fills_the_disk_with_state_is_left_for_another_and_the
 
 
 @pytest.mark.parametrize("what", ["applied", "term", "membership"])
-async def test_who_lies_about_the_position_of_the_order_is_contradicted_by_the_other_authority(
+async def test_a_false_raft_log_position_is_contradicted_by_the_other_authority(
     world: World, tmp_path: Path, what: str
 ) -> None:
     peers = Peers(world)
@@ -216,7 +216,7 @@ async def test_who_lies_about_the_position_of_the_order_is_contradicted_by_the_o
     check(tmp_path, world)
 
 
-async def test_one_that_contradicts_everybody_keeps_nobody_away_as_long_as_its_colleague_agrees(
+async def test_one_contradicting_validator_blocks_nothing_if_another_of_its_authority_confirms(
     world: World, tmp_path: Path
 ) -> None:
     peers = Peers(world)
@@ -228,7 +228,7 @@ async def test_one_that_contradicts_everybody_keeps_nobody_away_as_long_as_its_c
     check(tmp_path, world)
 
 
-async def test_one_that_does_not_answer_any_more_is_left_for_its_colleague(
+async def test_an_unresponsive_validator_is_skipped_for_another_of_its_authority(
     world: World, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(positions, "POSITION_ANSWER_S", 0.01)
@@ -247,12 +247,14 @@ async def test_one_that_does_not_answer_any_more_is_left_for_its_colleague(
     check(tmp_path, world)
 
 
-async def test_the_word_of_one_authority_alone_is_not_enough(world: World, tmp_path: Path) -> None:
+async def test_confirmation_by_one_authority_alone_is_not_enough(world: World, tmp_path: Path) -> None:
     peers = Peers(world, ("kz-kgd-2",))
     assert "no validator of cn-gacc confirms" in await trouble_of(make_catch_up(tmp_path, world, peers))
 
 
-async def test_where_no_colleague_can_be_asked_the_other_authority_is_believed(world: World, tmp_path: Path) -> None:
+async def test_the_other_authority_is_trusted_if_none_of_our_validators_is_reachable(
+    world: World, tmp_path: Path
+) -> None:
     """What it could lie about decides elections, not what is final; and there may be no colleague any more."""
     assert await run(make_catch_up(tmp_path, world, Peers(world, ("cn-gacc-1",))))
 
@@ -267,7 +269,7 @@ async def test_entries_that_the_present_ledger_has_are_not_sent(world: World, tm
     check(tmp_path, world)
 
 
-async def test_a_present_ledger_with_other_entries_than_the_cosigned_ones_stops_the_validator(
+async def test_a_local_ledger_that_differs_from_the_cosigned_log_stops_the_validator(
     world: World, tmp_path: Path
 ) -> None:
     other = World(seed="other")
@@ -277,12 +279,12 @@ async def test_a_present_ledger_with_other_entries_than_the_cosigned_ones_stops_
         await run(catching_up)
 
 
-async def test_a_peer_that_is_not_far_enough_itself_is_not_asked_for_more(world: World, tmp_path: Path) -> None:
+async def test_a_peer_that_is_behind_the_needed_index_is_not_used(world: World, tmp_path: Path) -> None:
     needed = world.chain.applied + 1
     assert f"expected {needed}" in await trouble_of(make_catch_up(tmp_path, world, Peers(world)), needed)
 
 
-async def test_a_leader_that_lied_about_what_nobody_has_is_not_waited_for_once_the_order_goes_on(
+async def test_a_false_snapshot_notice_is_dropped_once_the_raft_log_advances(
     tmp_path: Path,
 ) -> None:
     world, behind = World(), World(seed="own")
@@ -301,7 +303,7 @@ async def test_a_leader_that_lied_about_what_nobody_has_is_not_waited_for_once_t
         await task
 
 
-async def test_pieces_in_an_order_that_nobody_honest_sends_are_refused(world: World, tmp_path: Path) -> None:
+async def test_pieces_in_an_invalid_order_are_refused(world: World, tmp_path: Path) -> None:
     for dropped in ("beginning", "hashes", "bundle", "end"):
         peers = Peers(world)
         seen: list[int] = []
@@ -347,7 +349,7 @@ async def test_a_position_is_confirmed_only_for_the_height_that_followed_it(worl
     assert forgetful.position(applied, height).verdict == position.UNKNOWN
 
 
-async def test_a_peer_that_asks_over_and_over_for_what_is_not_final_waits_in_one_session(
+async def test_repeated_requests_for_a_non_final_state_share_one_session(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(catch_up_serving, "FINAL_WAIT_S", 1e9)
@@ -363,7 +365,7 @@ async def test_a_peer_that_asks_over_and_over_for_what_is_not_final_waits_in_one
     assert (await asked[-1]).HasField("beginning")
 
 
-async def test_two_that_lie_hold_no_session_that_a_machine_of_another_party_needs(world: World) -> None:
+async def test_two_dishonest_peers_cannot_take_the_session_of_another_party(world: World) -> None:
     """Each takes a piece now and then, so that its session never ends."""
     parties = {"kz-kgd-1": "kz-kgd", "kz-kgd-2": "kz-kgd", "cn-gacc-1": "cn-gacc"}
     server = server_of(world, party_of=parties.__getitem__)
@@ -401,7 +403,7 @@ async def test_sessions_are_few_and_one_for_each_peer(world: World) -> None:
     assert server.sessions == 0
 
 
-async def test_another_network_an_impossible_place_and_what_is_not_final_are_refused(world: World) -> None:
+async def test_another_network_an_invalid_start_and_a_non_final_state_are_refused(world: World) -> None:
     server = server_of(world)
     for request, why in (
         (peer_pb2.FetchRequest(network=b"\x01" * 32), "another network"),
@@ -418,7 +420,7 @@ async def test_another_network_an_impossible_place_and_what_is_not_final_are_ref
 
 
 @pytest.mark.parametrize(("receiver_s", "rest_s"), [(0.0, 1.0), (0.5, 0.5), (5.0, 0.0)])
-async def test_a_sender_rests_as_long_as_it_read_and_waiting_counts(world, monkeypatch, receiver_s, rest_s):
+async def test_a_sender_pauses_as_long_as_it_read_and_waiting_counts_as_a_pause(world, monkeypatch, receiver_s, rest_s):
     passed_s, rests_s = [], []
 
     async def read_for_a_second(_executor, function, *arguments):
@@ -444,7 +446,7 @@ def test_a_sender_reads_small_pieces_in_one_turn_and_never_much_more_than_its_li
 
 
 @pytest.mark.parametrize("altered", [False, True])
-async def test_the_last_bundle_before_a_sender_dies_is_verified_and_kept_or_held_against_it(world, tmp_path, altered):
+async def test_the_last_bundle_before_a_sender_dies_is_verified_and_kept_or_refused(world, tmp_path, altered):
     bundles = []
 
     def dies_after_a_bundle(number, piece):
@@ -464,7 +466,7 @@ async def test_the_last_bundle_before_a_sender_dies_is_verified_and_kept_or_held
     check(tmp_path, world)
 
 
-async def test_a_sender_that_falls_silent_after_a_wrong_bundle_keeps_no_validator_from_stopping(world, tmp_path):
+async def test_a_sender_that_stalls_after_an_invalid_bundle_does_not_block_shutdown(world, tmp_path):
     peers, silent = Peers(world), asyncio.Event()
     honestly = peers.fetch
 

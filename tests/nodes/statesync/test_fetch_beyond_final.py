@@ -1,4 +1,4 @@
-"""The recovery of an authority: what is taken beyond the newest final checkpoint, for which nobody vouches."""
+"""Snapshots during an authority's recovery, with entries beyond the newest final checkpoint that nobody cosigned."""
 
 from __future__ import annotations
 
@@ -65,9 +65,7 @@ def recovering(data: Path, world: World, peers: Peers, execute_again: Callable[[
     return catching_up
 
 
-async def test_what_could_not_be_executed_again_leaves_nothing_in_the_next_snapshot(
-    world: World, tmp_path: Path
-) -> None:
+async def test_a_snapshot_that_fails_re_execution_leaves_nothing_in_the_next_one(world: World, tmp_path: Path) -> None:
     """The disk is full then, say. Records that are gone meanwhile would be found for ever."""
     world.grow(5)
     sizes: list[int] = []
@@ -98,9 +96,7 @@ def liar_beside(world: World) -> World:
     return liar
 
 
-async def test_a_made_up_end_of_the_log_does_not_stop_a_validator_that_has_the_true_one(
-    world: World, tmp_path: Path
-) -> None:
+async def test_a_forged_log_tail_does_not_stop_a_validator_that_has_the_true_one(world: World, tmp_path: Path) -> None:
     liar = liar_beside(world)
     world.grow(60, statements=9)
     liar.grow(60, statements=9)
@@ -114,7 +110,7 @@ async def test_a_made_up_end_of_the_log_does_not_stop_a_validator_that_has_the_t
 
 
 @pytest.mark.parametrize(("longer", "dies"), [(0, True), (60, True), (0, False)])
-async def test_one_that_makes_up_the_end_of_the_log_keeps_nobody_away(
+async def test_a_peer_that_forges_the_log_tail_does_not_block_catching_up(
     world: World, tmp_path: Path, longer: int, dies: bool
 ) -> None:
     """Its entries are here when it goes, also after a restart, and no others lead on from them."""
@@ -151,7 +147,7 @@ async def test_one_that_makes_up_the_end_of_the_log_keeps_nobody_away(
     check(tmp_path, world)
 
 
-def test_a_ledger_that_was_half_executed_again_gives_the_disk_back(world: World, tmp_path: Path) -> None:
+def test_an_interrupted_re_execution_frees_its_disk_space(world: World, tmp_path: Path) -> None:
     class Full(LevelDBStore):
         def write(self, batch: Batch, sync: bool = True) -> None:
             raise StoreUnavailable("the disk is full")

@@ -1,4 +1,6 @@
-"""A validator that has most of the log takes what it lacks: from whom, what it keeps, and when it takes the whole."""
+"""A validator with most of the log fetches only an increment: what it keeps, and when it falls back to a full
+snapshot.
+"""
 
 from __future__ import annotations
 
@@ -100,7 +102,7 @@ async def test_only_what_is_new_is_asked_for_and_the_ledger_keeps_the_rest(
     check_adopted(tmp_path, away, ledger)
 
 
-async def test_what_has_come_of_an_increment_is_kept_over_a_restart(away: Away, tmp_path: Path, ledger: Store) -> None:
+async def test_a_partial_increment_survives_a_restart(away: Away, tmp_path: Path, ledger: Store) -> None:
     peers = Peers(away.world, ("cn-gacc-1", "kz-kgd-2"))
     stuck = asyncio.Event()
 
@@ -128,7 +130,7 @@ async def test_what_has_come_of_an_increment_is_kept_over_a_restart(away: Away, 
     check_adopted(tmp_path, away, again)
 
 
-async def test_of_the_state_only_the_parts_that_differ_are_sent(away: Away, tmp_path: Path, ledger: Store) -> None:
+async def test_only_the_differing_parts_of_the_state_are_sent(away: Away, tmp_path: Path, ledger: Store) -> None:
     peers, sent = Peers(away.world), []
     peers.lies["cn-gacc-1"] = lambda _, piece: sent.append(piece) or piece  # type: ignore[func-returns-value]
     assert await run(catching_up(tmp_path, away, peers, ledger))
@@ -147,7 +149,7 @@ def _split(chunk: bytes) -> Iterator[bytes]:
         chunk = chunk[end:]
 
 
-async def test_a_peer_that_knows_nothing_of_parts_sends_the_whole_state_and_that_will_do(
+async def test_a_peer_without_support_for_parts_may_send_the_full_state(
     away: Away, tmp_path: Path, ledger: Store
 ) -> None:
     peers = Peers(away.world)
@@ -165,7 +167,7 @@ async def test_a_peer_that_knows_nothing_of_parts_sends_the_whole_state_and_that
     check_adopted(tmp_path, away, ledger)
 
 
-async def test_hashes_of_parts_that_are_none_are_refused_before_anything_is_read(away: Away) -> None:
+async def test_malformed_part_hashes_are_refused_before_anything_is_read(away: Away) -> None:
     server = Peers(away.world).servers["cn-gacc-1"]
     request = peer_pb2.FetchRequest(network=NETWORK, state_parts=b"123")
     with pytest.raises(FetchRefused, match="3 bytes"):
@@ -174,7 +176,9 @@ async def test_hashes_of_parts_that_are_none_are_refused_before_anything_is_read
 
 
 @pytest.mark.parametrize("kind", ["hashes", "bundle", "differing_parts", "state"])
-async def test_one_liar_costs_an_increment_and_two_have_the_whole_taken(away: Away, tmp_path: Path, kind: str) -> None:
+async def test_one_refused_increment_is_retried_and_two_cause_a_full_snapshot(
+    away: Away, tmp_path: Path, kind: str
+) -> None:
     def alter(number: int, piece: Piece) -> Piece:
         altered = Piece()
         altered.CopyFrom(piece)
@@ -199,7 +203,7 @@ async def test_one_liar_costs_an_increment_and_two_have_the_whole_taken(away: Aw
         check_adopted(data, away, own, increment=liars == 1)
 
 
-async def test_who_does_not_know_the_members_yet_still_takes_an_increment_when_it_does(
+async def test_an_increment_is_still_used_after_waiting_for_the_membership(
     away: Away, tmp_path: Path, ledger: Store
 ) -> None:
     of_now = parse_policy(away.world.policy())
@@ -217,7 +221,9 @@ async def test_who_does_not_know_the_members_yet_still_takes_an_increment_when_i
     check_adopted(tmp_path, away, ledger)
 
 
-async def test_who_lacks_more_than_half_of_the_order_takes_the_whole(away: Away, tmp_path: Path, ledger: Store) -> None:
+async def test_a_validator_missing_over_half_of_the_raft_log_fetches_a_full_snapshot(
+    away: Away, tmp_path: Path, ledger: Store
+) -> None:
     peers = Peers(away.world)
     own = Chain.open(ledger)
     assert own.applied * 2 >= away.world.chain.applied
@@ -228,9 +234,7 @@ async def test_who_lacks_more_than_half_of_the_order_takes_the_whole(away: Away,
     await caught.close()
 
 
-async def test_an_increment_of_which_the_ledger_has_no_need_any_more_is_thrown_away(
-    away: Away, tmp_path: Path, ledger: Store
-) -> None:
+async def test_an_obsolete_increment_is_discarded(away: Away, tmp_path: Path, ledger: Store) -> None:
     """It has executed blocks since, or was set aside by a repair and begun anew."""
     assert await run(catching_up(tmp_path, away, Peers(away.world), ledger))
     grown = Chain.open(ledger)
@@ -262,9 +266,7 @@ class FailingStore(LevelDBStore):
         super().write(batch, sync)
 
 
-async def test_a_validator_that_cannot_end_the_folding_goes_on_with_it_at_its_next_start(
-    away: Away, tmp_path: Path, ledger: Store
-) -> None:
+async def test_an_unfinished_merge_resumes_at_the_next_start(away: Away, tmp_path: Path, ledger: Store) -> None:
     assert await run(catching_up(tmp_path, away, Peers(away.world), ledger))
     ledger.close()
     FailingStore.writes_left = 2
@@ -279,9 +281,7 @@ async def test_a_validator_that_cannot_end_the_folding_goes_on_with_it_at_its_ne
     check_adopted(tmp_path, away, half)
 
 
-async def test_what_came_is_in_synced_tables_before_anything_says_that_it_is_whole(
-    away: Away, tmp_path: Path, ledger: Store
-) -> None:
+async def test_received_data_is_flushed_before_it_is_marked_complete(away: Away, tmp_path: Path, ledger: Store) -> None:
     """LevelDB syncs the log that it writes to, and not the one before: a power cut could take that one alone."""
     logs: dict[str, int] = {}
 
@@ -299,7 +299,7 @@ async def test_what_came_is_in_synced_tables_before_anything_says_that_it_is_who
     assert max(logs.values()) < 10_000
 
 
-async def test_an_increment_for_which_the_disk_has_no_room_twice_never_replaces_a_ledger_that_works(
+async def test_an_increment_without_room_for_two_copies_never_replaces_a_working_ledger(
     away: Away, tmp_path: Path, ledger: Store, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     free = [0, 0, 1 << 40]

@@ -1,4 +1,4 @@
-"""By which log keys an archive may be restored: those that its own ledger says count where it ends."""
+"""An archive may be restored only under log keys that its own ledger lists as valid at its end."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def ended() -> RotatedWorld:
         ("new", "cn", False),
     ],
 )
-def test_the_line_that_the_policy_goes_by_has_to_be_of_a_key_that_counts_there(
+def test_the_signature_that_the_policy_accepts_must_be_by_a_currently_valid_key(
     ended: RotatedWorld, policy: str, lines: str, holds: bool
 ) -> None:
     signers = {"old": ended.old, "new": ended.new, "cn": ended.log_signers[CN]}

@@ -1,4 +1,4 @@
-"""The way back for a validator while nothing becomes final: an older state that is, and the order from there on."""
+"""Catching up while finality is stalled: from an older final state, and the Raft log from there on."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def world() -> World:
     return grown
 
 
-def test_the_order_may_go_as_far_as_the_newest_state_that_is_final(world: World) -> None:
+def test_the_raft_log_may_be_compacted_up_to_the_newest_final_state(world: World) -> None:
     held = HeldSnapshot(world.store, world.chain, refresh_entries=5)
     assert held.refresh() == 0  # taken, and not final yet
     then = world.chain.applied
@@ -49,7 +49,7 @@ def test_the_order_may_go_as_far_as_the_newest_state_that_is_final(world: World)
     held.close()
 
 
-def test_what_is_given_back_is_there_for_the_next_unless_a_newer_one_took_its_place(world: World) -> None:
+def test_a_returned_snapshot_is_reused_unless_a_newer_one_replaced_it(world: World) -> None:
     held = HeldSnapshot(world.store, world.chain, refresh_entries=5)
     held.refresh()
     make_final(world)
@@ -72,7 +72,7 @@ def test_what_is_given_back_is_there_for_the_next_unless_a_newer_one_took_its_pl
 
 
 @pytest.mark.parametrize("holds", [False, True])
-async def test_who_comes_back_while_nothing_becomes_final_gets_what_was_final(
+async def test_a_validator_returning_while_finality_is_stalled_gets_the_last_final_state(
     world: World, tmp_path: Path, holds: bool
 ) -> None:
     """Its only colleague signs another root than the others, say. Without this, nobody could ever sign theirs."""
@@ -101,7 +101,7 @@ async def test_who_comes_back_while_nothing_becomes_final_gets_what_was_final(
 
 
 @pytest.mark.parametrize("comes_out_again", [True, False])
-async def test_after_the_loss_of_a_side_what_was_not_final_is_executed_again_before_it_is_believed(
+async def test_after_an_authority_is_lost_non_final_entries_are_re_executed_before_being_trusted(
     world: World, tmp_path: Path, comes_out_again: bool
 ) -> None:
     """The others have executed what the lost never cosigned. Its new validators sign it only if they get the same."""

@@ -1,4 +1,4 @@
-"""A validator from an archive: the ledger that an honest validator had, or nothing at all."""
+"""Restoring from an archive gives exactly an honest validator's ledger, or nothing."""
 
 from __future__ import annotations
 
@@ -160,9 +160,7 @@ def refused(corridor: Corridor, tmp_path: Path, archive: Path, policy: bytes | N
     return result.output
 
 
-def test_a_policy_that_does_not_name_the_log_key_is_told_how_a_new_one_comes_about(
-    corridor: Corridor, tmp_path: Path
-) -> None:
+def test_a_policy_without_the_log_key_gets_advice_on_writing_a_new_one(corridor: Corridor, tmp_path: Path) -> None:
     policy = parse_policy(corridor.policy)
     other = log_verifier(ORIGIN, NoteSigner(bytes(range(32))).public_key)
     told = refused(corridor, tmp_path, corridor.archive, format_policy(replace(policy, logs=(Log(other),))))
@@ -228,7 +226,7 @@ def with_garbage(corridor: Corridor) -> list[bytes]:
         (with_garbage, "entry "),
     ],
 )
-def test_what_both_authorities_signed_and_no_honest_validator_would_have_executed_is_refused(
+def test_a_cosigned_log_that_no_honest_validator_would_execute_is_refused(
     corridor: Corridor, tmp_path: Path, altered: Callable[[Corridor], list[bytes]], says: str
 ) -> None:
     assert says in refused(corridor, tmp_path, forged(corridor, tmp_path / "forged", altered(corridor)))
@@ -241,7 +239,7 @@ def test_one_altered_byte_is_refused(corridor: Corridor, tmp_path: Path, path: s
     refused(corridor, tmp_path, archive)
 
 
-def test_all_that_is_restored_is_on_the_disk_before_it_is_called_a_ledger(
+def test_restored_data_is_durable_before_it_becomes_the_ledger(
     corridor: Corridor, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A synced write takes along only what is in the same log of LevelDB."""
@@ -300,7 +298,7 @@ def test_a_validator_that_has_started_or_has_a_ledger_or_is_of_another_network_i
     assert (elsewhere.exit_code, "of another network" in elsewhere.output) == (EXIT_MISUSE, True)
 
 
-def test_an_archive_that_newcomers_cosigned_is_restored_where_the_folder_knows_how_they_joined(
+def test_an_archive_cosigned_by_new_members_is_restored_if_the_folder_has_their_membership_changes(
     corridor: Corridor, tmp_path: Path
 ) -> None:
     """With the policy file of before. Without the changes the restored validator would not have started."""
@@ -345,7 +343,7 @@ def test_an_archive_that_newcomers_cosigned_is_restored_where_the_folder_knows_h
 
 @pytest.mark.soak
 @pytest.mark.processes
-async def test_a_restored_validator_serves_alone_and_then_takes_part_with_what_came_since(tmp_path: Path) -> None:
+async def test_a_restored_validator_serves_alone_and_then_catches_up_and_takes_part(tmp_path: Path) -> None:
     async with running(tmp_path / "net", validators_per_authority=1) as processes:
         operators, signer = Operators(processes), Signer(processes.network)
         policy = processes.network.authorities[0].policy

@@ -1,4 +1,4 @@
-"""The stores of a validator as they are opened, those of the release before included."""
+"""Opening a validator's stores, including those of the earlier release."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def node_block(world: World) -> bytes:
     return encode_block("kz-kgd-1", world.time_ms + 1, (world.enrol().raw, world.enrol().raw))
 
 
-def test_a_ledger_of_the_release_before_is_the_same_ledger_after_it_was_opened(tmp_path: Path) -> None:
+def test_a_ledger_of_the_earlier_release_is_unchanged_by_migration(tmp_path: Path) -> None:
     old = LevelDBStore(tmp_path / "ledger")
     head = filled(old).head
     before = dict(old.iterate(b"", b"\xff" * 8))
@@ -44,7 +44,7 @@ def test_a_ledger_of_the_release_before_is_the_same_ledger_after_it_was_opened(t
         store.close()
 
 
-def test_the_release_before_refuses_a_store_with_checksums(tmp_path: Path) -> None:
+def test_the_earlier_release_refuses_a_store_with_checksums(tmp_path: Path) -> None:
     store = open_checked(tmp_path / "ledger")
     filled(store)
     store.close()
@@ -72,7 +72,7 @@ def test_damage_in_a_ledger_is_named(key: bytes, name: str) -> None:
     assert ledger_record(key) == name
 
 
-def test_damage_in_an_order_is_named() -> None:
+def test_damage_in_a_raft_log_is_named() -> None:
     assert order_record(b"e" + (7).to_bytes(8, "big")) == "entry 7 of the Raft log"
     assert order_record(b"c" + (7).to_bytes(8, "big")) == "marker of the membership change at 7 of the Raft log"
     assert order_record(b"s") == "record of term and vote"

@@ -1,4 +1,4 @@
-"""The new ledger takes the old one's place, wherever the machine dies: the old one or the new, never half of each."""
+"""Installing a snapshot is atomic: a crash at any point leaves the old ledger or the new one."""
 
 from __future__ import annotations
 
@@ -118,7 +118,7 @@ def look(data: Path) -> tuple[int, bytes | None, OrderBase | None]:
         store.close()
 
 
-def test_the_new_ledger_has_what_was_signed_and_the_proofs_that_were_given(
+def test_the_new_ledger_keeps_the_signing_intent_and_the_notes_of_issued_proofs(
     prepared: tuple[Path, World], tmp_path: Path
 ) -> None:
     data, world = tmp_path / "data", prepared[1]
@@ -160,9 +160,7 @@ def test_wherever_the_power_is_cut_there_is_the_old_ledger_or_the_new_one(
             assert not (data / STAGING / LEDGER).exists()
 
 
-def test_an_unfinished_ledger_is_left_for_catching_up_to_go_on_with(
-    prepared: tuple[Path, World], tmp_path: Path
-) -> None:
+def test_an_incomplete_ledger_is_left_for_the_download_to_resume(prepared: tuple[Path, World], tmp_path: Path) -> None:
     data = tmp_path / "data"
     shutil.copytree(prepared[0], data)
     for missing in (ORDER_BASE, HEAD):
@@ -174,7 +172,7 @@ def test_an_unfinished_ledger_is_left_for_catching_up_to_go_on_with(
         assert look(data)[0] == OLD_SIZE
 
 
-def test_a_snapshot_that_leads_back_is_thrown_away(prepared: tuple[Path, World], tmp_path: Path) -> None:
+def test_a_snapshot_older_than_the_ledger_is_discarded(prepared: tuple[Path, World], tmp_path: Path) -> None:
     data = tmp_path / "data"
     shutil.copytree(prepared[0], data)
     assert adopt(data, LevelDBStore, Files())
@@ -185,7 +183,7 @@ def test_a_snapshot_that_leads_back_is_thrown_away(prepared: tuple[Path, World],
     assert not (data / STAGING / LEDGER).exists()
 
 
-def test_without_the_old_ledger_nothing_is_adopted_for_what_it_signed_is_lost(
+def test_nothing_is_installed_without_the_old_ledger_because_its_signatures_are_unknown(
     prepared: tuple[Path, World], tmp_path: Path
 ) -> None:
     data = tmp_path / "data"
@@ -210,7 +208,7 @@ def test_a_cosigned_log_that_is_not_the_one_we_executed_stops_the_validator(
     assert (data / STAGING / LEDGER).exists()
 
 
-def test_a_staging_folder_that_a_power_cut_tore_is_thrown_away(prepared: tuple[Path, World], tmp_path: Path) -> None:
+def test_a_staging_folder_torn_by_a_power_cut_is_discarded(prepared: tuple[Path, World], tmp_path: Path) -> None:
     data = tmp_path / "data"
     shutil.copytree(prepared[0], data)
     for path in (data / STAGING / LEDGER).iterdir():
@@ -233,26 +231,26 @@ def order_store(entries: int, term: int = 3) -> RaftStore:
     return store
 
 
-def test_an_order_that_ends_before_the_snapshot_begins_behind_it() -> None:
+def test_a_raft_log_that_ends_before_the_snapshot_restarts_after_it() -> None:
     order = order_store(10)
     assert install_order_base(order, OrderBase(50, 4, MEMBERS), MEMBERSHIP)
     assert (order.first_index(), order.last_index(), order.term(50)) == (51, 50, 4)
     assert not install_order_base(order, OrderBase(50, 4, MEMBERS), MEMBERSHIP)
 
 
-def test_an_order_that_reaches_beyond_the_snapshot_keeps_what_it_acknowledged() -> None:
+def test_a_raft_log_that_extends_beyond_the_snapshot_keeps_its_acknowledged_entries() -> None:
     order = order_store(10)
     assert not install_order_base(order, OrderBase(6, 3, MEMBERS), MEMBERSHIP)
     assert (order.first_index(), order.last_index()) == (1, 10)
 
 
-def test_an_order_that_has_another_entry_there_gives_up_a_tail_that_was_never_committed() -> None:
+def test_a_conflicting_raft_log_discards_its_uncommitted_tail() -> None:
     order = order_store(10)
     assert install_order_base(order, OrderBase(6, 5, MEMBERS), MEMBERSHIP)
     assert (order.first_index(), order.last_index(), order.term(6)) == (7, 6, 5)
 
 
-def test_where_the_order_goes_on_is_read_back_or_stops_the_validator() -> None:
+def test_the_snapshot_base_record_is_read_back_or_stops_the_validator() -> None:
     base = OrderBase(9, 2, MEMBERS)
     assert OrderBase.decode(base.encode()) == base
     assert membership_from_bytes(base.membership) == MEMBERSHIP

@@ -1,4 +1,4 @@
-"""The stores of a validator that runs."""
+"""The stores of a running validator."""
 
 from __future__ import annotations
 
@@ -17,9 +17,7 @@ from tests.nodes.network import AUTHORITIES, ORIGIN
 
 
 @pytest.mark.parametrize("store", ["ledger", "order"])
-async def test_a_write_that_failed_ends_the_validator_though_whoever_wrote_could_do_without(
-    tmp_path: Path, store: str
-) -> None:
+async def test_a_failed_write_stops_the_validator_even_if_the_writer_ignored_it(tmp_path: Path, store: str) -> None:
     """Found by a fresh seed: a newcomer that nobody had admitted yet stayed up, and could never join."""
     network = init_network(tmp_path / "net", origin=ORIGIN, authorities=AUTHORITIES, validators_per_authority=1)
     config = load_validator_config(network.validators[0].config)

@@ -1,4 +1,4 @@
-"""Damage of every kind to the folder of a stopped validator: found, and mended only where nothing said is forgotten."""
+"""Damage to a stopped validator's folder is found, and repaired only if no vote or signature is forgotten."""
 
 from __future__ import annotations
 
@@ -78,7 +78,7 @@ def flip(data: Path, part: str, key: bytes) -> None:
     below(data, part, act)
 
 
-def test_a_whole_folder_is_whole_and_stays_as_it_is(data: Path) -> None:
+def test_an_intact_folder_passes_and_is_unchanged(data: Path) -> None:
     before = listing(data)
     report = check(data)
     assert report.verdict == "whole"
@@ -104,7 +104,9 @@ def test_a_whole_folder_is_whole_and_stays_as_it_is(data: Path) -> None:
         ("order", b"n", "replace", "whose this is is damaged"),
     ],
 )
-def test_damage_to_a_record_is_named_and_judged(data: Path, part: str, key: bytes, verdict: str, named: str) -> None:
+def test_damage_to_a_record_is_named_and_given_a_verdict(
+    data: Path, part: str, key: bytes, verdict: str, named: str
+) -> None:
     flip(data, part, key)
     report = check(data)
     assert report.verdict == verdict
@@ -118,7 +120,7 @@ def test_a_file_that_leveldb_cannot_read_is_named_where_it_is(data: Path) -> Non
     assert fault == f"store {data / 'ledger'} is corrupt: its file CURRENT is missing"
 
 
-def test_what_is_out_of_use_is_read_too_before_leveldb_meets_its_damage(tmp_path: Path) -> None:
+def test_damage_in_obsolete_records_is_found_before_compaction_meets_it(tmp_path: Path) -> None:
     """Damage there ends a validator when the table is rewritten: calling it whole would leave nothing to do."""
     forgotten = {b"e" + number.to_bytes(8, "big"): b"out of use" * 100 for number in range(100)}
     store = LevelDBStore(tmp_path)
@@ -138,7 +140,7 @@ def test_what_is_out_of_use_is_read_too_before_leveldb_meets_its_damage(tmp_path
 
 
 @pytest.mark.parametrize("how", ["flipped", "removed", "emptied", "torn"])
-def test_a_lost_ledger_is_set_aside_derived_again_and_signs_nothing_twice(data: Path, world: World, how: str) -> None:
+def test_a_lost_ledger_is_set_aside_and_rebuilt_and_nothing_is_signed_twice(data: Path, world: World, how: str) -> None:
     expected = archive(data, world)
     if how == "flipped":
         flip(data, "ledger", layout.numbered_key(layout.ENTRY, 7))
@@ -176,7 +178,7 @@ def test_a_lost_ledger_is_set_aside_derived_again_and_signs_nothing_twice(data: 
     assert check(data).verdict == "whole"
 
 
-def test_a_repair_that_was_cut_off_between_its_two_steps_is_done_again(
+def test_a_repair_interrupted_between_its_two_steps_can_be_repeated(
     data: Path, world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     flip(data, "ledger", layout.numbered_key(layout.ENTRY, 7))
@@ -206,7 +208,7 @@ def test_a_second_damaged_ledger_is_kept_beside_the_first(data: Path, world: Wor
     assert (data / "ledger.damaged-1").exists()
 
 
-def test_a_damaged_order_is_never_repaired_and_nothing_is_touched(data: Path) -> None:
+def test_a_damaged_raft_log_is_never_repaired_and_nothing_is_touched(data: Path) -> None:
     flip(data, "order", b"e" + (3).to_bytes(8, "big"))
     flip(data, "ledger", layout.numbered_key(layout.ENTRY, 7))
     before = listing(data)
@@ -215,7 +217,7 @@ def test_a_damaged_order_is_never_repaired_and_nothing_is_touched(data: Path) ->
     assert listing(data) == before
 
 
-def test_a_damaged_ledger_whose_promises_nobody_kept_is_not_repaired(data: Path) -> None:
+def test_a_damaged_ledger_without_a_signing_watermark_is_not_repaired(data: Path) -> None:
     below(data, "order", lambda store: store.write({b"p": None}))
     flip(data, "ledger", layout.numbered_key(layout.ENTRY, 7))
     assert check(data).verdict == "replace"
@@ -266,7 +268,7 @@ def test_a_folder_in_use_is_left_alone(data: Path) -> None:
 
 
 @pytest.mark.parametrize("look", [check, repair])
-def test_no_validator_starts_on_a_folder_while_it_is_looked_over(data: Path, look: Callable[..., object]) -> None:
+def test_no_validator_starts_on_a_folder_while_it_is_checked(data: Path, look: Callable[..., object]) -> None:
     """It would remove tables that are being read, and sign what a repair then knows nothing of."""
     import subprocess
     import sys
@@ -287,7 +289,7 @@ def test_no_validator_starts_on_a_folder_while_it_is_looked_over(data: Path, loo
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can make files that others cannot open")
 @pytest.mark.parametrize("command", ["repair", "downgrade"])
-def test_what_root_mended_can_be_opened_by_whom_the_folder_belongs_to(data: Path, command: str) -> None:
+def test_a_folder_repaired_by_root_can_be_opened_by_its_owner(data: Path, command: str) -> None:
     somebody = 54321
     for path in (data, *data.rglob("*")):
         os.chown(path, somebody, somebody)
@@ -303,7 +305,7 @@ def test_what_root_mended_can_be_opened_by_whom_the_folder_belongs_to(data: Path
 
 
 @pytest.mark.parametrize("command", ["check", "repair", "downgrade"])
-def test_a_folder_that_may_not_be_read_is_not_available_and_no_bug(
+def test_an_unreadable_folder_is_reported_as_unavailable(
     data: Path, command: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def refuse(*_: object, **__: object) -> None:
@@ -315,12 +317,12 @@ def test_a_folder_that_may_not_be_read_is_not_available_and_no_bug(
     assert (result.exit_code, "Permission denied" in result.output) == (3, True)
 
 
-def test_a_way_back_of_the_wrong_folder_is_misuse_and_not_done(data: Path) -> None:
+def test_downgrading_the_wrong_folder_is_a_usage_error(data: Path) -> None:
     result = CliRunner().invoke(comity, ["storage", "downgrade", str(data.parent)])
     assert (result.exit_code, "expected the data folder" in result.output) == (2, True)
 
 
-def test_a_folder_of_something_else_is_misuse(tmp_path: Path) -> None:
+def test_checking_an_unrelated_folder_is_a_usage_error(tmp_path: Path) -> None:
     with pytest.raises(Misuse, match=r"expected the data folder.*disk is mounted.*must not run again"):
         check(tmp_path)
 
@@ -408,7 +410,7 @@ def run(*arguments: str) -> tuple[int, str]:
     return done.exit_code, done.output
 
 
-def test_the_commands_say_what_is_there_what_was_done_and_what_to_do_next(data: Path, world: World) -> None:
+def test_the_commands_report_findings_actions_and_next_steps(data: Path, world: World) -> None:
     code, text = run("check", str(data))
     assert code == 0
     assert "ledger  whole" in text
@@ -446,14 +448,14 @@ def test_the_commands_refuse_what_cannot_be_repaired(data: Path, tmp_path: Path)
     assert run("repair", str(empty))[0] == 2
 
 
-def test_a_damaged_folder_is_not_taken_back_to_a_release_that_would_not_notice(data: Path) -> None:
+def test_a_damaged_folder_is_not_downgraded(data: Path) -> None:
     flip(data, "order", b"e" + (3).to_bytes(8, "big"))
     code, text = run("downgrade", str(data))
     assert code == 1
     assert "is damaged" in text
 
 
-def test_a_way_back_that_a_power_cut_ends_at_its_last_step_leaves_a_folder_that_every_release_opens(
+def test_a_downgrade_interrupted_at_its_last_step_leaves_a_folder_that_every_release_opens(
     data: Path, world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     expected = archive(data, world)
@@ -474,9 +476,7 @@ def test_a_way_back_that_a_power_cut_ends_at_its_last_step_leaves_a_folder_that_
         assert archive(data, world) == expected
 
 
-def test_what_must_not_be_signed_again_is_not_taken_back_to_a_release_that_does_not_know_it(
-    data: Path, world: World
-) -> None:
+def test_a_folder_with_a_signing_floor_is_not_downgraded(data: Path, world: World) -> None:
     shutil.rmtree(data / "ledger")
     _, done = repair(data)
     assert done is not None
@@ -497,7 +497,7 @@ def test_what_must_not_be_signed_again_is_not_taken_back_to_a_release_that_does_
     assert run("downgrade", str(data))[0] == 0
 
 
-def test_ledgers_that_are_changing_places_are_not_taken_back(data: Path) -> None:
+def test_a_partly_installed_snapshot_is_not_downgraded(data: Path) -> None:
     (data / "catch-up").mkdir()
     (data / "catch-up" / "adopted").write_bytes(b"")
     code, text = run("downgrade", str(data))
@@ -505,7 +505,7 @@ def test_ledgers_that_are_changing_places_are_not_taken_back(data: Path) -> None
 
 
 @pytest.mark.parametrize(("part", "verdict"), [("order", "replace"), ("ledger", "repairable")])
-def test_damage_among_the_old_numbers_of_writes_is_found(data: Path, part: str, verdict: str) -> None:
+def test_damage_in_old_write_sequence_numbers_is_found(data: Path, part: str, verdict: str) -> None:
     """Each synced write leaves one, in front of all other keys. Nothing reads them until the table is rewritten."""
     store = open_checked(data / part)
     for _ in range(600):
@@ -520,7 +520,7 @@ def test_damage_among_the_old_numbers_of_writes_is_found(data: Path, part: str, 
 
 
 @pytest.mark.parametrize("part", ["order", "ledger"])
-def test_what_is_called_whole_leveldb_can_rewrite(data: Path, tmp_path: Path, part: str) -> None:
+def test_leveldb_can_compact_a_store_that_was_reported_intact(data: Path, tmp_path: Path, part: str) -> None:
     """Wherever in a table the damage is: LevelDB's own merge of all tables is the judge."""
     store = open_checked(data / part)
     for number in range(300):

@@ -1,4 +1,4 @@
-"""A validator that was started from an older copy of its folder is told so by the others, and believes only itself."""
+"""A validator started from an older copy of its folder learns so from its peers, but trusts only its own signature."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def lines(size: int, name: str = NAME, time_s: int = 1_800_000_000) -> tuple[Not
     return WORLD.lines(name, Checkpoint(ORIGIN, size, ROOT), time_s)
 
 
-def test_what_was_signed_in_another_life_is_known_by_its_size_and_its_signature() -> None:
+def test_a_forgotten_signature_is_recognised_by_its_size_and_validity() -> None:
     ours = recollection(11)
     why = ours.forgotten(12, ROOT, lines(12))
     assert why is not None
@@ -44,7 +44,7 @@ def test_what_was_signed_in_another_life_is_known_by_its_size_and_its_signature(
     assert ours.forgotten(11, ROOT, lines(11)) is None
 
 
-def test_nobody_else_can_make_a_validator_believe_that_it_forgot() -> None:
+def test_a_peer_cannot_fake_a_rollback() -> None:
     ours = recollection(11)
     own = lines(12)[1]
     assert ours.forgotten(12, ROOT, lines(12, PEER)) is None
@@ -54,7 +54,7 @@ def test_nobody_else_can_make_a_validator_believe_that_it_forgot() -> None:
     assert ours.forgotten(12, ROOT, [NoteSignature(own.name, own.key_id, b"")]) is None
 
 
-def test_what_was_signed_since_the_start_is_not_forgotten_however_late_it_comes_back() -> None:
+def test_a_signature_made_since_startup_is_never_reported_as_forgotten() -> None:
     ours = recollection(11)
     for size in range(12, 20 + SIGNED_MAX):
         ours.signed(size, lines(size))
@@ -64,7 +64,7 @@ def test_what_was_signed_since_the_start_is_not_forgotten_however_late_it_comes_
     assert ours.forgotten(19 + SIGNED_MAX, ROOT, lines(19 + SIGNED_MAX, time_s=1_700_000_000)) is not None
 
 
-def test_a_peer_is_shown_the_newest_signature_of_its_own_that_it_told_of() -> None:
+def test_a_peer_is_shown_the_newest_cosignature_that_it_reported() -> None:
     ours = recollection(11)
     for size, signer in ((12, PEER), (9, PEER), (40, NAME)):
         ours.heard(PEER, wire.to_cosignatures(size, ROOT, lines(size, signer)).cosignatures)
@@ -77,7 +77,7 @@ def test_a_peer_is_shown_the_newest_signature_of_its_own_that_it_told_of() -> No
 
 @pytest.mark.processes
 @pytest.mark.parametrize("copied", ["after some blocks", "before the first start"])
-async def test_a_validator_started_on_an_older_copy_of_its_folder_ends_and_does_not_start_there_again(
+async def test_a_validator_started_on_an_older_copy_of_its_folder_exits_and_does_not_start_there_again(
     tmp_path: Path, copied: str
 ) -> None:
     processes = make_network(tmp_path / "net")

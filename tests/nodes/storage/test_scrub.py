@@ -1,4 +1,4 @@
-"""Everything that is stored is held against everything else: whatever is altered, lost or left over is found."""
+"""The scrub cross-checks all stored data, and finds every altered, lost or extra record."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def walk(name: str, disk: MemoryStore) -> list[Step]:
     return list(walk_order(store.view()) if name == "order" else walk_ledger(store.view()))
 
 
-def test_what_is_whole_is_read_whole(filled: dict[str, MemoryStore]) -> None:
+def test_an_intact_store_is_read_completely(filled: dict[str, MemoryStore]) -> None:
     for name, disk in filled.items():
         steps = walk(name, disk)
         size = sum(step.bytes for step in steps)
@@ -86,7 +86,7 @@ def test_a_lost_record_of_any_kind_is_found(filled: dict[str, MemoryStore], name
             walk(name, disk)
 
 
-def test_records_of_the_ledger_that_nothing_accounts_for_are_found(filled: dict[str, MemoryStore]) -> None:
+def test_extra_ledger_records_are_found(filled: dict[str, MemoryStore]) -> None:
     strange = {
         layout.STATEMENT + bytes(32): (5).to_bytes(8, "big"),
         layout.cti_key("kz/truck/1", bytes(16)): (5).to_bytes(8, "big"),
@@ -114,7 +114,7 @@ def test_a_value_of_the_state_under_another_path_is_found(filled: dict[str, Memo
         walk("ledger", disk)
 
 
-def test_a_record_that_was_altered_with_its_checksum_is_found_by_what_it_contradicts(
+def test_a_record_altered_together_with_its_checksum_is_found_by_cross_checks(
     filled: dict[str, MemoryStore],
 ) -> None:
     for key in one_of_each_kind(filled["ledger"]):
@@ -164,7 +164,7 @@ async def scrubbing(walks: dict[str, tuple[Store, object]], rate: int = 1 << 30,
     )
 
 
-async def test_pass_follows_pass_and_a_fault_ends_it(filled: dict[str, MemoryStore]) -> None:
+async def test_passes_repeat_until_a_fault_is_found(filled: dict[str, MemoryStore]) -> None:
     disk = filled["ledger"].reopen()
     store = CheckedStore(disk)
     scrub = await scrubbing({"order": (CheckedStore(filled["order"]), walk_order), "ledger": (store, walk_ledger)})
@@ -199,7 +199,7 @@ async def test_a_pass_pauses_while_blocks_wait_and_then_reads_the_rest(filled, m
     assert scrub.read_bytes == sum(step.bytes for step in walk_ledger(store))
 
 
-async def test_the_rate_is_kept(filled: dict[str, MemoryStore], monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_the_rate_limit_is_respected(filled: dict[str, MemoryStore], monkeypatch: pytest.MonkeyPatch) -> None:
     slept: list[float] = []
 
     async def sleep(seconds: float) -> None:
@@ -212,7 +212,7 @@ async def test_the_rate_is_kept(filled: dict[str, MemoryStore], monkeypatch: pyt
     scrub.close()
 
 
-async def test_a_rate_of_nothing_is_no_scrub(filled: dict[str, MemoryStore]) -> None:
+async def test_a_rate_of_zero_disables_the_scrub(filled: dict[str, MemoryStore]) -> None:
     scrub = await scrubbing({"ledger": (CheckedStore(filled["ledger"]), walk_ledger)}, rate=0)
     await scrub.run()
     assert scrub.read_bytes == 0

@@ -1,4 +1,4 @@
-"""What may have been signed is known without the ledger, written ahead and without a sync of its own."""
+"""The signing watermark is written ahead, costs no extra sync, and survives the loss of the ledger."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ def block(world: World, statements: int) -> bytes:
     return encode_block("kz-kgd-1", world.time_ms + 1, [world.enrol().raw for _ in range(statements)])
 
 
-def test_a_promise_is_read_back_as_it_was() -> None:
+def test_a_watermark_record_round_trips() -> None:
     promise = Promise(7, 5, bytes(32), 1_800_000_000, 3)
     assert Promise.decode(promise.encode()) == promise
     for damaged in (b"", b"\xa0", promise.encode()[:-1]):
@@ -108,7 +108,7 @@ def test_a_size_above_the_ceiling_is_not_signed() -> None:
 
 @settings(max_examples=20, deadline=None)
 @given(st.lists(st.tuples(st.sampled_from(["append", "replace", "execute", "start"]), st.integers(0, 2)), max_size=12))
-def test_whatever_is_appended_cut_off_executed_and_started_again_the_ceiling_covers_what_is_signed(
+def test_the_ceiling_covers_every_signature_under_appends_truncation_execution_and_restarts(
     steps: list[tuple[str, int]],
 ) -> None:
     part, term = Part(World()), 1
@@ -147,7 +147,7 @@ def test_while_nothing_is_executed_the_ceiling_is_kept_in_little_memory(monkeypa
     assert part.promise.ceiling == part.node.chain.size + 2
 
 
-def test_a_validator_of_the_release_before_gets_its_promise_before_it_takes_part() -> None:
+def test_a_validator_of_the_earlier_release_gets_a_watermark_before_it_takes_part() -> None:
     part = Part(World())
     part.append(1, [block(part.world, 2), block(part.world, 3)])
     part.execute(1)
@@ -156,7 +156,7 @@ def test_a_validator_of_the_release_before_gets_its_promise_before_it_takes_part
     assert again.promise == Promise(8, 4, part.node.chain.root, again.promise.time_s)
 
 
-def test_a_ledger_that_has_gone_back_in_time_is_noticed() -> None:
+def test_a_stale_ledger_is_detected() -> None:
     part = Part(World())
     part.append(1, [block(part.world, 1)])
     part.execute()
@@ -194,7 +194,7 @@ def without_ledger(part: Part) -> Part:
     return Part(part.world, order, CountingStore())
 
 
-def test_a_ledger_derived_again_signs_nothing_that_may_have_been_signed_before_and_goes_on_behind_it() -> None:
+def test_a_rebuilt_ledger_signs_only_above_the_floor() -> None:
     part = Part(World())
     for index in range(1, 5):
         part.append(index, [block(part.world, 2)])
@@ -216,7 +216,7 @@ def test_a_ledger_derived_again_signs_nothing_that_may_have_been_signed_before_a
     assert third.promise.floor == 0
 
 
-def test_a_start_half_way_through_deriving_never_lowers_the_floor() -> None:
+def test_a_restart_during_the_rebuild_never_lowers_the_floor() -> None:
     part = Part(World())
     for index in range(1, 5):
         part.append(index, [block(part.world, 2)])
@@ -256,7 +256,7 @@ def test_a_ledger_lost_a_second_time_signs_nothing_that_the_one_in_between_signe
     assert [checkpoint.size for checkpoint in third.signed] == [signed + 2]
 
 
-def test_a_ledger_derived_to_another_root_than_was_signed_stops_the_validator() -> None:
+def test_a_rebuilt_ledger_that_contradicts_a_signed_root_stops_the_validator() -> None:
     part = Part(World())
     for index in range(1, 4):
         part.append(index, [block(part.world, 2)])

@@ -1,4 +1,4 @@
-"""Validators write the same, and still merge their tables at different moments."""
+"""Validators write the same data but compact their tables at different moments."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""Who a TLS peer is: attacks first."""
+"""Authentication of TLS peers, starting with forged certificates."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def test_a_member_is_known_by_its_certificate() -> None:
     assert DIRECTORY.identify({"x509_pem_cert": [certificate]}) == "kz-kgd-1"
 
 
-def test_a_certificate_that_was_taken_is_refused_once_its_ca_no_longer_counts() -> None:
+def test_a_cached_certificate_is_refused_once_its_ca_is_no_longer_trusted() -> None:
     successor = certificates.create_authority("kz-kgd", "KZ", NOW)
     directory = PeerDirectory(MEMBERS, {"kz-kgd": KZ.certificate_pem, "cn-gacc": CN.certificate_pem})
     certificate, _ = certificates.issue(KZ, "kz-kgd-1", NOW)
@@ -41,7 +41,7 @@ def test_a_certificate_that_was_taken_is_refused_once_its_ca_no_longer_counts() 
     assert directory.identify_certificate(renewed) == "kz-kgd-1"
 
 
-def test_what_is_kept_of_certificates_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_certificate_cache_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(certificates, "MAX_PROVEN_CERTIFICATES", 2)
     directory = PeerDirectory(MEMBERS, {"kz-kgd": KZ.certificate_pem, "cn-gacc": CN.certificate_pem})
     renewals = [certificates.issue(KZ, "kz-kgd-1", NOW)[0] for _ in range(5)]
@@ -55,14 +55,14 @@ def test_a_ca_cannot_certify_a_machine_into_the_other_authority() -> None:
         DIRECTORY.identify_certificate(forged)
 
 
-def test_a_ca_that_calls_itself_the_other_is_not_the_other() -> None:
+def test_a_ca_with_the_other_authoritys_name_is_not_trusted() -> None:
     impostor = certificates.create_authority("cn-gacc", "CN", NOW)
     forged, _ = certificates.issue(impostor, "cn-gacc-1", NOW)
     with pytest.raises(NotThePeer, match="not issued by the CA of cn-gacc"):
         DIRECTORY.identify_certificate(forged)
 
 
-def test_a_stranger_of_the_right_ca_is_refused() -> None:
+def test_a_non_member_certified_by_a_trusted_ca_is_refused() -> None:
     gateway, _ = certificates.issue(KZ, "kz-kgd-gateway-1", NOW)
     with pytest.raises(NotThePeer, match="not a member"):
         DIRECTORY.identify_certificate(gateway)
@@ -114,7 +114,7 @@ def test_two_common_names_are_refused() -> None:
 
 
 @pytest.mark.parametrize("pems", [[], [b"one", b"two"]])
-def test_not_one_certificate_is_refused(pems: list[bytes]) -> None:
+def test_anything_but_exactly_one_certificate_is_refused(pems: list[bytes]) -> None:
     with pytest.raises(NotThePeer, match="expected one certificate"):
         DIRECTORY.identify({"x509_pem_cert": pems})
 
@@ -132,7 +132,7 @@ def of_a_version_to_come(pem: bytes) -> bytes:
         of_a_version_to_come(KZ.certificate_pem),
     ],
 )
-def test_what_is_no_certificate_is_refused(pem: bytes) -> None:
+def test_a_malformed_certificate_is_refused(pem: bytes) -> None:
     with pytest.raises(NotThePeer, match="cannot be read"):
         DIRECTORY.identify_certificate(pem)
 

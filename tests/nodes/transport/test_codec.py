@@ -1,8 +1,7 @@
-"""What validators say to each other, in bytes: version 1 as files that never change, and what newer ones may add.
+"""The wire format between validators: version 1 as frozen files, and the additions that newer versions may make.
 
-The files in `wire_version_1` were written by the last release that spoke version 1 alone. A validator of that release
-still runs somewhere while its neighbours are upgraded, so what it says must be understood, and what is said to it must
-be in the same bytes.
+The files in `wire_version_1` were written by the last release that supported only version 1. Such a validator may still
+run during a rolling upgrade, so its messages must be understood, and messages to it must be byte-identical.
 """
 
 from __future__ import annotations
@@ -87,7 +86,7 @@ def test_there_is_a_file_for_every_message_of_version_1() -> None:
 
 
 @pytest.mark.parametrize("name", RAFT)
-def test_raft_messages_of_version_1_are_understood_and_said_in_the_same_bytes(name: str) -> None:
+def test_raft_messages_of_version_1_decode_and_encode_to_the_same_bytes(name: str) -> None:
     message = RAFT[name]
     envelope = peer_pb2.Envelope.FromString(golden(name))
     assert wire.from_raft(envelope.raft, message.sender, message.to) == message
@@ -95,7 +94,7 @@ def test_raft_messages_of_version_1_are_understood_and_said_in_the_same_bytes(na
 
 
 @pytest.mark.parametrize("name", OTHERS)
-def test_other_messages_of_version_1_are_understood_and_said_in_the_same_bytes(name: str) -> None:
+def test_other_messages_of_version_1_decode_and_encode_to_the_same_bytes(name: str) -> None:
     expected = OTHERS[name]
     assert type(expected).FromString(golden(name)) == expected
     assert expected.SerializeToString(deterministic=True) == golden(name)
@@ -103,7 +102,7 @@ def test_other_messages_of_version_1_are_understood_and_said_in_the_same_bytes(n
 
 @pytest.mark.parametrize("name", RAFT)
 @pytest.mark.parametrize("extra", UNKNOWN_FIELDS)
-def test_fields_of_a_later_version_do_not_disturb_and_survive_a_round_trip(name: str, extra: bytes) -> None:
+def test_fields_of_a_later_version_are_ignored_and_survive_a_round_trip(name: str, extra: bytes) -> None:
     message = RAFT[name]
     known = peer_pb2.Envelope.FromString(golden(name))
     raft = peer_pb2.RaftMessage.FromString(known.raft.SerializeToString() + extra)
@@ -115,7 +114,7 @@ def test_fields_of_a_later_version_do_not_disturb_and_survive_a_round_trip(name:
 
 
 @pytest.mark.parametrize("extra", UNKNOWN_FIELDS)
-def test_what_is_forwarded_is_forwarded_whole(extra: bytes) -> None:
+def test_forwarded_messages_are_complete(extra: bytes) -> None:
     """Statements, blocks and signature lines are bytes to the transport: what is inside is not taken apart."""
     inside = b"\xa4 a block with a field of a later version" + extra
     sent = Message(MessageType.APPEND, "b", "a", term=3, log_term=2, index=8, entries=(Entry(3, 9, data=inside),))
@@ -126,7 +125,7 @@ def test_what_is_forwarded_is_forwarded_whole(extra: bytes) -> None:
     assert extra in batch.SerializeToString()
 
 
-def test_an_envelope_of_a_kind_that_nobody_knows_yet_has_no_body() -> None:
+def test_an_envelope_of_an_unknown_kind_has_no_body() -> None:
     later = b"\x0a\x03new"
     envelope = peer_pb2.Envelope.FromString(b"\xfa\x07" + bytes([len(later)]) + later)
     assert envelope.WhichOneof("body") is None
@@ -151,7 +150,7 @@ def test_an_entry_of_an_unknown_type_is_not_taken_for_a_block() -> None:
 
 
 @given(st.binary(max_size=200))
-def test_garbage_is_an_error_of_the_parser_or_a_message_that_is_judged(data: bytes) -> None:
+def test_garbage_either_fails_to_parse_or_is_validated(data: bytes) -> None:
     try:
         envelope = peer_pb2.Envelope.FromString(data)
         if envelope.WhichOneof("body") == "raft":

@@ -1,4 +1,4 @@
-"""How much garbage a peer may send, and how long it then stays out."""
+"""How many invalid messages a peer may send, and how long it is then cut off."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def test_a_few_mistakes_cost_nothing() -> None:
     assert offences.total() == OFFENCES_MAX
 
 
-def test_who_goes_on_is_cut_off_and_nobody_else_is() -> None:
+def test_only_a_peer_that_keeps_offending_is_cut_off() -> None:
     offences = Offences(HandClock())
     offend(offences, OFFENCES_MAX + 1)
     offend(offences, 3, "cn-gacc-2")
@@ -62,7 +62,7 @@ def test_each_time_lasts_twice_as_long_up_to_a_minute() -> None:
     assert lasted == [min(CUT_OFF_FIRST_S * 2**number, CUT_OFF_LAST_S) for number in range(9)]
 
 
-def test_what_comes_slowly_is_forgiven() -> None:
+def test_infrequent_offences_are_forgiven() -> None:
     clock = HandClock()
     offences = Offences(clock)
     for _ in range(10 * OFFENCES_MAX):
@@ -71,7 +71,7 @@ def test_what_comes_slowly_is_forgiven() -> None:
         assert offences.why("cn-gacc-1") is None
 
 
-def test_who_was_good_for_long_begins_anew() -> None:
+def test_the_back_off_resets_after_long_good_behaviour() -> None:
     clock = HandClock()
     offences = Offences(clock)
     for wait_s in (5, 5, GOOD_AFTER_S + 1):

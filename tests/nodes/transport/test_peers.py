@@ -1,4 +1,4 @@
-"""The streams between validators, over real sockets: who may speak, and under which name. Attacks first."""
+"""Streams between validators over real sockets: who may connect, and under which name."""
 
 from __future__ import annotations
 
@@ -113,7 +113,7 @@ def ca_of(network: Network, authority: str) -> certificates.CertificateAuthority
     return certificates.CertificateAuthority(x509.load_pem_x509_certificate((directory / "ca.pem").read_bytes()), key)
 
 
-async def test_what_one_sends_the_other_hears_in_order_and_under_the_right_name(network: Network) -> None:
+async def test_messages_arrive_in_order_and_under_the_senders_name(network: Network) -> None:
     async with ends(network, "kz-kgd-1", "cn-gacc-1") as made:
 
         async def connected() -> bool:
@@ -142,7 +142,7 @@ async def test_both_ends_of_a_stream_say_which_versions_they_speak(network: Netw
         assert made.transports["kz-kgd-1"].refused == 0
 
 
-async def test_two_that_have_no_version_in_common_exchange_nothing_and_both_know_why(network: Network) -> None:
+async def test_peers_without_a_common_version_exchange_nothing_and_both_report_why(network: Network) -> None:
     spoken = {"kz-kgd-1": VersionRange(1, 2), "cn-gacc-1": VersionRange(3, 4)}
     async with ends(network, "kz-kgd-1", "cn-gacc-1", spoken=spoken) as made:
 
@@ -157,7 +157,7 @@ async def test_two_that_have_no_version_in_common_exchange_nothing_and_both_know
             assert made.heard[name] == []
 
 
-async def test_a_peer_of_version_1_says_nothing_of_versions_and_is_welcome(network: Network) -> None:
+async def test_a_version_1_peer_announces_no_versions_and_is_accepted(network: Network) -> None:
     certificate, key = node_files(network, "validators/kz-kgd-2")
     async with ends(network, "kz-kgd-1") as made, caller(network, certificate, key, "kz-kgd-1") as stub:
         call = stub.Exchange()
@@ -175,7 +175,7 @@ async def test_a_peer_of_version_1_says_nothing_of_versions_and_is_welcome(netwo
         call.cancel()
 
 
-async def test_a_range_that_is_none_ends_the_stream(network: Network) -> None:
+async def test_an_invalid_version_range_ends_the_stream(network: Network) -> None:
     certificate, key = node_files(network, "validators/kz-kgd-2")
     async with ends(network, "kz-kgd-1") as made, caller(network, certificate, key, "kz-kgd-1") as stub:
         batch = peer_pb2.Batch(sender="kz-kgd-2", network=NETWORK_ID, protocol_lowest=3, protocol_highest=2)
@@ -206,7 +206,7 @@ async def deaf(network: Network, name: str) -> AsyncIterator[None]:
         await server.stop(None)
 
 
-async def test_a_peer_that_reads_nothing_fills_its_own_queue_and_holds_up_nobody_else(network: Network) -> None:
+async def test_a_peer_that_reads_nothing_fills_only_its_own_queue(network: Network) -> None:
     async with deaf(network, "cn-gacc-1"), ends(network, "kz-kgd-1", "cn-gacc-2") as made:
         sender = made.transports["kz-kgd-1"]
 
@@ -231,7 +231,7 @@ async def test_a_peer_that_reads_nothing_fills_its_own_queue_and_holds_up_nobody
         assert sender.queued() > 0
 
 
-async def test_a_peer_that_is_cut_off_is_let_in_again_when_it_may_be(network: Network) -> None:
+async def test_a_cut_off_peer_is_accepted_again_when_its_time_is_up(network: Network) -> None:
     async with ends(network, "kz-kgd-1", "cn-gacc-1") as made:
         sender, receiver = made.transports["kz-kgd-1"], made.transports["cn-gacc-1"]
 
@@ -255,7 +255,7 @@ async def test_a_peer_that_is_cut_off_is_let_in_again_when_it_may_be(network: Ne
         await until(heard)
 
 
-async def test_however_much_a_peer_sends_at_once_everything_else_gets_its_turn(network: Network) -> None:
+async def test_a_large_batch_from_a_peer_does_not_starve_the_event_loop(network: Network) -> None:
     async with ends(network, "kz-kgd-1") as made:
         turns = 0
         heard_in: list[int] = []
@@ -294,7 +294,7 @@ async def test_a_peer_has_one_stream_however_many_it_opens(network: Network) -> 
             calls[-1].cancel()
 
 
-async def test_who_knows_nobody_that_is_left_is_shown_by_those_who_joined_since_how_they_did(network: Network) -> None:
+async def test_new_members_introduce_themselves_to_a_node_that_knows_none_of_them(network: Network) -> None:
     """It calls only those that are gone, and does not know the names of those who call it."""
     made = Ends(network, ["kz-kgd-1", "cn-gacc-1"])
     away, present = made.transports["kz-kgd-1"], made.transports["cn-gacc-1"]
@@ -350,7 +350,7 @@ async def test_a_stranger_with_a_ca_of_their_own_does_not_get_through_tls(networ
         assert made.heard["cn-gacc-1"] == []
 
 
-async def test_a_gateway_is_no_validator(network: Network) -> None:
+async def test_a_gateway_cannot_connect_as_a_validator(network: Network) -> None:
     certificate, key = node_files(network, "gateways/kz-kgd-gateway-1")
     async with ends(network, "kz-kgd-1") as made, caller(network, certificate, key, "kz-kgd-1") as stub:
         batch = peer_pb2.Batch(sender="kz-kgd-gateway-1", network=NETWORK_ID)
@@ -455,7 +455,7 @@ async def test_however_a_stream_ends_the_peer_is_connected_again(
         assert endings == []
 
 
-async def test_whoever_cannot_bear_the_news_that_a_peer_is_gone_does_not_keep_it_away(network: Network) -> None:
+async def test_a_failing_disconnect_callback_does_not_prevent_reconnection(network: Network) -> None:
     async with ends(network, "kz-kgd-1") as made:
         told: list[str] = []
 
@@ -479,7 +479,7 @@ async def test_whoever_cannot_bear_the_news_that_a_peer_is_gone_does_not_keep_it
     assert told == ["cn-gacc-1", "cn-gacc-1"]
 
 
-async def test_why_a_peer_cannot_be_reached_is_said_until_it_is(network: Network) -> None:
+async def test_the_reason_a_peer_is_unreachable_is_reported_until_it_connects(network: Network) -> None:
     with structlog.testing.capture_logs() as lines:
         async with ends(network, "kz-kgd-1") as made:
             transport = made.transports["kz-kgd-1"]
@@ -533,7 +533,7 @@ async def test_a_gateway_of_the_other_authority_is_not_answered(network: Network
         await validator.stop()
 
 
-def test_grpc_is_told_of_other_cas_when_there_are_others_and_only_then(network: Network) -> None:
+def test_grpc_gets_new_credentials_only_when_the_cas_change(network: Network) -> None:
     """Told anew for every connection, it frees what handshakes on other threads still read: that ended processes."""
     transport = Ends(network, ["kz-kgd-1"]).transports["kz-kgd-1"]
     assert transport._certificates() is not None
