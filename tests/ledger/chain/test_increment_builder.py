@@ -100,7 +100,7 @@ def test_an_unreadable_parcel_produces_no_ledger(away, damaged):
     receive(builder, away.pieces(builder))
     key, _ = next(store.changes(PARCEL, PARCEL + b"\xff"))
     store.write({key: damaged})
-    with pytest.raises(UnknownDurableState, match="no parcel"):
+    with pytest.raises(UnknownDurableState, match="not a CBOR map of records"):
         take_over(ledger, above)
     assert is_taking_over(ledger)
 
@@ -234,7 +234,7 @@ def test_a_ledger_that_is_not_a_prefix_of_the_cosigned_log_gets_no_increment(awa
 def test_an_increment_is_merged_only_into_its_own_ledger(away: Away) -> None:
     ledger, above = away.ledger(), MemoryStore()
     builder = away.builder(begun(ledger, above))
-    with pytest.raises(UnknownDurableState, match="not whole"):
+    with pytest.raises(UnknownDurableState, match="is incomplete"):
         take_over(ledger, above)
     take(builder, away.pieces(builder))
     builder.finish()

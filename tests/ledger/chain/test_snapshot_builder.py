@@ -352,7 +352,7 @@ def test_a_store_with_a_ledger_or_other_data_refuses_a_snapshot(world: World) ->
         make_builder(world, world.store)
     store = MemoryStore()
     store.write({b"x": b""})
-    with pytest.raises(Malformed, match="how far"):
+    with pytest.raises(Malformed, match="no snapshot progress record"):
         make_builder(world, store)
 
 

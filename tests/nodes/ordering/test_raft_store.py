@@ -100,7 +100,7 @@ def test_the_disk_of_another_node_or_network_is_refused(node: str, network: byte
 def test_records_without_an_identity_record_are_refused() -> None:
     disk = MemoryStore()
     disk.write({b"s": b"\x00"})
-    with pytest.raises(UnknownDurableState, match="no mark"):
+    with pytest.raises(UnknownDurableState, match="does not name its validator"):
         opened(disk)
 
 

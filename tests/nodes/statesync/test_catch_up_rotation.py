@@ -113,7 +113,7 @@ def test_a_key_that_is_not_valid_at_that_height_makes_no_snapshot_final(decided:
         assert away.world.agree("kz-kgd/1", away.world.rotation()) > away.world.chain.height
     else:
         away.world.idle()
-    with pytest.raises(Untrue, match="no log key of kz-kgd that counts"):
+    with pytest.raises(Untrue, match="no log key of kz-kgd that is valid"):
         away.receive(away.offer(away.note("new cn")), "new old")
     assert away.receive(away.offer(away.note("old cn")), "new").size == away.world.chain.size
 
@@ -181,7 +181,7 @@ async def test_a_snapshot_under_the_old_key_is_refused_and_an_honest_peer_is_tri
     peers.lies = dict.fromkeys(peers.names, under_the_old_key)
     trouble = await trouble_of(catch_up_of(ended, tmp_path / "lied-to", peers, monkeypatch))
     assert "was refused" in trouble
-    assert "no log key of kz-kgd that counts" in trouble
+    assert "no log key of kz-kgd that is valid" in trouble
     peers.lies = {"cn-gacc-1": under_the_old_key}
     catching_up = catch_up_of(ended, tmp_path / "away", peers, monkeypatch)
     assert await run(catching_up)

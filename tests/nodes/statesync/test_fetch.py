@@ -389,7 +389,7 @@ async def test_sessions_are_few_and_one_for_each_peer(world: World) -> None:
     assert (await anext(first)).HasField("beginning")
     assert (await anext(second)).HasField("beginning")
     assert (await anext(other)).HasField("beginning")
-    with pytest.raises(FetchRefused, match="3 others"):
+    with pytest.raises(FetchRefused, match="3 other peers"):
         await anext(third)
     await other.aclose()
     again = server.serve("a", request)

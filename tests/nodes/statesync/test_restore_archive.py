@@ -216,7 +216,7 @@ def with_garbage(corridor: Corridor) -> list[bytes]:
 @pytest.mark.parametrize(
     ("altered", "says"),
     [
-        (with_signature_of_another, "is refused: signature_invalid"),
+        (with_signature_of_another, "is rejected on re-execution: signature_invalid"),
         (with_another_state_root, "gives a different block record"),
         (with_a_statement_left_out, "gives a different block record"),
         (with_a_statement_twice, "is already in the log"),

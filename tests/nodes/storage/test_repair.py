@@ -101,7 +101,7 @@ def test_an_intact_folder_passes_and_is_unchanged(data: Path) -> None:
         ("order", b"e" + (3).to_bytes(8, "big"), "replace", "entry 3 of the Raft log is damaged"),
         ("order", b"s", "replace", "term and vote is damaged"),
         ("order", b"p", "replace", "what may have been signed is damaged"),
-        ("order", b"n", "replace", "whose this is is damaged"),
+        ("order", b"n", "replace", "identity is damaged"),
     ],
 )
 def test_damage_to_a_record_is_named_and_given_a_verdict(
