@@ -9,6 +9,7 @@ from comity.api.formats.errors import FormatError
 from comity.api.formats.report import Report, Value
 
 MAX_CELLS = 100_000  # that are not empty, in all sheets together
+MAX_TOTAL_CHARS = 8_000_000  # of these cells: a workbook can repeat one long text in each of them
 
 
 class Kind(enum.Enum):
@@ -53,8 +54,12 @@ class Sheet:
     rows: dict[int, dict[int, Cell]] = field(default_factory=dict)
     hidden_rows: set[int] = field(default_factory=set)
     widths: dict[int, int] = field(default_factory=dict)  # CSV only: how many fields each row has
+    characters: int = 0  # in this sheet and the ones before it
 
     def add(self, row: int, column: int, text: str, kind: Kind, number_format: str = "") -> None:
+        self.characters += len(text)
+        if self.characters > MAX_TOTAL_CHARS:
+            raise FormatError("too_large", f"expected at most {MAX_TOTAL_CHARS} characters in all cells together")
         if not text.strip():
             return
         if len(self.report.values) >= MAX_CELLS:

@@ -19,10 +19,11 @@ from zipfile import ZIP_DEFLATED, ZIP_STORED, ZipFile
 
 from openpyxl.reader.excel import ExcelReader
 from openpyxl.styles.numbers import BUILTIN_FORMATS, is_date_format
+from openpyxl.utils.cell import range_boundaries
 from openpyxl.utils.escape import unescape
-from openpyxl.worksheet._reader import FORMULA_TAG, VALUE_TAG, WorkSheetParser
-from openpyxl.xml.constants import ARC_STYLE
-from openpyxl.xml.functions import fromstring
+from openpyxl.worksheet._reader import FORMULA_TAG, ROW_TAG, VALUE_TAG, WorkSheetParser
+from openpyxl.xml.constants import ARC_STYLE, SHEET_MAIN_NS
+from openpyxl.xml.functions import fromstring, iterparse
 
 from comity.api.formats.errors import FormatError
 from comity.api.formats.model import plain
@@ -33,11 +34,15 @@ MAX_PARTS = 2_000
 MAX_SHEETS = 50
 MAX_UNPACKED_BYTES = 32 * 1024 * 1024  # of the parts that are read; pictures are not
 MAX_TAGS = 600_000
+MAX_INDEX_TAGS = 20_000  # of a part that lists sheets, names or other parts
+MAX_MERGED_RANGES = 50_000
+MAX_ROW_CELLS = 16_384  # as in Excel
 MAX_COMPRESSION_RATIO = 200
 _RATIO_FROM_BYTES = 1024 * 1024
 _TRIM = "copy the goods table into a new workbook"
 # Date formats that Chinese versions of Excel have built in, and openpyxl does not know.
 _CHINESE_DATE_FORMATS = frozenset((*range(27, 37), *range(50, 59)))
+_MERGED_TAG = f"{{{SHEET_MAIN_NS}}}mergeCell"
 _EXCEL_DIGITS = 15
 _SURROGATE = re.compile("[\ud800-\udfff]")
 
@@ -71,9 +76,16 @@ class _LimitedArchive:
         return name.lower() in self._parts
 
     def open(self, name: str) -> IO[bytes]:
-        return BytesIO(self.read(name))
+        return BytesIO(self._checked(name))
 
     def read(self, name: str) -> bytes:
+        """Return a part of which openpyxl makes an object for every element, which is slow."""
+        data = self._checked(name)
+        if data.count(b"<") > MAX_INDEX_TAGS:
+            raise FormatError("too_many", f"expected at most {MAX_INDEX_TAGS} XML tags; {_TRIM}", where=name)
+        return data
+
+    def _checked(self, name: str) -> bytes:
         info = self._parts[name.lower()]
         if info.flag_bits & 1 or info.compress_type not in (ZIP_STORED, ZIP_DEFLATED):
             raise FormatError("unsupported_format", "is encrypted or packed unusually: save it without a password")
@@ -137,10 +149,12 @@ def _sheets(data: bytes, report: Report) -> Iterator[Sheet]:
     formats = _number_formats(archive)
     dates = {style for style, code in formats.items() if is_date_format(code)}
     reader.read_strings()
+    characters = 0
     for (entry, _), source in zip(found, sources, strict=True):
-        sheet = Sheet(" ".join(entry.name.split()), report, hidden=entry.state != "visible")
+        sheet = Sheet(" ".join(entry.name.split()), report, hidden=entry.state != "visible", characters=characters)
         parser = _SheetParser(source, reader.shared_strings, True, reader.wb.epoch, dates)
         _fill(sheet, parser, formats)
+        characters = sheet.characters
         yield sheet
 
 
@@ -148,7 +162,7 @@ def _number_formats(archive: _LimitedArchive) -> dict[int, str]:
     """Return the number format of each cell style. The rest of the styles is often invalid, and is not needed."""
     if not archive.has(ARC_STYLE):
         return {}
-    root = fromstring(archive.read(ARC_STYLE))
+    root = fromstring(archive.open(ARC_STYLE).read())
     codes = dict.fromkeys(_CHINESE_DATE_FORMATS, "yyyy-mm-dd") | BUILTIN_FORMATS
     for each in root.iterfind("{*}numFmts/{*}numFmt"):
         codes[int(each.get("numFmtId", 0))] = each.get("formatCode", "")[:255]
@@ -157,14 +171,23 @@ def _number_formats(archive: _LimitedArchive) -> dict[int, str]:
 
 
 def _fill(sheet: Sheet, parser: Any, formats: dict[int, str]) -> None:
-    for _, cells in parser.parse():
-        for cell in cells:
-            if cell["value"] is not None:
-                kind, text = _text(cell["data_type"], cell["value"])
-                sheet.add(cell["row"], cell["column"], text, kind, formats.get(cell["style_id"], ""))
-    for merged in parser.merged_cells.mergeCell if parser.merged_cells else ():
-        if first := sheet.rows.get(merged.min_row, {}).get(merged.min_col):
-            first.last_row, first.last_column = merged.max_row, merged.max_col
+    """Read rows and merged ranges only. `parser.parse` would also build links and print settings, slowly."""
+    merged = 0
+    for _, element in iterparse(parser.source):
+        if element.tag == ROW_TAG:
+            if len(element) > MAX_ROW_CELLS:
+                raise FormatError("too_many", f"expected at most {MAX_ROW_CELLS} cells in a row", where=sheet.name)
+            for cell in parser.parse_row(element)[1]:
+                if cell["value"] is not None:
+                    kind, text = _text(cell["data_type"], cell["value"])
+                    sheet.add(cell["row"], cell["column"], text, kind, formats.get(cell["style_id"], ""))
+            element.clear()
+        elif element.tag == _MERGED_TAG:
+            if (merged := merged + 1) > MAX_MERGED_RANGES:
+                raise FormatError("too_many", f"expected at most {MAX_MERGED_RANGES} merged ranges", where=sheet.name)
+            left, top, right, bottom = range_boundaries(element.get("ref"))
+            if first := sheet.rows.get(top or 0, {}).get(left or 0):
+                first.last_row, first.last_column = bottom or 0, right or 0
     sheet.hidden_rows = {int(row) for row, own in parser.row_dimensions.items() if own.get("hidden") in ("1", "true")}
 
 

@@ -54,6 +54,26 @@ def test_too_many_tags_are_refused():
     assert "at most 600000 XML tags" in str(refusal(padded(filler)))
 
 
+def test_a_long_text_that_many_cells_share_is_refused():
+    long_text = with_part(WORKBOOK, "xl/sharedStrings.xml", lambda xml: xml.replace(b"Wheat", b"w" * 30_000))
+    row = b"<row>" + b'<c t="s"><v>8</v></c>' * 300 + b"</row></sheetData>"
+    data = with_part(long_text, SHEET, lambda xml: xml.replace(b"</sheetData>", row))
+    assert "at most 8000000 characters" in str(refusal(data))
+
+
+@pytest.mark.parametrize(
+    ("part", "before", "filler", "message"),
+    [
+        (SHEET, b"</sheetData>", b"<row>" + b"<c/>" * 16_385 + b"</row>", "at most 16384 cells in a row"),
+        (SHEET, b"</worksheet>", b"".join(b'<mergeCell ref="J%d"/>' % n for n in range(1, 50_002)), "50000 merged"),
+        ("xl/workbook.xml", b"</workbook>", b"<a/>" * 20_000, "at most 20000 XML tags"),
+    ],
+    ids=["cells", "merged ranges", "names"],
+)
+def test_elements_that_are_slow_to_read_have_limits(part, before, filler, message):
+    assert message in str(refusal(with_part(WORKBOOK, part, lambda xml: xml.replace(before, filler + before))))
+
+
 def test_a_merged_range_over_the_whole_sheet_and_a_distant_cell_cost_nothing():
     far = b'<row r="1048576"><c r="XFD1048576"><v>1</v></c></row></sheetData>'
     merged = b'<mergeCells><mergeCell ref="J1:XFC1048576"/></mergeCells>'
