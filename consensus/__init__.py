@@ -8,27 +8,27 @@ messages that depend on it.
 """
 
 from comity.consensus.configuration import (
-    Action,
+    ChangeAction,
+    ChangeStep,
     ConfigurationChange,
-    Step,
     apply_change,
+    begin_change,
     decode_change,
     encode_change,
-    enter,
-    leave,
+    leave_joint,
 )
 from comity.consensus.errors import (
-    ChangeNotTaken,
     ChangeRefused,
     Compacted,
     ConsensusError,
     DropReason,
+    IndexBeyondLog,
+    InvalidChangeFromLeader,
     MessageRefused,
     Misuse,
     NotReadable,
     ProposalDropped,
     SnapshotUnavailable,
-    Unavailable,
     UnknownDurableState,
 )
 from comity.consensus.log import Storage
@@ -41,9 +41,9 @@ from comity.consensus.rawnode import FollowerStatus, RawNode, Ready, SoftState, 
 from comity.consensus.reads import DroppedRead, ReadState
 
 __all__ = [
-    "Action",
-    "ChangeNotTaken",
+    "ChangeAction",
     "ChangeRefused",
+    "ChangeStep",
     "Compacted",
     "Config",
     "Configuration",
@@ -55,6 +55,8 @@ __all__ = [
     "EntryType",
     "FollowerStatus",
     "HardState",
+    "IndexBeyondLog",
+    "InvalidChangeFromLeader",
     "Membership",
     "Message",
     "MessageRefused",
@@ -72,14 +74,12 @@ __all__ = [
     "SnapshotUnavailable",
     "SoftState",
     "Status",
-    "Step",
     "Storage",
-    "Unavailable",
     "UnknownDurableState",
     "VoteResult",
     "apply_change",
+    "begin_change",
     "decode_change",
     "encode_change",
-    "enter",
-    "leave",
+    "leave_joint",
 ]

@@ -1,8 +1,8 @@
 """The parts of a Raft node that the leader's logic and the read protocol may use.
 
-`consensus.raft.Raft` implements these protocols and creates `Leadership`, which creates `ReadRounds`. Those two depend
-on the protocols instead of on `Raft`, so imports go in one direction, and the type checker keeps them from changing the
-node's term, vote or role directly.
+`consensus.raft.Raft` implements these protocols and creates `Leadership`, which creates `ReadIndexQueue`. Those two
+depend on the protocols instead of on `Raft`, so imports go in one direction, and the type checker keeps them from
+changing the node's term, vote or role directly.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ class ReadResults(Protocol):
 
 
 class ReadHost(Protocol):
-    """What `ReadRounds` needs from its node: the commit index, the quorum, and somewhere to deliver results."""
+    """What `ReadIndexQueue` needs from its node: the commit index, the quorum, and somewhere to deliver results."""
 
     @property
     def id(self) -> str: ...

@@ -39,7 +39,7 @@ _VERSION = 1
 _RECOVERY_VERSION = 2
 
 
-class Action(IntEnum):
+class ChangeAction(IntEnum):
     """The operation of one step of a membership change. Adding an existing member changes its role.
 
     The numbers are stored in the log: never reuse one.
@@ -52,8 +52,8 @@ class Action(IntEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Step:
-    action: Action
+class ChangeStep:
+    action: ChangeAction
     member: str
     # Required for a voter, informational for a learner, and None for a witness or a removal.
     authority: str | None = None
@@ -62,11 +62,11 @@ class Step:
         if not 0 < len(self.member) <= MAX_ID_CHARS:
             raise ChangeRefused("malformed", f"member id: expected 1..{MAX_ID_CHARS} characters")
         if self.authority is None:
-            if self.action is Action.ADD_VOTER:
+            if self.action is ChangeAction.ADD_VOTER:
                 raise ChangeRefused(
                     "malformed", f"voter {self.member} has no authority: name one, or add the member as a witness"
                 )
-        elif self.action in (Action.ADD_WITNESS, Action.REMOVE):
+        elif self.action in (ChangeAction.ADD_WITNESS, ChangeAction.REMOVE):
             raise ChangeRefused("malformed", f"{self.action.name} {self.member}: expected no authority")
         elif not 0 < len(self.authority) <= MAX_ID_CHARS:
             raise ChangeRefused("malformed", f"authority: expected 1..{MAX_ID_CHARS} characters")
@@ -75,7 +75,7 @@ class Step:
 @dataclass(frozen=True, slots=True)
 class ConfigurationChange:
     # No steps means "leave the joint configuration". Only the leader proposes that, automatically.
-    steps: tuple[Step, ...]
+    steps: tuple[ChangeStep, ...]
     authorisation: bytes = b""
     # In a recovery, the removed members are lost, and the added voters skip the learner stage.
     recovery: bool = False
@@ -164,14 +164,14 @@ def decode_change(data: bytes) -> ConfigurationChange:
         raise ChangeRefused(
             "unknown_version", f"unknown change version: expected {_VERSION} or {_RECOVERY_VERSION}, got {version}"
         )
-    steps: list[Step] = []
+    steps: list[ChangeStep] = []
     for _ in range(reader.number(1)):
         number = reader.number(1)
         try:
-            action = Action(number)
+            action = ChangeAction(number)
         except ValueError as error:
-            raise ChangeRefused("malformed", f"action: expected 1..{max(Action)}, got {number}") from error
-        steps.append(Step(action, reader.name(), reader.name() or None))
+            raise ChangeRefused("malformed", f"action: expected 1..{max(ChangeAction)}, got {number}") from error
+        steps.append(ChangeStep(action, reader.name(), reader.name() or None))
     authorisation = reader.take(reader.number(4))
     reader.finish()
     return ConfigurationChange(tuple(steps), authorisation, version == _RECOVERY_VERSION)
@@ -180,7 +180,7 @@ def decode_change(data: bytes) -> ConfigurationChange:
 # Applying a change.
 
 
-def enter(membership: Membership, change: ConfigurationChange) -> Membership:
+def begin_change(membership: Membership, change: ConfigurationChange) -> Membership:
     """Return the membership that results from `change`, which must have steps. Raises ChangeRefused."""
     if membership.outgoing is not None and not (change.recovery and not membership.recovering):
         raise ChangeRefused(
@@ -196,11 +196,11 @@ def enter(membership: Membership, change: ConfigurationChange) -> Membership:
         voters.pop(member, None)
         witnesses.discard(member)
         learners.discard(member)
-        if step.action is Action.ADD_VOTER and step.authority is not None:
+        if step.action is ChangeAction.ADD_VOTER and step.authority is not None:
             voters[member] = step.authority
-        elif step.action is Action.ADD_WITNESS:
+        elif step.action is ChangeAction.ADD_WITNESS:
             witnesses.add(member)
-        elif step.action is Action.ADD_LEARNER:
+        elif step.action is ChangeAction.ADD_LEARNER:
             learners.add(member)
     have, had = set(voters.values()), set(before.authorities)
     if not had <= have:
@@ -228,7 +228,7 @@ def _recovered(membership: Membership, change: ConfigurationChange, after: Confi
     halves = [half for half in (membership.incoming, membership.outgoing) if half is not None]
     voters = {member: authority for half in halves for member, authority in half.voters.items()}
     witnesses = frozenset[str]().union(*(half.witnesses for half in halves))
-    named = {step.member for step in change.steps if step.action is Action.REMOVE}
+    named = {step.member for step in change.steps if step.action is ChangeAction.REMOVE}
     lost = {name for name, ids in membership.incoming.authorities.items() if named.issuperset(ids)}
     if not lost:
         raise ChangeRefused(
@@ -243,22 +243,22 @@ def _recovered(membership: Membership, change: ConfigurationChange, after: Confi
     spared = sorted(member for member in all_lost if voters.get(member, "") not in ("", *lost))
     if spared:
         raise ChangeRefused("has_others", f"cannot declare {', '.join(spared)} lost: its authority still has voters")
-    if any(step.action not in (Action.REMOVE, Action.ADD_VOTER) for step in change.steps):
+    if any(step.action not in (ChangeAction.REMOVE, ChangeAction.ADD_VOTER) for step in change.steps):
         raise ChangeRefused("malformed", "a recovery may only remove lost members and add voters to replace them")
     survivors = {member: authority for member, authority in voters.items() if member not in all_lost}
     return Membership(after, Configuration(survivors, witnesses - all_lost, unanimous=True), membership.lost | all_lost)
 
 
-def _verify_step(before: Configuration, step: Step) -> None:
+def _verify_step(before: Configuration, step: ChangeStep) -> None:
     member, action = step.member, step.action
     authority = before.voters.get(member)
-    if action is Action.ADD_VOTER:
+    if action is ChangeAction.ADD_VOTER:
         same = authority == step.authority
         if authority is not None and not same:
             raise ChangeRefused("authority_changes", f"{member} is a voter of {authority}, not of {step.authority}")
-    elif action is Action.ADD_WITNESS:
+    elif action is ChangeAction.ADD_WITNESS:
         same = member in before.witnesses
-    elif action is Action.ADD_LEARNER:
+    elif action is ChangeAction.ADD_LEARNER:
         same = member in before.learners
     else:
         same = False
@@ -268,7 +268,7 @@ def _verify_step(before: Configuration, step: Step) -> None:
         raise ChangeRefused("nothing_changes", f"{action.name} {member}: the member already has this role")
 
 
-def leave(membership: Membership) -> Membership:
+def leave_joint(membership: Membership) -> Membership:
     """Return the membership after leaving its joint configuration. Raises ChangeRefused."""
     if membership.outgoing is None:
         raise ChangeRefused("not_joint", "there is no joint configuration to leave")
@@ -277,7 +277,7 @@ def leave(membership: Membership) -> Membership:
 
 def apply_change(membership: Membership, change: ConfigurationChange) -> Membership:
     """Return the membership after a log entry that contains `change`. Raises ChangeRefused."""
-    return enter(membership, change) if change.steps else leave(membership)
+    return begin_change(membership, change) if change.steps else leave_joint(membership)
 
 
 class ConfigurationHistory:

@@ -22,7 +22,7 @@ class MessageRefused(ConsensusError):
         self.detail = detail
 
 
-class ChangeNotTaken(MessageRefused):
+class InvalidChangeFromLeader(MessageRefused):
     """A leader sent an invalid or unauthorised membership change, which an honest leader never does.
 
     This node makes no progress until another member leads, because it cannot accept later entries either.
@@ -74,7 +74,7 @@ class Compacted(ConsensusError):
     """The requested index has been compacted: it is covered by a snapshot."""
 
 
-class Unavailable(ConsensusError):
+class IndexBeyondLog(ConsensusError):
     """The requested index is beyond the end of the log."""
 
 

@@ -11,12 +11,12 @@ from __future__ import annotations
 from comity.consensus._host import LeaderHost
 from comity.consensus.configuration import (
     LEAVE_JOINT,
-    Action,
+    ChangeAction,
     ConfigurationChange,
     Recovery,
+    begin_change,
     encode_change,
-    enter,
-    leave,
+    leave_joint,
 )
 from comity.consensus.errors import (
     ChangeRefused,
@@ -40,10 +40,10 @@ from comity.consensus.messages import (
 )
 from comity.consensus.progress import Inflights, Progress, ProgressState
 from comity.consensus.quorum import Membership, VoteResult
-from comity.consensus.reads import READ_PATIENCE_ROUNDS, ReadRounds
+from comity.consensus.reads import READ_TIMEOUT_ROUNDS, ReadIndexQueue
 
 # A snapshot whose delivery was not reported is sent again after this many election time-outs.
-SNAPSHOT_PATIENCE_ROUNDS = 10
+SNAPSHOT_RETRY_ROUNDS = 10
 # Entries after a snapshot are retained for the follower that is fetching it, until that follower has been silent for
 # this many election time-outs. Fetching takes time; without the entries the follower would start over forever.
 SNAPSHOT_GRACE_ROUNDS = 60
@@ -79,7 +79,7 @@ class Leadership:
         # The first entry of our term: once it is committed, our commit index is up to date.
         self._opening_index = raft.log.last_index + 1
         self._opened = False
-        self._reads = ReadRounds(raft, READ_PATIENCE_ROUNDS * config.election_timeout_ticks)
+        self._reads = ReadIndexQueue(raft, READ_TIMEOUT_ROUNDS * config.election_timeout_ticks)
         # All other members, including learners and those removed by a change that is not yet committed.
         self.progress: dict[str, Progress] = {}
         # The `match` indexes in the form that the commit rule takes, including our own persisted index.
@@ -152,7 +152,7 @@ class Leadership:
         for progress in self.progress.values():
             if progress.state is ProgressState.SNAPSHOT:
                 progress.waited_rounds += 1
-                if progress.waited_rounds >= SNAPSHOT_PATIENCE_ROUNDS:
+                if progress.waited_rounds >= SNAPSHOT_RETRY_ROUNDS:
                     progress.pending_snapshot = 0
                     progress.become_probe()
         self._on_commit()
@@ -203,9 +203,12 @@ class Leadership:
             raise ProposalDropped(DropReason.TERM_NOT_OPEN, raft.id)
         if raft.change_pending or raft.membership.outgoing is not None:
             raise ProposalDropped(DropReason.CHANGE_PENDING, raft.id)
-        after = enter(raft.membership, change)
+        after = begin_change(raft.membership, change)
         for step in change.steps:
-            if step.action in (Action.ADD_VOTER, Action.ADD_WITNESS) and step.member not in raft.membership.electors:
+            if (
+                step.action in (ChangeAction.ADD_VOTER, ChangeAction.ADD_WITNESS)
+                and step.member not in raft.membership.electors
+            ):
                 self._verify_caught_up(step.member)
         try:
             raft.verify_authorised(change, raft.membership)
@@ -268,7 +271,7 @@ class Leadership:
         elif self.transferee is None and not raft.passive:
             # The leader leaves a joint configuration once it is committed (section 4.3); otherwise the next leader
             # does.
-            self._append_change(LEAVE_JOINT, leave(raft.membership))
+            self._append_change(LEAVE_JOINT, leave_joint(raft.membership))
 
     def _complete_change(self) -> None:
         """Finish a committed change: stop replicating to removed members, and step down if we are no longer a voter."""

@@ -16,7 +16,7 @@ from collections.abc import Sequence
 from itertools import accumulate
 from typing import Protocol
 
-from comity.consensus.errors import Compacted, Unavailable, UnknownDurableState
+from comity.consensus.errors import Compacted, IndexBeyondLog, UnknownDurableState
 from comity.consensus.messages import MAX_UNCOMMITTED_ENTRIES, Entry, HardState, Snapshot
 from comity.consensus.quorum import Membership
 
@@ -136,7 +136,7 @@ class Log:
         totals = self._total_bytes
         return totals[-1] - totals[max(self.committed - self._total_first, 0)]
 
-    def unvouched(self, high: int) -> tuple[int, int]:
+    def uncommitted_since_start(self, high: int) -> tuple[int, int]:
         """Return the count and total size of the uncommitted entries up to `high` that were stored since startup."""
         first, totals = self._total_first, self._total_bytes
         low = max(self.committed, self._startup_index)
@@ -145,7 +145,7 @@ class Log:
     def term(self, index: int) -> int:
         if index >= self._tail_first:
             if index > self.last_index:
-                raise Unavailable(f"index {index} is beyond the log, which ends at {self.last_index}")
+                raise IndexBeyondLog(f"index {index} is beyond the log, which ends at {self.last_index}")
             return self._tail[index - self._tail_first].term
         if self.pending_snapshot is not None:
             metadata = self.pending_snapshot.metadata
@@ -255,7 +255,7 @@ class Log:
                 if own <= term or index <= floor:
                     return index, own
                 index -= 1
-        except (Compacted, Unavailable):
+        except (Compacted, IndexBeyondLog):
             return index, 0
 
     def restore(self, snapshot: Snapshot) -> None:

@@ -27,9 +27,9 @@ from comity.consensus.configuration import (
     decode_change,
 )
 from comity.consensus.errors import (
-    ChangeNotTaken,
     ChangeRefused,
     DropReason,
+    InvalidChangeFromLeader,
     MessageRefused,
     UnknownDurableState,
 )
@@ -50,7 +50,7 @@ from comity.consensus.messages import (
 )
 from comity.consensus.options import Config
 from comity.consensus.quorum import Membership, VoteResult
-from comity.consensus.reads import READ_PATIENCE_ROUNDS, Reads
+from comity.consensus.reads import READ_TIMEOUT_ROUNDS, PendingReads
 
 # How far one message may advance our term. Terms never decrease and nobody can campaign in MAX_TERM, so a dishonest
 # peer must not be able to jump there; in steps of this size it needs nine trillion messages. Honest terms grow by one
@@ -132,7 +132,7 @@ class Raft:
         self._candidate_behind = False
         self.outbox: list[Message] = []
         self.outbox_after_persist: list[Message] = []
-        self.reads = Reads(READ_PATIENCE_ROUNDS * config.election_timeout_ticks)
+        self.reads = PendingReads(READ_TIMEOUT_ROUNDS * config.election_timeout_ticks)
         self._votes: dict[str, bool] = {}
         self._random = random.Random(f"{config.seed}/{config.id}")
         self._election_elapsed_ticks = 0
@@ -529,7 +529,7 @@ class Raft:
                 if change.steps:
                     self.verify_authorised(change, before)
             except (ChangeRefused, MessageRefused) as error:
-                raise ChangeNotTaken(
+                raise InvalidChangeFromLeader(
                     error.code,
                     f"{message.sender} sent an invalid membership change at index {entry.index}: {error.detail}",
                 ) from error
@@ -551,7 +551,7 @@ class Raft:
         """
         log = self.log
         log.committed = max(log.committed, min(message.commit, matched))
-        count, size = log.unvouched(matched)
+        count, size = log.uncommitted_since_start(matched)
         limit = 2 * self.config.max_uncommitted_bytes
         if size > limit or count > 2 * MAX_UNCOMMITTED_ENTRIES:
             raise MessageRefused(

@@ -24,7 +24,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from comity.consensus.configuration import ConfigurationChange, Recovery, enter
+from comity.consensus.configuration import ConfigurationChange, Recovery, begin_change
 from comity.consensus.errors import ChangeRefused, DropReason, Misuse, ProposalDropped
 from comity.consensus.leadership import Leadership
 from comity.consensus.log import Storage
@@ -125,7 +125,7 @@ class RawNode:
         """Process a message from a peer that the caller has authenticated. Raises MessageRefused."""
         self._raft.step(message)
 
-    def goes_on_from(self, index: int, term: int) -> bool:
+    def can_append_after(self, index: int, term: int) -> bool:
         """Return whether an append that follows (index, term) would have its entries examined rather than ignored."""
         log = self._raft.log
         return index >= log.committed and log.matches(index, term)
@@ -172,7 +172,7 @@ class RawNode:
             raise ChangeRefused("not_a_recovery", "the change is not a recovery: propose it to the leader instead")
         else:
             present = self._raft.membership if before is None else before
-            self._raft.recover(Recovery(present, change, enter(present, change)))
+            self._raft.recover(Recovery(present, change, begin_change(present, change)))
 
     def read_index(self, context: bytes) -> None:
         """Request the current commit index. The result appears with `context` in `read_states` or `dropped_reads`.

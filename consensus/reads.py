@@ -26,7 +26,7 @@ from comity.consensus.quorum import VoteResult
 # The limit applies per node, both locally and at the leader, so that no node can use up another's quota.
 MAX_WAITING_READS = 1024
 # A read with no response after this many election time-outs is dropped: the request or the response was lost.
-READ_PATIENCE_ROUNDS = 2
+READ_TIMEOUT_ROUNDS = 2
 _ROUND_BYTES = 8
 
 
@@ -46,7 +46,7 @@ class DroppedRead:
     reason: DropReason
 
 
-class Reads:
+class PendingReads:
     """The pending reads of this node's caller. Each one completes exactly once, with an index or as dropped."""
 
     __slots__ = ("_tick", "_timeout_ticks", "_waiting", "answered", "dropped", "has_news")
@@ -109,7 +109,7 @@ class _ReadRequest:
     index: int = 0
 
 
-class ReadRounds:
+class ReadIndexQueue:
     """The leader's queue of local and forwarded read requests, and the heartbeat rounds that confirm them.
 
     One round is in flight at a time; reads that arrive meanwhile share the next round.

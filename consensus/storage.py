@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from comity.consensus.configuration import apply_change, decode_change
-from comity.consensus.errors import Compacted, Misuse, SnapshotUnavailable, Unavailable
+from comity.consensus.errors import Compacted, IndexBeyondLog, Misuse, SnapshotUnavailable
 from comity.consensus.messages import Entry, EntryType, HardState, Snapshot, SnapshotMetadata
 from comity.consensus.quorum import Membership
 
@@ -52,14 +52,14 @@ class MemoryStorage:
         if offset == 0:
             return self._before[1]
         if offset > len(self._entries):
-            raise Unavailable(f"index {index} is beyond the log, which ends at {self.last_index()}")
+            raise IndexBeyondLog(f"index {index} is beyond the log, which ends at {self.last_index()}")
         return self._entries[offset - 1].term
 
     def entries(self, low: int, high: int, max_bytes: int) -> Sequence[Entry]:
         if low < self.first_index():
             raise Compacted(f"index {low} is compacted, the log begins at {self.first_index()}")
         if high > self.last_index() + 1:
-            raise Unavailable(f"index {high - 1} is beyond the log, which ends at {self.last_index()}")
+            raise IndexBeyondLog(f"index {high - 1} is beyond the log, which ends at {self.last_index()}")
         taken: list[Entry] = []
         size = 0
         for entry in self._entries[low - self.first_index() : high - self.first_index()]:

@@ -25,7 +25,7 @@ from comity.nodes.finality.witness_client import Answer, post
 from comity.nodes.intake.service import ValidatorService, serve
 from comity.nodes.proto import peer_pb2
 from comity.nodes.protocol_versions import Announcement
-from comity.nodes.storage.checksummed_stores import open_checked
+from comity.nodes.storage.checksummed_stores import open_checksummed
 from comity.nodes.transport.peers import MembershipExchange, PeerTransport, ServeFetch
 
 
@@ -90,11 +90,11 @@ class Environment:
 
     def open_store(self, path: Path) -> Store:
         """A store in which every record is checked. Raises StoreUnavailable, UnknownDurableState."""
-        return open_checked(path)
+        return open_checksummed(path)
 
     def open_staging(self, path: Path) -> Store:
         """As `open_store`, for what comes from others in any amount: it stops long before the order has no room."""
-        return open_checked(path, disk_reserve_bytes=STAGING_RESERVE_BYTES, buffer_bytes=STAGING_BUFFER_BYTES)
+        return open_checksummed(path, disk_reserve_bytes=STAGING_RESERVE_BYTES, buffer_bytes=STAGING_BUFFER_BYTES)
 
     def executor(self, threads: int, name: str) -> Executor:
         return ThreadPoolExecutor(threads, thread_name_prefix=name)

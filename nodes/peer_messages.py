@@ -16,7 +16,7 @@ from comity import consensus
 from comity.ledger.errors import UnknownDurableState
 from comity.ledger.tlog.note import NoteSignature
 from comity.nodes.proto import peer_pb2
-from comity.nodes.storage.rollback_detector import FORGOTTEN
+from comity.nodes.storage.rollback_detector import ROLLBACK_MARKER
 from comity.nodes.transport import codec as wire
 
 if TYPE_CHECKING:
@@ -82,7 +82,7 @@ class PeerMessages:
         why = validator.recollection.forgotten(message.size, message.root, lines)
         if why is not None:
             with contextlib.suppress(OSError):  # without the mark it is told again at the next start
-                validator.environment.files.keep(validator.config.data / FORGOTTEN, why.encode())
+                validator.environment.files.keep(validator.config.data / ROLLBACK_MARKER, why.encode())
             raise UnknownDurableState(why)
 
     def connected(self, peer: str) -> None:

@@ -58,20 +58,20 @@ from comity.nodes.monitoring.health_server import HealthServer
 from comity.nodes.monitoring.status import GAUGES, StatusReport
 from comity.nodes.monitoring.traces import StatementTraces
 from comity.nodes.ordering.blocks import decode_block
-from comity.nodes.ordering.leader_transfer import HandingOver
-from comity.nodes.ordering.peer_clocks import Doubt, PeerClocks
+from comity.nodes.ordering.leader_transfer import LeadershipTransfer
+from comity.nodes.ordering.peer_clocks import ClockSkewGuard, PeerClocks
 from comity.nodes.ordering.raft_ordering import RaftOrdering
-from comity.nodes.ordering.read_index import FreshReads
+from comity.nodes.ordering.read_index import ReadBarrier
 from comity.nodes.peer_messages import PeerMessages
 from comity.nodes.protocol_versions import SINCE, SPOKEN, Feature, VersionRange, Versions
 from comity.nodes.shell_commands import command
-from comity.nodes.statesync.snapshots import Snapshots
+from comity.nodes.statesync.snapshots import SnapshotService
 from comity.nodes.storage.open_stores import open_stores
-from comity.nodes.storage.rollback_detector import Recollection
-from comity.nodes.storage.scrub import Scrub, walk_ledger, walk_order
-from comity.nodes.storage.signing_watermark import Promises
+from comity.nodes.storage.rollback_detector import RollbackDetector
+from comity.nodes.storage.scrub import Scrubber, walk_ledger, walk_raft_log
+from comity.nodes.storage.signing_watermark import SigningWatermark
 from comity.nodes.transport.certificates import PeerDirectory
-from comity.nodes.transport.misbehaviour import Offences
+from comity.nodes.transport.misbehaviour import MisbehaviourTracker
 from comity.nodes.transport.peers import MembershipExchange
 
 EXIT_STOPPED = 0
@@ -112,7 +112,7 @@ class Validator:
         self._ended: asyncio.Future[int] = asyncio.get_running_loop().create_future()
         self.stores = open_stores(config, identity, self.environment)
         self._store, self.chain, self.records = self.stores.ledger, self.stores.chain, self.stores.records
-        self.promises = Promises(self.stores.order, self.chain, self.stores.intent)
+        self.promises = SigningWatermark(self.stores.order, self.chain, self.stores.intent)
         self.roster = self.stores.roster
         self.keys_in_force = read_keys_in_force(config, identity, self.chain, self.environment.files)
         check_against_own_data(config, identity, self.roster, self.keys_in_force.keys)
@@ -146,9 +146,9 @@ class Validator:
             KnownKeys(self.chain).find, self.metrics, environment.executor(threads, "signatures"), processes
         )
         self.following = Following()
-        self.offences = Offences(self.clock)
+        self.offences = MisbehaviourTracker(self.clock)
         self.peer_clocks = PeerClocks(self.clock)
-        self.clock_doubt = Doubt(self.clock, lambda: self.ordering.objection_to(self.clock.now_ms()))
+        self.clock_doubt = ClockSkewGuard(self.clock, lambda: self.ordering.objection_to(self.clock.now_ms()))
         self.rejections = RejectionLimits(self.clock)
         self.budgets = Budgets(tuning, self.clock, lambda key: self.chain.state.get(key))
         self.transport = environment.transport(
@@ -191,7 +191,7 @@ class Validator:
             on_membership=lambda: self.changes.in_force(),
             peer_clocks=self.peer_clocks,
         )
-        self.handing_over = HandingOver(self.ordering, self.transport, self.roster, self.clock)
+        self.handing_over = LeadershipTransfer(self.ordering, self.transport, self.roster, self.clock)
         self.proposals = Proposals(
             config.name,
             self.ordering,
@@ -205,7 +205,7 @@ class Validator:
             on_garbage=self.offences.add,
             all_final=lambda: self.finality.final_size >= self.chain.size,
         )
-        self.snapshots = Snapshots(
+        self.snapshots = SnapshotService(
             config,
             identity,
             self.stores,
@@ -288,8 +288,8 @@ class Validator:
             became_final=self._became_final,
             on_refused=self.offences.add,
         )
-        self.reads = FreshReads(self.ordering, lambda: self.execution.applied, self._no_fresh_reads)
-        self.recollection = Recollection(
+        self.reads = ReadBarrier(self.ordering, lambda: self.execution.applied, self._no_fresh_reads)
+        self.recollection = RollbackDetector(
             config.name, config.origin, identity.cosigner_key, self.promises.ceiling_at_start
         )
         self.transport.last_signed = self.recollection.told
@@ -322,9 +322,9 @@ class Validator:
     def _assemble_upkeep(self) -> None:
         """What looks after this machine, and the cosignatures that nothing waits for."""
         config, tuning, environment = self.config, self.config.tuning, self.environment
-        self.scrub = Scrub(
+        self.scrub = Scrubber(
             {
-                "order": (self.stores.order.store, walk_order),
+                "order": (self.stores.order.store, walk_raft_log),
                 "ledger": (self._store, walk_ledger),
             },
             rate_bytes_per_s=tuning.scrub_bytes_per_s,
@@ -585,7 +585,7 @@ class Validator:
                 self.finality.executed(each.checkpoint, each.keys.log_keys_of_all_at(each.height, each.time_ms))
                 if self.keys_in_force.follow(each.keys, each.height, each.time_ms):
                     self._log.warning("keys_in_force", height=each.height, to_do=self.keys_in_force.to_do())
-                    self._gateways.believe(self.participation.cas())
+                    self._gateways.set_trusted_cas(self.participation.cas())
                     self.changes.take_effect()
             if each.signed is not None:
                 self.publishing.publish(each.signed)
@@ -627,7 +627,7 @@ class Validator:
                 with contextlib.suppress(StoreUnavailable):  # what cannot be read now is forgotten later
                     self.ordering.compact(self.snapshots.compactable())
             self.clock_doubt()  # asked here too, so that it notices when a fault has passed
-            self.handing_over.if_better()
+            self.handing_over.transfer_if_unhealthy()
             self.divergences.retry()
             self.bundles.improve()
             self.key_history.tick()

@@ -195,6 +195,32 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     "compat._finder": {
         "OldNames": "CompatFinder",
     },
+    "consensus": {
+        "Action": "ChangeAction",
+        "ChangeNotTaken": "InvalidChangeFromLeader",
+        "Step": "ChangeStep",
+        "Unavailable": "IndexBeyondLog",
+        "enter": "begin_change",
+        "leave": "leave_joint",
+    },
+    "consensus.configuration": {
+        "Action": "ChangeAction",
+        "Step": "ChangeStep",
+        "enter": "begin_change",
+        "leave": "leave_joint",
+    },
+    "consensus.errors": {
+        "ChangeNotTaken": "InvalidChangeFromLeader",
+        "Unavailable": "IndexBeyondLog",
+    },
+    "consensus.leadership": {
+        "SNAPSHOT_PATIENCE_ROUNDS": "SNAPSHOT_RETRY_ROUNDS",
+    },
+    "consensus.reads": {
+        "READ_PATIENCE_ROUNDS": "READ_TIMEOUT_ROUNDS",
+        "ReadRounds": "ReadIndexQueue",
+        "Reads": "PendingReads",
+    },
     "contracts.escort.incidents": {
         "ANYBODY": "ALL_REPORTERS",
         "WITH_EYES": "OBSERVER_ROLES",
@@ -325,16 +351,208 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "parse_certificate_number": "contracts.phytosanitary.v1:parse_certificate_number",
         "replacement_is_in_force": "contracts.phytosanitary.v1:replacement_is_in_force",
     },
+    "ledger.chain.increment_builder": {
+        "is_taking_over": "is_merge_unfinished",
+        "take_over": "merge_increment",
+    },
+    "ledger.chain.layout": {
+        "TAKING_OVER": "MERGE_MARKER",
+    },
+    "ledger.chain.snapshot": {
+        "Descriptor": "SnapshotDescriptor",
+    },
+    "ledger.chain.snapshot_builder": {
+        "JudgeNote": "LogKeyCheck",
+        "MAKING": "STAGING_PREFIX",
+        "Progress": "BuildProgress",
+    },
+    "ledger.state.statechange": {
+        "StateChange": "StateUpdater",
+    },
+    "ledger.state.statemap": {
+        "Batch": "PageBatch",
+    },
+    "ledger.state.statepages": {
+        "Parts": "StateParts",
+        "differing": "differing_parts",
+        "usual_depth": "choose_part_depth",
+    },
+    "ledger.state.value_cache": {
+        "REMEMBERED_MAX_VALUES": "CACHE_MAX_VALUES",
+        "RecentState": "StateCache",
+    },
+    "ledger.store.checksummed": {
+        "Acknowledged": "WriteSequenceLog",
+        "CheckedStore": "ChecksummedStore",
+        "holds": "has_valid_checksum",
+        "sealed": "with_checksum",
+        "write_unchecked": "remove_checksums",
+    },
+    "ledger.store.overlay": {
+        "fold": "apply_overlay",
+    },
+    "ledger.store.read_cache": {
+        "REMEMBERED_MAX_KEYS": "CACHE_MAX_KEYS",
+        "REMEMBERED_MAX_VALUE_BYTES": "CACHE_MAX_VALUE_BYTES",
+        "RecentReads": "ReadCache",
+    },
+    "ledger.store.sequential_reader": {
+        "InOrder": "SequentialReader",
+    },
+    "nodes.ordering.disk_health": {
+        "HAND_OVER_AGAIN_S": "TRANSFER_INTERVAL_S",
+    },
+    "nodes.ordering.leader_transfer": {
+        "HandingOver": "LeadershipTransfer",
+    },
+    "nodes.ordering.log_retention": {
+        "Order": "RaftLogReader",
+        "OrderTail": "LogRetention",
+    },
+    "nodes.ordering.peer_clocks": {
+        "Doubt": "ClockSkewGuard",
+        "PATIENCE_S": "SIGNING_PAUSE_S",
+    },
+    "nodes.ordering.raft_ordering": {
+        "SILENCE_S": "IGNORE_LEADER_S",
+    },
+    "nodes.ordering.raft_store": {
+        "changes_in": "membership_change_count",
+    },
+    "nodes.ordering.read_index": {
+        "FreshReads": "ReadBarrier",
+        "Growing": "GrowingLedger",
+        "LOOK_AGAIN_S": "READ_POLL_S",
+        "NotConfirmed": "ReadNotConfirmed",
+        "SETTLE_AGAIN_S": "STARTUP_RETRY_S",
+        "WHOLE_TIMEOUT_S": "CONSISTENT_READ_TIMEOUT_S",
+        "whole": "read_consistently",
+    },
     "nodes.run": {
         "STOP_SIGNALS": "compat._removed:STOP_SIGNALS",
+    },
+    "nodes.statesync.confirm_position": {
+        "Corroboration": "PositionConfirmer",
+    },
+    "nodes.statesync.disk_space": {
+        "NoRoom": "InsufficientDiskSpace",
+        "check_room": "check_free_space",
+    },
+    "nodes.statesync.fetch": {
+        "CatchUp": "SnapshotFetcher",
+        "Progress": "FetchProgress",
+    },
+    "nodes.statesync.log_key_check": {
+        "check_counts": "check_log_key_valid",
+    },
+    "nodes.statesync.pinned_snapshot": {
+        "HeldSnapshot": "PinnedSnapshot",
+    },
+    "nodes.statesync.positions": {
+        "Agreement": "PositionQuorum",
+        "confirms": "query_position",
+    },
+    "nodes.statesync.restore_archive": {
+        "Restored": "RestoreResult",
+        "execute_again": "verify_by_reexecution",
+    },
+    "nodes.statesync.serve": {
+        "OrderRecord": "RaftPositionLookup",
+    },
+    "nodes.statesync.snapshots": {
+        "Snapshots": "SnapshotService",
+        "judge_by_ledger": "make_log_key_check",
+    },
+    "nodes.storage.checksummed_stores": {
+        "AcknowledgedFile": "WriteSequenceFile",
+        "open_checked": "open_checksummed",
+        "take_back": "downgrade_stores",
+    },
+    "nodes.storage.install_snapshot": {
+        "OrderBase": "RaftLogBase",
+        "OrderStore": "RaftLogStore",
+        "Place": "SnapshotPosition",
+        "adopt": "install_staged_snapshot",
+        "install_order_base": "install_raft_log_base",
+        "order_base_of": "read_raft_log_base",
+    },
+    "nodes.storage.record_names": {
+        "ledger_record": "describe_ledger_record",
+        "order_record": "describe_raft_record",
+    },
+    "nodes.storage.repair": {
+        "PartReport": "StoreReport",
+        "Refused": "RepairRefused",
+        "Repaired": "RepairResult",
+        "Report": "StorageReport",
+        "read_what_is_out_of_use": "read_obsolete_records",
+    },
+    "nodes.storage.rollback_detector": {
+        "FORGOTTEN": "ROLLBACK_MARKER",
+        "Recollection": "RollbackDetector",
+    },
+    "nodes.storage.scrub": {
+        "Scrub": "Scrubber",
+        "Step": "ScrubStep",
+        "walk_order": "walk_raft_log",
+    },
+    "nodes.storage.signing_watermark": {
+        "Order": "WatermarkStore",
+        "Promise": "WatermarkRecord",
+        "Promises": "SigningWatermark",
+        "growth": "max_ledger_growth",
+    },
+    "nodes.transport.certificates": {
+        "MAX_PROVEN_CERTIFICATES": "CERTIFICATE_CACHE_SIZE",
+        "NotThePeer": "PeerAuthenticationFailed",
+        "certificate_end_ms": "certificate_expiry_ms",
+    },
+    "nodes.transport.misbehaviour": {
+        "GOOD_AFTER_S": "BACKOFF_RESET_S",
+        "Offences": "MisbehaviourTracker",
     },
 }
 
 # Current module -> current class -> released name of a method or attribute -> its current name.
 MEMBERS: Final[dict[str, dict[str, dict[str, str]]]] = {
+    "consensus.log": {
+        "Log": {
+            "unvouched": "uncommitted_since_start",
+        },
+    },
+    "consensus.rawnode": {
+        "RawNode": {
+            "goes_on_from": "can_append_after",
+        },
+    },
     "ledger.audit.replay": {
         "ReplayCheck": {
             "state": "_state",
+        },
+    },
+    "ledger.chain.chain": {
+        "Chain": {
+            "order_of_block": "raft_index_of_block",
+        },
+    },
+    "nodes.ordering.leader_transfer": {
+        "LeadershipTransfer": {
+            "if_better": "transfer_if_unhealthy",
+        },
+    },
+    "nodes.ordering.log_retention": {
+        "LogRetention": {
+            "forgettable": "compactable_index",
+        },
+    },
+    "nodes.ordering.raft_ordering": {
+        "RaftOrdering": {
+            "not_believed": "ignored_leader_reason",
+        },
+    },
+    "nodes.transport.certificates": {
+        "PeerDirectory": {
+            "believe": "set_trusted_cas",
         },
     },
 }

@@ -28,8 +28,8 @@ from comity.ledger.audit.state import AuditState, Held, altered_leaves
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.state.statemap import (
     EMPTY_SLOT,
-    Batch,
     Page,
+    PageBatch,
     Slot,
     stored_page_key,
 )
@@ -108,7 +108,7 @@ class PartialState:
             raise NotInPart(f"page {page_key.hex()} was left out of the part of the state")
         return page
 
-    def _check_page(self, batch: Batch, depth: int, path: bytes) -> None:
+    def _check_page(self, batch: PageBatch, depth: int, path: bytes) -> None:
         page_key = stored_page_key(b"", depth, path)
         if page_key not in batch.pages:
             self._page(page_key)
@@ -163,10 +163,10 @@ class PartialState:
         return Slot(page.hash(), None), at
 
 
-class _Watched(Batch):
+class _Watched(PageBatch):
     """Says when a page is left with nothing but another page: a lone record would have moved up."""
 
-    def __init__(self, load: Callable[[bytes], Page], lone: Callable[[Batch, int, bytes], None]) -> None:
+    def __init__(self, load: Callable[[bytes], Page], lone: Callable[[PageBatch, int, bytes], None]) -> None:
         super().__init__(load, b"")
         self._lone = lone
 
@@ -216,7 +216,7 @@ class RecordingState(AuditState):
             self._before[page_key] = page.encode()
         return page
 
-    def _batch(self) -> Batch:
+    def _batch(self) -> PageBatch:
         return _Watched(self._page, lambda batch, depth, path: self._lone.add(path))
 
     def part(self) -> bytes:

@@ -21,7 +21,7 @@ from hashlib import sha256
 from typing import BinaryIO, Generic, TypeVar, cast
 
 from comity.ledger.errors import UnknownDurableState
-from comity.ledger.state.statemap import EMPTY_SLOT, Batch, Page, Slot, check_sizes
+from comity.ledger.state.statemap import EMPTY_SLOT, Page, PageBatch, Slot, check_sizes
 from comity.ledger.state.stateproof import EMPTY
 from comity.ledger.store.interface import StoreUnavailable
 
@@ -220,7 +220,7 @@ class Held(Generic[T]):
 
 
 def altered_leaves(changes: Mapping[str, bytes | None]) -> tuple[dict[bytes, bytes | None], list[tuple[bytes, bytes]]]:
-    """The values by their keys' bytes, and what `Batch.set` takes."""
+    """The values by their keys' bytes, and what `PageBatch.set` takes."""
     values: dict[bytes, bytes | None] = {}
     leaves: list[tuple[bytes, bytes]] = []
     for key, value in changes.items():
@@ -271,8 +271,8 @@ class AuditState:
     def close(self) -> None:
         self._scratch.close()
 
-    def _batch(self) -> Batch:
-        return Batch(self._page, b"")
+    def _batch(self) -> PageBatch:
+        return PageBatch(self._page, b"")
 
     def _page(self, page_key: bytes) -> Page:
         page = self._pages.get(page_key)

@@ -27,10 +27,10 @@ from comity.ledger.chain.layout import (
     ENTRY,
     FIRST_FOREIGN_KEY,
     HEAD,
+    MERGE_MARKER,
     NOTE,
     STATE,
     STATEMENT,
-    TAKING_OVER,
     block_at_key,
     chunk_key,
     cti_key,
@@ -131,7 +131,7 @@ class Chain:
                 raise _contradiction(str(error)) from error
             if thorough:
                 chain.verify_all()
-        elif store.get(TAKING_OVER) is not None:
+        elif store.get(MERGE_MARKER) is not None:
             raise UnknownDurableState(
                 "newer entries are only partly merged into the ledger: start the validator to finish that; "
                 "if it cannot, run `comity storage repair` to have the ledger rebuilt"
@@ -461,7 +461,7 @@ class Chain:
             raise _contradiction(f"block {height} is missing")
         return self._record(index)
 
-    def order_of_block(self, height: int) -> int | None:
+    def raft_index_of_block(self, height: int) -> int | None:
         """Return the Raft log index that a block came from, or None if it was copied rather than executed here."""
         index = self._find(numbered_key(BLOCK_BY_HEIGHT, height))
         return (self._find(block_at_key(index)) or None) if index is not None else None

@@ -10,9 +10,9 @@ Statements are not looked up before the increment is merged, so those of full bu
 in packed batches ("parcels"). The chain that `finish` returns has blocks, tree and state; it also has the statements
 only if it extends beyond the final checkpoint and must be re-executed.
 
-`take_over` merges a complete increment into the ledger, which must not be in use. The ledger's head is deleted first,
-so that no program mistakes a partial merge for a ledger; the new head is written last and synced. After a crash,
-`take_over` starts again and reaches the same result.
+`merge_increment` merges a complete increment into the ledger, which must not be in use. The ledger's head is deleted
+first, so that no program mistakes a partial merge for a ledger; the new head is written last and synced. After a crash,
+`merge_increment` starts again and reaches the same result.
 """
 
 from __future__ import annotations
@@ -22,21 +22,21 @@ from collections.abc import Iterable, Iterator, Mapping
 import cbor2
 
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.layout import ENTRY, HEAD, STATE, TAKING_OVER, numbered_key
-from comity.ledger.chain.snapshot_builder import MAKING, PROGRESS, Progress, SnapshotBuilder, bundle_key
+from comity.ledger.chain.layout import ENTRY, HEAD, MERGE_MARKER, STATE, numbered_key
+from comity.ledger.chain.snapshot_builder import PROGRESS, STAGING_PREFIX, BuildProgress, SnapshotBuilder, bundle_key
 from comity.ledger.errors import Misuse, UnknownDurableState
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, leaf_hash
-from comity.ledger.state.statechange import StateChange
-from comity.ledger.state.statepages import depth_of_hashes, part_hashes, usual_depth
+from comity.ledger.state.statechange import StateUpdater
+from comity.ledger.state.statepages import choose_part_depth, depth_of_hashes, part_hashes
 from comity.ledger.store.interface import Store
-from comity.ledger.store.overlay import OverlayStore, fold
+from comity.ledger.store.overlay import OverlayStore, apply_overlay
 from comity.ledger.tlog.tiles import tile_path
 
 # The size and root of the ledger that the increment extends.
-BASE = MAKING + b"base"
+BASE = STAGING_PREFIX + b"base"
 # + key prefix + bundle index -> a CBOR map of records. Records with the same prefix are merged into the ledger
 # together, so that they end up in few tables.
-PARCEL = MAKING + b"parcel/"
+PARCEL = STAGING_PREFIX + b"parcel/"
 UNPACK_BATCH_BYTES = 4 * 1024 * 1024
 
 
@@ -70,15 +70,15 @@ def _bundle_roots(chain: Chain, bundles: int) -> Iterator[bytes]:
             yield hashes[at : at + HASH_BYTES]
 
 
-def _progress_at(chain: Chain, bundles: int) -> Progress:
+def _progress_at(chain: Chain, bundles: int) -> BuildProgress:
     """Return the progress that a builder would have after the first `bundles` full bundles of this ledger."""
     size = bundles * TILE_WIDTH
     if size == 0:
-        return Progress(0, 0, 1, leaf_hash(chain.entry(0)))
+        return BuildProgress(0, 0, 1, leaf_hash(chain.entry(0)))
     record = chain.block_of(size - 1)
     if record.first + record.count == size - 1:
-        return Progress(bundles, record.height, size, leaf_hash(chain.entry(size - 1)))
-    return Progress(bundles, record.height - 1, record.first, record.previous)
+        return BuildProgress(bundles, record.height, size, leaf_hash(chain.entry(size - 1)))
+    return BuildProgress(bundles, record.height - 1, record.first, record.previous)
 
 
 class IncrementBuilder(SnapshotBuilder):
@@ -86,7 +86,7 @@ class IncrementBuilder(SnapshotBuilder):
 
     def _begin_state(self) -> None:
         """Keep the state from an earlier attempt: the next stream corrects whatever differs."""
-        self._state = self._change = StateChange(self._store, STATE)
+        self._state = self._change = StateUpdater(self._store, STATE)
 
     def _statement_writes(self, bundle: int, records: dict[bytes, bytes]) -> Mapping[bytes, bytes]:
         prefix = next(iter(records))[: len(ENTRY)]
@@ -99,7 +99,7 @@ class IncrementBuilder(SnapshotBuilder):
 
     def state_parts(self) -> bytes:
         """Return the part hashes of the local state, which the sender uses to find the parts that differ."""
-        return part_hashes(self._store, STATE, usual_depth(self._store, STATE))
+        return part_hashes(self._store, STATE, choose_part_depth(self._store, STATE))
 
     def expect_parts(self, asked: bytes, bits: bytes) -> None:
         """Record the sender's list of differing parts. A false list leads to a root other than the signed one."""
@@ -108,12 +108,12 @@ class IncrementBuilder(SnapshotBuilder):
         self._change.only(depth_of_hashes(asked), bits)
 
 
-def is_taking_over(ledger: Store) -> bool:
+def is_merge_unfinished(ledger: Store) -> bool:
     """Return whether the merge of an increment was interrupted by a crash."""
-    return ledger.get(TAKING_OVER) is not None
+    return ledger.get(MERGE_MARKER) is not None
 
 
-def take_over(ledger: Store, above: Store) -> None:
+def merge_increment(ledger: Store, above: Store) -> None:
     """Merge a complete increment into the ledger that it was built for, resuming after a crash if necessary.
 
     Raises UnknownDurableState if it belongs to another ledger.
@@ -122,21 +122,23 @@ def take_over(ledger: Store, above: Store) -> None:
     base, head = over.own(BASE), over.own(HEAD)
     if base is None or head is None:
         raise UnknownDurableState("the increment to the ledger is incomplete")
-    begun = ledger.get(TAKING_OVER)
+    begun = ledger.get(MERGE_MARKER)
     if begun is None:
         if base_of(Chain.open(ledger)) != base:
             raise UnknownDurableState("the increment belongs to another ledger")
-        ledger.write({HEAD: None, TAKING_OVER: base}, sync=True)
+        ledger.write({HEAD: None, MERGE_MARKER: base}, sync=True)
     elif begun != base:
         raise UnknownDurableState("another increment was being merged into the ledger")
     _unpack(over.changes(PARCEL, PARCEL + b"\xff"), ledger)
-    for start, stop in ((b"", HEAD), (HEAD + b"\x00", MAKING), (MAKING + b"\xff", b"\xff" * 64)):
-        fold(over, ledger, start, stop)
-    ledger.write({HEAD: head, TAKING_OVER: None}, sync=True)
+    for start, stop in ((b"", HEAD), (HEAD + b"\x00", STAGING_PREFIX), (STAGING_PREFIX + b"\xff", b"\xff" * 64)):
+        apply_overlay(over, ledger, start, stop)
+    ledger.write({HEAD: head, MERGE_MARKER: None}, sync=True)
 
 
 def _unpack(parcels: Iterable[tuple[bytes, bytes | None]], into: Store) -> None:
-    """Write the records packed in the parcels, in batches. Each is synced, as in `ledger.store.overlay.fold`."""
+    """Write the records packed in the parcels, in batches. Each is synced, as in
+    `ledger.store.overlay.apply_overlay`.
+    """
     batch: dict[bytes, bytes] = {}
     size = 0
     for key, parcel in parcels:

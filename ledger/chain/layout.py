@@ -24,7 +24,7 @@ CHUNK = b"\x01p"  # + level (1 byte) + tile index + offset (1 byte) -> hashes of
 NOTE = b"\x01n"  # + size -> note of a final checkpoint
 STATE = b"\x02"  # prefix of the state map
 # Present, instead of `HEAD`, while an increment is being merged (`ledger.chain.increment_builder`).
-TAKING_OVER = b"\x01o"
+MERGE_MARKER = b"\x01o"
 
 # Readable names begin above this.
 FIRST_FOREIGN_KEY = b"\x10"

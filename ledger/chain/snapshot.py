@@ -1,7 +1,7 @@
 """Splits a ledger, as of one block, into pieces that can be sent to a lagging validator.
 
-The pieces, in order: a `Descriptor`; the level 1 hashes of the tree, one for each full bundle of 256 entries; the
-bundles (C2SP tlog-tiles, "Log Entries"), the last one partial; the state records in path order
+The pieces, in order: a `SnapshotDescriptor`; the level 1 hashes of the tree, one for each full bundle of 256 entries;
+the bundles (C2SP tlog-tiles, "Log Entries"), the last one partial; the state records in path order
 (`ledger.state.statestream`).
 
 The descriptor has a final checkpoint at least as large as the snapshot, and a consistency proof between the two. From
@@ -27,7 +27,7 @@ from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.layout import STATE
 from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.merkle import HASH_BYTES, MAX_TREE_SIZE, TILE_WIDTH
-from comity.ledger.state.statepages import Parts, differing
+from comity.ledger.state.statepages import StateParts, differing_parts
 from comity.ledger.state.statestream import CHUNK_BYTES, state_chunks
 from comity.ledger.store.interface import Store
 from comity.ledger.tlog.note import MAX_NOTE_BYTES
@@ -41,7 +41,7 @@ _KEYS = {"applied", "consistency", "height", "note", "size", "state_root", "tail
 
 
 @dataclass(frozen=True, slots=True)
-class Descriptor:
+class SnapshotDescriptor:
     """The header of a snapshot: the block that it was taken at, and the final checkpoint that authenticates it."""
 
     size: int
@@ -73,7 +73,7 @@ class Descriptor:
         )
 
     @classmethod
-    def decode(cls, data: bytes) -> Descriptor:
+    def decode(cls, data: bytes) -> SnapshotDescriptor:
         """Decode a descriptor. Raises Malformed unless it is canonical and its lengths match its size."""
         value = cbor.decode(data, max_bytes=MAX_DESCRIPTOR_BYTES)
         if not isinstance(value, dict) or value.keys() != _KEYS:
@@ -130,7 +130,7 @@ class SnapshotSource:
     def applied(self) -> int:
         return self._chain.applied
 
-    def describe(self, present: Chain, *, beyond: bool = False) -> Descriptor | None:
+    def describe(self, present: Chain, *, beyond: bool = False) -> SnapshotDescriptor | None:
         """Return the descriptor, or None if no checkpoint that covers this size is final in ``present`` yet.
 
         With `beyond`, the newest final checkpoint is used even if it is smaller.
@@ -142,7 +142,7 @@ class SnapshotSource:
         if final is None or final[0] > present.size:
             return None
         width = head.size % TILE_WIDTH
-        return Descriptor(
+        return SnapshotDescriptor(
             size=head.size,
             height=head.height,
             applied=head.applied,
@@ -174,11 +174,11 @@ class SnapshotSource:
         for index in range(first_bundle, -(-size // TILE_WIDTH)):
             yield self._chain.tile(entries_path(index, min(TILE_WIDTH, size - index * TILE_WIDTH)))
 
-    def differing(self, part_hashes: bytes) -> Parts:
+    def differing(self, part_hashes: bytes) -> StateParts:
         """Return the parts of the state that differ from the receiver's part hashes. Raises Malformed."""
-        return differing(self._view, STATE, part_hashes)
+        return differing_parts(self._view, STATE, part_hashes)
 
-    def state(self, chunk_bytes: int = CHUNK_BYTES, only: Parts | None = None) -> Iterator[bytes]:
+    def state(self, chunk_bytes: int = CHUNK_BYTES, only: StateParts | None = None) -> Iterator[bytes]:
         """Yield chunks of state records in path order, restricted to the parts in `only` if it is given."""
         return state_chunks(self._view, STATE, chunk_bytes, only)
 

@@ -3,7 +3,7 @@
 The checks, in order. Any failure ends the attempt with `Malformed` or `Untrue`:
 
 1. The note is a checkpoint of our log, and final under one of the given policies. The log's own signature may instead
-   be checked at the end, against the state (`JudgeNote`).
+   be checked at the end, against the state (`LogKeyCheck`).
 2. The level 1 hashes and the last bundle give a root, and the consistency proof leads from it to the checkpoint.
 3. Each bundle matches its level 1 hash, and contains valid entries that form complete blocks in order.
 4. The last block record has the descriptor's state root.
@@ -51,7 +51,7 @@ from comity.ledger.chain.layout import (
     subject_key,
     tile_key,
 )
-from comity.ledger.chain.snapshot import Descriptor
+from comity.ledger.chain.snapshot import SnapshotDescriptor
 from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH, Frontier, leaf_hash, verify_consistency
 from comity.ledger.state.statemap import StateMap
@@ -65,10 +65,10 @@ from comity.ledger.tlog.policy import Policy
 from comity.ledger.tlog.tiles import decode_entry_bundle
 
 # The prefix of temporary records, which are obsolete once the ledger is complete.
-MAKING = b"snapshot/"
-PROGRESS = MAKING + b"progress"
-STATE_BEGUN = MAKING + b"state"
-BUNDLE = MAKING + b"bundle/"  # + index -> root of a verified bundle
+STAGING_PREFIX = b"snapshot/"
+PROGRESS = STAGING_PREFIX + b"progress"
+STATE_BEGUN = STAGING_PREFIX + b"state"
+BUNDLE = STAGING_PREFIX + b"bundle/"  # + index -> root of a verified bundle
 _AFTER_BUNDLES = b"snapshot/bundle0"
 MAX_PROGRESS_BYTES = 256
 # Deleted in one batch.
@@ -78,7 +78,7 @@ CLEAR_KEYS = 10_000
 IndexRecords = Callable[[Sequence[bytes]], Mapping[bytes, bytes]]
 # Takes the complete state, the note, the snapshot's height and block time, and whether the note is for a later block.
 # Raises Untrue unless the note is signed with log keys that are valid in that state.
-JudgeNote = Callable[[StateMap, bytes, int, int, bool], None]
+LogKeyCheck = Callable[[StateMap, bytes, int, int, bool], None]
 
 
 class StateReceiver(Protocol):
@@ -100,7 +100,7 @@ def bundle_key(index: int) -> bytes:
 
 
 @dataclass(frozen=True, slots=True)
-class Progress:
+class BuildProgress:
     """The resume point of a snapshot after `bundles` full bundles.
 
     It has the height so far, the first entry of the unfinished block, and the hash of the record before that block.
@@ -117,7 +117,7 @@ class Progress:
         )
 
     @classmethod
-    def decode(cls, data: bytes) -> Progress:
+    def decode(cls, data: bytes) -> BuildProgress:
         value = cbor.decode(data, max_bytes=MAX_PROGRESS_BYTES)
         if isinstance(value, dict):
             bundles, height, first = value.get("bundles"), value.get("height"), value.get("first")
@@ -146,7 +146,7 @@ class SnapshotBuilder:
         genesis: Genesis,
         genesis_state_root: bytes,
         index_records: IndexRecords = lambda _: {},
-        judge_note: JudgeNote | None = None,
+        judge_note: LogKeyCheck | None = None,
     ) -> None:
         """Without `judge_note`, the policy alone determines which log key must have signed the checkpoint."""
         self._store = store
@@ -157,7 +157,7 @@ class SnapshotBuilder:
         self._index_records = index_records
         self._judge_note = judge_note
         self._time_ms = genesis.time_ms  # of the current snapshot's last block
-        self._descriptor: Descriptor | None = None
+        self._descriptor: SnapshotDescriptor | None = None
         self._final: Checkpoint | None = None
         self._root = b""
         self._state: StateReceiver = StateBuilder(STATE)
@@ -169,7 +169,9 @@ class SnapshotBuilder:
         stored = store.get(PROGRESS)
         if stored is None and next(store.iterate(b"", b"\xff"), None) is not None:
             raise Malformed("bad_snapshot_store", "the store has records but no snapshot progress record")
-        self._at = Progress(0, 0, 1, leaf_hash(self._genesis_raw)) if stored is None else Progress.decode(stored)
+        self._at = (
+            BuildProgress(0, 0, 1, leaf_hash(self._genesis_raw)) if stored is None else BuildProgress.decode(stored)
+        )
         # The roots of full bundles: first those already stored, then those of the current descriptor.
         self._hashes = bytearray(b"".join(value for _, value in store.iterate(BUNDLE, _AFTER_BUNDLES)))
         if len(self._hashes) != self._at.bundles * HASH_BYTES:
@@ -192,7 +194,7 @@ class SnapshotBuilder:
         return self._state.fraction
 
     @property
-    def descriptor(self) -> Descriptor:
+    def descriptor(self) -> SnapshotDescriptor:
         if self._descriptor is None:
             raise Misuse("no snapshot has begun")
         return self._descriptor
@@ -228,7 +230,9 @@ class SnapshotBuilder:
         """Whether the current snapshot extends beyond its final checkpoint."""
         return self._final is not None and self._final.size < self.descriptor.size
 
-    def begin(self, descriptor: Descriptor, policies: Sequence[Policy] | None = None, *, beyond: bool = False) -> None:
+    def begin(
+        self, descriptor: SnapshotDescriptor, policies: Sequence[Policy] | None = None, *, beyond: bool = False
+    ) -> None:
         """Start a snapshot from its descriptor, or replace an interrupted one with a newer one.
 
         `policies` replaces the builder's policies if the membership has changed since. `beyond` allows a snapshot that
@@ -328,7 +332,7 @@ class SnapshotBuilder:
 
     def _take_entries(
         self, first: int, entries: Sequence[bytes], leaves: Sequence[bytes]
-    ) -> tuple[Progress, dict[bytes, bytes], Sequence[dict[bytes, bytes]]]:
+    ) -> tuple[BuildProgress, dict[bytes, bytes], Sequence[dict[bytes, bytes]]]:
         """Return the new progress and the writes for verified entries, as `Chain.append_block` would make them.
 
         The statements and their indexes by id, `cti` and subject are returned separately from the other writes.
@@ -366,7 +370,7 @@ class SnapshotBuilder:
             writes[numbered_key(BLOCK_BY_HEIGHT, entry.height)] = number
             writes[block_at_key(index)] = b""
         return (
-            Progress(self._at.bundles, height, block_first, previous),
+            BuildProgress(self._at.bundles, height, block_first, previous),
             writes,
             (statements, by_id, by_cti, by_subject),
         )

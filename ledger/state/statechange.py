@@ -18,10 +18,10 @@ from hashlib import sha256
 
 from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.state.statemap import MAX_STATE_KEY_BYTES, StateMap
-from comity.ledger.state.statepages import Parts
+from comity.ledger.state.statepages import StateParts
 from comity.ledger.state.statestream import LENGTH_BYTES
 from comity.ledger.store.interface import Store
-from comity.ledger.store.sequential_reader import InOrder
+from comity.ledger.store.sequential_reader import SequentialReader
 
 # Changes per chunk, including removals, at about 2 KB each. An honest chunk of `statestream.CHUNK_BYTES` has far fewer.
 MAX_CHANGES = 50_000
@@ -31,7 +31,7 @@ _LAST_PATH = b"\xff" * 32
 _PATH_BYTES = 32
 
 
-class StateChange:
+class StateUpdater:
     """A receiver that updates an existing state map from a stream of records.
 
     Call `add` for each chunk and write its results in order; then call `finish` and compare the root.
@@ -42,10 +42,10 @@ class StateChange:
         self._map = StateMap(store, prefix, find_page=self._find_page)
         self._page_prefix = prefix + b"p"
         # A page reader for each depth, during one update.
-        self._pages: dict[int, InOrder] = {}
+        self._pages: dict[int, SequentialReader] = {}
         self._value_prefix = prefix + b"v"
         self._path = b""
-        self._parts: Parts | None = None
+        self._parts: StateParts | None = None
         self._finished = False
         self.records = 0
         self.changed = 0
@@ -61,7 +61,7 @@ class StateChange:
         """Expect records only for these parts. Raises Malformed, or Misuse if records have already arrived."""
         if self._parts is not None or self._path:
             raise Misuse("the list of differing parts must be sent once, before the records")
-        self._parts = Parts(depth, bits)
+        self._parts = StateParts(depth, bits)
 
     def add(self, chunk: bytes, names: list[bytes] | None = None) -> Mapping[bytes, bytes | None]:
         """Return the writes for a chunk's records, and append the keys of the changed ones to ``names``.
@@ -135,7 +135,7 @@ class StateChange:
         depth = key[len(self._page_prefix)]
         pages = self._pages.get(depth)
         if pages is None:
-            pages = self._pages[depth] = InOrder(self._store, self._page_prefix + bytes((depth + 1,)))
+            pages = self._pages[depth] = SequentialReader(self._store, self._page_prefix + bytes((depth + 1,)))
         return pages.get(key)
 
     def _split(self, chunk: bytes) -> Iterator[bytes]:

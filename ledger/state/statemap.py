@@ -84,7 +84,7 @@ class Page:
         self.used = used
         self.leaf_bits = leaf_bits
         self.leaf_paths = leaf_paths
-        # The remaining fields are used by the `Batch` that has the page open. A bitmap of the quads that need
+        # The remaining fields are used by the `PageBatch` that has the page open. A bitmap of the quads that need
         # rehashing.
         self.stale = 0
         # Whether it may now be too small to be a page; its store key; and its slot in the parent page.
@@ -262,7 +262,7 @@ class StateMap:
         if leaves:
             leaves.sort()
             self._altered = True
-            batch = Batch(self._cached_page, self._page_prefix)
+            batch = PageBatch(self._cached_page, self._page_prefix)
             pages = batch.pages
             top = batch.set(top, leaves)
             for page_key, page in pages.items():
@@ -384,7 +384,7 @@ class StateMap:
             self._young = {}
 
 
-class Batch:
+class PageBatch:
     """One update of the state map in progress. `load` returns a page to modify; ``pages`` collects the modified ones.
 
     The empty hash is always the `EMPTY` object itself here, so that the innermost loop can test it with ``is``.

@@ -2,8 +2,8 @@
 
 A part is the set of records whose paths begin with the same digits. Its hash depends only on those records, so two maps
 with the same hash for a part have the same records in it. The receiver sends truncated hashes of its parts
-(`part_hashes`); the sender responds with one bit per part (`differing`), and then with the records of the differing
-parts.
+(`part_hashes`); the sender responds with one bit per part (`differing_parts`), and then with the records of the
+differing parts.
 
 Guarantees: equal parts are never reported as different. Different parts are reported as equal with a probability of one
 in 2^48, or by a dishonest sender; either way the resulting root differs from the signed one.
@@ -29,7 +29,7 @@ _SAMPLE_RECORDS = 512
 _GAP_PARTS = 6
 
 
-def usual_depth(store: Store, prefix: bytes) -> int:
+def choose_part_depth(store: Store, prefix: bytes) -> int:
     """Return the depth at which each part has a few records, estimated from a sample of the evenly spread paths."""
     start = prefix + b"v"
     count, last = 0, b""
@@ -82,7 +82,7 @@ def depth_of_hashes(hashes: bytes) -> int:
     return depth
 
 
-class Parts:
+class StateParts:
     """A subset of a state's parts, as a bitmap with one bit per part, most significant bit first."""
 
     def __init__(self, depth: int, bits: bytes) -> None:
@@ -132,7 +132,7 @@ class Parts:
             yield first, min(end, stop)
 
 
-def differing(store: Store, prefix: bytes, theirs: bytes) -> Parts:
+def differing_parts(store: Store, prefix: bytes, theirs: bytes) -> StateParts:
     """Return the parts in which the map under ``prefix`` differs from the hashes `theirs`. Raises Malformed."""
     depth = depth_of_hashes(theirs)
     ours = part_hashes(store, prefix, depth)
@@ -145,4 +145,4 @@ def differing(store: Store, prefix: bytes, theirs: bytes) -> Parts:
                 begin = eight + index * PART_HASH_BYTES
                 if ours[begin : begin + PART_HASH_BYTES] != theirs[begin : begin + PART_HASH_BYTES]:
                     bits[at] |= 0x80 >> index
-    return Parts(depth, bytes(bits))
+    return StateParts(depth, bytes(bits))

@@ -19,7 +19,7 @@ from hashlib import sha256
 
 from comity.ledger.errors import Malformed, Misuse, Untrue
 from comity.ledger.state.statemap import MAX_STATE_KEY_BYTES, MAX_STATE_VALUE_BYTES, stored_page_key
-from comity.ledger.state.statepages import Parts
+from comity.ledger.state.statepages import StateParts
 from comity.ledger.state.stateproof import EMPTY
 from comity.ledger.store.interface import Store
 
@@ -44,7 +44,7 @@ _Slot = tuple[int, bytes, bytes | None]
 
 
 def state_chunks(
-    store: Store, prefix: bytes, chunk_bytes: int = CHUNK_BYTES, only: Parts | None = None
+    store: Store, prefix: bytes, chunk_bytes: int = CHUNK_BYTES, only: StateParts | None = None
 ) -> Iterator[bytes]:
     """Yield the records of the map under ``prefix`` of ``store`` in non-empty chunks of about ``chunk_bytes``.
 

@@ -14,17 +14,17 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Protocol
 
-REMEMBERED_MAX_VALUES = 16_384
+CACHE_MAX_VALUES = 16_384
 
 
 class State(Protocol):
     def get(self, key: str) -> bytes | None: ...
 
 
-class RecentState:
+class StateCache:
     """A read cache over the state, for executing blocks. Call `written` after each block, once it is persisted."""
 
-    def __init__(self, state: State, max_values: int = REMEMBERED_MAX_VALUES) -> None:
+    def __init__(self, state: State, max_values: int = CACHE_MAX_VALUES) -> None:
         self._state = state
         self._generation_values = max_values // 2
         self._young: dict[str, bytes | None] = {}

@@ -15,13 +15,13 @@ and all but one in 2^32 of the rest. LevelDB checksums its blocks with CRC-32C. 
 that one misses is almost never missed by the other.
 
 A truncated store looks like one that never had the lost writes. So synced writes are numbered, and the number of the
-last acknowledged one is kept outside the store (`Acknowledged`). It is written after the sync and not synced itself, so
-it may be too low but never too high. A store that ends before this number has lost acknowledged data (Alagappan et al.,
-FAST 2018, section 3.3.3: distinguishing corruption from a crash).
+last acknowledged one is kept outside the store (`WriteSequenceLog`). It is written after the sync and not synced
+itself, so it may be too low but never too high. A store that ends before this number has lost acknowledged data
+(Alagappan et al., FAST 2018, section 3.3.3: distinguishing corruption from a crash).
 
 Keys below `01` are reserved for the store's format marker and the number of its last synced write. A store in the
 earlier format, without checksums, is migrated in batches when it is opened; the migration resumes after a crash. The
-earlier release refuses the new format, because the first record it reads is four bytes too long. `write_unchecked`
+earlier release refuses the new format, because the first record it reads is four bytes too long. `remove_checksums`
 converts a store back.
 """
 
@@ -61,17 +61,17 @@ def checksum(key: bytes, value: bytes) -> bytes:
     return zlib.crc32(value, zlib.crc32(key, len(key))).to_bytes(CHECKSUM_BYTES, "big")
 
 
-def sealed(key: bytes, value: bytes) -> bytes:
+def with_checksum(key: bytes, value: bytes) -> bytes:
     """Return the value with its checksum appended, as it is stored."""
     return value + zlib.crc32(value, zlib.crc32(key, len(key))).to_bytes(CHECKSUM_BYTES, "big")
 
 
-def holds(key: bytes, record: bytes) -> bool:
+def has_valid_checksum(key: bytes, record: bytes) -> bool:
     """Return whether a stored record's checksum is valid for this key."""
     return len(record) >= CHECKSUM_BYTES and checksum(key, record[:-CHECKSUM_BYTES]) == record[-CHECKSUM_BYTES:]
 
 
-class Acknowledged(Protocol):
+class WriteSequenceLog(Protocol):
     """Storage, outside the store, for the sequence number of the last acknowledged write."""
 
     def read(self) -> int | None:
@@ -130,7 +130,7 @@ class _CheckedReads:
         self._inner.close()
 
 
-class CheckedStore(_CheckedReads):
+class ChecksummedStore(_CheckedReads):
     """A `Store` that adds checksums to another one. `describe` names a record and `name` the store in errors.
 
     Opening a store in the earlier format migrates it, calling `on_rewritten` with the number of records done.
@@ -143,7 +143,7 @@ class CheckedStore(_CheckedReads):
         name: str = "store",
         describe: Callable[[bytes], str] = lambda key: f"record {key.hex()}",
         on_rewritten: Callable[[int], None] = lambda _: None,
-        acknowledged: Acknowledged | None = None,
+        acknowledged: WriteSequenceLog | None = None,
     ) -> None:
         super().__init__(inner, name, describe)
         self._acknowledged = acknowledged
@@ -152,7 +152,7 @@ class CheckedStore(_CheckedReads):
         if mark is None:
             self._begin()
             mark = inner.get(FORMAT_KEY)
-        if mark is None or not holds(FORMAT_KEY, mark):
+        if mark is None or not has_valid_checksum(FORMAT_KEY, mark):
             raise DamagedRecord(f"{name}: the record of its format cannot be read", FORMAT_KEY)
         mark = mark[:-CHECKSUM_BYTES]
         if mark.startswith(_REWRITING):
@@ -175,19 +175,19 @@ class CheckedStore(_CheckedReads):
         record = self._inner.get(_NUMBER_KEY)
         if record is None:
             return 0
-        if not holds(_NUMBER_KEY, record):
+        if not has_valid_checksum(_NUMBER_KEY, record):
             raise DamagedRecord(f"{self._name}: the number of its last write cannot be read", _NUMBER_KEY)
         return int.from_bytes(record[:-CHECKSUM_BYTES], "big")
 
     def _begin(self) -> None:
         """Write the format marker of a new store, or start migrating a store in the earlier format."""
         probes = [pair for pair, _ in zip(self._inner.iterate(_FIRST_KEY, b"\xff" * 64), range(_PROBES), strict=False)]
-        if any(holds(key, record) for key, record in probes):
+        if any(has_valid_checksum(key, record) for key, record in probes):
             raise DamagedRecord(f"{self._name}: the record of its format is missing", FORMAT_KEY)
         self._put_mark({}, _REWRITING if probes else _CHECKED, sync=True)
 
     def _put_mark(self, batch: dict[bytes, bytes | None], mark: bytes, *, sync: bool) -> None:
-        batch[FORMAT_KEY] = sealed(FORMAT_KEY, mark)
+        batch[FORMAT_KEY] = with_checksum(FORMAT_KEY, mark)
         self._inner.write(batch, sync=sync)
 
     def _rewrite(self, after: bytes, on_rewritten: Callable[[int], None]) -> None:
@@ -195,7 +195,7 @@ class CheckedStore(_CheckedReads):
         size = done = 0
         # The cursor sees the store as it is now, whatever is written meanwhile.
         for key, value in self._inner.iterate(max(after + b"\x00", _FIRST_KEY), b"\xff" * 64):
-            batch[key] = sealed(key, value)
+            batch[key] = with_checksum(key, value)
             size += len(key) + len(value)
             done += 1
             if size >= REWRITE_BATCH_BYTES:
@@ -219,7 +219,7 @@ class CheckedStore(_CheckedReads):
             return
         with self._lock:
             number = self._number + 1
-            records[_NUMBER_KEY] = sealed(_NUMBER_KEY, number.to_bytes(_NUMBER_BYTES, "big"))
+            records[_NUMBER_KEY] = with_checksum(_NUMBER_KEY, number.to_bytes(_NUMBER_BYTES, "big"))
             self._inner.write(records, sync)
             self._number = number
             self._acknowledged.note(number)
@@ -232,27 +232,29 @@ class CheckedStore(_CheckedReads):
         flush(self._inner)
 
 
-def write_unchecked(inner: Store, *, name: str = "store", on_rewritten: Callable[[int], None] = lambda _: None) -> None:
+def remove_checksums(
+    inner: Store, *, name: str = "store", on_rewritten: Callable[[int], None] = lambda _: None
+) -> None:
     """Convert a checksummed store back to the earlier release's format. If interrupted, call again to resume."""
     mark = inner.get(FORMAT_KEY)
     if mark is None:
         return
     after = b""
-    if mark[:-CHECKSUM_BYTES].startswith(_REWRITING_BACK) and holds(FORMAT_KEY, mark):
+    if mark[:-CHECKSUM_BYTES].startswith(_REWRITING_BACK) and has_valid_checksum(FORMAT_KEY, mark):
         after = mark[len(_REWRITING_BACK) : -CHECKSUM_BYTES]
     else:
-        CheckedStore(inner, name=name)
-        inner.write({FORMAT_KEY: sealed(FORMAT_KEY, _REWRITING_BACK)}, sync=True)
+        ChecksummedStore(inner, name=name)
+        inner.write({FORMAT_KEY: with_checksum(FORMAT_KEY, _REWRITING_BACK)}, sync=True)
     batch: dict[bytes, bytes | None] = {}
     size = done = 0
     for key, record in inner.iterate(max(after + b"\x00", _FIRST_KEY), b"\xff" * 64):
-        if not holds(key, record):
+        if not has_valid_checksum(key, record):
             raise DamagedRecord(f"{name}: record {key.hex()} is damaged", key)
         batch[key] = record[:-CHECKSUM_BYTES]
         size += len(key) + len(record)
         done += 1
         if size >= REWRITE_BATCH_BYTES:
-            batch[FORMAT_KEY] = sealed(FORMAT_KEY, _REWRITING_BACK + key)
+            batch[FORMAT_KEY] = with_checksum(FORMAT_KEY, _REWRITING_BACK + key)
             inner.write(batch, sync=True)
             batch, size = {}, 0
             on_rewritten(done)

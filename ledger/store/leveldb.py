@@ -39,7 +39,7 @@ except ImportError:  # on Python 3.13 and later the same binding goes by another
 from comity.ledger.errors import Misuse, UnknownDurableState, WriteFailed
 from comity.ledger.store.interface import Batch, Store, StoreUnavailable, check_batch
 from comity.ledger.store.leveldb_log import drop_torn_tail, has_hole
-from comity.ledger.store.read_cache import RecentReads
+from comity.ledger.store.read_cache import ReadCache
 
 # Twice LevelDB's default: background compaction grows with every level, and small buffers mean more levels.
 WRITE_BUFFER_BYTES = 8 * 1024 * 1024
@@ -77,7 +77,7 @@ class LevelDBStore:
         self._path.mkdir(parents=True, exist_ok=True)
         self._buffer_bytes = buffer_bytes or WRITE_BUFFER_BYTES
         self._database = self._open()
-        self._recent = RecentReads()
+        self._recent = ReadCache()
         self._directory = os.open(self._path, os.O_RDONLY | os.O_DIRECTORY)
         self._directory_time_ns = 0
 

@@ -1,7 +1,7 @@
 """A copy-on-write store: writes go to an upper store, and the lower store stays unchanged.
 
-Guarantees: reads return what the lower store would contain if all writes had been applied to it. `fold` applies them,
-and is idempotent, so it can be repeated from the start after a crash.
+Guarantees: reads return what the lower store would contain if all writes had been applied to it. `apply_overlay`
+applies them, and is idempotent, so it can be repeated from the start after a crash.
 
 Concurrent writes to the lower store are not detected. Pass a view of it, or make sure that nothing writes to it.
 """
@@ -87,7 +87,7 @@ def _merged(
         yield from below
 
 
-def fold(over: OverlayStore, into: Store, start: bytes = b"", stop: bytes = b"\xff" * 64) -> None:
+def apply_overlay(over: OverlayStore, into: Store, start: bytes = b"", stop: bytes = b"\xff" * 64) -> None:
     """Apply the overlay's writes with ``start`` <= key < ``stop`` to the store ``into``, in bounded batches.
 
     Each batch is synced. Otherwise a power cut could tear the target's write-ahead log so that it cannot be opened, or

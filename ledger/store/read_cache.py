@@ -16,11 +16,11 @@ from threading import Lock
 from comity.ledger.store.interface import Batch
 
 # Most cached keys have no record.
-REMEMBERED_MAX_KEYS = 8192
-REMEMBERED_MAX_VALUE_BYTES = 1024
+CACHE_MAX_KEYS = 8192
+CACHE_MAX_VALUE_BYTES = 1024
 
 
-class RecentReads:
+class ReadCache:
     """A thread-safe read cache for a store. Any thread may call `get`, even while another is in `writing`."""
 
     def __init__(self) -> None:
@@ -61,7 +61,7 @@ class RecentReads:
                 self._writes += 1
 
     def _put(self, key: bytes, value: bytes | None) -> None:
-        if value is None or len(value) <= REMEMBERED_MAX_VALUE_BYTES:
-            if len(self._cache) >= REMEMBERED_MAX_KEYS:
+        if value is None or len(value) <= CACHE_MAX_VALUE_BYTES:
+            if len(self._cache) >= CACHE_MAX_KEYS:
                 self._cache.clear()
             self._cache[key] = value

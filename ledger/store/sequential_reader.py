@@ -15,7 +15,7 @@ from comity.ledger.store.interface import Store
 MAX_STEPS = 16
 
 
-class InOrder:
+class SequentialReader:
     """A reader optimised for ascending keys below ``stop``. Out-of-order keys work too. Not thread-safe."""
 
     def __init__(self, store: Store, stop: bytes) -> None:

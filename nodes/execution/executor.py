@@ -29,7 +29,7 @@ from comity.contracts.releases import ReleaseNeeded
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Malformed, UnknownDurableState, WriteFailed
 from comity.ledger.keys.token import KeyUnavailable
-from comity.ledger.state.value_cache import RecentState
+from comity.ledger.state.value_cache import StateCache
 from comity.ledger.statement import Statement
 from comity.ledger.store.interface import Store, StoreUnavailable
 from comity.ledger.tlog.checkpoint import Checkpoint
@@ -145,7 +145,7 @@ class Execution:
         self._may_cosign = may_cosign
         self._clock_doubt = clock_doubt
         self._log = structlog.get_logger().bind(part="execution")
-        self._state = RecentState(chain.state)
+        self._state = StateCache(chain.state)
         # Called with the size of the ledger after each block that grew it, at once and in this thread.
         self.on_grown: Callable[[int], None] = lambda _: None
         self.applied = chain.applied
@@ -207,7 +207,9 @@ class Execution:
         )
 
     def may_sign(self, time_ms: int) -> bool:
-        """Not while our clock is behind the block, nor while it is doubted (`nodes.ordering.peer_clocks.Doubt`)."""
+        """Not while our clock is behind the block, nor while it is doubted
+        (`nodes.ordering.peer_clocks.ClockSkewGuard`).
+        """
         return time_ms <= self._clock.now_ms() + MAX_AHEAD_MS and self._clock_doubt() is None
 
     def sign_now(self) -> Signed | None:

@@ -76,7 +76,7 @@ class HistoryDrafter:
         chain = self._chain
         # Blocks from a snapshot have no Raft index. They count as earlier, which can only raise the bound.
         size = self._size_before(
-            lambda height: index is not None and (chain.order_of_block(height) or 0) > index, chain.height
+            lambda height: index is not None and (chain.raft_index_of_block(height) or 0) > index, chain.height
         )
         return (size if exact else 1), size
 

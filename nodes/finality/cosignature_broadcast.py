@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from comity.nodes.environment import Transport
     from comity.nodes.execution.executor import Signed
     from comity.nodes.ordering.raft_ordering import RaftOrdering
-    from comity.nodes.storage.rollback_detector import Recollection
+    from comity.nodes.storage.rollback_detector import RollbackDetector
 
 
 # A signature that nobody seems to need is sent all the same if nothing has become final for so long.
@@ -40,7 +40,7 @@ class Publishing:
         participation: Participation,
         ordering: RaftOrdering,
         transport: Transport,
-        recollection: Recollection,
+        recollection: RollbackDetector,
     ) -> None:
         self._name = name
         self._authority = authority

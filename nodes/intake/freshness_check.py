@@ -14,14 +14,14 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 
-from comity.nodes.ordering.read_index import NotConfirmed
+from comity.nodes.ordering.read_index import ReadNotConfirmed
 
 
 class Confirming:
     """See the module. Belongs to the event loop."""
 
     def __init__(self, confirm: Callable[[], Awaitable[object]]) -> None:
-        """`confirm`: as `FreshReads.confirm`."""
+        """`confirm`: as `ReadBarrier.confirm`."""
         self._confirm = confirm
         self._waiting: list[Callable[[str | None], None]] = []
         self._asking: asyncio.Task[None] | None = None
@@ -39,7 +39,7 @@ class Confirming:
                 why = None
                 try:
                     await self._confirm()
-                except NotConfirmed as error:
+                except ReadNotConfirmed as error:
                     why = str(error)
                 for then in together:
                     then(why)

@@ -32,8 +32,8 @@ from comity.nodes.execution.record_index import RecordIndex
 from comity.nodes.execution.state_lists import PAGE_MAX_LISTED, RecordsWait, StateLists
 from comity.nodes.finality.proof_service import Proving, refuse_unless_key, refuse_unless_mrn
 from comity.nodes.intake.submissions import Submissions
-from comity.nodes.ordering.read_index import FreshReads, NotConfirmed, whole
-from comity.nodes.transport.certificates import NotThePeer, PeerDirectory
+from comity.nodes.ordering.read_index import ReadBarrier, ReadNotConfirmed, read_consistently
+from comity.nodes.transport.certificates import PeerAuthenticationFailed, PeerDirectory
 from comity.nodes.transport.peers import SERVER_OPTIONS
 
 MAX_KEYS = 512
@@ -108,7 +108,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         status: Status,
         directory: PeerDirectory,
         changes: MembershipChanges,
-        reads: FreshReads,
+        reads: ReadBarrier,
         proving: Proving,
         reading: Executor,
         state_lists: StateLists,
@@ -133,7 +133,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
     async def _admit(self, context: Any) -> None:
         try:
             self._directory.identify(context.auth_context())
-        except NotThePeer as error:
+        except PeerAuthenticationFailed as error:
             self._log.warning("caller_refused", reason=str(error), address=context.peer())
             await context.abort(grpc.StatusCode.UNAUTHENTICATED, str(error))
 
@@ -180,13 +180,13 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         if linearizable:
             try:
                 await self._reads.confirm()
-            except NotConfirmed as error:
+            except ReadNotConfirmed as error:
                 await context.abort(grpc.StatusCode.UNAVAILABLE, f"{NOT_CONFIRMED}{error}")
 
     async def _whole(self, read: Callable[[], T], context: Any) -> T:
         try:
-            return await whole(self._chain, read)
-        except NotConfirmed as error:
+            return await read_consistently(self._chain, read)
+        except ReadNotConfirmed as error:
             await context.abort(grpc.StatusCode.UNAVAILABLE, f"{NOT_CONFIRMED}{error}")
             raise
 

@@ -75,7 +75,7 @@ async def _as_it_is() -> None:
 
 class Submissions:
     """Takes streams of statements; `readiness` says whether this validator is up to date as far as it knows, and what
-    it waits for. `confirm`: see `FreshReads.confirm`.
+    it waits for. `confirm`: see `ReadBarrier.confirm`.
     """
 
     def __init__(

@@ -29,7 +29,7 @@ from itertools import dropwhile
 
 from comity import consensus
 from comity.consensus import (
-    Action,
+    ChangeAction,
     ChangeRefused,
     Configuration,
     ConfigurationChange,
@@ -74,7 +74,7 @@ def configuration_of(register: Register) -> Configuration:
     )
 
 
-def steps_of(register: Register, change: Change) -> tuple[consensus.Step, ...]:
+def steps_of(register: Register, change: Change) -> tuple[consensus.ChangeStep, ...]:
     """The steps of a change as consensus takes them."""
     steps = []
     after = register.after(change)
@@ -82,12 +82,16 @@ def steps_of(register: Register, change: Change) -> tuple[consensus.Step, ...]:
         if step.signer is not None:
             continue  # who signs is nothing to the order
         if step.verb in (Verb.REMOVE, Verb.LOST):
-            steps.append(consensus.Step(Action.REMOVE, step.name, None))
+            steps.append(consensus.ChangeStep(ChangeAction.REMOVE, step.name, None))
             continue
         member = after.members[step.name]
-        action = {Role.VOTER: Action.ADD_VOTER, Role.WITNESS: Action.ADD_WITNESS, Role.OBSERVER: Action.ADD_LEARNER}
+        action = {
+            Role.VOTER: ChangeAction.ADD_VOTER,
+            Role.WITNESS: ChangeAction.ADD_WITNESS,
+            Role.OBSERVER: ChangeAction.ADD_LEARNER,
+        }
         neutral = member.party not in register.authorities
-        steps.append(consensus.Step(action[member.role], member.name, None if neutral else member.party))
+        steps.append(consensus.ChangeStep(action[member.role], member.name, None if neutral else member.party))
     return tuple(steps)
 
 

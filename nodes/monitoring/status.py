@@ -158,7 +158,7 @@ class StatusReport:
         if len(reachable & everybody) * 2 <= len(everybody):
             absent = ", ".join(sorted(everybody - reachable))
             return False, "waiting_for_majority", f"waiting for a majority: {absent} cannot be reached"
-        not_believed = validator.ordering.not_believed()
+        not_believed = validator.ordering.ignored_leader_reason()
         if not_believed is not None:
             return False, "leader_not_believed", not_believed
         if validator.ordering.leader is None:

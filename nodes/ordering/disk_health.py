@@ -14,7 +14,7 @@ from comity.nodes.clock import Clock
 # Smoothed over about sixteen writes.
 SLOW_SYNC_S = 0.2
 STUCK_S = 2.0
-HAND_OVER_AGAIN_S = 30.0
+TRANSFER_INTERVAL_S = 30.0
 
 
 class DiskHealth:
@@ -51,7 +51,7 @@ class DiskHealth:
     def shall_hand_over(self) -> bool:
         """Return whether a leader should transfer leadership now. Rate-limited, in case no other disk is faster."""
         now_s = self._clock.monotonic_s()
-        if not self.slow or (self._handed_over_s is not None and now_s - self._handed_over_s < HAND_OVER_AGAIN_S):
+        if not self.slow or (self._handed_over_s is not None and now_s - self._handed_over_s < TRANSFER_INTERVAL_S):
             return False
         self._handed_over_s = now_s
         return True

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from comity.nodes.environment import Transport
 
 
-class HandingOver:
+class LeadershipTransfer:
     """The policy for when and to whom the leader transfers leadership. Use from the event loop only."""
 
     def __init__(self, ordering: RaftOrdering, transport: Transport, roster: Roster, clock: Clock) -> None:
@@ -42,7 +42,7 @@ class HandingOver:
             self._last_target = others[after % len(others)]
             self._ordering.transfer_leadership(self._last_target)
 
-    def if_better(self) -> None:
+    def transfer_if_unhealthy(self) -> None:
         """Transfer leadership if our disk is slow or our clock is rejected. Call periodically."""
         if not self._ordering.leading:
             return

@@ -1,6 +1,6 @@
 """Decides how much of the executed Raft log a validator retains, limited by number of blocks and by bytes.
 
-Guarantees: `forgettable` returns the index up to which old blocks may be deleted. After it, at most `max_entries`
+Guarantees: `compactable_index` returns the index up to which old blocks may be deleted. After it, at most `max_entries`
 blocks and little more than `max_bytes` remain. The index never decreases and never passes the applied index. Memory and
 the work per call are bounded, however long the log is.
 
@@ -23,7 +23,7 @@ BUCKET = 16
 COUNT_BYTES = 1024 * 1024
 
 
-class Order(Protocol):
+class RaftLogReader(Protocol):
     def first_index(self) -> int: ...
 
     def last_index(self) -> int: ...
@@ -31,8 +31,8 @@ class Order(Protocol):
     def entries(self, low: int, high: int, max_bytes: int) -> Sequence[Entry]: ...
 
 
-class OrderTail:
-    def __init__(self, order: Order, *, max_entries: int, max_bytes: int) -> None:
+class LogRetention:
+    def __init__(self, order: RaftLogReader, *, max_entries: int, max_bytes: int) -> None:
         self._order = order
         self._max_entries, self._max_bytes = max_entries, max_bytes
         self._counted = order.first_index() - 1
@@ -41,7 +41,7 @@ class OrderTail:
         self.bytes = 0
         self._forgettable = 0
 
-    def forgettable(self, applied: int) -> int:
+    def compactable_index(self, applied: int) -> int:
         """Return the index up to which the Raft log may be compacted, given that ``applied`` is persisted in the
         ledger.
         """

@@ -15,7 +15,7 @@ from comity.nodes.clock import Clock
 
 # How long signing is suspended while our clock looks wrong. A brief fault then leaves no trace, and a lasting one does
 # not close the border.
-PATIENCE_S = 60.0
+SIGNING_PAUSE_S = 60.0
 
 
 class PeerClocks:
@@ -40,7 +40,7 @@ class PeerClocks:
         return 0 if offset_ms is None else time_ms - offset_ms - self._monotonic_ms()
 
 
-class Doubt:
+class ClockSkewGuard:
     """A guard that suspends signing for a limited time while our clock is ahead of the other validators' clocks.
 
     Signature timestamps never decrease, so after a brief fault all later signatures would carry a wrong time until real
@@ -61,4 +61,4 @@ class Doubt:
             return None
         if self._since_s is None:
             self._since_s = self._clock.monotonic_s()
-        return reason if self._clock.monotonic_s() < self._since_s + PATIENCE_S else None
+        return reason if self._clock.monotonic_s() < self._since_s + SIGNING_PAUSE_S else None

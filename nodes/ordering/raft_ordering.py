@@ -23,12 +23,12 @@ from typing import Protocol
 import structlog
 
 from comity.consensus import (
-    ChangeNotTaken,
     Config,
     ConfigurationChange,
     Entry,
     EntryType,
     HardState,
+    InvalidChangeFromLeader,
     Membership,
     Message,
     MessageRefused,
@@ -40,7 +40,7 @@ from comity.consensus import (
     Ready,
     Role,
 )
-from comity.consensus.errors import Compacted, DropReason, Misuse, Unavailable
+from comity.consensus.errors import Compacted, DropReason, IndexBeyondLog, Misuse
 from comity.consensus.messages import verify_message
 from comity.ledger.store.interface import StoreUnavailable
 from comity.nodes.clock import Clock
@@ -66,7 +66,7 @@ COMPACT_STEP_ENTRIES = 1000
 # blocks would inherit its time.
 MAX_AHEAD_MS = 5000
 # The sender of such a block is ignored as leader for this long. That exceeds an election, so another member takes over.
-SILENCE_S = 4.0
+IGNORE_LEADER_S = 4.0
 _FROM_LEADERS = frozenset({MessageType.APPEND, MessageType.HEARTBEAT, MessageType.SNAPSHOT, MessageType.TIMEOUT_NOW})
 
 
@@ -335,7 +335,7 @@ class RaftOrdering:
             if (
                 self._roster is not None
                 and message.entries
-                and self._node.goes_on_from(message.index, message.log_term)
+                and self._node.can_append_after(message.index, message.log_term)
             ):
                 try:
                     self._roster.offered(message.index, message.entries)
@@ -347,9 +347,9 @@ class RaftOrdering:
             self._node.step(message)
         except MessageRefused as error:
             self.refused += 1
-            if isinstance(error, ChangeNotTaken):
+            if isinstance(error, InvalidChangeFromLeader):
                 # None of its later entries can be accepted, so ignore it until another leader is elected.
-                self._silenced[sender] = (self._clock.monotonic_s() + SILENCE_S, str(error))
+                self._silenced[sender] = (self._clock.monotonic_s() + IGNORE_LEADER_S, str(error))
             self._log.warning("raft_message_refused", peer=sender, code=error.code, reason=str(error))
             if error.code != "unknown_type":  # a newer peer may well know more types than we do
                 self._on_refused(sender, f"an invalid Raft message: {error.code}")
@@ -375,7 +375,7 @@ class RaftOrdering:
         if violation is not None:
             if message.sender not in self._silenced:
                 self._log.error("leader_not_believed", peer=message.sender, reason=violation)
-            self._silenced[message.sender] = (now_s + SILENCE_S, violation)
+            self._silenced[message.sender] = (now_s + IGNORE_LEADER_S, violation)
             self.refused += 1
             return False
         if message.sender not in self._silenced:
@@ -400,7 +400,7 @@ class RaftOrdering:
                 return f"{message.sender} proposes blocks in the name of {proposer[:64].decode(errors='replace')!r}"
         return None
 
-    def not_believed(self) -> str | None:
+    def ignored_leader_reason(self) -> str | None:
         """Return why a leader is currently being ignored, or None."""
         now_s = self._clock.monotonic_s()
         return next((why for until_s, why in self._silenced.values() if now_s < until_s), None)
@@ -429,7 +429,7 @@ class RaftOrdering:
         try:
             changes = self._roster.at(index).number if self._roster is not None else 0
             return self._store.term(index), membership_to_bytes(self._store.membership_at(index), changes)
-        except (Compacted, Unavailable):
+        except (Compacted, IndexBeyondLog):
             return None
 
     def compact(self, index: int) -> None:

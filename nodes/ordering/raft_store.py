@@ -23,7 +23,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from comity.consensus import apply_change, decode_change
-from comity.consensus.errors import ChangeRefused, Compacted, Misuse, NotReadable, SnapshotUnavailable, Unavailable
+from comity.consensus.errors import ChangeRefused, Compacted, IndexBeyondLog, Misuse, NotReadable, SnapshotUnavailable
 from comity.consensus.messages import Entry, EntryType, HardState, Snapshot, SnapshotMetadata
 from comity.consensus.quorum import Configuration, Membership
 from comity.ledger import cbor
@@ -115,7 +115,7 @@ def membership_to_bytes(membership: Membership, changes: int = 0) -> bytes:
     return cbor.encode({**encode_membership(membership), "changes": changes})
 
 
-def changes_in(data: bytes) -> int:
+def membership_change_count(data: bytes) -> int:
     """Return the change count stored in an encoded membership. Raises Malformed."""
     value = cbor.decode(data, max_bytes=MAX_BASE_BYTES)
     changes = value.get("changes") if isinstance(value, dict) else None
@@ -274,7 +274,7 @@ class RaftStore:
         if index < self._base.index:
             raise Compacted(f"index {index} is before the log, which begins at {self.first_index()}")
         if index > self._last:
-            raise Unavailable(f"index {index} is beyond the log, which ends at {self._last}")
+            raise IndexBeyondLog(f"index {index} is beyond the log, which ends at {self._last}")
         return self._entry_at(index).term
 
     def _entry_at(self, index: int) -> Entry:
@@ -290,7 +290,7 @@ class RaftStore:
         if low <= self._base.index:
             raise Compacted(f"index {low} is before the log, which begins at {self.first_index()}")
         if high > self._last + 1:
-            raise Unavailable(f"index {high - 1} is beyond the log, which ends at {self._last}")
+            raise IndexBeyondLog(f"index {high - 1} is beyond the log, which ends at {self._last}")
         taken: list[Entry] = []
         size = 0
         try:

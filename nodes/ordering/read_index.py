@@ -2,10 +2,10 @@
 
 The leader returns its commit index after a majority has confirmed its leadership. This validator waits until it has
 executed up to that index, then reads its own ledger. `settle` does the same for a validator that has just started and
-may have missed blocks. `whole` reads concurrently with the execution thread and never sees a partial block.
+may have missed blocks. `read_consistently` reads concurrently with the execution thread and never sees a partial block.
 
 Guarantees: no clock is trusted. Without a majority, or if this validator has halted, the read fails with
-`NotConfirmed`; it never returns stale data.
+`ReadNotConfirmed`; it never returns stale data.
 
 This does not protect against a dishonest leader that returns an old index. For certainty, request a proof and check the
 time of its checkpoint.
@@ -24,30 +24,30 @@ T = TypeVar("T")
 
 CONFIRM_TIMEOUT_S = 2.0
 # How long a read waits for a block write before the client should try another validator, and the polling interval.
-WHOLE_TIMEOUT_S = 2.0
-LOOK_AGAIN_S = 0.001
+CONSISTENT_READ_TIMEOUT_S = 2.0
+READ_POLL_S = 0.001
 EXECUTE_TIMEOUT_S = 2.0
 # The retry interval of a validator that has just started.
-SETTLE_AGAIN_S = 0.1
+STARTUP_RETRY_S = 0.1
 
 
-class NotConfirmed(Exception):
+class ReadNotConfirmed(Exception):
     """A read could not be confirmed to be up to date. The message gives the reason; the caller may retry."""
 
 
-class Growing(Protocol):
+class GrowingLedger(Protocol):
     """A ledger that another thread appends to (`ledger.chain.chain.Chain`). `growths` is odd during a write."""
 
     growths: int
 
 
-async def whole(ledger: Growing, read: Callable[[], T]) -> T:
+async def read_consistently(ledger: GrowingLedger, read: Callable[[], T]) -> T:
     """Call `read`, retrying until no block write overlaps it, and return its result. Raises NotConfirmed.
 
     This is needed because a block is visible in the store for the duration of a disk sync before the head includes it.
     """
     loop = asyncio.get_running_loop()
-    deadline_s = loop.time() + WHOLE_TIMEOUT_S
+    deadline_s = loop.time() + CONSISTENT_READ_TIMEOUT_S
     while True:
         before = ledger.growths
         if not before & 1:
@@ -55,11 +55,11 @@ async def whole(ledger: Growing, read: Callable[[], T]) -> T:
             if ledger.growths == before:
                 return found
         if loop.time() > deadline_s:
-            raise NotConfirmed("a block is being written, and the disk is slow")
-        await asyncio.sleep(LOOK_AGAIN_S)
+            raise ReadNotConfirmed("a block is being written, and the disk is slow")
+        await asyncio.sleep(READ_POLL_S)
 
 
-class FreshReads:
+class ReadBarrier:
     """A barrier that waits until the local ledger is up to date. Use from the event loop only.
 
     `objection` returns why reads cannot be confirmed now, or None.
@@ -83,8 +83,8 @@ class FreshReads:
         while not self._settled:
             try:
                 await self.confirm()
-            except NotConfirmed:
-                await asyncio.sleep(SETTLE_AGAIN_S)
+            except ReadNotConfirmed:
+                await asyncio.sleep(STARTUP_RETRY_S)
             else:
                 self._settled = True
 
@@ -101,19 +101,19 @@ class FreshReads:
         """
         objection = self._objection()
         if objection is not None:
-            raise NotConfirmed(objection)
+            raise ReadNotConfirmed(objection)
         try:
             async with asyncio.timeout(CONFIRM_TIMEOUT_S):
                 index = await self._ordering.read_index()
         except TimeoutError as error:
-            raise NotConfirmed("no majority has confirmed the leader in time") from error
+            raise ReadNotConfirmed("no majority has confirmed the leader in time") from error
         except ProposalDropped as error:
-            raise NotConfirmed(f"the leader has changed or is not known: {error.reason.value}") from error
+            raise ReadNotConfirmed(f"the leader has changed or is not known: {error.reason.value}") from error
         try:
             async with asyncio.timeout(EXECUTE_TIMEOUT_S):
                 while self._applied() < index:
                     self._awaited = True
                     await self._advanced.wait()
         except TimeoutError as error:
-            raise NotConfirmed(f"{index - self._applied()} blocks are still to be executed here") from error
+            raise ReadNotConfirmed(f"{index - self._applied()} blocks are still to be executed here") from error
         return index

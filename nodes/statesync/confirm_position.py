@@ -17,14 +17,14 @@ from collections.abc import Callable, Sequence
 import structlog
 
 from comity.ledger.store.interface import Store, StoreUnavailable
-from comity.nodes.statesync.positions import confirms
-from comity.nodes.storage.install_snapshot import UNCONFIRMED, Place
+from comity.nodes.statesync.positions import query_position
+from comity.nodes.storage.install_snapshot import UNCONFIRMED, SnapshotPosition
 from comity.nodes.transport.fetching import Fetch
 
 ASK_EVERY_S = 2.0
 
 
-class Corroboration:
+class PositionConfirmer:
     """A task that asks our own authority's validators to confirm an unconfirmed snapshot position.
 
     `run` returns when nothing is left to confirm. `halt` is called with the reason if a validator contradicts it.
@@ -40,7 +40,7 @@ class Corroboration:
         self._halt = halt
         self._log = structlog.get_logger().bind(part="catch_up")
         stored = store.get(UNCONFIRMED)
-        self.place = None if stored is None else Place.decode(stored)
+        self.place = None if stored is None else SnapshotPosition.decode(stored)
 
     def __str__(self) -> str:
         if self.place is None:
@@ -59,9 +59,9 @@ class Corroboration:
                     return
             await asyncio.sleep(ASK_EVERY_S)
 
-    async def _ask(self, colleague: str, place: Place) -> bool:
+    async def _ask(self, colleague: str, place: SnapshotPosition) -> bool:
         """Ask one validator about the position, act on its response, and return whether the question is settled."""
-        confirmed = await confirms(self._fetch, colleague, place)
+        confirmed = await query_position(self._fetch, colleague, place)
         if confirmed is None:
             return False
         if not confirmed:

@@ -15,7 +15,7 @@ from comity.nodes.environment import STAGING_RESERVE_BYTES
 MIB = 1024 * 1024
 
 
-class NoRoom(StoreUnavailable):
+class InsufficientDiskSpace(StoreUnavailable):
     """The disk is not full, but has too little free space for the planned write. Nothing was written."""
 
 
@@ -37,7 +37,7 @@ def expected_bytes(whole_bytes: int, size: int, *, have: int = 0, again: bool = 
     return snapshot_bytes + whole_bytes if again else snapshot_bytes
 
 
-def check_room(files: Files, folder: Path, needed_bytes: int, what: str) -> None:
+def check_free_space(files: Files, folder: Path, needed_bytes: int, what: str) -> None:
     """Raise NoRoom unless ``folder`` has room for ``needed_bytes`` plus the reserve that the Raft log needs.
 
     Raises a plain StoreUnavailable if even the reserve is not free.
@@ -46,9 +46,9 @@ def check_room(files: Files, folder: Path, needed_bytes: int, what: str) -> None
     try:
         free = files.free_bytes(folder)
     except OSError as error:
-        raise NoRoom(f"cannot determine the free space on the disk of {folder}: {error}") from error
+        raise InsufficientDiskSpace(f"cannot determine the free space on the disk of {folder}: {error}") from error
     if free < wanted:
-        raise (NoRoom if free >= STAGING_RESERVE_BYTES else StoreUnavailable)(
+        raise (InsufficientDiskSpace if free >= STAGING_RESERVE_BYTES else StoreUnavailable)(
             f"no room for {what} on the disk of {folder}: expected about {-(-wanted // MIB)} MiB free, got "
             f"{free // MIB} MiB; free {-(-(wanted - free) // MIB)} MiB more or enlarge the disk, and the "
             "validator resumes"

@@ -33,8 +33,8 @@ from comity.consensus import Membership
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.increment_builder import IncrementBuilder, open_increment
 from comity.ledger.chain.layout import HEAD
-from comity.ledger.chain.snapshot import Descriptor
-from comity.ledger.chain.snapshot_builder import MAKING, STATE_BEGUN, SnapshotBuilder
+from comity.ledger.chain.snapshot import SnapshotDescriptor
+from comity.ledger.chain.snapshot_builder import STAGING_PREFIX, STATE_BEGUN, SnapshotBuilder
 from comity.ledger.errors import LedgerError, Malformed, Misuse, UnknownDurableState, Untrue
 from comity.ledger.merkle import INCONSISTENT, TILE_WIDTH
 from comity.ledger.store.interface import Store, StoreUnavailable, flush
@@ -44,9 +44,17 @@ from comity.ledger.tlog.policy import Policy
 from comity.ledger.tlog.tiles import entries_path, tile_path
 from comity.nodes.data_files import Files
 from comity.nodes.proto import peer_pb2
-from comity.nodes.statesync.disk_space import MIB, NoRoom, check_room, expected_bytes, folder_bytes
-from comity.nodes.statesync.positions import Agreement
-from comity.nodes.storage.install_snapshot import INCREMENT, LEDGER, ORDER_BASE, STAGING, UNCONFIRMED, OrderBase, Place
+from comity.nodes.statesync.disk_space import MIB, InsufficientDiskSpace, check_free_space, expected_bytes, folder_bytes
+from comity.nodes.statesync.positions import PositionQuorum
+from comity.nodes.storage.install_snapshot import (
+    INCREMENT,
+    LEDGER,
+    ORDER_BASE,
+    STAGING,
+    UNCONFIRMED,
+    RaftLogBase,
+    SnapshotPosition,
+)
 from comity.nodes.transport.fetching import TOO_FAR, Fetch, PeerFailed
 
 # A bundle: 256 statements of the largest size.
@@ -60,13 +68,13 @@ MORE_ROOM_BYTES = 64 * MIB
 # After this many refused increments from any peers, fetch a full snapshot: the local ledger may be at fault.
 MAX_REFUSED_INCREMENTS = 2
 # Set while staged entries may lie beyond every final checkpoint, so that the sender could have forged them.
-UNVOUCHED = MAKING + b"unvouched"
+UNVOUCHED = STAGING_PREFIX + b"unvouched"
 # Bundles copied from the current ledger per call to the worker thread.
 OWN_BUNDLES_IN_TURN = 16
 
 
 @dataclass(frozen=True, slots=True)
-class Progress:
+class FetchProgress:
     """The progress of a snapshot download, for display: the source peer, the amount received and the rate."""
 
     peer: str
@@ -91,7 +99,7 @@ class Progress:
         )
 
 
-class CatchUp:
+class SnapshotFetcher:
     """A task that downloads and verifies a snapshot from peers.
 
     `need` starts it. `done` is set when a verified ledger is ready to be installed.
@@ -144,7 +152,7 @@ class CatchUp:
         self._peers = peers
         self._authority = authority
         self._authority_of = authority_of
-        self._agreement = Agreement(fetch, authority, peers, lambda: self._authority_of)
+        self._agreement = PositionQuorum(fetch, authority, peers, lambda: self._authority_of)
         self._decode_membership = decode_membership
         self._executor = executor
         self._writer = writer
@@ -189,7 +197,7 @@ class CatchUp:
         progress = self.progress()
         return str(progress) if progress is not None else f"a snapshot: {self.trouble or 'looking for a peer'}"
 
-    def progress(self) -> Progress | None:
+    def progress(self) -> FetchProgress | None:
         builder = self._builder
         if builder is None or not self._peer:
             return None
@@ -201,7 +209,7 @@ class CatchUp:
         now_s = asyncio.get_running_loop().time()
         entries_until_s = self._state_began_s or now_s
         entries_s, state_s = entries_until_s - self._began_s, now_s - self._state_began_s if self._state_began_s else 0
-        return Progress(
+        return FetchProgress(
             peer=self._peer,
             entries=entries,
             entries_of=of,
@@ -326,7 +334,7 @@ class CatchUp:
         if self._transferring:
             took = await self._in_thread(folder_bytes, self._files, self._folder / self._target)
             self._filled[peer] = (2 * took if self._target == INCREMENT else took) + MORE_ROOM_BYTES
-        if self._transferring or not isinstance(error, NoRoom):
+        if self._transferring or not isinstance(error, InsufficientDiskSpace):
             await self._make_room()
 
     async def _make_room(self) -> None:
@@ -375,16 +383,16 @@ class CatchUp:
         pieces = self._fetch(peer, request)
         try:
             beginning = await self._beginning(peer, pieces)
-            descriptor = Descriptor.decode(beginning.descriptor)
+            descriptor = SnapshotDescriptor.decode(beginning.descriptor)
             if descriptor.applied < self._needed:
                 raise PeerFailed(f"its ledger is at {descriptor.applied} of the Raft log, expected {self._needed}")
             policies = None if self._policies is None else self._policies()
             beyond = self._execute_again is not None and self._recovering()
             await self._in_thread(lambda: builder.begin(descriptor, policies, beyond=beyond))
-            base = OrderBase(descriptor.applied, beginning.order_term, beginning.membership)
+            base = RaftLogBase(descriptor.applied, beginning.order_term, beginning.membership)
             self._decode_membership(base.membership)
             await self._in_thread(self._check_room, peer, builder, beginning.ledger_bytes)
-            place = Place(base.index, base.term, sha256(base.membership).digest(), descriptor.height)
+            place = SnapshotPosition(base.index, base.term, sha256(base.membership).digest(), descriptor.height)
             agreed = await self._agreement.on(place, peer)
             if builder.beyond_final and self._store is not None:
                 await self._in_thread(lambda store: store.write({UNVOUCHED: b""}, sync=False), self._store)
@@ -511,13 +519,13 @@ class CatchUp:
                 )
             builder.add_bundle(self._own.tile(entries_path(index)))
 
-    def _finish(self, builder: SnapshotBuilder, base: OrderBase, unconfirmed: Place | None) -> None:
+    def _finish(self, builder: SnapshotBuilder, base: RaftLogBase, unconfirmed: SnapshotPosition | None) -> None:
         if self._store is None:
             raise Misuse("no snapshot has begun")
         if self._target == INCREMENT:
             # The increment is written again, into the ledger, and a validator that cannot finish that cannot start.
             made_bytes = folder_bytes(self._files, self._folder / INCREMENT)
-            check_room(self._files, self._folder.parent, made_bytes, "the new part of the ledger")
+            check_free_space(self._files, self._folder.parent, made_bytes, "the new part of the ledger")
         # Make the received data durable before marking it complete.
         flush(self._store)
         # Synced together with the ledger's head, so that after a crash either both exist or neither.
@@ -543,7 +551,7 @@ class CatchUp:
         expected = max(expected, self._filled.get(peer, 0))
         if expected:
             here = folder_bytes(self._files, self._folder / self._target)
-            check_room(self._files, self._folder.parent, expected - here, f"the snapshot of {peer}")
+            check_free_space(self._files, self._folder.parent, expected - here, f"the snapshot of {peer}")
 
 
 def _add_bundle(builder: SnapshotBuilder, bundle: bytes) -> None:

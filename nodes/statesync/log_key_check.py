@@ -43,7 +43,7 @@ def check_signed_by_each(
         )
 
 
-def check_counts(note: bytes, policy: Policy, keys: AuthorityKeys, height: int, time_ms: int) -> None:
+def check_log_key_valid(note: bytes, policy: Policy, keys: AuthorityKeys, height: int, time_ms: int) -> None:
     """Raise Untrue unless the note is signed with a log key that is in the policy and valid at this height and time."""
     valid = keys.all_log_keys_at(height, time_ms)
     policy = policy.for_note(parse_note(note))

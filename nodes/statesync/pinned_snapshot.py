@@ -20,7 +20,7 @@ from comity.ledger.store.interface import Store
 REFRESH_ENTRIES = 1000
 
 
-class HeldSnapshot:
+class PinnedSnapshot:
     """A pinned view of the newest final ledger state. Use from the event loop only.
 
     The caller of `take` may read the snapshot in any thread, and must return it with `give_back`.

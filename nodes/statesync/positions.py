@@ -12,7 +12,7 @@ from contextlib import aclosing
 
 from comity.ledger.errors import Untrue
 from comity.nodes.proto import peer_pb2
-from comity.nodes.storage.install_snapshot import Place
+from comity.nodes.storage.install_snapshot import SnapshotPosition
 from comity.nodes.transport.fetching import Fetch, PeerFailed
 
 # How long peers may take to execute the entries that the snapshot covers.
@@ -22,7 +22,7 @@ POSITION_POLL_S = 0.2
 POSITION_ANSWER_S = 5.0
 
 
-async def confirms(fetch: Fetch, peer: str, place: Place) -> bool | None:
+async def query_position(fetch: Fetch, peer: str, place: SnapshotPosition) -> bool | None:
     """Return True if a peer confirms the position, False if it contradicts it, None if it does not know or respond."""
     query = peer_pb2.PositionQuery(applied=place.index, height=place.height)
     try:
@@ -40,7 +40,7 @@ async def confirms(fetch: Fetch, peer: str, place: Place) -> bool | None:
     return position.verdict == peer_pb2.Position.YES and same
 
 
-class Agreement:
+class PositionQuorum:
     """A check that one validator of each authority confirms a snapshot's position.
 
     `peers` returns the validators that are reachable now, and `authority_of` maps each validator to its authority.
@@ -58,7 +58,7 @@ class Agreement:
         self._peers = peers
         self._authority_of = authority_of
 
-    async def on(self, place: Place, sender: str) -> set[str]:
+    async def on(self, place: SnapshotPosition, sender: str) -> set[str]:
         """Collect a confirmation from each authority, and return the authorities that confirmed.
 
         The sender counts for its own authority. The other authority is always required; our own only if one of its
@@ -81,7 +81,7 @@ class Agreement:
                 authority = self._authority_of().get(peer)
                 if authority not in waiting or authority in agreed:
                     continue
-                answer = await confirms(self._fetch, peer, place)
+                answer = await query_position(self._fetch, peer, place)
                 if answer:
                     agreed.add(authority)
                 elif answer is False:

@@ -27,7 +27,7 @@ from comity.ledger.archive.proofs import ArchiveFolder
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.layout import BLOCK_AT, HEAD, encode_head
 from comity.ledger.errors import Malformed, Misuse, Untrue
-from comity.ledger.state.value_cache import RecentState
+from comity.ledger.state.value_cache import StateCache
 from comity.ledger.statement import Statement
 from comity.ledger.store.interface import Batch, Store, flush
 from comity.ledger.tlog.checkpoint import Checkpoint
@@ -45,7 +45,7 @@ from comity.nodes.execution.signature_checks import KnownKeys, SignatureChecks
 from comity.nodes.membership.identity import Identity
 from comity.nodes.membership.member_policy import policy_of_members
 from comity.nodes.metrics import Metrics
-from comity.nodes.statesync.log_key_check import check_counts
+from comity.nodes.statesync.log_key_check import check_log_key_valid
 from comity.nodes.storage.open_stores import FIRST_START, RESTORED
 
 STAGING = "restored"
@@ -57,7 +57,7 @@ Progress = Callable[[int, int], None]
 
 
 @dataclass(frozen=True, slots=True)
-class Restored:
+class RestoreResult:
     """The result of a restore: the ledger's checkpoint, height and number of statements."""
 
     checkpoint: Checkpoint
@@ -74,7 +74,7 @@ def restore(
     open_store: Callable[[Path], Store],
     threads: int,
     progress: Progress | None = None,
-) -> Restored:
+) -> RestoreResult:
     """Build the ledger of a validator that has never started from an archive.
 
     Raises Misuse if the validator has started before or belongs to another network, Malformed or Untrue if the archive
@@ -115,7 +115,7 @@ def restore(
     return restored
 
 
-def execute_again(
+def verify_by_reexecution(
     entries: Iterator[bytes], size: int, root: bytes, genesis: Genesis, store: Store, pool: Executor, name: str
 ) -> None:
     """Re-execute a log in an empty store. Raise Malformed or Untrue unless the result is identical."""
@@ -176,7 +176,7 @@ class _LedgerRebuilder:
         self._checks = SignatureChecks(KnownKeys(self._chain).find, Metrics(name), pool)
         self._records = RecordIndex(store)
         self._log_index = LogIndex(store, self._chain)
-        self._state = RecentState(self._chain.state)
+        self._state = StateCache(self._chain.state)
         self._block: list[bytes] = []
         self._statements = 0
 
@@ -207,14 +207,14 @@ class _LedgerRebuilder:
         if not chain.initialised or (chain.size, chain.root) != (size, root):
             raise Untrue("archive_differs", f"the ledger ends at {chain.size}, expected {size}")
 
-    def finish(self, checkpoint: Checkpoint, note: bytes, policy: Policy) -> Restored:
+    def finish(self, checkpoint: Checkpoint, note: bytes, policy: Policy) -> RestoreResult:
         chain = self._chain
         self.check_end(checkpoint.size, checkpoint.root)
         self._check_log_key(note, policy)
         chain.put_cosigned(checkpoint.size, note, sync=False)
         head = chain.head
         self._store.write({HEAD: encode_head(applied=0, root=head.root, size=head.size, state_root=head.state_root)})
-        return Restored(checkpoint, chain.height, self._statements)
+        return RestoreResult(checkpoint, chain.height, self._statements)
 
     def _check_log_key(self, note: bytes, policy: Policy) -> None:
         """Check that the signing log key is still valid at the end of the archive; the policy may list an expired
@@ -223,7 +223,7 @@ class _LedgerRebuilder:
         last, genesis = self._chain.last_block, self._genesis
         place = (0, genesis.time_ms) if last is None else (last.height, last.time_ms)
         keys = read_authority_keys(self._chain.state, [authority.name for authority in genesis.authorities])
-        check_counts(note, policy, keys, *place)
+        check_log_key_valid(note, policy, keys, *place)
 
     def _begin(self, raw: bytes) -> None:
         _check_network(raw, self._genesis)

@@ -23,11 +23,11 @@ from hashlib import sha256
 import structlog
 
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.snapshot import Descriptor, SnapshotSource
+from comity.ledger.chain.snapshot import SnapshotDescriptor, SnapshotSource
 from comity.ledger.state.statepages import are_part_hashes
 from comity.ledger.store.interface import Store
 from comity.nodes.proto import peer_pb2
-from comity.nodes.statesync.pinned_snapshot import HeldSnapshot
+from comity.nodes.statesync.pinned_snapshot import PinnedSnapshot
 from comity.nodes.transport.fetching import TOO_FAR, FetchRefused
 
 # Two authorities, and a neutral party.
@@ -44,7 +44,7 @@ FINAL_POLL_S = 0.05
 _SUPERSEDED = "a newer session of the same peer has taken over"
 
 # Returns the term and encoded membership at a Raft log index, or None if that index has been compacted.
-OrderRecord = Callable[[int], tuple[int, bytes] | None]
+RaftPositionLookup = Callable[[int], tuple[int, bytes] | None]
 
 
 class SnapshotServer:
@@ -55,12 +55,12 @@ class SnapshotServer:
         store: Store,
         chain: Chain,
         network: bytes,
-        order_record: OrderRecord,
+        order_record: RaftPositionLookup,
         executor: Executor,
         *,
         party_of: Callable[[str], str] = str,
         recovering: Callable[[], bool] = lambda: False,
-        held: HeldSnapshot | None = None,
+        held: PinnedSnapshot | None = None,
         ledger_bytes: Callable[[], int] = lambda: 0,
     ) -> None:
         """`party_of` returns a peer's party. `recovering` returns whether finality is stalled until a peer gets a
@@ -70,7 +70,7 @@ class SnapshotServer:
         or 0 if it is unknown.
         """
         self._ledger_bytes = ledger_bytes
-        self._held = held or HeldSnapshot(store, chain)
+        self._held = held or PinnedSnapshot(store, chain)
         self._recovering = recovering
         self._party_of = party_of
         self._store = store
@@ -118,8 +118,8 @@ class SnapshotServer:
             return peer_pb2.Position.YES
         if height > head.height:
             return peer_pb2.Position.NO
-        at = self._chain.order_of_block(height) if height else 0
-        after = self._chain.order_of_block(height + 1) if height < head.height else head.applied + 1
+        at = self._chain.raft_index_of_block(height) if height else 0
+        after = self._chain.raft_index_of_block(height + 1) if height < head.height else head.applied + 1
         if (at is not None and at > applied) or (after is not None and after <= applied):
             return peer_pb2.Position.NO
         return peer_pb2.Position.UNKNOWN if at is None or after is None else peer_pb2.Position.YES
@@ -179,7 +179,7 @@ class SnapshotServer:
                 del self._sessions[peer]
             held.close()
 
-    def _newest_final(self, size: int, held: ExitStack) -> tuple[SnapshotSource, Descriptor]:
+    def _newest_final(self, size: int, held: ExitStack) -> tuple[SnapshotSource, SnapshotDescriptor]:
         """Return the pinned older final state, for when the current state does not become final."""
         source = self._held.take()
         if source is not None:
@@ -189,7 +189,7 @@ class SnapshotServer:
                 return source, descriptor
         raise FetchRefused(f"no checkpoint that covers {size} entries is final")
 
-    async def _await_descriptor(self, source: SnapshotSource, peer: str, session: object) -> Descriptor | None:
+    async def _await_descriptor(self, source: SnapshotSource, peer: str, session: object) -> SnapshotDescriptor | None:
         """Wait for the source's state to become final and return its descriptor, or None after a time-out."""
         loop = asyncio.get_running_loop()
         deadline_s = loop.time() + FINAL_WAIT_S

@@ -19,7 +19,7 @@ from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.increment_builder import IncrementBuilder
 from comity.ledger.chain.layout import STATE
-from comity.ledger.chain.snapshot_builder import JudgeNote, SnapshotBuilder
+from comity.ledger.chain.snapshot_builder import LogKeyCheck, SnapshotBuilder
 from comity.ledger.errors import Untrue
 from comity.ledger.state.statemap import StateMap
 from comity.ledger.store.interface import MemoryStore, Store
@@ -30,16 +30,16 @@ from comity.nodes.environment import Environment
 from comity.nodes.execution.record_index import index_keys
 from comity.nodes.membership.identity import Identity
 from comity.nodes.membership.roster import configuration_of
-from comity.nodes.ordering.log_retention import OrderTail
-from comity.nodes.ordering.raft_store import changes_in, membership_from_bytes
+from comity.nodes.ordering.log_retention import LogRetention
+from comity.nodes.ordering.raft_store import membership_change_count, membership_from_bytes
 from comity.nodes.proto import peer_pb2
-from comity.nodes.statesync.confirm_position import Corroboration
+from comity.nodes.statesync.confirm_position import PositionConfirmer
 from comity.nodes.statesync.disk_space import folder_bytes
-from comity.nodes.statesync.fetch import CatchUp
+from comity.nodes.statesync.fetch import SnapshotFetcher
 from comity.nodes.statesync.log_key_check import check_signed_by_each
-from comity.nodes.statesync.pinned_snapshot import REFRESH_ENTRIES, HeldSnapshot
-from comity.nodes.statesync.restore_archive import execute_again
-from comity.nodes.statesync.serve import OrderRecord, SnapshotServer
+from comity.nodes.statesync.pinned_snapshot import REFRESH_ENTRIES, PinnedSnapshot
+from comity.nodes.statesync.restore_archive import verify_by_reexecution
+from comity.nodes.statesync.serve import RaftPositionLookup, SnapshotServer
 from comity.nodes.storage.install_snapshot import LEDGER, STAGING
 from comity.nodes.storage.open_stores import RESTORED, Stores
 from comity.nodes.transport.fetching import Fetch, PeerFailed
@@ -48,7 +48,7 @@ from comity.nodes.transport.fetching import Fetch, PeerFailed
 EXECUTED = "executed"
 
 
-def judge_by_ledger(genesis: Genesis) -> JudgeNote:
+def make_log_key_check(genesis: Genesis) -> LogKeyCheck:
     """Return a check that a snapshot's checkpoint is signed with the log keys that its own state lists as valid."""
     names = [authority.name for authority in genesis.authorities]
 
@@ -64,7 +64,7 @@ def judge_by_ledger(genesis: Genesis) -> JudgeNote:
     return judge
 
 
-class Snapshots:
+class SnapshotService:
     """The component that serves and fetches snapshots for a validator.
 
     `run` returns when a new ledger is ready; the validator must then restart to install it.
@@ -77,7 +77,7 @@ class Snapshots:
         stores: Stores,
         environment: Environment,
         *,
-        order_record: OrderRecord,
+        order_record: RaftPositionLookup,
         fetch: Fetch,
         peers: Callable[[], Sequence[str]],
         policies: Callable[[], Sequence[Policy]],
@@ -88,7 +88,7 @@ class Snapshots:
 
         `party_of` returns a peer's party. `halt` is called if our own snapshot's position turns out to be false.
         """
-        self.corroboration = Corroboration(
+        self.corroboration = PositionConfirmer(
             stores.ledger,
             fetch=fetch,
             colleagues=lambda: [peer for peer in peers() if party_of(peer) == config.authority],
@@ -102,10 +102,12 @@ class Snapshots:
         self._executor = executor = environment.executor(1, "snapshots")
         self._writer = environment.executor(1, "snapshot-writes")
         tuning = config.tuning
-        self._tail = OrderTail(stores.order, max_entries=tuning.order_tail_entries, max_bytes=tuning.order_tail_bytes)
+        self._tail = LogRetention(
+            stores.order, max_entries=tuning.order_tail_entries, max_bytes=tuning.order_tail_bytes
+        )
         stores.order.snapshot_provider = self._log_base_snapshot
         refresh_entries = min(REFRESH_ENTRIES, tuning.order_tail_entries)
-        self._held = HeldSnapshot(stores.ledger, stores.chain, refresh_entries=refresh_entries)
+        self._held = PinnedSnapshot(stores.ledger, stores.chain, refresh_entries=refresh_entries)
         self.server = SnapshotServer(
             stores.ledger,
             stores.chain,
@@ -117,7 +119,7 @@ class Snapshots:
             held=self._held,
             ledger_bytes=lambda: folder_bytes(environment.files, config.data / LEDGER),
         )
-        self.catch_up = CatchUp(
+        self.catch_up = SnapshotFetcher(
             config.data,
             open_store=environment.open_staging,
             make_builder=self._make_builder,
@@ -149,7 +151,9 @@ class Snapshots:
         pool = self._environment.executor(self._config.tuning.signature_threads, "signatures")
         try:
             entries = iter(chain.entries(0, chain.size))
-            execute_again(entries, chain.size, chain.root, self._identity.genesis, store, pool, self._config.name)
+            verify_by_reexecution(
+                entries, chain.size, chain.root, self._identity.genesis, store, pool, self._config.name
+            )
         finally:
             pool.shutdown(wait=True)
             store.close()
@@ -167,7 +171,7 @@ class Snapshots:
     def _make_builder(self, store: Store, kind: type[SnapshotBuilder] = SnapshotBuilder) -> SnapshotBuilder:
         genesis = self._identity.genesis
         state_root = StateMap(MemoryStore(), STATE).update(dict(genesis_state(genesis))).root
-        return kind(store, self._policies(), genesis, state_root, index_keys, judge_by_ledger(genesis))
+        return kind(store, self._policies(), genesis, state_root, index_keys, make_log_key_check(genesis))
 
     def set_voters(self, authority_of: Mapping[str, str]) -> None:
         """Set the voters, by authority, that are asked to confirm a snapshot's position."""
@@ -175,7 +179,7 @@ class Snapshots:
 
     def _decode_membership(self, data: bytes) -> Membership:
         """Decode a snapshot's membership, and verify it against the changes that both authorities signed."""
-        membership, changes = membership_from_bytes(data), changes_in(data)
+        membership, changes = membership_from_bytes(data), membership_change_count(data)
         register = self._stores.roster.knows(changes)
         if register is None:
             raise PeerFailed(f"membership change {changes} is not known here yet")
@@ -196,7 +200,7 @@ class Snapshots:
 
     def compactable(self) -> int:
         """Return the index up to which the Raft log may be compacted. It never passes the pinned final state."""
-        forgettable = self._tail.forgettable(self._stores.chain.applied)
+        forgettable = self._tail.compactable_index(self._stores.chain.applied)
         return min(forgettable, self._held.refresh()) if forgettable else 0
 
     async def run(self) -> None:

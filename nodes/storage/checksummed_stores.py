@@ -1,7 +1,7 @@
 """Opens a validator's stores: LevelDB with a checksum on every record, and errors that describe the damaged record.
 
 A store from an earlier release, without checksums, is migrated automatically when it is opened, and progress is logged.
-`take_back` converts the stores back for that earlier release.
+`downgrade_stores` converts the stores back for that earlier release.
 """
 
 from __future__ import annotations
@@ -16,16 +16,16 @@ from pathlib import Path
 
 import structlog
 
-from comity.ledger.chain.layout import TAKING_OVER
+from comity.ledger.chain.layout import MERGE_MARKER
 from comity.ledger.errors import Misuse, UnknownDurableState
-from comity.ledger.store.checksummed import CHECKSUM_BYTES, CheckedStore, holds, write_unchecked
+from comity.ledger.store.checksummed import CHECKSUM_BYTES, ChecksummedStore, has_valid_checksum, remove_checksums
 from comity.ledger.store.leveldb import DISK_RESERVE_BYTES, WRITE_BUFFER_BYTES, LevelDBStore
 from comity.nodes.data_files import Files, give_to_owner
 from comity.nodes.ordering.raft_store import RaftStore
 from comity.nodes.storage.install_snapshot import ADOPTED, STAGING
 from comity.nodes.storage.record_names import LEDGER, ORDER, describe
-from comity.nodes.storage.rollback_detector import FORGOTTEN
-from comity.nodes.storage.signing_watermark import Promise
+from comity.nodes.storage.rollback_detector import ROLLBACK_MARKER
+from comity.nodes.storage.signing_watermark import WatermarkRecord
 
 # The interval between progress messages during a migration.
 PROGRESS_S = 2.0
@@ -37,7 +37,7 @@ _NUMBER_BYTES = 8
 _FILE_BYTES = _NUMBER_BYTES + 4
 
 
-class AcknowledgedFile:
+class WriteSequenceFile:
     """A file with the sequence number of a store's last acknowledged write: eight bytes and a CRC-32, overwritten in
     place.
 
@@ -73,11 +73,11 @@ class AcknowledgedFile:
             self._file = None
 
 
-class _NumberedStore(CheckedStore):
-    """A checksummed store that owns its `AcknowledgedFile` and closes it with the store."""
+class _NumberedStore(ChecksummedStore):
+    """A checksummed store that owns its `WriteSequenceFile` and closes it with the store."""
 
     def __init__(self, below: LevelDBStore, path: Path, name: Path, on_rewritten: Callable[[int], None]) -> None:
-        self._file = AcknowledgedFile(path / ACKNOWLEDGED)
+        self._file = WriteSequenceFile(path / ACKNOWLEDGED)
         super().__init__(
             below,
             name=f"store {name}",
@@ -91,13 +91,13 @@ class _NumberedStore(CheckedStore):
         self._file.close()
 
 
-def open_checked(
+def open_checksummed(
     path: Path,
     *,
     name: Path | None = None,
     disk_reserve_bytes: int = DISK_RESERVE_BYTES,
     buffer_bytes: int | None = None,
-) -> CheckedStore:
+) -> ChecksummedStore:
     """Open a checksummed LevelDB store, migrating it if needed. Raises StoreUnavailable or UnknownDurableState.
 
     `name` is the path to show in errors, if it differs from `path`.
@@ -121,15 +121,15 @@ def open_checked(
         raise
 
 
-def take_back(data: Path, on_rewritten: Callable[[int], None] = lambda _: None) -> None:
+def downgrade_stores(data: Path, on_rewritten: Callable[[int], None] = lambda _: None) -> None:
     """Convert both stores back to the earlier release's format, which has no checksums.
 
     Raises Misuse if there is no store, StoreUnavailable or UnknownDurableState.
     """
     if not (data / LEDGER).exists() and not (data / ORDER).exists():
         raise Misuse(f"{data}: there is neither a ledger nor a Raft log: expected the data folder of a validator")
-    if (data / FORGOTTEN).exists():
-        raise UnknownDurableState(f"{data}: {(data / FORGOTTEN).read_text(errors='replace')}")
+    if (data / ROLLBACK_MARKER).exists():
+        raise UnknownDurableState(f"{data}: {(data / ROLLBACK_MARKER).read_text(errors='replace')}")
     if (data / STAGING / ADOPTED).exists():
         raise UnknownDurableState(
             f"{data}: a snapshot is only partly installed: start this release once to finish that"
@@ -146,7 +146,7 @@ def take_back(data: Path, on_rewritten: Callable[[int], None] = lambda _: None) 
                 # a stale number would suggest that writes were lost.
                 with contextlib.suppress(FileNotFoundError):
                     Files().remove(data / part / ACKNOWLEDGED)
-                write_unchecked(store, name=f"store {data / part}", on_rewritten=on_rewritten)
+                remove_checksums(store, name=f"store {data / part}", on_rewritten=on_rewritten)
             finally:
                 store.close()
                 give_to_owner(data / part, data / part)
@@ -156,7 +156,7 @@ def _refuse_partial_merge(data: Path) -> None:
     """Refuse a ledger with a partly merged increment, which the earlier release could not finish."""
     store = LevelDBStore(data / LEDGER)
     try:
-        if store.get(TAKING_OVER) is not None:
+        if store.get(MERGE_MARKER) is not None:
             raise UnknownDurableState(
                 f"{data}: newer entries are only partly merged into the ledger: start this release once to finish that"
             )
@@ -169,8 +169,8 @@ def _refuse_signing_floor(order: Path) -> None:
     store = LevelDBStore(order)
     try:
         record = store.get(RaftStore.PROMISE_KEY)
-        if record is not None and holds(RaftStore.PROMISE_KEY, record):
-            floor = Promise.decode(record[:-CHECKSUM_BYTES]).floor
+        if record is not None and has_valid_checksum(RaftStore.PROMISE_KEY, record):
+            floor = WatermarkRecord.decode(record[:-CHECKSUM_BYTES]).floor
             if floor:
                 raise UnknownDurableState(
                     f"{order}: after a repair nothing up to size {floor} may be signed again, which the "

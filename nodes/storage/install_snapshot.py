@@ -12,7 +12,7 @@ current ledger instead, which keeps all its other records. The steps for a full 
 
 Guarantees: after a crash at any point, either the old or the new ledger is in effect, never a mixture. Acknowledged
 Raft log entries are not discarded for a snapshot: the Raft log restarts after the snapshot only if it does not reach
-that point (`install_order_base`).
+that point (`install_raft_log_base`).
 
 A validator that has lost its ledger installs nothing, because it would forget what it has signed.
 """
@@ -30,7 +30,7 @@ from comity.consensus import Membership
 from comity.consensus.messages import SnapshotMetadata
 from comity.ledger import cbor
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.increment_builder import BASE, base_of, is_taking_over, take_over
+from comity.ledger.chain.increment_builder import BASE, base_of, is_merge_unfinished, merge_increment
 from comity.ledger.chain.layout import HEAD, NOTE
 from comity.ledger.errors import LedgerError, UnknownDurableState
 from comity.ledger.store.interface import Store, flush
@@ -54,7 +54,7 @@ COPIED_NOTES = 1000
 
 
 @dataclass(frozen=True, slots=True)
-class OrderBase:
+class RaftLogBase:
     """The last Raft log index that a snapshot includes, with its term and the encoded membership after it."""
 
     index: int
@@ -65,14 +65,14 @@ class OrderBase:
         return cbor.encode({"index": self.index, "membership": self.membership, "term": self.term})
 
     @classmethod
-    def decode(cls, data: bytes) -> OrderBase:
+    def decode(cls, data: bytes) -> RaftLogBase:
         """Decode a stored record. Raises UnknownDurableState."""
         what = "the record of where the Raft log continues"
         return cls(**read_small_record(data, what, MAX_ORDER_BASE_BYTES, index=int, term=int, membership=bytes))
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class SnapshotPosition:
     """A snapshot's claimed position: Raft log index and term, membership hash, and ledger height."""
 
     index: int
@@ -91,13 +91,13 @@ class Place:
         )
 
     @classmethod
-    def decode(cls, data: bytes) -> Place:
+    def decode(cls, data: bytes) -> SnapshotPosition:
         """Decode a stored record. Raises UnknownDurableState."""
         types = {"index": int, "term": int, "membership_sha256": bytes, "height": int}
         return cls(**read_small_record(data, "record of an unconfirmed snapshot", MAX_ORDER_BASE_BYTES, **types))
 
 
-class OrderStore(Protocol):
+class RaftLogStore(Protocol):
     """The part of `nodes.ordering.raft_store.RaftStore` that installing a snapshot needs."""
 
     def first_index(self) -> int: ...
@@ -109,7 +109,7 @@ class OrderStore(Protocol):
     def install(self, metadata: SnapshotMetadata) -> None: ...
 
 
-def adopt(data: Path, open_store: Callable[[Path], Store], files: Files) -> bool:
+def install_staged_snapshot(data: Path, open_store: Callable[[Path], Store], files: Files) -> bool:
     """Install a completely staged snapshot, resuming after a crash if necessary. Return whether one was installed.
 
     Raises UnknownDurableState if the staged and the current ledger contradict each other.
@@ -154,7 +154,7 @@ def _adopt_increment(data: Path, open_store: Callable[[Path], Store], files: Fil
     staging = data / STAGING / INCREMENT
     ledger = open_store(data / LEDGER)
     try:
-        begun = is_taking_over(ledger)
+        begun = is_merge_unfinished(ledger)
         try:
             above = open_store(staging)
         except UnknownDurableState as error:
@@ -172,7 +172,7 @@ def _adopt_increment(data: Path, open_store: Callable[[Path], Store], files: Fil
             if usable:
                 # Opening the store made earlier writes durable; this sync covers the rest.
                 over.write({ORDER_BASE: order_base}, sync=True)
-                take_over(ledger, above)
+                merge_increment(ledger, above)
         finally:
             above.close()
     finally:
@@ -255,13 +255,13 @@ def _swap_folders(data: Path, files: Files) -> None:
     files.remove_folder(data / STAGING)
 
 
-def order_base_of(ledger: Store) -> OrderBase | None:
+def read_raft_log_base(ledger: Store) -> RaftLogBase | None:
     """Return the Raft log position of the snapshot that this ledger came from, or None if it came from none."""
     stored = ledger.get(ORDER_BASE)
-    return None if stored is None else OrderBase.decode(stored)
+    return None if stored is None else RaftLogBase.decode(stored)
 
 
-def install_order_base(order: OrderStore, base: OrderBase, membership: Membership) -> bool:
+def install_raft_log_base(order: RaftLogStore, base: RaftLogBase, membership: Membership) -> bool:
     """Make the Raft log start after ``base`` unless it already covers it. Return whether the log was changed."""
     if order.first_index() > base.index:
         return False

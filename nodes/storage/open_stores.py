@@ -23,10 +23,10 @@ from comity.nodes.execution.state_lists import StateLists
 from comity.nodes.finality.cosigning import INTENT_KEY, Intent
 from comity.nodes.membership.identity import Identity
 from comity.nodes.membership.roster import Roster
-from comity.nodes.ordering.raft_store import RaftStore, changes_in, membership_from_bytes
-from comity.nodes.storage.install_snapshot import adopt, install_order_base, order_base_of
-from comity.nodes.storage.rollback_detector import FORGOTTEN
-from comity.nodes.storage.signing_watermark import Promise
+from comity.nodes.ordering.raft_store import RaftStore, membership_change_count, membership_from_bytes
+from comity.nodes.storage.install_snapshot import install_raft_log_base, install_staged_snapshot, read_raft_log_base
+from comity.nodes.storage.rollback_detector import ROLLBACK_MARKER
+from comity.nodes.storage.signing_watermark import WatermarkRecord
 
 if TYPE_CHECKING:
     from comity.nodes.environment import Environment
@@ -81,11 +81,13 @@ class Stores:
 def open_stores(config: ValidatorConfig, identity: Identity, environment: Environment) -> Stores:
     """Open and cross-check the validator's stores. Raises UnknownDurableState, StoreUnavailable or OSError."""
     open_store, files = environment.open_store, environment.files
-    if files.exists(config.data / FORGOTTEN):
-        raise UnknownDurableState(f"{config.data}: {files.read(config.data / FORGOTTEN).decode(errors='replace')}")
+    if files.exists(config.data / ROLLBACK_MARKER):
+        raise UnknownDurableState(
+            f"{config.data}: {files.read(config.data / ROLLBACK_MARKER).decode(errors='replace')}"
+        )
     first = files.exists(config.data / FIRST_START)
     if not first:
-        adopt(config.data, open_store, files)
+        install_staged_snapshot(config.data, open_store, files)
         if not files.exists(config.data / "order"):
             if not files.exists(config.data / "ledger"):
                 raise UnknownDurableState(
@@ -101,7 +103,7 @@ def open_stores(config: ValidatorConfig, identity: Identity, environment: Enviro
         if not first and RaftStore.is_new(order_store):
             raise _missing_store_error(config, "order")
         order = RaftStore(order_store, node=config.name, network=identity.network, membership=identity.membership)
-        repaired = order.promise is not None and Promise.decode(order.promise).floor > 0
+        repaired = order.promise is not None and WatermarkRecord.decode(order.promise).floor > 0
         if not first and not repaired and not files.exists(config.data / "ledger"):
             raise _missing_store_error(config, "ledger")
         ledger = open_store(config.data / "ledger")
@@ -144,9 +146,9 @@ def _initialise_and_check(config: ValidatorConfig, identity: Identity, stores: S
         stores.log_index.begun()
     if chain.genesis != identity.genesis:
         raise UnknownDurableState(f"{config.data}: the ledger begins with another genesis record")
-    base = order_base_of(ledger)
+    base = read_raft_log_base(ledger)
     if base is not None:
-        install_order_base(order, base, membership_from_bytes(base.membership))
+        install_raft_log_base(order, base, membership_from_bytes(base.membership))
     if order.last_index() < chain.applied:
         raise UnknownDurableState(
             f"{config.data}: the ledger has executed the Raft log up to {chain.applied}, "
@@ -155,5 +157,5 @@ def _initialise_and_check(config: ValidatorConfig, identity: Identity, stores: S
     roster = stores.roster
     roster.learn(identity.notes[roster.committed.number :])
     if base is not None:
-        roster.anchor(base.index, changes_in(base.membership))
+        roster.anchor(base.index, membership_change_count(base.membership))
     roster.replay(*order.changes())

@@ -35,11 +35,11 @@ def _readable(key: bytes) -> str:
     return (text if text.isprintable() else key.hex())[:MAX_NAME_CHARS]
 
 
-def ledger_record(key: bytes) -> str:
+def describe_ledger_record(key: bytes) -> str:
     """Describe the ledger record with this key."""
     if key == layout.HEAD:
         return "record of where the ledger ends"
-    if key == layout.TAKING_OVER:
+    if key == layout.MERGE_MARKER:
         return "marker of an unfinished increment merge"
     for prefix, name in _NUMBERED.items():
         if key.startswith(prefix) and len(key) == len(prefix) + 8:
@@ -63,7 +63,7 @@ _ORDER = {
 }
 
 
-def order_record(key: bytes) -> str:
+def describe_raft_record(key: bytes) -> str:
     """Describe the Raft log record with this key."""
     if len(key) == 9 and key[:1] in (b"e", b"c"):
         kind = "entry" if key[:1] == b"e" else "marker of the membership change at"
@@ -75,4 +75,4 @@ def order_record(key: bytes) -> str:
 
 def describe(path: Path) -> Callable[[bytes], str]:
     """Return the function that describes records for the store at `path`, chosen by the folder's name."""
-    return order_record if path.name == ORDER else ledger_record
+    return describe_raft_record if path.name == ORDER else describe_ledger_record

@@ -32,11 +32,11 @@ from comity.ledger.store.interface import Store, StoreUnavailable
 from comity.nodes.data_files import Files, give_to_owner
 from comity.nodes.finality.cosigning import INTENT_KEY, Intent
 from comity.nodes.ordering.raft_store import RaftStore
-from comity.nodes.storage.checksummed_stores import open_checked
+from comity.nodes.storage.checksummed_stores import open_checksummed
 from comity.nodes.storage.record_names import LEDGER, ORDER
-from comity.nodes.storage.rollback_detector import FORGOTTEN
-from comity.nodes.storage.scrub import Step, walk_ledger, walk_order
-from comity.nodes.storage.signing_watermark import Promise
+from comity.nodes.storage.rollback_detector import ROLLBACK_MARKER
+from comity.nodes.storage.scrub import ScrubStep, walk_ledger, walk_raft_log
+from comity.nodes.storage.signing_watermark import WatermarkRecord
 
 Progress = Callable[[str, int], None]
 
@@ -53,7 +53,7 @@ REPLACE = (
 
 
 @dataclass(slots=True)
-class PartReport:
+class StoreReport:
     """The result of checking one store."""
 
     name: str
@@ -63,20 +63,20 @@ class PartReport:
 
 
 @dataclass(slots=True)
-class Report:
+class StorageReport:
     """The result of checking a validator's data.
 
     `verdict` is "whole" (intact), "repairable" (the ledger can be rebuilt) or "replace" (a new identity is needed).
     """
 
     directory: Path
-    ledger: PartReport = field(default_factory=lambda: PartReport(LEDGER))
-    order: PartReport = field(default_factory=lambda: PartReport(ORDER))
+    ledger: StoreReport = field(default_factory=lambda: StoreReport(LEDGER))
+    order: StoreReport = field(default_factory=lambda: StoreReport(ORDER))
     term: int | None = None
     vote: str | None = None
     first_index: int | None = None
     last_index: int | None = None
-    promise: Promise | None = None
+    promise: WatermarkRecord | None = None
     intent: Intent | None = None
 
     @property
@@ -88,7 +88,7 @@ class Report:
         return "repairable" if self.promise is not None else "replace"
 
 
-class Refused(Exception):
+class RepairRefused(Exception):
     """The damage cannot be repaired safely. The message says what to do instead."""
 
 
@@ -130,7 +130,7 @@ def _copy(path: Path) -> Iterator[Store]:
                 shutil.copyfile(file, copy / file.name)
         try:
             # The copy is discarded, so it needs no disk reserve.
-            store = open_checked(copy, name=path, disk_reserve_bytes=0)
+            store = open_checksummed(copy, name=path, disk_reserve_bytes=0)
         except UnknownDurableState as error:
             raise UnknownDurableState(str(error).replace(str(copy), str(path))) from error
         try:
@@ -139,23 +139,23 @@ def _copy(path: Path) -> Iterator[Store]:
             store.close()
 
 
-def check(data: Path, on_progress: Progress = lambda what, size: None) -> Report:
+def check(data: Path, on_progress: Progress = lambda what, size: None) -> StorageReport:
     """Verify all data of a stopped validator. Raises StoreUnavailable if it is running, Misuse if there is no data."""
     with _lock_stores(data):
         return _check(data, on_progress)
 
 
-def _check(data: Path, on_progress: Progress) -> Report:
+def _check(data: Path, on_progress: Progress) -> StorageReport:
     if not (data / LEDGER).exists() and not (data / ORDER).exists():
         raise Misuse(
             f"{data}: there is neither a ledger nor a Raft log: expected the data folder of a validator. Check "
             f"that its disk is mounted. If both are really lost, {REPLACE}"
         )
-    report = Report(data)
-    _check_part(data, report.order, walk_order, on_progress, lambda store: _read_raft_state(report, store))
+    report = StorageReport(data)
+    _check_part(data, report.order, walk_raft_log, on_progress, lambda store: _read_raft_state(report, store))
     _check_part(data, report.ledger, walk_ledger, on_progress, lambda store: _read_intent(report, store))
-    if report.order.fault is None and (data / FORGOTTEN).exists():
-        report.order.fault = (data / FORGOTTEN).read_text(errors="replace")
+    if report.order.fault is None and (data / ROLLBACK_MARKER).exists():
+        report.order.fault = (data / ROLLBACK_MARKER).read_text(errors="replace")
     if report.order.fault is None and report.ledger.fault is None:
         promise, intent = report.promise, report.intent
         if promise is not None and promise.floor == 0 and (intent.size if intent else 0) < promise.size:
@@ -168,8 +168,8 @@ def _check(data: Path, on_progress: Progress) -> Report:
 
 def _check_part(
     data: Path,
-    part: PartReport,
-    walk: Callable[[Store], Iterator[Step]],
+    part: StoreReport,
+    walk: Callable[[Store], Iterator[ScrubStep]],
     on_progress: Progress,
     read: Callable[[Store], None],
 ) -> None:
@@ -183,40 +183,40 @@ def _check_part(
             for step in walk(store):
                 part.read_bytes += step.bytes
                 on_progress(f"{part.name}: {step.what}", part.read_bytes)
-            read_what_is_out_of_use(store)
+            read_obsolete_records(store)
     except StoreUnavailable:
         raise
     except LedgerError as error:
         part.fault = str(error).removesuffix(_CHECK_ADVICE)
 
 
-def read_what_is_out_of_use(store: Store) -> None:
+def read_obsolete_records(store: Store) -> None:
     """Iterate over every key, so that LevelDB also reads deleted and overwritten records, as compaction will."""
     for _ in store.iterate(b"", _BEHIND_ALL_KEYS):
         pass
 
 
-def _read_raft_state(report: Report, store: Store) -> None:
+def _read_raft_state(report: StorageReport, store: Store) -> None:
     if RaftStore.is_new(store):
         raise UnknownDurableState("the Raft log does not name its validator: its records are lost")
     state, first, last, promise = RaftStore.positions(store)
     report.term, report.vote, report.first_index, report.last_index = state.term, state.vote, first, last
-    report.promise = None if promise is None else Promise.decode(promise)
+    report.promise = None if promise is None else WatermarkRecord.decode(promise)
 
 
-def _read_intent(report: Report, store: Store) -> None:
+def _read_intent(report: StorageReport, store: Store) -> None:
     stored = store.get(INTENT_KEY)
     report.intent = None if stored is None else Intent.decode(stored)
 
 
 @dataclass(frozen=True, slots=True)
-class Repaired:
+class RepairResult:
     aside: Path | None
     floor: int
     from_order: bool
 
 
-def repair(data: Path, on_progress: Progress = lambda what, size: None) -> tuple[Report, Repaired | None]:
+def repair(data: Path, on_progress: Progress = lambda what, size: None) -> tuple[StorageReport, RepairResult | None]:
     """Move a damaged ledger aside so that it is rebuilt. Return the report and the repair, or None if all is intact.
 
     Raises Refused if the Raft log is damaged, or if there is no record of what was signed.
@@ -225,21 +225,21 @@ def repair(data: Path, on_progress: Progress = lambda what, size: None) -> tuple
         return _repair(data, on_progress)
 
 
-def _repair(data: Path, on_progress: Progress) -> tuple[Report, Repaired | None]:
+def _repair(data: Path, on_progress: Progress) -> tuple[StorageReport, RepairResult | None]:
     report = _check(data, on_progress)
     if report.verdict == "whole":
         return report, None
     if report.order.fault is not None:
-        raise Refused(f"the Raft log is damaged: {report.order.fault}; {REPLACE}")
+        raise RepairRefused(f"the Raft log is damaged: {report.order.fault}; {REPLACE}")
     promise = report.promise
     if promise is None:
-        raise Refused(
+        raise RepairRefused(
             f"the ledger is damaged ({report.ledger.fault}), and there is no other record of what was signed, "
             f"because this release never ran on it; {REPLACE}"
         )
     # A readable intent in the ledger may not be the latest one, but the ceiling is never too low.
     floor = max(promise.ceiling, promise.floor, report.intent.size if report.intent else 0)
-    order = open_checked(data / ORDER)
+    order = open_checksummed(data / ORDER)
     try:
         kept = promise
         if report.intent is not None and report.intent.size > promise.size and report.ledger.fault is None:
@@ -255,4 +255,4 @@ def _repair(data: Path, on_progress: Progress) -> tuple[Report, Repaired | None]
             number += 1
         aside = data / f"{LEDGER}.damaged-{number}"
         Files().rename(data / LEDGER, aside)
-    return report, Repaired(aside, floor, report.first_index == 1)
+    return report, RepairResult(aside, floor, report.first_index == 1)

@@ -24,11 +24,11 @@ from comity.nodes.finality.cosigning import MAX_LINE_BYTES, ROOT_BYTES
 from comity.nodes.proto import peer_pb2
 
 # The marker file in `data`. It contains the reason.
-FORGOTTEN = "forgotten"
+ROLLBACK_MARKER = "forgotten"
 SIGNED_MAX = 1024
 
 
-class Recollection:
+class RollbackDetector:
     """A detector of rolled-back data, which compares our cosignatures with those that peers present.
 
     Use from the event loop only.

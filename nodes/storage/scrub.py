@@ -1,14 +1,14 @@
 """Scrubbing: repeatedly reads all of a validator's stored data, to find damage while other validators can still help.
 
-`walk_order` and `walk_ledger` read a whole store and cross-check it: every record's checksum; a Raft log without gaps
-or decreasing terms; the hash of every entry, every tile and the root; every statement's position in each index; every
-block record; the root in every final checkpoint; and the state, from its values up to the root in the last block
-record. They are generators of `Step`, so the caller controls their speed. `UnknownDurableState` names the damaged
+`walk_raft_log` and `walk_ledger` read a whole store and cross-check it: every record's checksum; a Raft log without
+gaps or decreasing terms; the hash of every entry, every tile and the root; every statement's position in each index;
+every block record; the root in every final checkpoint; and the state, from its values up to the root in the last block
+record. They are generators of `ScrubStep`, so the caller controls their speed. `UnknownDurableState` names the damaged
 record.
 
-`Scrub` runs them inside a validator at a limited rate, on a view of the store, so that execution continues. Each pass
-first flushes the write-ahead log to a table, because those records would otherwise be read from memory. A fault stops
-the validator.
+`Scrubber` runs them inside a validator at a limited rate, on a view of the store, so that execution continues. Each
+pass first flushes the write-ahead log to a table, because those records would otherwise be read from memory. A fault
+stops the validator.
 
 Damage on the medium is not seen while the operating system has the page cached. `comity storage check` runs the same
 checks on a stopped validator.
@@ -45,20 +45,20 @@ GIVE_WAY_S = 1.0
 
 
 @dataclass(frozen=True, slots=True)
-class Step:
+class ScrubStep:
     """One step of a scrub: the number of bytes read, and a description of the position."""
 
     bytes: int
     what: str
 
 
-def walk_order(store: Store) -> Iterator[Step]:
+def walk_raft_log(store: Store) -> Iterator[ScrubStep]:
     """Verify every record of the Raft log store, step by step. Raises UnknownDurableState."""
     for last, size in verify_log(store, _STEP_RECORDS):
-        yield Step(size, f"the Raft log up to {last}")
+        yield ScrubStep(size, f"the Raft log up to {last}")
 
 
-def walk_ledger(store: Store) -> Iterator[Step]:
+def walk_ledger(store: Store) -> Iterator[ScrubStep]:
     """Verify every record of a ledger view or a stopped ledger, step by step. Raises UnknownDurableState."""
     chain = Chain.open(store)
     if not chain.initialised:
@@ -79,7 +79,7 @@ def _inconsistency(what: str) -> UnknownDurableState:
     return UnknownDurableState(f"the stored ledger contradicts itself: {what}")
 
 
-def _entries(store: Store, chain: Chain) -> Iterator[Step]:
+def _entries(store: Store, chain: Chain) -> Iterator[ScrubStep]:
     """Verify the leaves, tiles and root, and the index record of each statement and block."""
     head = chain.head
     frontier = Frontier()
@@ -116,29 +116,29 @@ def _entries(store: Store, chain: Chain) -> Iterator[Step]:
             raise _inconsistency(f"{name} is missing or wrong")
         size += len(raw)
         if index % _STEP_RECORDS == 0:
-            yield Step(size, f"entry {index} of {head.size}")
+            yield ScrubStep(size, f"entry {index} of {head.size}")
             size = 0
     if frontier.root() != head.root or tuple(map(bytes, pending)) != head.tails:
         raise _inconsistency(f"the entries hash to root {frontier.root().hex()}, expected {head.root.hex()}")
     if height != head.height:
         raise _inconsistency(f"there are records of {height} blocks, expected {head.height}")
-    yield Step(size, f"all {head.size} entries")
+    yield ScrubStep(size, f"all {head.size} entries")
 
 
-def _count(store: Store, prefix: bytes, what: str, expected: int) -> Iterator[Step]:
+def _count(store: Store, prefix: bytes, what: str, expected: int) -> Iterator[ScrubStep]:
     found = size = 0
     for key, value in store.iterate(prefix, prefix + _LAST * 64):
         found += 1
         size += len(key) + len(value)
         if found % _STEP_RECORDS == 0:
-            yield Step(size, what)
+            yield ScrubStep(size, what)
             size = 0
     if found != expected:
         raise _inconsistency(f"{what}: expected {expected}, got {found}")
-    yield Step(size, what)
+    yield ScrubStep(size, what)
 
 
-def _indexes(store: Store, chain: Chain) -> Iterator[Step]:
+def _indexes(store: Store, chain: Chain) -> Iterator[ScrubStep]:
     """Check that the indexes have no extra records; `_entries` has already checked for missing ones."""
     head = chain.head
     statements = head.size - 1 - head.height
@@ -155,16 +155,16 @@ def _indexes(store: Store, chain: Chain) -> Iterator[Step]:
     yield from _count(store, layout.TILE, "full tiles", tiles)
 
 
-def _notes(store: Store, chain: Chain) -> Iterator[Step]:
+def _notes(store: Store, chain: Chain) -> Iterator[ScrubStep]:
     for key, note in store.iterate(layout.NOTE, layout.NOTE + _LAST):
         size = layout.read_number(key)
         checkpoint = parse_checkpoint(parse_note(note).text)
         if checkpoint.size != size or size > chain.size or checkpoint.root != chain.root_at(size):
             raise _inconsistency(f"the final checkpoint of size {size} does not match this ledger")
-        yield Step(len(key) + len(note), f"final checkpoint of size {size}")
+        yield ScrubStep(len(key) + len(note), f"final checkpoint of size {size}")
 
 
-def _state(store: Store, chain: Chain) -> Iterator[Step]:
+def _state(store: Store, chain: Chain) -> Iterator[ScrubStep]:
     """Rebuild the state's pages and root from its values, and compare them with the stored ones."""
     builder = StateBuilder(layout.STATE)
     pages = 0
@@ -185,34 +185,34 @@ def _state(store: Store, chain: Chain) -> Iterator[Step]:
         return size
 
     for chunk in state_chunks(store, layout.STATE, SLICE_BYTES // 8):
-        yield Step(compare(builder.add(chunk)), f"state, {builder.records} records")
+        yield ScrubStep(compare(builder.add(chunk)), f"state, {builder.records} records")
     root, writes = builder.finish()
     if chain.state.root != root:
         raise _inconsistency(f"the state hashes to {root.hex()}, expected {chain.state.root.hex()}")
     if builder.records:
-        yield Step(compare(writes), f"state, all {builder.records} records")
+        yield ScrubStep(compare(writes), f"state, all {builder.records} records")
     yield from _count(store, layout.STATE + b"p", "pages of the state", pages)
 
 
-def _local_records(store: Store) -> Iterator[Step]:
+def _local_records(store: Store) -> Iterator[ScrubStep]:
     """Read the node's local records, which can be verified only by their checksums."""
     size = 0
     for number, (key, value) in enumerate(store.iterate(layout.FIRST_FOREIGN_KEY, _LAST * 64)):
         size += len(key) + len(value)
         if number % _STEP_RECORDS == 0:
-            yield Step(size, "the node's own records")
+            yield ScrubStep(size, "the node's own records")
             size = 0
-    yield Step(size, "the node's own records")
+    yield ScrubStep(size, "the node's own records")
 
 
-class Scrub:
+class Scrubber:
     """The background scrub of a running validator. `walks` maps each store's name to the store and its walk
     function.
     """
 
     def __init__(
         self,
-        walks: dict[str, tuple[Store, Callable[[Store], Iterator[Step]]]],
+        walks: dict[str, tuple[Store, Callable[[Store], Iterator[ScrubStep]]]],
         *,
         rate_bytes_per_s: int,
         interval_s: float,
@@ -259,7 +259,7 @@ class Scrub:
         """Wait for the read in progress. Call after `run` has ended."""
         self._executor.shutdown(wait=True)
 
-    async def _pass(self, name: str, store: Store, walk: Callable[[Store], Iterator[Step]]) -> None:
+    async def _pass(self, name: str, store: Store, walk: Callable[[Store], Iterator[ScrubStep]]) -> None:
         loop = asyncio.get_running_loop()
         await loop.run_in_executor(self._executor, flush, store)
         view = store.view()
@@ -280,7 +280,7 @@ class Scrub:
             view.close()
 
 
-def _advance(steps: Iterator[Step]) -> tuple[int, str | None]:
+def _advance(steps: Iterator[ScrubStep]) -> tuple[int, str | None]:
     size = 0
     for step in steps:
         size += step.bytes

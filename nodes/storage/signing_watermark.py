@@ -44,7 +44,7 @@ MAX_PENDING = 16_384
 
 
 @dataclass(frozen=True, slots=True)
-class Promise:
+class WatermarkRecord:
     """The persisted signing watermark: no size above `ceiling` has been signed.
 
     `size`, `root` and `time_s` describe the last signing intent known when it was written; `size` is 0 if there was
@@ -70,12 +70,12 @@ class Promise:
         )
 
     @classmethod
-    def decode(cls, data: bytes) -> Promise:
+    def decode(cls, data: bytes) -> WatermarkRecord:
         """Decode a stored record. Raises UnknownDurableState."""
         types = {"ceiling": int, "size": int, "root": bytes, "time_s": int, "floor": int}
         return cls(**read_small_record(data, "record of what may have been signed", MAX_PROMISE_BYTES, **types))
 
-    def knowing(self, intent: Intent | None) -> Promise:
+    def knowing(self, intent: Intent | None) -> WatermarkRecord:
         """Return a copy updated with `intent`, or this record if the intent is missing or older."""
         if intent is None or intent.size < self.size:
             return self
@@ -83,7 +83,7 @@ class Promise:
         return replace(self, size=intent.size, root=intent.root, time_s=intent.time_s, floor=floor)
 
 
-class Order(Protocol):
+class WatermarkStore(Protocol):
     """The store that holds the watermark and the Raft log: `nodes.ordering.raft_store.RaftStore`."""
 
     @property
@@ -99,7 +99,7 @@ class Order(Protocol):
     def entries(self, low: int, high: int, max_bytes: int) -> Iterable[Entry]: ...
 
 
-def growth(entry: Entry) -> int:
+def max_ledger_growth(entry: Entry) -> int:
     """Return the most entries that executing this Raft log entry can add to the ledger."""
     if not entry.data:
         return 0
@@ -109,19 +109,19 @@ def growth(entry: Entry) -> int:
         return 1
 
 
-class Promises:
+class SigningWatermark:
     """The tracker that raises the signing ceiling and decides whether a checkpoint may be signed.
 
     Call `appended` and `ahead` on the event loop, and `permits` in the thread that executes blocks.
     """
 
-    def __init__(self, order: Order, chain: Chain, intent: Intent | None) -> None:
+    def __init__(self, order: WatermarkStore, chain: Chain, intent: Intent | None) -> None:
         """Load the watermark. Raises UnknownDurableState if the ledger contradicts an earlier signature."""
         self._order = order
         self._chain = chain
         self._log = structlog.get_logger().bind(part="promises")
         stored = order.promise
-        known = Promise(0) if stored is None else Promise.decode(stored)
+        known = WatermarkRecord(0) if stored is None else WatermarkRecord.decode(stored)
         if stored is not None:
             _check(known, chain, intent)
         known = known.knowing(intent)
@@ -163,7 +163,7 @@ class Promises:
         index = max(self._chain.applied + 1, order.first_index())
         while index <= order.last_index():
             for entry in order.entries(index, order.last_index() + 1, READ_MAX_BYTES):
-                total += growth(entry)
+                total += max_ledger_growth(entry)
                 index = entry.index + 1
         return total
 
@@ -215,13 +215,13 @@ class Promises:
         if checkpoint.size <= first.floor:
             return False
         stored = self._order.promise
-        if stored is None or checkpoint.size > Promise.decode(stored).ceiling:
+        if stored is None or checkpoint.size > WatermarkRecord.decode(stored).ceiling:
             self._log.error("size_above_what_was_promised", size=checkpoint.size)
             return False
         return True
 
 
-def _check(known: Promise, chain: Chain, intent: Intent | None) -> None:
+def _check(known: WatermarkRecord, chain: Chain, intent: Intent | None) -> None:
     if known.size and chain.size >= known.size and chain.root_at(known.size) != known.root:
         raise UnknownDurableState(
             f"according to the Raft log, size {known.size} was signed with root {known.root.hex()}, but the "

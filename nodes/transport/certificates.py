@@ -32,7 +32,7 @@ NODE_LIFETIME = datetime.timedelta(days=5 * 365)
 BACKDATING = datetime.timedelta(days=1)
 MAX_CERTIFICATE_BYTES = 16 * 1024
 # Size of the cache of verified certificates. A network has fewer, even counting renewals.
-MAX_PROVEN_CERTIFICATES = 64
+CERTIFICATE_CACHE_SIZE = 64
 # CA certificates of one authority in one file: the current one, plus those of a rotation or two.
 MAX_CAS = 4
 # The exceptions, besides ValueError, that `cryptography` raises for an invalid certificate.
@@ -45,7 +45,7 @@ UNREADABLE = (
 )
 
 
-class NotThePeer(Exception):
+class PeerAuthenticationFailed(Exception):
     """A peer's TLS certificate does not prove the expected identity. The message gives the reason."""
 
 
@@ -195,7 +195,7 @@ def issue(
     return certificate.public_bytes(serialization.Encoding.PEM), private_key_pem(key)
 
 
-def certificate_end_ms(auth_context: Mapping[str, Iterable[bytes]]) -> int:
+def certificate_expiry_ms(auth_context: Mapping[str, Iterable[bytes]]) -> int:
     """Return when the certificate of an authenticated TLS peer expires, in Unix milliseconds."""
     certificate = x509.load_pem_x509_certificate(next(iter(auth_context["x509_pem_cert"])))
     return int(certificate.not_valid_after_utc.timestamp()) * 1000
@@ -214,9 +214,9 @@ class PeerDirectory:
         self._cas: dict[str, list[x509.Certificate]] = {}
         # Cache of certificates verified under the current CAs. A node presents the same one with every call.
         self._verified: dict[bytes, str] = {}
-        self.believe(ca_certificates)
+        self.set_trusted_cas(ca_certificates)
 
-    def believe(self, ca_certificates: Mapping[str, bytes]) -> None:
+    def set_trusted_cas(self, ca_certificates: Mapping[str, bytes]) -> None:
         """Replace the trusted CA certificates and clear the cache of verified certificates."""
         self._cas = {name: x509.load_pem_x509_certificates(pem) if pem else [] for name, pem in ca_certificates.items()}
         self._verified.clear()
@@ -225,7 +225,7 @@ class PeerDirectory:
         """Return the name of the node at the other end of a TLS connection. Raises NotThePeer."""
         pems = list(auth_context.get("x509_pem_cert", ()))
         if len(pems) != 1:
-            raise NotThePeer(f"expected one certificate, got {len(pems)}")
+            raise PeerAuthenticationFailed(f"expected one certificate, got {len(pems)}")
         return self.identify_certificate(pems[0])
 
     def identify_certificate(self, pem: bytes) -> str:
@@ -233,12 +233,14 @@ class PeerDirectory:
         NotThePeer.
         """
         if len(pem) > MAX_CERTIFICATE_BYTES:
-            raise NotThePeer(f"certificate too large: limit {MAX_CERTIFICATE_BYTES} bytes, got {len(pem)}")
+            raise PeerAuthenticationFailed(
+                f"certificate too large: limit {MAX_CERTIFICATE_BYTES} bytes, got {len(pem)}"
+            )
         cached = self._verified.get(pem)
         if cached is not None:
             return cached
         name = self._verify(pem)
-        if len(self._verified) >= MAX_PROVEN_CERTIFICATES:
+        if len(self._verified) >= CERTIFICATE_CACHE_SIZE:
             self._verified.clear()
         self._verified[pem] = name
         return name
@@ -250,15 +252,15 @@ class PeerDirectory:
         for party in self._cas:
             if self._is_issued_by(certificate, party):
                 return name, party
-        raise NotThePeer(f"certificate of {name!r} is not issued by a trusted CA")
+        raise PeerAuthenticationFailed(f"certificate of {name!r} is not issued by a trusted CA")
 
     def _verify(self, pem: bytes) -> str:
         certificate, name = self._parse_with_name(pem)
         authority = self._members.get(name)
         if authority is None:
-            raise NotThePeer(f"{name!r} is not a member here")
+            raise PeerAuthenticationFailed(f"{name!r} is not a member here")
         if not self._is_issued_by(certificate, authority):
-            raise NotThePeer(f"certificate of {name!r} is not issued by the CA of {authority}")
+            raise PeerAuthenticationFailed(f"certificate of {name!r} is not issued by the CA of {authority}")
         return name
 
     def _parse_with_name(self, pem: bytes) -> tuple[x509.Certificate, str]:
@@ -268,9 +270,9 @@ class PeerDirectory:
             extension = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName)
             alternative = extension.value.get_values_for_type(x509.DNSName)
         except (ValueError, *UNREADABLE) as error:
-            raise NotThePeer(f"certificate cannot be read: {error}") from error
+            raise PeerAuthenticationFailed(f"certificate cannot be read: {error}") from error
         if len(common) != 1 or not isinstance(common[0], str) or common[0] not in alternative:
-            raise NotThePeer(
+            raise PeerAuthenticationFailed(
                 f"certificate has common names {common} and alternative names {alternative}: expected one common "
                 "name that is also an alternative name"
             )

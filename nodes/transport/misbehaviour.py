@@ -22,7 +22,7 @@ FORGIVEN_PER_S = 1.0
 CUT_OFF_FIRST_S = 1.0
 CUT_OFF_LAST_S = 60.0
 # The back-off is reset after this long without an offence.
-GOOD_AFTER_S = 600.0
+BACKOFF_RESET_S = 600.0
 
 
 @dataclass(slots=True)
@@ -35,7 +35,7 @@ class _Record:
     what: str = ""
 
 
-class Offences:
+class MisbehaviourTracker:
     """A per-peer count of protocol violations, which decides when to cut a peer off. Use from the event loop only."""
 
     def __init__(self, clock: Clock) -> None:
@@ -48,7 +48,7 @@ class Offences:
         now_s = self._clock.monotonic_s()
         record = self._records.setdefault(peer, _Record(at_s=now_s))
         idle_s = now_s - record.at_s
-        if idle_s > GOOD_AFTER_S:
+        if idle_s > BACKOFF_RESET_S:
             record.next_s = CUT_OFF_FIRST_S
         record.offences = max(0.0, record.offences - idle_s * FORGIVEN_PER_S) + 1
         record.at_s, record.what = now_s, what

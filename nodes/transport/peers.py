@@ -34,7 +34,7 @@ from comity.nodes.clock import Clock, SystemClock
 from comity.nodes.config import PeerEntry, ValidatorConfig
 from comity.nodes.proto import peer_pb2, peer_pb2_grpc
 from comity.nodes.protocol_versions import Announcement, VersionsDoNotMeet, announcement_of, own_announcement
-from comity.nodes.transport.certificates import NotThePeer, PeerDirectory, certificate_end_ms
+from comity.nodes.transport.certificates import PeerAuthenticationFailed, PeerDirectory, certificate_expiry_ms
 from comity.nodes.transport.fetching import FetchRefused, PeerFailed
 
 MAX_MESSAGE_BYTES = 16 * 1024 * 1024
@@ -77,7 +77,7 @@ _STREAM_ENDS = (
     grpc.aio.UsageError,
     asyncio.InvalidStateError,
     TimeoutError,
-    NotThePeer,
+    PeerAuthenticationFailed,
     VersionsDoNotMeet,
     OSError,
 )
@@ -308,13 +308,20 @@ class PeerTransport:
                         raise PeerFailed(f"{await call.details()}")
                 finally:
                     call.cancel()
-        except (grpc.RpcError, grpc.aio.AioRpcError, grpc.aio.UsageError, TimeoutError, NotThePeer, OSError) as error:
+        except (
+            grpc.RpcError,
+            grpc.aio.AioRpcError,
+            grpc.aio.UsageError,
+            TimeoutError,
+            PeerAuthenticationFailed,
+            OSError,
+        ) as error:
             raise PeerFailed(detail_of(error)) from error
 
     def _channel(self, peer: PeerEntry) -> grpc.aio.Channel:
         if not self._cas[peer.authority]:
             # With no certificate at all, gRPC would trust the system's CAs.
-            raise NotThePeer(
+            raise PeerAuthenticationFailed(
                 f"no CA certificate of {peer.authority} is trusted, so {peer.name} cannot be authenticated"
             )
         credentials = grpc.ssl_channel_credentials(self._cas[peer.authority], self._key, self._certificate)
@@ -328,7 +335,7 @@ class PeerTransport:
     async def serve_fetch(self, request: peer_pb2.FetchRequest, context: Any) -> None:
         try:
             name = self._directory.identify(context.auth_context())
-        except NotThePeer as error:
+        except PeerAuthenticationFailed as error:
             self.refused += 1
             self._log.warning("peer_refused", reason=str(error), address=context.peer())
             await context.abort(grpc.StatusCode.UNAUTHENTICATED, str(error))
@@ -385,7 +392,7 @@ class PeerTransport:
     def _failed(self, peer: PeerEntry, error: Exception) -> None:
         """Record that a stream to a peer could not be opened or has broken."""
         # Our own and the peer's messages are shown unchanged; only gRPC's text needs rewording.
-        why = str(error) if isinstance(error, NotThePeer | VersionsDoNotMeet) else ""
+        why = str(error) if isinstance(error, PeerAuthenticationFailed | VersionsDoNotMeet) else ""
         self._unreachable.failed(peer.name, str(peer.address), detail_of(error), self._clock.monotonic_s(), why)
 
     async def _stream(self, outgoing: _Outgoing, stub: Any) -> None:
@@ -401,9 +408,9 @@ class PeerTransport:
                     raise
             outgoing.unknown_there = False
             if welcome is grpc.aio.EOF:
-                raise NotThePeer(f"{peer.name} refuses the stream: {await _status_of(call)}")
+                raise PeerAuthenticationFailed(f"{peer.name} refuses the stream: {await _status_of(call)}")
             if welcome.name != peer.name or welcome.network != self._network:
-                raise NotThePeer(f"expected {peer.name} of this network, got {welcome.name!r}")
+                raise PeerAuthenticationFailed(f"expected {peer.name} of this network, got {welcome.name!r}")
             self._process_announcement(peer.name, welcome)
             if welcome.HasField("signed"):
                 self._deliver(peer.name, peer_pb2.Envelope(cosignatures=welcome.signed))
@@ -458,7 +465,7 @@ class PeerTransport:
         try:
             announcement = announcement_of(said.protocol_lowest, said.protocol_highest, said.release)
         except ValueError as error:
-            raise NotThePeer(f"{name}: {error}") from error
+            raise PeerAuthenticationFailed(f"{name}: {error}") from error
         self._on_announced(name, announcement)
 
     async def _pump(self, outgoing: _Outgoing, call: Any, ended: asyncio.Future[Any]) -> None:
@@ -491,7 +498,7 @@ class PeerTransport:
         try:
             directory = self._directory
             name = directory.identify(context.auth_context())
-        except NotThePeer as error:
+        except PeerAuthenticationFailed as error:
             if await self._introduced(batches, context):
                 await context.abort(grpc.StatusCode.UNAVAILABLE, "your membership changes were accepted: connect again")
                 return
@@ -501,7 +508,7 @@ class PeerTransport:
             return
         self._streams += 1
         stream = self._incoming[name] = self._streams
-        self.certificate_ends[name] = certificate_end_ms(context.auth_context())
+        self.certificate_ends[name] = certificate_expiry_ms(context.auth_context())
         task, before = asyncio.current_task(), self._receiving.pop(name, None)
         if before is not None:
             # Cancel now, not on its next message: a peer could open any number of idle streams, and each takes memory.
@@ -523,7 +530,7 @@ class PeerTransport:
             name, party = self._directory.stranger(context.auth_context())
             async with asyncio.timeout(INTRODUCTION_S):
                 first = await anext(aiter(batches), None)
-        except (NotThePeer, TimeoutError):
+        except (PeerAuthenticationFailed, TimeoutError):
             return False
         if first is None or first.network != self._network:
             return False
@@ -562,7 +569,7 @@ class PeerTransport:
             if not welcomed:
                 try:
                     self._process_announcement(name, batch)
-                except (NotThePeer, VersionsDoNotMeet) as error:
+                except (PeerAuthenticationFailed, VersionsDoNotMeet) as error:
                     self.refused += 1
                     await context.abort(grpc.StatusCode.FAILED_PRECONDITION, str(error))
                 await context.write(self._welcome(name, batch.membership))
@@ -588,7 +595,7 @@ class PeerTransport:
     async def _reauthenticate(self, directory: PeerDirectory, context: Any) -> None:
         try:
             directory.identify(context.auth_context())
-        except NotThePeer as error:
+        except PeerAuthenticationFailed as error:
             self.refused += 1
             self._log.warning("peer_refused", reason=str(error), address=context.peer())
             await context.abort(grpc.StatusCode.UNAUTHENTICATED, str(error))

@@ -44,7 +44,7 @@ from comity.nodes.membership.identity import load_identity
 from comity.nodes.ordering.raft_store import membership_from_bytes, membership_to_bytes
 from comity.nodes.provisioning.rehearsal_network import init_network, load_network
 from comity.nodes.statesync import fetch, serve
-from comity.nodes.storage.install_snapshot import adopt
+from comity.nodes.storage.install_snapshot import install_staged_snapshot
 from tests.benchmarks.catching_up import latencies, progress
 from tests.benchmarks.crossings_ledger import make_crossings_ledger
 from tests.benchmarks.long_ledger import copy_ledger, make_long_ledger
@@ -79,7 +79,7 @@ async def _come_back(data: Path, away: Path, config_path: Path, chain: Chain, st
     def builder(over: Store, kind: type[SnapshotBuilder] = SnapshotBuilder) -> SnapshotBuilder:
         return kind(over, [identity.policy], identity.genesis, state_root, index_keys)
 
-    caught = fetch.CatchUp(
+    caught = fetch.SnapshotFetcher(
         data,
         open_store=environment.open_staging,
         make_builder=builder,
@@ -100,7 +100,7 @@ async def _come_back(data: Path, away: Path, config_path: Path, chain: Chain, st
     await caught.run()
     fetched = time.perf_counter()
     own_store.close()
-    if not adopt(data, environment.open_store, environment.files):
+    if not install_staged_snapshot(data, environment.open_store, environment.files):
         raise RuntimeError("the new ledger did not take over")
     ended, processor_s = time.perf_counter(), time.process_time() - processor
     after = environment.open_store(data / "ledger")

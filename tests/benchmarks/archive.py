@@ -18,7 +18,7 @@ from comity.ledger.archive.export import archive_policy, export_archive
 from comity.ledger.chain.chain import Chain
 from comity.ledger.tlog.policy import parse_policy
 from comity.nodes.provisioning.rehearsal_network import Network
-from comity.nodes.storage.checksummed_stores import open_checked
+from comity.nodes.storage.checksummed_stores import open_checksummed
 from tests.benchmarks.machine import REPOSITORY
 
 JOBS = 2
@@ -34,7 +34,7 @@ def export_and_audit(network: Network, directory: Path, progress: Callable[[str]
     validator = network.validators[0]
     policy_path = next(a.policy for a in network.authorities if a.name == validator.authority)
     started = time.perf_counter()
-    store = open_checked(validator.config.parent / "data" / "ledger")
+    store = open_checksummed(validator.config.parent / "data" / "ledger")
     try:
         chain = Chain.open(store)
         final = chain.latest_final

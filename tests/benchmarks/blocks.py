@@ -41,7 +41,7 @@ from comity.nodes.membership.identity import load_identity
 from comity.nodes.metrics import Metrics
 from comity.nodes.ordering.blocks import decode_block, encode_block
 from comity.nodes.provisioning.rehearsal_network import Network, init_network
-from comity.nodes.storage.checksummed_stores import open_checked
+from comity.nodes.storage.checksummed_stores import open_checksummed
 from tests.benchmarks.processes import AUTHORITIES, ORIGIN
 from tests.benchmarks.signatures import bare_check_us
 from tests.benchmarks.workload import STEPS_PER_PASS, Workload
@@ -70,7 +70,7 @@ class BlockExecutor:
         validator = network.validators[number]
         identity = load_identity(load_validator_config(validator.config))
         genesis = Genesis.decode(network.genesis.read_bytes())
-        self.store = open_checked(directory)
+        self.store = open_checksummed(directory)
         self.chain = Chain.open(self.store)
         state = {**genesis_state(genesis), **(beside or {})}
         records, log_index = RecordIndex(self.store), LogIndex(self.store, self.chain)

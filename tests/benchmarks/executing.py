@@ -19,7 +19,7 @@ from typing import Any
 from comity.contracts.execute import BlockExecution, genesis_state
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.state.statemap import StateMap
-from comity.ledger.state.value_cache import RecentState
+from comity.ledger.state.value_cache import StateCache
 from comity.ledger.statement import Statement, parse_statement
 from comity.ledger.store.leveldb import LevelDBStore
 from comity.ledger.tlog.entry import Genesis
@@ -43,7 +43,7 @@ class _Executor:
     def __init__(self, genesis: Genesis, directory: Path) -> None:
         self._store = LevelDBStore(directory)
         self._state = StateMap(self._store)
-        self._recent = RecentState(self._state)
+        self._recent = StateCache(self._state)
         self._time_ms = max(genesis.time_ms, time.time_ns() // 1_000_000)
         self._height = 0
         self._write(genesis_state(genesis))

@@ -18,7 +18,7 @@ from pathlib import Path
 
 from comity.ledger.store.interface import Store
 from comity.ledger.store.leveldb import LevelDBStore
-from comity.nodes.storage.checksummed_stores import open_checked
+from comity.nodes.storage.checksummed_stores import open_checksummed
 from comity.nodes.storage.repair import check
 from tests.nodes.stored import make
 from tests.nodes.world import World
@@ -53,7 +53,7 @@ def _round(store: Store, number: int) -> dict[str, float]:
 
 
 def measure(directory: Path) -> dict[str, object]:
-    plain, checked = LevelDBStore(directory / "plain"), open_checked(directory / "checked")
+    plain, checked = LevelDBStore(directory / "plain"), open_checksummed(directory / "checked")
     found: dict[str, list[tuple[float, float]]] = {}
     for number in range(ROUNDS):
         first, second = _round(plain, number), _round(checked, number)
@@ -72,7 +72,7 @@ def measure(directory: Path) -> dict[str, object]:
     old = LevelDBStore(directory / "plain")
     records = sum(1 for _ in old.iterate(b"", b"\xff"))
     old.close()
-    rewriting_us = _timed(lambda: open_checked(directory / "plain").close(), records)
+    rewriting_us = _timed(lambda: open_checksummed(directory / "plain").close(), records)
     make(directory / "data", World(), blocks=20, statements=200)
     started = time.perf_counter()
     report = check(directory / "data")

@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 from itertools import combinations
 
-from comity.consensus import Action, Configuration, ConfigurationChange, Membership
+from comity.consensus import ChangeAction, Configuration, ConfigurationChange, Membership
 
 Roles = dict[str, str]
 Halves = tuple[Roles, Roles | None]
@@ -49,11 +49,11 @@ def changed(halves: Halves, change: ConfigurationChange) -> Halves | None:
     after = dict(now)
     for step in change.steps:
         old = after.pop(step.member, None)
-        if step.action is Action.REMOVE:
+        if step.action is ChangeAction.REMOVE:
             if old is None:
                 return None
             continue
-        new = {Action.ADD_WITNESS: "witness", Action.ADD_LEARNER: "learner"}.get(
+        new = {ChangeAction.ADD_WITNESS: "witness", ChangeAction.ADD_LEARNER: "learner"}.get(
             step.action, f"voter of {step.authority}"
         )
         if old == new or (old and old.startswith("voter of ") and new.startswith("voter of ")):
@@ -68,7 +68,7 @@ def changed(halves: Halves, change: ConfigurationChange) -> Halves | None:
 
 def left_of(halves: Halves, change: ConfigurationChange) -> Unanimous | None:
     """All who had a vote and are not lost. None where an authority lost some of its voters, or nobody lost all."""
-    gone = {step.member for step in change.steps if step.action is Action.REMOVE}
+    gone = {step.member for step in change.steps if step.action is ChangeAction.REMOVE}
     had = {member: role for roles in reversed(halves) for member, role in (roles or {}).items() if role != "learner"}
     sides = {role for role in authorities(halves[0]) if gone >= {each for each in halves[0] if halves[0][each] == role}}
     if not sides or any(role not in {*sides, "witness"} for member, role in had.items() if member in gone):

@@ -7,17 +7,17 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.consensus import (
-    Action,
+    ChangeAction,
     ChangeRefused,
+    ChangeStep,
     Configuration,
     ConfigurationChange,
     Membership,
-    Step,
     apply_change,
+    begin_change,
     decode_change,
     encode_change,
-    enter,
-    leave,
+    leave_joint,
 )
 from comity.consensus.configuration import MAX_AUTHORISATION_BYTES, MAX_CHANGE_BYTES, MAX_STEPS, ConfigurationHistory
 from comity.consensus.quorum import MAX_MEMBERS
@@ -46,9 +46,9 @@ def changes(draw: st.DrawFn, names: tuple[str, ...] = NAMES, most: int = 4) -> C
     members = draw(st.lists(st.sampled_from(names), max_size=most, unique=True))
     steps = []
     for member in members:
-        action = draw(st.sampled_from(Action))
-        authority = draw(st.sampled_from([*SIDES, "ru"])) if action is Action.ADD_VOTER else None
-        steps.append(Step(action, member, authority))
+        action = draw(st.sampled_from(ChangeAction))
+        authority = draw(st.sampled_from([*SIDES, "ru"])) if action is ChangeAction.ADD_VOTER else None
+        steps.append(ChangeStep(action, member, authority))
     return ConfigurationChange(tuple(steps))
 
 
@@ -95,12 +95,12 @@ def test_every_commit_quorum_includes_every_authority_in_both_halves(
 
 def test_one_step_takes_effect_at_once_and_several_go_through_a_joint_configuration() -> None:
     before = Membership(Configuration({"k1": "kz", "c1": "cn"}, learners=frozenset({"k2", "c2"})))
-    one = ConfigurationChange((Step(Action.ADD_VOTER, "k2", "kz"),))
-    assert enter(before, one).outgoing is None
-    two = ConfigurationChange((*one.steps, Step(Action.ADD_VOTER, "c2", "cn")))
-    joint = enter(before, two)
+    one = ConfigurationChange((ChangeStep(ChangeAction.ADD_VOTER, "k2", "kz"),))
+    assert begin_change(before, one).outgoing is None
+    two = ConfigurationChange((*one.steps, ChangeStep(ChangeAction.ADD_VOTER, "c2", "cn")))
+    joint = begin_change(before, two)
     assert joint.outgoing == before.incoming
-    assert leave(joint) == Membership(joint.incoming)
+    assert leave_joint(joint) == Membership(joint.incoming)
     assert joint.incoming.electors == ("c1", "c2", "k1", "k2")
 
 
@@ -111,42 +111,48 @@ JOINT = Membership(PAIR.incoming, PAIR.incoming)
 @pytest.mark.parametrize(
     ("membership", "steps", "code"),
     [
-        (PAIR, [Step(Action.REMOVE, "k1")], "authority_without_voter"),
-        (PAIR, [Step(Action.ADD_WITNESS, "c1")], "authority_without_voter"),
-        (PAIR, [Step(Action.ADD_LEARNER, "c1")], "authority_without_voter"),
-        (PAIR, [Step(Action.ADD_VOTER, "r1", "ru")], "unknown_authority"),
-        (PAIR, [Step(Action.REMOVE, "nobody")], "unknown_member"),
-        (PAIR, [Step(Action.ADD_VOTER, "k1", "kz")], "nothing_changes"),
-        (PAIR, [Step(Action.ADD_WITNESS, "w1")], "nothing_changes"),
-        (PAIR, [Step(Action.ADD_LEARNER, "l1")], "nothing_changes"),
-        (PAIR, [Step(Action.ADD_VOTER, "k2", "kz"), Step(Action.ADD_LEARNER, "l1")], "nothing_changes"),
-        (PAIR, [Step(Action.ADD_VOTER, "k1", "cn")], "authority_changes"),
+        (PAIR, [ChangeStep(ChangeAction.REMOVE, "k1")], "authority_without_voter"),
+        (PAIR, [ChangeStep(ChangeAction.ADD_WITNESS, "c1")], "authority_without_voter"),
+        (PAIR, [ChangeStep(ChangeAction.ADD_LEARNER, "c1")], "authority_without_voter"),
+        (PAIR, [ChangeStep(ChangeAction.ADD_VOTER, "r1", "ru")], "unknown_authority"),
+        (PAIR, [ChangeStep(ChangeAction.REMOVE, "nobody")], "unknown_member"),
+        (PAIR, [ChangeStep(ChangeAction.ADD_VOTER, "k1", "kz")], "nothing_changes"),
+        (PAIR, [ChangeStep(ChangeAction.ADD_WITNESS, "w1")], "nothing_changes"),
+        (PAIR, [ChangeStep(ChangeAction.ADD_LEARNER, "l1")], "nothing_changes"),
+        (
+            PAIR,
+            [ChangeStep(ChangeAction.ADD_VOTER, "k2", "kz"), ChangeStep(ChangeAction.ADD_LEARNER, "l1")],
+            "nothing_changes",
+        ),
+        (PAIR, [ChangeStep(ChangeAction.ADD_VOTER, "k1", "cn")], "authority_changes"),
         (PAIR, [], "nothing_changes"),
-        (JOINT, [Step(Action.REMOVE, "l1")], "already_joint"),
-        (PAIR, [Step(Action.ADD_LEARNER, f"l{n}") for n in range(2, 2 + MAX_STEPS)], None),
+        (JOINT, [ChangeStep(ChangeAction.REMOVE, "l1")], "already_joint"),
+        (PAIR, [ChangeStep(ChangeAction.ADD_LEARNER, f"l{n}") for n in range(2, 2 + MAX_STEPS)], None),
     ],
 )
 def test_an_invalid_change_is_refused_with_a_reason(
-    membership: Membership, steps: list[Step], code: str | None
+    membership: Membership, steps: list[ChangeStep], code: str | None
 ) -> None:
     change = ConfigurationChange(tuple(steps))
     if code is None:
-        assert len(enter(membership, change).members) == 4 + MAX_STEPS
+        assert len(begin_change(membership, change).members) == 4 + MAX_STEPS
         return
     with pytest.raises(ChangeRefused) as refused:
-        enter(membership, change)
+        begin_change(membership, change)
     assert refused.value.code == code
 
 
 def test_a_full_membership_refuses_new_members() -> None:
     full = {"c1": "cn"} | {f"k{n}": "kz" for n in range(MAX_MEMBERS - 1)}
     with pytest.raises(ChangeRefused, match="bad_configuration"):
-        enter(Membership(Configuration(full)), ConfigurationChange((Step(Action.ADD_LEARNER, "one-more"),)))
+        begin_change(
+            Membership(Configuration(full)), ConfigurationChange((ChangeStep(ChangeAction.ADD_LEARNER, "one-more"),))
+        )
 
 
 def test_leaving_a_configuration_that_is_not_joint_is_refused() -> None:
     with pytest.raises(ChangeRefused, match="not_joint"):
-        leave(PAIR)
+        leave_joint(PAIR)
 
 
 # The bytes.
@@ -159,11 +165,11 @@ def any_changes(draw: st.DrawFn) -> ConfigurationChange:
     members = draw(st.lists(texts, max_size=5, unique=True))
     steps = []
     for member in members:
-        action = draw(st.sampled_from(Action))
-        authority = draw(texts) if action is Action.ADD_VOTER else None
-        if action is Action.ADD_LEARNER:
+        action = draw(st.sampled_from(ChangeAction))
+        authority = draw(texts) if action is ChangeAction.ADD_VOTER else None
+        if action is ChangeAction.ADD_LEARNER:
             authority = draw(st.none() | texts)
-        steps.append(Step(action, member, authority))
+        steps.append(ChangeStep(action, member, authority))
     return ConfigurationChange(tuple(steps), draw(st.binary(max_size=40)) if steps else b"")
 
 
@@ -207,15 +213,17 @@ def test_a_malformed_change_is_refused(raw: bytes, says: str) -> None:
 
 def test_a_change_has_limits() -> None:
     with pytest.raises(ChangeRefused, match="expected at most 64 steps"):
-        ConfigurationChange(tuple(Step(Action.REMOVE, f"k{n}") for n in range(MAX_STEPS + 1)))
+        ConfigurationChange(tuple(ChangeStep(ChangeAction.REMOVE, f"k{n}") for n in range(MAX_STEPS + 1)))
     with pytest.raises(ChangeRefused, match="authorisation"):
-        ConfigurationChange((Step(Action.REMOVE, "k1"),), bytes(MAX_AUTHORISATION_BYTES + 1))
+        ConfigurationChange((ChangeStep(ChangeAction.REMOVE, "k1"),), bytes(MAX_AUTHORISATION_BYTES + 1))
     for name in ("", "k" * 65):
         with pytest.raises(ChangeRefused, match="member id"):
-            Step(Action.REMOVE, name)
+            ChangeStep(ChangeAction.REMOVE, name)
         with pytest.raises(ChangeRefused, match="authority"):
-            Step(Action.ADD_VOTER, "k1", name)
-    widest = tuple(Step(Action.ADD_VOTER, "\U0001f69a" * 62 + f"{n:02d}", "\U0001f69b" * 64) for n in range(MAX_STEPS))
+            ChangeStep(ChangeAction.ADD_VOTER, "k1", name)
+    widest = tuple(
+        ChangeStep(ChangeAction.ADD_VOTER, "\U0001f69a" * 62 + f"{n:02d}", "\U0001f69b" * 64) for n in range(MAX_STEPS)
+    )
     assert len(encode_change(ConfigurationChange(widest, bytes(MAX_AUTHORISATION_BYTES)))) <= MAX_CHANGE_BYTES
 
 

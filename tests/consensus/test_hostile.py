@@ -6,7 +6,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.consensus import (
-    Action,
+    ChangeAction,
+    ChangeStep,
     Config,
     Configuration,
     ConfigurationChange,
@@ -19,7 +20,6 @@ from comity.consensus import (
     RawNode,
     Snapshot,
     SnapshotMetadata,
-    Step,
     encode_change,
 )
 from comity.consensus.storage import MemoryStorage
@@ -31,8 +31,16 @@ SENDERS = ("k2", "c1", "w1", "c2", "stranger")
 
 small = st.integers(0, 6)
 steps = st.sampled_from(
-    [Step(Action.ADD_VOTER, "c2", "cn"), Step(Action.ADD_VOTER, "k2", "ru"), Step(Action.ADD_VOTER, "stranger", "kz")]
-    + [Step(action, name) for action in (Action.REMOVE, Action.ADD_LEARNER, Action.ADD_WITNESS) for name in SENDERS]
+    [
+        ChangeStep(ChangeAction.ADD_VOTER, "c2", "cn"),
+        ChangeStep(ChangeAction.ADD_VOTER, "k2", "ru"),
+        ChangeStep(ChangeAction.ADD_VOTER, "stranger", "kz"),
+    ]
+    + [
+        ChangeStep(action, name)
+        for action in (ChangeAction.REMOVE, ChangeAction.ADD_LEARNER, ChangeAction.ADD_WITNESS)
+        for name in SENDERS
+    ]
 )
 changes = st.lists(steps, max_size=3, unique_by=lambda step: step.member).map(
     lambda chosen: encode_change(ConfigurationChange(tuple(chosen)))

@@ -66,7 +66,7 @@ def test_the_log_behaves_like_a_list(script: list[tuple[str, int]], max_tail_byt
         assert list(on_disk) == model[: log.stable_index]
         waiting = [len(entry.data) for entry in model[log.committed :]]
         assert log.uncommitted_bytes == sum(waiting)
-        assert log.unvouched(log.last_index) == (len(waiting), sum(waiting))
+        assert log.uncommitted_since_start(log.last_index) == (len(waiting), sum(waiting))
 
 
 def test_persisted_entries_are_evicted_from_memory_even_if_uncommitted() -> None:
@@ -90,11 +90,11 @@ def test_uncommitted_bytes_are_counted_from_the_end_of_the_stored_log_up_to_the_
     exact = sum(10 * index for index in range(commit + 1, 9))
     assert log.uncommitted_bytes == exact or enough <= log.uncommitted_bytes < exact
     # Whoever leads now has not made us store any of it.
-    assert log.unvouched(8) == (0, 0)
+    assert log.uncommitted_since_start(8) == (0, 0)
     log.append([Entry(2, 9, data=b"new")])
-    assert log.unvouched(9) == (1, 3)
+    assert log.uncommitted_since_start(9) == (1, 3)
     log.replace([Entry(3, 9, data=b"newer")])
-    assert log.unvouched(9) == (1, 5)
+    assert log.uncommitted_since_start(9) == (1, 5)
     assert log.uncommitted_bytes == exact + 5 or enough + 5 <= log.uncommitted_bytes < exact + 5
 
 

@@ -7,8 +7,9 @@ from __future__ import annotations
 import pytest
 
 from comity.consensus import (
-    Action,
+    ChangeAction,
     ChangeRefused,
+    ChangeStep,
     Config,
     Configuration,
     ConfigurationChange,
@@ -23,11 +24,10 @@ from comity.consensus import (
     ProposalDropped,
     RawNode,
     Role,
-    Step,
     UnknownDurableState,
+    begin_change,
     encode_change,
-    enter,
-    leave,
+    leave_joint,
 )
 from comity.consensus.storage import MemoryStorage
 from tests.consensus.group import Group
@@ -36,20 +36,20 @@ PAIR = Membership(Configuration({"k1": "kz", "c1": "cn"}))
 FOUR = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn"}))
 
 
-def change(*steps: tuple[Action, str] | tuple[Action, str, str]) -> ConfigurationChange:
-    return ConfigurationChange(tuple(Step(*step) for step in steps))
+def change(*steps: tuple[ChangeAction, str] | tuple[ChangeAction, str, str]) -> ConfigurationChange:
+    return ConfigurationChange(tuple(ChangeStep(*step) for step in steps))
 
 
 def learner(member: str) -> ConfigurationChange:
-    return change((Action.ADD_LEARNER, member))
+    return change((ChangeAction.ADD_LEARNER, member))
 
 
 def voter(member: str, authority: str) -> ConfigurationChange:
-    return change((Action.ADD_VOTER, member, authority))
+    return change((ChangeAction.ADD_VOTER, member, authority))
 
 
 def remove(*members: str) -> ConfigurationChange:
-    return change(*((Action.REMOVE, member) for member in members))
+    return change(*((ChangeAction.REMOVE, member) for member in members))
 
 
 def test_a_new_member_is_a_learner_before_it_votes() -> None:
@@ -70,7 +70,7 @@ def test_a_new_member_is_a_learner_before_it_votes() -> None:
 
 def test_a_learner_cannot_become_a_voter_before_it_has_caught_up() -> None:
     group = Group(PAIR).elect("k1")
-    for wanted in (voter("k2", "kz"), change((Action.ADD_WITNESS, "k2"))):
+    for wanted in (voter("k2", "kz"), change((ChangeAction.ADD_WITNESS, "k2"))):
         with pytest.raises(ChangeRefused, match="not_caught_up"):
             group.nodes["k1"].propose_change(wanted)
     group.change("k1", learner("k2"))
@@ -92,21 +92,21 @@ def test_a_multi_step_change_goes_through_a_joint_configuration_that_the_leader_
     group.join("k3", "c3")
     group.tick("k1", 3)
     swap = change(
-        (Action.ADD_VOTER, "k3", "kz"),
-        (Action.ADD_VOTER, "c3", "cn"),
-        (Action.REMOVE, "k2"),
-        (Action.ADD_LEARNER, "c2"),
+        (ChangeAction.ADD_VOTER, "k3", "kz"),
+        (ChangeAction.ADD_VOTER, "c3", "cn"),
+        (ChangeAction.REMOVE, "k2"),
+        (ChangeAction.ADD_LEARNER, "c2"),
     )
     group.nodes["k1"].propose_change(swap)
     joint = group.nodes["k1"].status().membership
-    assert joint == enter(FOUR_WITH_LEARNERS, swap)
+    assert joint == begin_change(FOUR_WITH_LEARNERS, swap)
     assert joint.outgoing is not None
     with pytest.raises(ProposalDropped) as dropped:
         group.nodes["k1"].propose_change(remove("c2"))
     assert dropped.value.reason is DropReason.CHANGE_PENDING
     group.settle()
     for name in ("k1", "c1", "c2", "k3", "c3", "k2"):
-        assert group.nodes[name].status().membership == leave(joint)
+        assert group.nodes[name].status().membership == leave_joint(joint)
     assert "k2" not in group.nodes["k1"].status().followers
 
 
@@ -117,7 +117,7 @@ FOUR_WITH_LEARNERS = Membership(Configuration(FOUR.incoming.voters, learners=fro
 def test_no_authority_is_left_without_a_voter_not_even_for_a_moment(steps: int) -> None:
     group = Group(Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn"}, learners=frozenset({"c2"}))))
     group.elect("k1")
-    wanted = change((Action.REMOVE, "c1"), (Action.ADD_WITNESS, "k2"))
+    wanted = change((ChangeAction.REMOVE, "c1"), (ChangeAction.ADD_WITNESS, "k2"))
     wanted = wanted if steps == 2 else remove("c1")
     with pytest.raises(ChangeRefused) as refused:
         group.nodes["k1"].propose_change(wanted)
@@ -247,7 +247,7 @@ def test_a_truncated_change_is_reverted() -> None:
     entry = Entry(1, 1, EntryType.CONFIGURATION, encode_change(remove("k2")))
     node.step(Message(MessageType.APPEND, "c1", "k1", 1, entries=(entry,)))
     ready = node.ready()
-    assert ready.membership == enter(FOUR, remove("k2"))
+    assert ready.membership == begin_change(FOUR, remove("k2"))
     storage.append(ready.entries)
     node.advance(ready)
     node.step(Message(MessageType.APPEND, "c1", "k2", 2, entries=(Entry(2, 1, data=b"other"),)))

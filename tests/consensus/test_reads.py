@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 
 from comity.consensus import (
-    Action,
+    ChangeAction,
+    ChangeStep,
     Config,
     Configuration,
     ConfigurationChange,
@@ -19,7 +20,6 @@ from comity.consensus import (
     ProposalDropped,
     RawNode,
     ReadState,
-    Step,
 )
 from comity.consensus.messages import MAX_CONTEXT_BYTES
 from comity.consensus.reads import MAX_WAITING_READS
@@ -72,7 +72,7 @@ def test_both_halves_of_a_joint_configuration_must_confirm_a_read() -> None:
     group.tick("k1", 2)
     # Old: k1 k2 c1 c2, new: k1 c1 c2 l1.
     group.cut("k1", "k2", "c1")
-    steps = (Step(Action.ADD_VOTER, "l1", "kz"), Step(Action.REMOVE, "k2"))
+    steps = (ChangeStep(ChangeAction.ADD_VOTER, "l1", "kz"), ChangeStep(ChangeAction.REMOVE, "k2"))
     group.nodes["k1"].propose_change(ConfigurationChange(steps))
     group.nodes["k1"].read_index(b"read")
     group.settle()

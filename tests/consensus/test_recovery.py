@@ -7,8 +7,9 @@ from __future__ import annotations
 import pytest
 
 from comity.consensus import (
-    Action,
+    ChangeAction,
     ChangeRefused,
+    ChangeStep,
     Config,
     Configuration,
     ConfigurationChange,
@@ -16,11 +17,10 @@ from comity.consensus import (
     Membership,
     RawNode,
     Role,
-    Step,
+    begin_change,
     decode_change,
     encode_change,
-    enter,
-    leave,
+    leave_joint,
 )
 from tests.consensus.group import Group, allow
 from tests.consensus.recovery_support import recovery
@@ -176,21 +176,21 @@ def test_a_restart_in_the_middle_changes_nothing() -> None:
     give(group, NEW, "c1", "c2", before=FOUR)
     ticks(group, 80, "c1", "c2", "k8", "k9")
     assert all(data(group, name) == [b"before"] for name in group.nodes)
-    assert all(node.status().membership == leave(enter(FOUR, NEW)) for node in group.nodes.values())
+    assert all(node.status().membership == leave_joint(begin_change(FOUR, NEW)) for node in group.nodes.values())
 
 
 def test_a_change_in_progress_need_not_finish_before_a_recovery() -> None:
     """k2 was being replaced by k3, and c2 by c3, when the others were lost."""
     group = Group(FOUR).elect("k1")
     for name, authority in (("k3", "kz"), ("c3", "cn")):
-        group.change("k1", ConfigurationChange((Step(Action.ADD_LEARNER, name, authority),)))
+        group.change("k1", ConfigurationChange((ChangeStep(ChangeAction.ADD_LEARNER, name, authority),)))
         group.join(name)
         group.tick("k1", 2)
     steps = (
-        Step(Action.ADD_VOTER, "k3", "kz"),
-        Step(Action.ADD_VOTER, "c3", "cn"),
-        Step(Action.REMOVE, "k2"),
-        Step(Action.REMOVE, "c2"),
+        ChangeStep(ChangeAction.ADD_VOTER, "k3", "kz"),
+        ChangeStep(ChangeAction.ADD_VOTER, "c3", "cn"),
+        ChangeStep(ChangeAction.REMOVE, "k2"),
+        ChangeStep(ChangeAction.REMOVE, "c2"),
     )
     group.nodes["k1"].propose_change(ConfigurationChange(steps))
     group.deliver(group.work("k1"))
@@ -199,14 +199,14 @@ def test_a_change_in_progress_need_not_finish_before_a_recovery() -> None:
     lose(group, "k1", "k2", "k3")
     group.join("k8")
     change = recovery(("k1", "k3"), ("k8",))
-    after = enter(group.nodes["c1"].status().membership, change)
+    after = begin_change(group.nodes["c1"].status().membership, change)
     assert after.lost == {"k1", "k2", "k3"}
     assert after.outgoing is not None
     assert after.outgoing.electors == ("c1", "c2", "c3")
     give(group, change, "c1", "c2", "c3")
     ticks(group, 100, "c1", "c2", "c3", "k8")
     members = group.nodes["c1"].status().membership
-    assert members == leave(after)
+    assert members == leave_joint(after)
     assert members.incoming.voters == {"c1": "cn", "c3": "cn", "k8": "kz"}
 
 
@@ -219,14 +219,14 @@ def test_a_change_in_progress_need_not_finish_before_a_recovery() -> None:
         (recovery(("k1", "k2"), ()), "authority_without_voter"),
         (recovery(("k1", "k2"), ("k8",), "ru"), "authority_without_voter"),
         (
-            ConfigurationChange((*NEW.steps, Step(Action.ADD_LEARNER, "c2", "cn")), recovery=True),
+            ConfigurationChange((*NEW.steps, ChangeStep(ChangeAction.ADD_LEARNER, "c2", "cn")), recovery=True),
             "malformed",
         ),
     ],
 )
 def test_an_invalid_recovery_is_refused(change: ConfigurationChange, code: str) -> None:
     with pytest.raises(ChangeRefused, match=code):
-        enter(FOUR, change)
+        begin_change(FOUR, change)
     group = Group(FOUR)
     with pytest.raises(ChangeRefused, match=code):
         group.nodes["c1"].recover(change)
@@ -234,10 +234,10 @@ def test_an_invalid_recovery_is_refused(change: ConfigurationChange, code: str) 
 
 
 def test_a_recovery_is_refused_if_both_authorities_lost_all_voters() -> None:
-    steps = [Step(Action.REMOVE, name) for name in ("k1", "k2", "c1", "c2")]
-    steps += [Step(Action.ADD_VOTER, "k8", "kz"), Step(Action.ADD_VOTER, "c8", "cn")]
+    steps = [ChangeStep(ChangeAction.REMOVE, name) for name in ("k1", "k2", "c1", "c2")]
+    steps += [ChangeStep(ChangeAction.ADD_VOTER, "k8", "kz"), ChangeStep(ChangeAction.ADD_VOTER, "c8", "cn")]
     with pytest.raises(ChangeRefused, match="nothing_left"):
-        enter(FOUR, ConfigurationChange(tuple(steps), recovery=True))
+        begin_change(FOUR, ConfigurationChange(tuple(steps), recovery=True))
 
 
 def test_a_recovery_cannot_be_proposed_to_a_leader() -> None:
@@ -245,7 +245,7 @@ def test_a_recovery_cannot_be_proposed_to_a_leader() -> None:
     with pytest.raises(ChangeRefused, match="not_proposed"):
         group.nodes["c1"].propose_change(NEW)
     with pytest.raises(ChangeRefused, match="not_a_recovery"):
-        group.nodes["c1"].recover(ConfigurationChange((Step(Action.REMOVE, "k1"),)))
+        group.nodes["c1"].recover(ConfigurationChange((ChangeStep(ChangeAction.REMOVE, "k1"),)))
 
 
 def test_a_recovery_round_trips_and_is_encoded_differently_from_an_ordinary_change() -> None:

@@ -8,14 +8,14 @@ from unittest.mock import patch
 
 import pytest
 
-from comity.consensus import Action, ChangeRefused, ConfigurationChange, enter, leave
+from comity.consensus import ChangeAction, ChangeRefused, ConfigurationChange, begin_change, leave_joint
 from comity.consensus.configuration import ConfigurationHistory
 from comity.consensus.leadership import Leadership
 from comity.consensus.log import Log
 from comity.consensus.messages import Entry, EntryType, HardState, Message, MessageType, Snapshot, SnapshotMetadata
 from comity.consensus.quorum import Configuration, Membership
 from comity.consensus.raft import Raft
-from comity.consensus.reads import ReadRounds, Reads
+from comity.consensus.reads import PendingReads, ReadIndexQueue
 from comity.consensus.storage import MemoryStorage
 from tests.consensus.simulation import DEFAULT_STEPS, Simulation, Violation
 from tests.consensus.simulation_support import planted
@@ -269,26 +269,28 @@ def enter_by(wrong: Callable[[Membership, ConfigurationChange], Membership]) -> 
     """The leader and its followers make the same mistake."""
 
     def apply_change(membership: Membership, change: ConfigurationChange) -> Membership:
-        return wrong(membership, change) if change.steps else leave(membership)
+        return wrong(membership, change) if change.steps else leave_joint(membership)
 
-    return patch("comity.consensus.leadership.enter", wrong), patch("comity.consensus.raft.apply_change", apply_change)
+    return patch("comity.consensus.leadership.begin_change", wrong), patch(
+        "comity.consensus.raft.apply_change", apply_change
+    )
 
 
 def several_steps_at_once_without_a_joint_configuration() -> object:
-    return enter_by(lambda membership, change: Membership(enter(membership, change).incoming))
+    return enter_by(lambda membership, change: Membership(begin_change(membership, change).incoming))
 
 
 def leave_an_authority_without_a_voter() -> object:
     def wrong(membership: Membership, change: ConfigurationChange) -> Membership:
         try:
-            return enter(membership, change)
+            return begin_change(membership, change)
         except ChangeRefused as error:
             voters = dict(membership.incoming.voters)
             if error.code != "authority_without_voter" or len(change.steps) > 1 or len(voters) == 1:
                 raise
             member = change.steps[0].member
             del voters[member]
-            gone = change.steps[0].action is Action.REMOVE
+            gone = change.steps[0].action is ChangeAction.REMOVE
             learners = membership.incoming.learners | (set() if gone else {member})
             return Membership(Configuration(voters, membership.incoming.witnesses, learners))
 
@@ -310,23 +312,23 @@ def go_on_leading_when_removed() -> object:
 
 
 def answer_reads_without_asking_anybody() -> object:
-    original = ReadRounds.confirm
+    original = ReadIndexQueue.confirm
 
-    def confirm(self: ReadRounds) -> None:
+    def confirm(self: ReadIndexQueue) -> None:
         for member in self._raft.membership.electors:
             self._acknowledged_round[member] = self._round
         original(self)
 
-    return patch.object(ReadRounds, "confirm", confirm)
+    return patch.object(ReadIndexQueue, "confirm", confirm)
 
 
 def answer_reads_before_an_entry_of_the_own_term_is_committed() -> object:
-    original = ReadRounds.ask
+    original = ReadIndexQueue.ask
 
-    def ask(self: ReadRounds, asker: str, context: bytes, tick: int, *, opened: bool) -> bool:
+    def ask(self: ReadIndexQueue, asker: str, context: bytes, tick: int, *, opened: bool) -> bool:
         return original(self, asker, context, tick, opened=True)
 
-    return patch.object(ReadRounds, "ask", ask)
+    return patch.object(ReadIndexQueue, "ask", ask)
 
 
 def answer_reads_from_what_the_follower_knows() -> object:
@@ -338,7 +340,7 @@ def answer_reads_from_what_the_follower_knows() -> object:
 
 
 def forget_reads_when_the_leader_changes() -> object:
-    return patch.object(Reads, "drop_all", lambda self, reason: self._waiting.clear())
+    return patch.object(PendingReads, "drop_all", lambda self, reason: self._waiting.clear())
 
 
 ACK = MessageType.APPEND_RESPONSE

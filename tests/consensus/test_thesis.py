@@ -11,8 +11,9 @@ from collections.abc import Callable
 import pytest
 
 from comity.consensus import (
-    Action,
+    ChangeAction,
     ChangeRefused,
+    ChangeStep,
     Config,
     Configuration,
     ConfigurationChange,
@@ -31,7 +32,6 @@ from comity.consensus import (
     Role,
     Snapshot,
     SnapshotMetadata,
-    Step,
     encode_change,
 )
 from comity.consensus.leadership import SNAPSHOT_GRACE_ROUNDS
@@ -43,7 +43,7 @@ FOUR = Membership(Configuration({"k1": "kz", "k2": "kz", "c1": "cn", "c2": "cn"}
 WITNESSED = Membership(Configuration({"k1": "kz", "c1": "cn"}, witnesses=frozenset({"w1"})))
 
 
-def change(*steps: Step) -> ConfigurationChange:
+def change(*steps: ChangeStep) -> ConfigurationChange:
     return ConfigurationChange(steps)
 
 
@@ -204,7 +204,7 @@ def test_3_10_leadership_is_transferred_only_to_a_voter_with_the_full_log() -> N
 
 def test_4_1_a_configuration_is_used_as_soon_as_it_is_appended() -> None:
     node, _ = node_of("k1", FOUR)
-    entry = Entry(1, 1, EntryType.CONFIGURATION, encode_change(change(Step(Action.REMOVE, "c2"))))
+    entry = Entry(1, 1, EntryType.CONFIGURATION, encode_change(change(ChangeStep(ChangeAction.REMOVE, "c2"))))
     node.step(Message(MessageType.APPEND, "k1", "c1", 1, entries=(entry,)))
     assert node.ready().membership == node.status().membership
     assert (node.status().change_pending, "c2" in node.status().membership.members) == (True, False)
@@ -212,7 +212,7 @@ def test_4_1_a_configuration_is_used_as_soon_as_it_is_appended() -> None:
 
 def test_4_1_a_configuration_is_reverted_when_its_entry_is_truncated() -> None:
     node, storage = node_of("k1", FOUR)
-    entry = Entry(1, 1, EntryType.CONFIGURATION, encode_change(change(Step(Action.REMOVE, "c2"))))
+    entry = Entry(1, 1, EntryType.CONFIGURATION, encode_change(change(ChangeStep(ChangeAction.REMOVE, "c2"))))
     node.step(Message(MessageType.APPEND, "k1", "c1", 1, entries=(entry,)))
     work(node, storage)
     node.step(Message(MessageType.APPEND, "k1", "c2", 2, entries=(Entry(2, 1, data=b"other"),)))
@@ -239,30 +239,30 @@ def test_4_1_erratum_no_change_before_an_entry_of_the_own_term_is_committed() ->
     node, storage = node_of("k1", TRIO, (1,))
     term = lead(node, storage, "c1")
     with pytest.raises(ProposalDropped) as dropped:
-        node.propose_change(change(Step(Action.ADD_LEARNER, "k3")))
+        node.propose_change(change(ChangeStep(ChangeAction.ADD_LEARNER, "k3")))
     assert dropped.value.reason is DropReason.TERM_NOT_OPEN
     node.step(Message(MessageType.APPEND_RESPONSE, "k1", "c1", term, index=2))
-    node.propose_change(change(Step(Action.ADD_LEARNER, "k3")))
+    node.propose_change(change(ChangeStep(ChangeAction.ADD_LEARNER, "k3")))
 
 
 def test_4_1_one_change_at_a_time() -> None:
     node, storage = node_of("k1", TRIO)
     term = lead(node, storage, "c1")
     node.step(Message(MessageType.APPEND_RESPONSE, "k1", "c1", term, index=1))
-    node.propose_change(change(Step(Action.ADD_LEARNER, "k3")))
+    node.propose_change(change(ChangeStep(ChangeAction.ADD_LEARNER, "k3")))
     with pytest.raises(ProposalDropped) as dropped:
-        node.propose_change(change(Step(Action.ADD_LEARNER, "k4")))
+        node.propose_change(change(ChangeStep(ChangeAction.ADD_LEARNER, "k4")))
     assert dropped.value.reason is DropReason.CHANGE_PENDING
 
 
 def test_4_2_1_a_new_server_catches_up_before_it_votes() -> None:
     group = Group(TRIO).elect("k1")
-    group.change("k1", change(Step(Action.ADD_LEARNER, "k3")))
+    group.change("k1", change(ChangeStep(ChangeAction.ADD_LEARNER, "k3")))
     with pytest.raises(ChangeRefused, match="not_caught_up"):
-        group.nodes["k1"].propose_change(change(Step(Action.ADD_VOTER, "k3", "kz")))
+        group.nodes["k1"].propose_change(change(ChangeStep(ChangeAction.ADD_VOTER, "k3", "kz")))
     group.join("k3")
     group.tick("k1", 2)
-    group.change("k1", change(Step(Action.ADD_VOTER, "k3", "kz")))
+    group.change("k1", change(ChangeStep(ChangeAction.ADD_VOTER, "k3", "kz")))
     assert "k3" in group.nodes["k3"].status().membership.incoming.voters
 
 
@@ -280,7 +280,7 @@ def test_4_2_2_a_removed_leader_does_not_count_itself_and_steps_down_once_that_i
     node, storage = node_of("k1", TRIO)
     term = lead(node, storage, "c1")
     node.step(Message(MessageType.APPEND_RESPONSE, "k1", "c1", term, index=1))
-    node.propose_change(change(Step(Action.REMOVE, "k1")))
+    node.propose_change(change(ChangeStep(ChangeAction.REMOVE, "k1")))
     work(node, storage)
     node.step(Message(MessageType.APPEND_RESPONSE, "k1", "c1", term, index=2))
     assert (node.status().role, node.status().committed_index) == (Role.LEADER, 1)
@@ -290,7 +290,7 @@ def test_4_2_2_a_removed_leader_does_not_count_itself_and_steps_down_once_that_i
 
 def test_4_2_2_a_removed_voter_campaigns_until_its_removal_is_committed() -> None:
     """Figure 4.6: its log may be the only one that is long enough. Its own vote does not count."""
-    entry = Entry(1, 1, EntryType.CONFIGURATION, encode_change(change(Step(Action.REMOVE, "k1"))))
+    entry = Entry(1, 1, EntryType.CONFIGURATION, encode_change(change(ChangeStep(ChangeAction.REMOVE, "k1"))))
     for commit, role in ((0, Role.PRE_CANDIDATE), (1, Role.FOLLOWER)):
         storage = MemoryStorage(TRIO)
         storage.append([entry])
@@ -332,7 +332,7 @@ def test_4_3_a_joint_configuration_needs_both_halves() -> None:
 
 
 def test_4_3_a_new_leader_that_finds_a_joint_configuration_leaves_it() -> None:
-    swap = change(Step(Action.ADD_LEARNER, "c2"), Step(Action.ADD_LEARNER, "k2"))
+    swap = change(ChangeStep(ChangeAction.ADD_LEARNER, "c2"), ChangeStep(ChangeAction.ADD_LEARNER, "k2"))
     storage = MemoryStorage(FOUR)
     storage.append([Entry(1, 1, EntryType.CONFIGURATION, encode_change(swap))])
     storage.set_hard_state(HardState(1, None, 1))
@@ -350,9 +350,9 @@ def test_4_no_authority_loses_its_last_voter_not_even_by_a_leader_that_lies() ->
     """Ours, not the thesis's."""
     node, storage = node_of("k1", TRIO)
     for steps in (
-        (Step(Action.REMOVE, "c1"),),
-        (Step(Action.ADD_WITNESS, "c1"),),
-        (Step(Action.REMOVE, "c1"), Step(Action.REMOVE, "k2")),
+        (ChangeStep(ChangeAction.REMOVE, "c1"),),
+        (ChangeStep(ChangeAction.ADD_WITNESS, "c1"),),
+        (ChangeStep(ChangeAction.REMOVE, "c1"), ChangeStep(ChangeAction.REMOVE, "k2")),
     ):
         entry = Entry(1, 1, EntryType.CONFIGURATION, encode_change(change(*steps)))
         with pytest.raises(MessageRefused, match="authority_without_voter"):

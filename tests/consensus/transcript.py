@@ -35,8 +35,9 @@ from typing import Any
 import click
 
 from comity.consensus import (
-    Action,
+    ChangeAction,
     ChangeRefused,
+    ChangeStep,
     Config,
     Configuration,
     ConfigurationChange,
@@ -50,7 +51,6 @@ from comity.consensus import (
     ProposalDropped,
     RawNode,
     Ready,
-    Step,
     decode_change,
     encode_change,
 )
@@ -61,7 +61,11 @@ TRANSCRIPTS = Path(__file__).parent / "transcripts"
 
 
 def show_change(change: ConfigurationChange) -> str:
-    signs = {Action.ADD_VOTER: "+voter:", Action.ADD_WITNESS: "+witness:", Action.ADD_LEARNER: "+learner:"}
+    signs = {
+        ChangeAction.ADD_VOTER: "+voter:",
+        ChangeAction.ADD_WITNESS: "+witness:",
+        ChangeAction.ADD_LEARNER: "+learner:",
+    }
     steps = [
         signs.get(step.action, "-") + step.member + (f":{step.authority}" if step.authority else "")
         for step in change.steps
@@ -69,11 +73,11 @@ def show_change(change: ConfigurationChange) -> str:
     return f"<{' '.join(steps) or 'leave joint'}>"
 
 
-def read_step(text: str) -> Step:
+def read_step(text: str) -> ChangeStep:
     if text.startswith("-"):
-        return Step(Action.REMOVE, text[1:])
+        return ChangeStep(ChangeAction.REMOVE, text[1:])
     kind, member, *authority = text.removeprefix("+").split(":")
-    return Step(Action[f"ADD_{kind.upper()}"], member, authority[0] if authority else None)
+    return ChangeStep(ChangeAction[f"ADD_{kind.upper()}"], member, authority[0] if authority else None)
 
 
 def show_entry(entry: Entry) -> str:

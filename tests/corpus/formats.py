@@ -23,7 +23,7 @@ from comity.contracts.telemetry import Fix, encode_telemetry, parse_telemetry
 from comity.ledger import cbor
 from comity.ledger.algorithms import EDDSA, PrivateKey, PublicKey
 from comity.ledger.algorithms.eddsa import Signer
-from comity.ledger.chain.snapshot import Descriptor
+from comity.ledger.chain.snapshot import SnapshotDescriptor
 from comity.ledger.errors import Malformed
 from comity.ledger.evidence.bundle import decode_evidence
 from comity.ledger.state.statemap import StateMap
@@ -206,7 +206,7 @@ _ENVELOPE = cbor.encode(
 _DOCUMENT = Path(__file__).with_name("document.sealed").read_bytes()
 _DOCUMENT_KEY = EnvelopePrivateKey(X25519PrivateKey.from_private_bytes(bytes(range(32))))
 _ENTRIES = [b"a", b"", b"bc", corridor.STATEMENT.raw, bytes(300)]
-_DESCRIPTOR = Descriptor(11, 4, 20, bytes(32), _NOTE, (bytes(32),) * 3, bytes(32) * 11)
+_DESCRIPTOR = SnapshotDescriptor(11, 4, 20, bytes(32), _NOTE, (bytes(32),) * 3, bytes(32) * 11)
 
 FORMATS: tuple[Format, ...] = (
     Format("checkpoint", _NOTE, lambda data: verify_checkpoint(data, _POLICY), TEXT, ignored=_only_repeats_lines),
@@ -229,7 +229,7 @@ FORMATS: tuple[Format, ...] = (
     ),
     Format("genesis", genesis().encode(), Genesis.decode, CBOR, _write),
     Format("block-record", block_record().encode(), BlockRecord.decode, CBOR, _write),
-    Format("snapshot-descriptor", _DESCRIPTOR.encode(), Descriptor.decode, CBOR, _write),
+    Format("snapshot-descriptor", _DESCRIPTOR.encode(), SnapshotDescriptor.decode, CBOR, _write),
     Format(
         "entry-bundle",
         encode_entry_bundle(_ENTRIES),

@@ -36,7 +36,7 @@ from comity.ledger.tlog.entry import parse_entry
 from comity.ledger.tlog.note import format_note, parse_note
 from comity.ledger.tlog.signed_changes import split_chain
 from comity.nodes.finality.cosigning import Intent
-from comity.nodes.storage.signing_watermark import Promise
+from comity.nodes.storage.signing_watermark import WatermarkRecord
 from tests.corpus.formats import FORMATS, Format
 from tests.corpus.mutations import mutations
 from tests.ledger import corridor
@@ -172,7 +172,13 @@ TARGETS: tuple[Target, ...] = (
     Target("verify", _cbor_seeds, _verify, ()),
     Target("identifiers", _text_seeds, _identifiers, (), 256),
     Target("intent", _with_seed(Intent(7, bytes(32), 1).encode()), Intent.decode, (UnknownDurableState,), 512),
-    Target("promise", _with_seed(Promise(9, 7, bytes(32), 1).encode()), Promise.decode, (UnknownDurableState,), 512),
+    Target(
+        "promise",
+        _with_seed(WatermarkRecord(9, 7, bytes(32), 1).encode()),
+        WatermarkRecord.decode,
+        (UnknownDurableState,),
+        512,
+    ),
     Target("token", _token_seeds, lambda data: parse_token(data.decode("latin-1")), (Problem,), 2048),
     Target("by-hand", _written_seeds, _written, (), 4096),
     Target("r055", _r055_seeds, _import_and_export, (FormatError,), 32 * 1024),

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.layout import STATE
-from comity.ledger.chain.snapshot import Descriptor, SnapshotSource
+from comity.ledger.chain.snapshot import SnapshotDescriptor, SnapshotSource
 from comity.ledger.chain.snapshot_builder import SnapshotBuilder
 from comity.ledger.state.statemap import StateMap
 from comity.ledger.store.interface import MemoryStore, Store
@@ -46,7 +46,7 @@ def make_builder(world: World, store: Store) -> SnapshotBuilder:
 def take(builder: SnapshotBuilder, pieces: Iterable[Piece]) -> None:
     for kind, data in pieces:
         if kind == "descriptor":
-            builder.begin(Descriptor.decode(data))
+            builder.begin(SnapshotDescriptor.decode(data))
         elif kind == "hashes":
             builder.add_hashes(data)
         elif kind == "bundle":

@@ -13,8 +13,8 @@ from comity.ledger.tlog.note import Note, format_note
 from comity.nodes.finality.cosigning import INTENT_KEY, Intent
 from comity.nodes.ordering.blocks import encode_block
 from comity.nodes.ordering.raft_store import RaftStore
-from comity.nodes.storage.checksummed_stores import open_checked
-from comity.nodes.storage.signing_watermark import Promises, growth
+from comity.nodes.storage.checksummed_stores import open_checksummed
+from comity.nodes.storage.signing_watermark import SigningWatermark, max_ledger_growth
 from tests.nodes.world import Node, World
 
 NODE = "kz-kgd-1"
@@ -24,7 +24,7 @@ NETWORK = bytes(32)
 class Stored:
     """Opens what is in a folder as a validator does, makes it grow, and closes it."""
 
-    def __init__(self, data: Path, world: World, open_store: Callable[[Path], Store] = open_checked) -> None:
+    def __init__(self, data: Path, world: World, open_store: Callable[[Path], Store] = open_checksummed) -> None:
         from comity.consensus import Configuration, Membership
 
         self.world = world
@@ -33,7 +33,7 @@ class Stored:
         self.ledger = open_store(data / "ledger")
         self.node: Node = world.node(NODE, store=self.ledger)
         stored = self.ledger.get(INTENT_KEY)
-        self.promises = Promises(self.order, self.node.chain, Intent.decode(stored) if stored else None)
+        self.promises = SigningWatermark(self.order, self.node.chain, Intent.decode(stored) if stored else None)
         self.promises.applied = lambda: self.node.execution.applied
         self.promises.intent = lambda: self.node.execution.intent
         self.node.execution._permits = self.promises.permits
@@ -56,7 +56,7 @@ class Stored:
             for number, count in enumerate(statements, 1)
         ]
         for entry in entries:
-            self.promises.appended(entry.index, growth(entry))
+            self.promises.appended(entry.index, max_ledger_growth(entry))
         self.order.write(HardState(1, NODE, last), entries, sync=True, promise=self.promises.ahead())
 
     def execute(self) -> None:

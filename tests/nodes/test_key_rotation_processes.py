@@ -29,7 +29,7 @@ from comity.ledger.tlog.membership import Register, Role
 from comity.ledger.tlog.note import NoteSigner, parse_note
 from comity.ledger.tlog.proof_check import check_proof
 from comity.nodes.membership.member_policy import policy_of_members
-from comity.nodes.storage.checksummed_stores import open_checked
+from comity.nodes.storage.checksummed_stores import open_checksummed
 from comity.nodes.transport import certificates
 from tests.nodes.network import Client, Processes, Signer, accepted, all_final, make_network, until, wait_ready
 from tests.nodes.statesync.catch_up_processes_support import TAIL_ENTRIES, keep_a_short_order, said
@@ -131,7 +131,7 @@ class Border:
 
     def audit(self, directory: Path, policy: bytes, name: str = CN) -> AuditReport:
         """Of a validator's ledger, which has to be stopped."""
-        store = open_checked(self.home(name) / "data" / "ledger")
+        store = open_checksummed(self.home(name) / "data" / "ledger")
         try:
             chain = Chain.open(store)
             assert chain.latest_final is not None

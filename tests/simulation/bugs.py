@@ -17,11 +17,11 @@ from comity.consensus.log import Log
 from comity.consensus.messages import Entry, EntryType, HardState, Message, MessageType
 from comity.consensus.quorum import Configuration, Membership
 from comity.consensus.raft import Raft
-from comity.consensus.reads import ReadRounds
+from comity.consensus.reads import ReadIndexQueue
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.layout import STATE
 from comity.ledger.chain.snapshot_builder import SnapshotBuilder
-from comity.ledger.store.checksummed import CheckedStore, sealed
+from comity.ledger.store.checksummed import ChecksummedStore, with_checksum
 from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.store.overlay import OverlayStore
 from comity.ledger.tlog.membership import Member
@@ -342,16 +342,16 @@ def replaced_tail_comes_back() -> list[Patch]:
 def a_leader_answers_reads_unasked() -> list[Patch]:
     """A leader answers reads without asking anybody."""
 
-    begin = ReadRounds.begin
+    begin = ReadIndexQueue.begin
 
-    def wrong(self: ReadRounds) -> bool:
+    def wrong(self: ReadIndexQueue) -> bool:
         began = begin(self)
         if began:
             self._acknowledged_round |= dict.fromkeys(self._raft.membership.electors, self._round)
             self.confirm()
         return began
 
-    return [(ReadRounds, "begin", wrong)]
+    return [(ReadIndexQueue, "begin", wrong)]
 
 
 # --- the membership -------------------------------------------------------------------------------------------------
@@ -540,15 +540,15 @@ def acknowledges_what_is_only_proposed() -> list[Patch]:
 def half_a_batch_is_a_batch() -> list[Patch]:
     """Half a batch counts as a batch."""
 
-    def wrong(self: CheckedStore, batch: Any, sync: bool = True) -> None:
-        records = [(key, None if value is None else sealed(key, value)) for key, value in batch.items()]
+    def wrong(self: ChecksummedStore, batch: Any, sync: bool = True) -> None:
+        records = [(key, None if value is None else with_checksum(key, value)) for key, value in batch.items()]
         half = len(records) // 2
         if half > 3:
             self._inner.write(dict(records[half:]), sync=False)
             records = records[:half]
         self._inner.write(dict(records), sync=sync)
 
-    return [(CheckedStore, "write", wrong)]
+    return [(ChecksummedStore, "write", wrong)]
 
 
 # --- cosigning ------------------------------------------------------------------------------------------------------

@@ -17,7 +17,7 @@ import grpc
 from comity import consensus
 from comity.api.proto import validator_pb2
 from comity.ledger.errors import LedgerError, UnknownDurableState
-from comity.ledger.store.checksummed import CheckedStore
+from comity.ledger.store.checksummed import ChecksummedStore
 from comity.ledger.store.interface import Store, StoreUnavailable
 from comity.nodes.config import ValidatorConfig
 from comity.nodes.environment import Environment, Server, Transport
@@ -63,7 +63,7 @@ class SimulatedEnvironment(Environment):
         below = SimulatedStore(
             node.disk, node.disk.platter(path), crash=node.power_failed, alive=self._alive, stall=self._loop.stall
         )
-        return CheckedStore(below, name=f"store {path}")
+        return ChecksummedStore(below, name=f"store {path}")
 
     def open_staging(self, path: Path) -> Store:
         return self.open_store(path)

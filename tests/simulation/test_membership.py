@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from comity.consensus import Action, Configuration, ConfigurationChange, encode_change
-from comity.consensus import Step as RaftStep
+from comity.consensus import ChangeAction, Configuration, ConfigurationChange, encode_change
+from comity.consensus import ChangeStep as RaftStep
 from comity.ledger.tlog.membership import Register, Verb
 from comity.ledger.tlog.membership import Step as SignedStep
 from comity.ledger.tlog.signed_changes import sign_change
@@ -34,7 +34,11 @@ def note(network: Corridor, *steps: SignedStep, signers: tuple[str, ...] = ("kz-
 
 
 def test_a_change_is_read_as_it_was_written() -> None:
-    steps = (RaftStep(Action.ADD_VOTER, "k3", "kz"), RaftStep(Action.REMOVE, "c1"), RaftStep(Action.ADD_WITNESS, "w1"))
+    steps = (
+        RaftStep(ChangeAction.ADD_VOTER, "k3", "kz"),
+        RaftStep(ChangeAction.REMOVE, "c1"),
+        RaftStep(ChangeAction.ADD_WITNESS, "w1"),
+    )
     read = read_change(encode_change(ConfigurationChange(steps, b"signed")))
     assert [(step.action, step.member, step.authority) for step in read.steps] == [
         (int(step.action), step.member, step.authority or "") for step in steps

@@ -20,7 +20,7 @@ from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
 from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
-    from comity.nodes.storage.repair import Report
+    from comity.nodes.storage.repair import StorageReport
 
 _DIRECTORY = click.Path(path_type=Path, file_okay=False, exists=True)
 
@@ -53,7 +53,7 @@ def _telling() -> Iterator[Callable[[str, int], None]]:
     yield tell
 
 
-def _as_json(report: Report) -> dict[str, Any]:
+def _as_json(report: StorageReport) -> dict[str, Any]:
     promise, intent = report.promise, report.intent
     return {
         "directory": str(report.directory),
@@ -74,7 +74,7 @@ def _as_json(report: Report) -> dict[str, Any]:
     }
 
 
-def _print(report: Report) -> None:
+def _print(report: StorageReport) -> None:
     for part in (report.order, report.ledger):
         click.echo(
             f"{part.name:<7} {f'DAMAGED: {part.fault}' if part.fault else f'whole, {part.read_bytes} bytes read'}"
@@ -130,7 +130,7 @@ def repair_command(directory: Path, as_json: bool) -> None:
     """
     from comity.ledger.errors import Misuse, UnknownDurableState
     from comity.ledger.store.interface import StoreUnavailable
-    from comity.nodes.storage.repair import Refused, repair
+    from comity.nodes.storage.repair import RepairRefused, repair
 
     try:
         with _telling() as tell:
@@ -139,7 +139,7 @@ def repair_command(directory: Path, as_json: bool) -> None:
         _stop(str(error), EXIT_UNAVAILABLE)
     except Misuse as error:
         _stop(str(error), EXIT_MISUSE)
-    except (Refused, UnknownDurableState) as error:
+    except (RepairRefused, UnknownDurableState) as error:
         _stop(str(error), EXIT_DOES_NOT_HOLD)
     if as_json:
         found: dict[str, Any] = {"found": _as_json(report), "repaired": None}
@@ -173,11 +173,11 @@ def downgrade(directory: Path) -> None:
     """
     from comity.ledger.errors import Misuse, UnknownDurableState
     from comity.ledger.store.interface import StoreUnavailable
-    from comity.nodes.storage.checksummed_stores import take_back
+    from comity.nodes.storage.checksummed_stores import downgrade_stores
 
     try:
         with progress_count("records rewritten") as on_rewritten:
-            take_back(directory, on_rewritten)
+            downgrade_stores(directory, on_rewritten)
     except (StoreUnavailable, OSError) as error:
         _stop(str(error), EXIT_UNAVAILABLE)
     except Misuse as error:

@@ -7,7 +7,7 @@ may be lost, and there must be a single history.
 
 from __future__ import annotations
 
-from comity.consensus import Action, ConfigurationChange, Membership, Step
+from comity.consensus import ChangeAction, ChangeStep, ConfigurationChange, Membership
 from comity.consensus.storage import MemoryStorage
 from tests.consensus import oracle
 from tests.consensus.simulation.run import Simulation
@@ -92,8 +92,8 @@ class RecoverySimulation(Simulation):
         new = {f"{self.side}-{number}" for number in (21, 22)}
         members = before.incoming.voters.keys() | before.incoming.learners
         lost = sorted(member for member in members - new if member.partition("-")[0] == self.side)
-        steps = [Step(Action.REMOVE, member) for member in lost]
-        steps += [Step(Action.ADD_VOTER, f"{self.side}-{number}", self.side) for number in (21, 22)]
+        steps = [ChangeStep(ChangeAction.REMOVE, member) for member in lost]
+        steps += [ChangeStep(ChangeAction.ADD_VOTER, f"{self.side}-{number}", self.side) for number in (21, 22)]
         self.signed = before, ConfigurationChange(tuple(steps), b"signed", recovery=True)
         self.world.lost |= {name for name in self.nodes.keys() - new if name.partition("-")[0] == self.side}
         self.world.counts["recoveries signed"] += 1

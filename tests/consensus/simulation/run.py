@@ -8,8 +8,9 @@ from collections.abc import Sequence
 from typing import Any
 
 from comity.consensus import (
-    Action,
+    ChangeAction,
     ChangeRefused,
+    ChangeStep,
     Config,
     ConfigurationChange,
     ConsensusError,
@@ -20,7 +21,6 @@ from comity.consensus import (
     ProposalDropped,
     RawNode,
     SnapshotUnavailable,
-    Step,
 )
 from comity.consensus.storage import MemoryStorage
 from tests.consensus import oracle
@@ -320,14 +320,18 @@ class Simulation:
         """Whom a change may be about."""
         return sorted(self.nodes)
 
-    def draw_step(self, member: str, role: str | None) -> Step:
+    def draw_step(self, member: str, role: str | None) -> ChangeStep:
         side = member.partition("-")[0]
-        vote = Step(Action.ADD_VOTER, member, side) if side in ("kz", "cn", "ru") else Step(Action.ADD_WITNESS, member)
+        vote = (
+            ChangeStep(ChangeAction.ADD_VOTER, member, side)
+            if side in ("kz", "cn", "ru")
+            else ChangeStep(ChangeAction.ADD_WITNESS, member)
+        )
         if role is None:
-            return Step(Action.ADD_LEARNER, member)
+            return ChangeStep(ChangeAction.ADD_LEARNER, member)
         if role == "learner":
-            return self.rng.choice((vote, vote, Step(Action.REMOVE, member)))
-        return self.rng.choice((Step(Action.ADD_LEARNER, member), Step(Action.REMOVE, member)))
+            return self.rng.choice((vote, vote, ChangeStep(ChangeAction.REMOVE, member)))
+        return self.rng.choice((ChangeStep(ChangeAction.ADD_LEARNER, member), ChangeStep(ChangeAction.REMOVE, member)))
 
     def read(self, node: Node) -> None:
         if node.raw is None:

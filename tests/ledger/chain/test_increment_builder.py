@@ -7,7 +7,13 @@ from collections.abc import Sequence
 import pytest
 
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.increment_builder import PARCEL, IncrementBuilder, is_taking_over, open_increment, take_over
+from comity.ledger.chain.increment_builder import (
+    PARCEL,
+    IncrementBuilder,
+    is_merge_unfinished,
+    merge_increment,
+    open_increment,
+)
 from comity.ledger.chain.layout import BLOCK_AT, HEAD
 from comity.ledger.chain.snapshot import SnapshotSource
 from comity.ledger.errors import LedgerError, UnknownDurableState, Untrue
@@ -85,7 +91,7 @@ def test_an_increment_turns_the_old_ledger_into_the_senders(away: Away) -> None:
     assert chain.root_at(away.size) == Chain.open(ledger).root
     assert len(above) < len(away.world.store)  # type: ignore[arg-type]
     assert Chain.open(ledger).size == away.size
-    take_over(ledger, above)
+    merge_increment(ledger, above)
     check(ledger, away.world)
     ledger_chain = Chain.open(ledger)
     ledger_chain.append_block(10**6, 2 * 10**12, "kz-kgd-1", [], {"counter/later": b"1"})
@@ -101,8 +107,8 @@ def test_an_unreadable_parcel_produces_no_ledger(away, damaged):
     key, _ = next(store.changes(PARCEL, PARCEL + b"\xff"))
     store.write({key: damaged})
     with pytest.raises(UnknownDurableState, match="not a CBOR map of records"):
-        take_over(ledger, above)
-    assert is_taking_over(ledger)
+        merge_increment(ledger, above)
+    assert is_merge_unfinished(ledger)
 
 
 def test_an_increment_beyond_the_final_checkpoint_has_every_entry_for_re_execution() -> None:
@@ -119,7 +125,7 @@ def test_an_increment_beyond_the_final_checkpoint_has_every_entry_for_re_executi
     take(builder, [Piece("state", each) for each in source.state()])
     size = world.chain.size
     assert list(builder.finish().entries(0, size)) == list(world.chain.entries(0, size))
-    take_over(ledger, above)
+    merge_increment(ledger, above)
     check(ledger, world)
 
 
@@ -149,17 +155,17 @@ def test_a_power_cut_at_any_point_leaves_the_old_or_the_new_ledger(away: Away, m
         ledger._values = dict(away.before._values)
         ledger.writes_left = writes
         try:
-            take_over(ledger, above)
+            merge_increment(ledger, above)
             break
         except RuntimeError:
             cuts += 1
-        if is_taking_over(ledger):
+        if is_merge_unfinished(ledger):
             with pytest.raises(UnknownDurableState):  # nobody takes what is half done for a ledger
                 Chain.open(ledger)
         else:
             assert Chain.open(ledger, thorough=True).size == away.size
         ledger.writes_left = -1
-        take_over(ledger, above)
+        merge_increment(ledger, above)
         check(ledger, away.world)
     assert cuts > 5
 
@@ -197,7 +203,7 @@ def test_altered_dropped_repeated_or_swapped_pieces_are_refused_and_a_retry_succ
     builder = away.builder(begun(ledger, above))
     take(builder, away.pieces(builder))
     builder.finish()
-    take_over(ledger, above)
+    merge_increment(ledger, above)
     check(ledger, away.world)
 
 
@@ -216,7 +222,7 @@ def test_received_data_survives_a_restart_and_a_newer_state_is_accepted() -> Non
     assert builder.bundles == bundles > away.size // 256
     take(builder, away.pieces(builder))
     builder.finish()
-    take_over(ledger, above)
+    merge_increment(ledger, above)
     check(ledger, away.world)
 
 
@@ -235,11 +241,11 @@ def test_an_increment_is_merged_only_into_its_own_ledger(away: Away) -> None:
     ledger, above = away.ledger(), MemoryStore()
     builder = away.builder(begun(ledger, above))
     with pytest.raises(UnknownDurableState, match="is incomplete"):
-        take_over(ledger, above)
+        merge_increment(ledger, above)
     take(builder, away.pieces(builder))
     builder.finish()
-    take_over(ledger, above)
+    merge_increment(ledger, above)
     with pytest.raises(UnknownDurableState, match="another ledger"):
-        take_over(ledger, above)
+        merge_increment(ledger, above)
     assert open_increment(ledger, above) is None
     check(ledger, away.world)

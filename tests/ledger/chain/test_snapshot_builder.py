@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.layout import BLOCK_AT, CHUNK, FIRST_FOREIGN_KEY, HEAD, NOTE
-from comity.ledger.chain.snapshot import Descriptor, SnapshotSource
+from comity.ledger.chain.snapshot import SnapshotDescriptor, SnapshotSource
 from comity.ledger.errors import LedgerError, Malformed, Misuse, Untrue
 from comity.ledger.merkle import TILE_WIDTH, Frontier, leaf_hash
 from comity.ledger.store.interface import MemoryStore
@@ -63,11 +63,16 @@ def test_the_ledger_built_is_the_senders_key_for_key(world: World, honest: list[
 
 def test_a_copied_block_has_no_raft_log_index_and_a_later_executed_one_has(world: World, honest: list[Piece]) -> None:
     chain = receive(world, honest)
-    assert [world.chain.order_of_block(height) for height in (0, 1, 5, world.chain.height + 1)] == [None, 1, 5, None]
-    assert chain.order_of_block(5) is None
+    assert [world.chain.raft_index_of_block(height) for height in (0, 1, 5, world.chain.height + 1)] == [
+        None,
+        1,
+        5,
+        None,
+    ]
+    assert chain.raft_index_of_block(5) is None
     state = dict.fromkeys(["counter/x"], b"1")
     chain.append_block(chain.applied + 3, world.time_ms + 1, "kz-kgd-1", [], dict(state))
-    assert chain.order_of_block(chain.height) == chain.applied
+    assert chain.raft_index_of_block(chain.height) == chain.applied
 
 
 @pytest.mark.parametrize("blocks", [0, 1, 24, 25, 26, 51])
@@ -168,7 +173,7 @@ def test_a_snapshot_older_than_the_stored_bundles_is_refused(world: World, hones
     store = MemoryStore()
     builder = make_builder(world, store)
     take(builder, [piece for piece in honest if piece.kind != "state"])
-    small = Descriptor.decode(honest[0].data)
+    small = SnapshotDescriptor.decode(honest[0].data)
     with pytest.raises(Untrue, match="too_old"):
         builder.begin(replace(small, size=TILE_WIDTH, height=3, tail=b""))
 
@@ -203,16 +208,16 @@ def test_one_altered_bit_in_any_piece_is_refused(data: st.DataObject) -> None:
     at = data.draw(st.integers(0, len(content) - 1), label="byte")
     bit = data.draw(st.integers(0, 7), label="bit")
     altered = content[:at] + bytes((content[at] ^ 1 << bit,)) + content[at + 1 :]
-    if kind == "descriptor" and Descriptor.decode(content).applied != _applied_of(altered):
+    if kind == "descriptor" and SnapshotDescriptor.decode(content).applied != _applied_of(altered):
         return  # the one number that the log does not vouch for: see `test_the_raft_log_index_is_accepted_unverified`
     refused(world, [*honest[:which], Piece(kind, altered), *honest[which + 1 :]])
 
 
 def _applied_of(data: bytes) -> int | None:
     try:
-        return Descriptor.decode(data).applied
+        return SnapshotDescriptor.decode(data).applied
     except LedgerError:
-        return Descriptor.decode(_small()[1][0].data).applied
+        return SnapshotDescriptor.decode(_small()[1][0].data).applied
 
 
 @settings(deadline=None)
@@ -248,7 +253,7 @@ def _small() -> tuple[World, list[Piece]]:
 
 
 def test_a_checkpoint_that_one_authority_alone_cosigned_is_refused(world: World, honest: list[Piece]) -> None:
-    descriptor = Descriptor.decode(honest[0].data)
+    descriptor = SnapshotDescriptor.decode(honest[0].data)
     for missing in (("cn-gacc-1", "cn-gacc-2"), ("kz-kgd-1", "kz-kgd-2")):
         alone = replace(descriptor, note=world.note(without=missing))
         error = refused(world, [Piece("descriptor", alone.encode()), *honest[1:]])
@@ -262,21 +267,21 @@ def test_a_snapshot_of_another_network_is_refused(world: World) -> None:
 
 
 def test_a_checkpoint_of_another_log_with_our_keys_is_refused(world: World, honest: list[Piece]) -> None:
-    descriptor = Descriptor.decode(honest[0].data)
+    descriptor = SnapshotDescriptor.decode(honest[0].data)
     note = world.note(Checkpoint("another.example/log", descriptor.size, world.chain.root))
     error = refused(world, [Piece("descriptor", replace(descriptor, note=note).encode()), *honest[1:]])
     assert isinstance(error, Untrue)
 
 
 def test_a_size_beyond_the_final_checkpoint_is_refused(world: World, honest: list[Piece]) -> None:
-    descriptor = Descriptor.decode(honest[0].data)
+    descriptor = SnapshotDescriptor.decode(honest[0].data)
     note = world.note(Checkpoint(world.genesis.origin, descriptor.size - 1, world.chain.root_at(descriptor.size - 1)))
     error = refused(world, [Piece("descriptor", replace(descriptor, note=note).encode()), *honest[1:]])
     assert code_of(error) == "snapshot_not_final"
 
 
 def test_a_size_within_a_block_is_refused_though_the_tree_has_it(world: World, honest: list[Piece]) -> None:
-    descriptor = Descriptor.decode(honest[0].data)
+    descriptor = SnapshotDescriptor.decode(honest[0].data)
     size = descriptor.size - 3
     final = Checkpoint(world.genesis.origin, descriptor.size, world.chain.root)
     cut = replace(
@@ -295,7 +300,7 @@ def test_a_size_within_a_block_is_refused_though_the_tree_has_it(world: World, h
 
 
 def test_a_height_or_state_root_that_differs_from_the_last_block_is_refused(world: World, honest: list[Piece]) -> None:
-    descriptor = Descriptor.decode(honest[0].data)
+    descriptor = SnapshotDescriptor.decode(honest[0].data)
     for altered, code in (
         (replace(descriptor, height=descriptor.height - 1), "snapshot_height_differs"),
         (replace(descriptor, state_root=bytes(32)), "snapshot_state_differs"),
@@ -306,7 +311,7 @@ def test_a_height_or_state_root_that_differs_from_the_last_block_is_refused(worl
 
 def test_the_raft_log_index_is_accepted_unverified(world: World, honest: list[Piece]) -> None:
     """No hash covers it, so no check here can: `nodes.statesync.fetch` has both authorities agree on it."""
-    descriptor = replace(Descriptor.decode(honest[0].data), applied=77)
+    descriptor = replace(SnapshotDescriptor.decode(honest[0].data), applied=77)
     assert receive(world, [Piece("descriptor", descriptor.encode()), *honest[1:]]).applied == 77
 
 
@@ -324,7 +329,7 @@ def test_a_cosigned_log_with_an_invalid_structure_is_refused() -> None:
     frontier = Frontier()
     for leaf in leaves:
         frontier.append(leaf)
-    descriptor = Descriptor(
+    descriptor = SnapshotDescriptor(
         size=head.size + 1,
         height=forged.height,
         applied=head.applied + 1,
@@ -367,9 +372,9 @@ def test_a_store_with_a_ledger_or_other_data_refuses_a_snapshot(world: World) ->
     ],
 )
 def test_a_descriptor_whose_parts_do_not_fit_is_malformed(honest: list[Piece], change: dict[str, object]) -> None:
-    descriptor = Descriptor.decode(honest[0].data)
+    descriptor = SnapshotDescriptor.decode(honest[0].data)
     with pytest.raises(Malformed):
-        Descriptor.decode(replace(descriptor, **change).encode())  # type: ignore[arg-type]
+        SnapshotDescriptor.decode(replace(descriptor, **change).encode())  # type: ignore[arg-type]
 
 
 def test_the_tail_of_a_longer_interrupted_snapshot_is_discarded() -> None:

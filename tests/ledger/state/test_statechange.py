@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.state import statechange
-from comity.ledger.state.statechange import StateChange
+from comity.ledger.state.statechange import StateUpdater
 from comity.ledger.state.statemap import StateMap
 from comity.ledger.state.statestream import state_chunks
 from comity.ledger.store.interface import MemoryStore
@@ -17,7 +17,7 @@ from tests.ledger.state.statestream_support import PREFIX, contents, filled
 
 
 def changed(store: MemoryStore, chunks: list[bytes]) -> tuple[bytes, int]:
-    change = StateChange(store, PREFIX)
+    change = StateUpdater(store, PREFIX)
     for chunk in chunks:
         store.write(change.add(chunk))
     root, last = change.finish()

@@ -7,9 +7,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.ledger.errors import Malformed, Misuse, Untrue
-from comity.ledger.state.statechange import StateChange
+from comity.ledger.state.statechange import StateUpdater
 from comity.ledger.state.statemap import StateMap
-from comity.ledger.state.statepages import PART_HASH_BYTES, Parts, differing, part_hashes, usual_depth
+from comity.ledger.state.statepages import PART_HASH_BYTES, StateParts, choose_part_depth, differing_parts, part_hashes
 from comity.ledger.state.stateproof import state_path
 from comity.ledger.state.statestream import state_chunks
 from tests.ledger.state.statechange_support import states
@@ -23,13 +23,13 @@ def test_the_records_of_the_parts_that_differ_make_one_state_the_other(
     before: dict[str, bytes], after: dict[str, bytes], depth: int, chunk_bytes: int
 ) -> None:
     store, other = filled(before), filled(after)
-    parts = differing(other, PREFIX, part_hashes(store, PREFIX, depth))
+    parts = differing_parts(other, PREFIX, part_hashes(store, PREFIX, depth))
     changed = {key for key in {*before, *after} if before.get(key) != after.get(key)}
     digits = {state_path(key).hex()[:depth] for key in changed}
     for key in {*before, *after}:
         assert (state_path(key) in parts) == (state_path(key).hex()[:depth] in digits)
     assert sum(byte.bit_count() for byte in parts.bits) == len(digits)
-    change = StateChange(store, PREFIX)
+    change = StateUpdater(store, PREFIX)
     change.only(depth, parts.bits)
     for chunk in state_chunks(other, PREFIX, chunk_bytes, parts):
         store.write(change.add(chunk))
@@ -47,7 +47,7 @@ def test_the_records_of_some_parts_are_read_in_order_and_no_others(
     bits = bytearray(512)
     for part in chosen:
         bits[part >> 3] |= 0x80 >> (part & 7)
-    parts, store = Parts(3, bytes(bits)), filled(records)
+    parts, store = StateParts(3, bytes(bits)), filled(records)
     after, last = sorted((one, other))
     paths = sorted(state_path(key) for key in records)
     for low, high in ((b"", LAST), (after, last)):
@@ -58,7 +58,7 @@ def test_the_records_of_some_parts_are_read_in_order_and_no_others(
 def test_the_chosen_depth_leaves_a_few_records_in_each_part() -> None:
     for count, depth in ((0, 1), (100, 1), (200, 2), (3000, 3)):
         store = filled({f"r{number}": b"" for number in range(count)})
-        assert usual_depth(store, PREFIX) == depth
+        assert choose_part_depth(store, PREFIX) == depth
         assert len(part_hashes(store, PREFIX, depth)) == 16**depth * PART_HASH_BYTES
 
 
@@ -66,10 +66,10 @@ def test_records_of_an_equal_part_and_malformed_part_lists_are_refused() -> None
     store = filled({"a": b"1", "b": b"2"})
     other = filled({"a": b"1", "b": b"2", "c": b"3"})
     with pytest.raises(Malformed):
-        differing(other, PREFIX, b"123")
+        differing_parts(other, PREFIX, b"123")
     with pytest.raises(Malformed):
-        StateChange(store, PREFIX).only(2, bytes(31))
-    change = StateChange(store, PREFIX)
+        StateUpdater(store, PREFIX).only(2, bytes(31))
+    change = StateUpdater(store, PREFIX)
     change.only(1, bytes(2))
     (chunk,) = state_chunks(other, PREFIX)
     with pytest.raises(Untrue):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity.ledger.state.value_cache import RecentState
+from comity.ledger.state.value_cache import StateCache
 
 KEYS = st.sampled_from([f"escort/{number}" for number in range(12)])
 VALUES = st.one_of(st.none(), st.binary(max_size=3))
@@ -24,7 +24,7 @@ class _Counting(dict[str, bytes]):
 @given(st.lists(st.one_of(KEYS, st.dictionaries(KEYS, VALUES, max_size=4)), max_size=60), st.integers(2, 9))
 def test_every_read_gives_what_the_state_holds(steps: list[str | dict[str, bytes | None]], max_values: int) -> None:
     state = _Counting()
-    recent = RecentState(state, max_values)
+    recent = StateCache(state, max_values)
     for step in steps:
         if isinstance(step, str):
             assert recent.get(step) == dict.get(state, step)
@@ -42,7 +42,7 @@ def test_every_read_gives_what_the_state_holds(steps: list[str | dict[str, bytes
 
 def test_recently_read_or_written_values_are_served_from_the_cache() -> None:
     state = _Counting({"parameter/posts": b"1"})
-    recent = RecentState(state)
+    recent = StateCache(state)
     assert recent.get("parameter/posts") == b"1"
     assert recent.get("escort/x") is None
     recent.written({"escort/y": b"2"})
@@ -53,7 +53,7 @@ def test_recently_read_or_written_values_are_served_from_the_cache() -> None:
 
 def test_a_block_that_was_not_written_leaves_nothing_behind() -> None:
     state = _Counting({"escort/x": b"before"})
-    recent = RecentState(state)
+    recent = StateCache(state)
     assert recent.get("escort/x") == b"before"
     # The disk refused the block: `written` is never called, and the block is executed again.
     assert recent.get("escort/x") == b"before"

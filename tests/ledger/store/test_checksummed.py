@@ -13,11 +13,11 @@ from comity.ledger.errors import Misuse, UnknownDurableState
 from comity.ledger.store.checksummed import (
     CHECKSUM_BYTES,
     FORMAT_KEY,
-    CheckedStore,
+    ChecksummedStore,
     DamagedRecord,
-    holds,
-    sealed,
-    write_unchecked,
+    has_valid_checksum,
+    remove_checksums,
+    with_checksum,
 )
 from comity.ledger.store.interface import Batch, MemoryStore, Store, StoreUnavailable
 from comity.ledger.store.leveldb import LevelDBStore
@@ -38,10 +38,10 @@ def everything(store: Store) -> dict[bytes, bytes]:
 
 
 def test_written_records_read_back_and_the_format_marker_is_hidden(disk: Store) -> None:
-    store = CheckedStore(disk)
+    store = ChecksummedStore(disk)
     store.write({b"a": b"1", b"b": b"", b"c": b"3"})
     store.write({b"c": None})
-    for each in (store, store.view(), CheckedStore(disk)):
+    for each in (store, store.view(), ChecksummedStore(disk)):
         assert (each.get(b"a"), each.get(b"b"), each.get(b"c"), each.get(b"d")) == (b"1", b"", None, None)
         assert list(each.iterate(b"", b"\xff")) == [(b"a", b"1"), (b"b", b"")]
         assert list(each.iterate(b"", b"\xff", reverse=True)) == [(b"b", b""), (b"a", b"1")]
@@ -51,13 +51,13 @@ def test_written_records_read_back_and_the_format_marker_is_hidden(disk: Store) 
 @pytest.mark.parametrize("key", [b"", FORMAT_KEY, b"\x00\x01", b"\x00\xff"])
 def test_reserved_keys_cannot_be_written(key: bytes) -> None:
     with pytest.raises(Misuse, match="reserved for the store"):
-        CheckedStore(MemoryStore()).write({key: b"x"})
+        ChecksummedStore(MemoryStore()).write({key: b"x"})
 
 
 @given(KEYS, VALUES, st.data())
 def test_no_bit_of_a_record_flips_unnoticed(key: bytes, value: bytes, data: st.DataObject) -> None:
     disk = MemoryStore()
-    store = CheckedStore(disk)
+    store = ChecksummedStore(disk)
     store.write({key: value})
     record = bytearray(disk.get(key) or b"")
     bits = data.draw(st.sets(st.integers(0, len(record) * 8 - 1), min_size=1, max_size=3))
@@ -72,11 +72,11 @@ def test_no_bit_of_a_record_flips_unnoticed(key: bytes, value: bytes, data: st.D
 
 @given(KEYS, VALUES, st.integers(1, 50))
 def test_a_truncated_or_extended_record_is_detected(key: bytes, value: bytes, cut: int) -> None:
-    record = sealed(key, value)
-    assert holds(key, record)
+    record = with_checksum(key, value)
+    assert has_valid_checksum(key, record)
     for damaged in (record[:-cut], record + bytes(cut), record + record, b""):
         disk = MemoryStore()
-        store = CheckedStore(disk)
+        store = ChecksummedStore(disk)
         disk.write({key: damaged})
         with pytest.raises(DamagedRecord):
             store.get(key)
@@ -87,7 +87,7 @@ def test_a_record_stored_under_another_key_is_detected(one: bytes, a: bytes, oth
     if one == other:
         return
     disk = MemoryStore()
-    store = CheckedStore(disk)
+    store = ChecksummedStore(disk)
     store.write({one: a, other: b})
     disk.write({one: disk.get(other), other: disk.get(one)})
     for key in (one, other):
@@ -97,7 +97,7 @@ def test_a_record_stored_under_another_key_is_detected(one: bytes, a: bytes, oth
 
 def test_damage_is_reported_with_the_callers_description_of_the_record() -> None:
     disk = MemoryStore()
-    store = CheckedStore(disk, name="the ledger in d", describe=lambda key: f"entry {key[-1]}")
+    store = ChecksummedStore(disk, name="the ledger in d", describe=lambda key: f"entry {key[-1]}")
     store.write({b"e\x07": b"x"})
     disk.write({b"e\x07": b"y" + (disk.get(b"e\x07") or b"")[1:]})
     with pytest.raises(DamagedRecord, match=r"the ledger in d: entry 7 is damaged: its checksum should be \w+, got"):
@@ -113,11 +113,11 @@ def test_an_old_store_has_the_same_records_after_it_was_opened(
 ) -> None:
     disk = MemoryStore()
     disk.write(old)
-    store = CheckedStore(disk)
+    store = ChecksummedStore(disk)
     assert everything(store) == old
     store.write(new)
-    assert everything(CheckedStore(disk)) == {**old, **new}
-    assert all(holds(key, record) for key, record in everything(disk).items())
+    assert everything(ChecksummedStore(disk)) == {**old, **new}
+    assert all(has_valid_checksum(key, record) for key, record in everything(disk).items())
 
 
 class PowerCut(Exception):
@@ -154,12 +154,12 @@ def test_an_interrupted_migration_resumes_at_the_next_start(
         disk.write(old)
         disk.lives = lives
         try:
-            CheckedStore(disk)
+            ChecksummedStore(disk)
         except PowerCut:
             survivor = MemoryStore()
             survivor.write(everything(disk) if keeps_unsynced else disk.synced)
-            assert everything(CheckedStore(survivor)) == old
-            assert all(holds(key, record) for key, record in everything(survivor).items())
+            assert everything(ChecksummedStore(survivor)) == old
+            assert all(has_valid_checksum(key, record) for key, record in everything(survivor).items())
         else:
             assert lives > 5
             return
@@ -175,22 +175,22 @@ def test_an_interrupted_downgrade_must_be_finished_before_the_store_opens(
     for lives in range(1, 30):
         disk = DyingStore()
         disk.write(old)
-        CheckedStore(disk)
+        ChecksummedStore(disk)
         disk.lives = lives
         try:
-            write_unchecked(disk)
+            remove_checksums(disk)
         except PowerCut:
             survivor = MemoryStore()
             survivor.write(everything(disk) if keeps_unsynced else disk.synced)
             if survivor.get(FORMAT_KEY) is not None:
                 with pytest.raises(UnknownDurableState, match="conversion back"):
-                    CheckedStore(survivor)
-            write_unchecked(survivor)
+                    ChecksummedStore(survivor)
+            remove_checksums(survivor)
             assert everything(survivor) == old
         else:
             assert lives > 5
             assert everything(disk) == old
-            write_unchecked(disk)
+            remove_checksums(disk)
             assert everything(disk) == old
             return
     pytest.fail("never came to its end")
@@ -198,10 +198,10 @@ def test_an_interrupted_downgrade_must_be_finished_before_the_store_opens(
 
 def test_a_store_with_a_damaged_record_is_not_downgraded() -> None:
     disk = MemoryStore()
-    CheckedStore(disk).write({b"aa": b"1", b"bb": b"2"})
+    ChecksummedStore(disk).write({b"aa": b"1", b"bb": b"2"})
     disk.write({b"bb": b"3" + (disk.get(b"bb") or b"")[1:]})
     with pytest.raises(DamagedRecord):
-        write_unchecked(disk)
+        remove_checksums(disk)
 
 
 def test_migration_progress_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -209,35 +209,35 @@ def test_migration_progress_is_reported(monkeypatch: pytest.MonkeyPatch) -> None
     disk = MemoryStore()
     disk.write({b"key-%02d" % number: b"value" for number in range(20)})
     told: list[int] = []
-    CheckedStore(disk, on_rewritten=told.append)
+    ChecksummedStore(disk, on_rewritten=told.append)
     assert told == sorted(told)
     assert told[-1] == 20
     assert len(told) > 3
-    CheckedStore(disk, on_rewritten=lambda _: pytest.fail("rewritten twice"))
+    ChecksummedStore(disk, on_rewritten=lambda _: pytest.fail("rewritten twice"))
 
 
 def test_a_checksummed_store_that_lost_its_marker_is_not_mistaken_for_an_old_one() -> None:
     disk = MemoryStore()
-    CheckedStore(disk).write({b"aa": b"1", b"bb": b"2"})
+    ChecksummedStore(disk).write({b"aa": b"1", b"bb": b"2"})
     before = everything(disk)
     disk.write({FORMAT_KEY: None})
     with pytest.raises(DamagedRecord, match="format is missing"):
-        CheckedStore(disk)
+        ChecksummedStore(disk)
     assert {**everything(disk), FORMAT_KEY: before[FORMAT_KEY]} == before
 
 
-@pytest.mark.parametrize("mark", [b"", b"\x00", b"comity store 2", sealed(FORMAT_KEY, b"comity store 3")])
+@pytest.mark.parametrize("mark", [b"", b"\x00", b"comity store 2", with_checksum(FORMAT_KEY, b"comity store 3")])
 def test_a_damaged_or_newer_format_marker_is_refused(mark: bytes) -> None:
     disk = MemoryStore()
-    CheckedStore(disk).write({b"aa": b"1"})
+    ChecksummedStore(disk).write({b"aa": b"1"})
     disk.write({FORMAT_KEY: mark})
     with pytest.raises(UnknownDurableState, match="format"):
-        CheckedStore(disk)
-    assert disk.get(b"aa") == sealed(b"aa", b"1")
+        ChecksummedStore(disk)
+    assert disk.get(b"aa") == with_checksum(b"aa", b"1")
 
 
 def test_a_checksum_costs_four_bytes_a_record() -> None:
-    assert len(sealed(b"key", b"value")) == len(b"value") + CHECKSUM_BYTES
+    assert len(with_checksum(b"key", b"value")) == len(b"value") + CHECKSUM_BYTES
 
 
 # --- acknowledged writes ---------------------------------------------------------------------------------------------
@@ -258,26 +258,26 @@ class Noted:
 
 def test_a_store_that_lost_its_last_acknowledged_write_is_refused() -> None:
     disk, noted = MemoryStore(), Noted()
-    store = CheckedStore(disk, acknowledged=noted)
+    store = ChecksummedStore(disk, acknowledged=noted)
     store.write({b"aa": b"1"})
     before = disk.reopen()
     store.write({b"aa": b"2"})
     assert noted.number == 2
-    assert CheckedStore(disk.reopen(), acknowledged=noted).get(b"aa") == b"2"
+    assert ChecksummedStore(disk.reopen(), acknowledged=noted).get(b"aa") == b"2"
     with pytest.raises(UnknownDurableState, match="last write is number 1, but number 2 was on the disk"):
-        CheckedStore(before, acknowledged=noted)
+        ChecksummedStore(before, acknowledged=noted)
 
 
 def test_unsynced_writes_may_be_lost_and_a_stale_or_missing_number_is_harmless() -> None:
     disk, noted = MemoryStore(), Noted()
-    store = CheckedStore(disk, acknowledged=noted)
+    store = ChecksummedStore(disk, acknowledged=noted)
     store.write({b"aa": b"1"})
     before = disk.reopen()
     store.write({b"aa": b"2"}, sync=False)
-    assert CheckedStore(before, acknowledged=noted).get(b"aa") == b"1"
+    assert ChecksummedStore(before, acknowledged=noted).get(b"aa") == b"1"
     store.write({b"aa": b"3"})
     for number in (None, 0, 1):
-        assert CheckedStore(disk.reopen(), acknowledged=Noted(number)).get(b"aa") == b"3"
+        assert ChecksummedStore(disk.reopen(), acknowledged=Noted(number)).get(b"aa") == b"3"
 
 
 def test_a_write_that_was_refused_has_no_number() -> None:
@@ -290,7 +290,7 @@ def test_a_write_that_was_refused_has_no_number() -> None:
             super().write(batch, sync)
 
     disk, noted = Full(), Noted()
-    store = CheckedStore(disk, acknowledged=noted)
+    store = ChecksummedStore(disk, acknowledged=noted)
     store.write({b"aa": b"1"})
     disk.full = True
     with pytest.raises(StoreUnavailable):
@@ -298,12 +298,12 @@ def test_a_write_that_was_refused_has_no_number() -> None:
     assert noted.number == 1
     disk.full = False
     store.write({b"aa": b"3"})
-    assert CheckedStore(disk.reopen(), acknowledged=noted).get(b"aa") == b"3"
+    assert ChecksummedStore(disk.reopen(), acknowledged=noted).get(b"aa") == b"3"
 
 
 def test_a_damaged_number_is_named() -> None:
     disk = MemoryStore()
-    CheckedStore(disk, acknowledged=Noted()).write({b"aa": b"1"})
+    ChecksummedStore(disk, acknowledged=Noted()).write({b"aa": b"1"})
     disk.write({b"\x00\x01": b"123456789012"})
     with pytest.raises(DamagedRecord, match="number of its last write"):
-        CheckedStore(disk)
+        ChecksummedStore(disk)

@@ -1,4 +1,4 @@
-"""An overlay reads as if its writes had been applied to the lower store, and `fold` applies them."""
+"""An overlay reads as if its writes had been applied to the lower store, and `apply_overlay` applies them."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.ledger.store.interface import MemoryStore
-from comity.ledger.store.overlay import OverlayStore, fold
+from comity.ledger.store.overlay import OverlayStore, apply_overlay
 
 keys = st.binary(min_size=1, max_size=2)
 batches = st.lists(st.dictionaries(keys, st.none() | st.binary(max_size=3), max_size=8), max_size=5)
@@ -31,5 +31,5 @@ def test_reads_match_a_store_to_which_the_writes_were_applied(
     assert [over.get(key) for key in (one, other)] == [expected.get(key) for key in (one, other)]
     assert dict(below.iterate(b"", b"\xff" * 3)) == records
     for _ in range(2):  # as often as it is begun again
-        fold(over, below)
+        apply_overlay(over, below)
         assert dict(below.iterate(b"", b"\xff" * 3)) == dict(expected.iterate(b"", b"\xff" * 3))

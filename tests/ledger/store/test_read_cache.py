@@ -5,15 +5,15 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.ledger.store.interface import MemoryStore
-from comity.ledger.store.read_cache import REMEMBERED_MAX_KEYS, REMEMBERED_MAX_VALUE_BYTES, RecentReads
+from comity.ledger.store.read_cache import CACHE_MAX_KEYS, CACHE_MAX_VALUE_BYTES, ReadCache
 
-LARGE = bytes(REMEMBERED_MAX_VALUE_BYTES + 1)
+LARGE = bytes(CACHE_MAX_VALUE_BYTES + 1)
 
 
 class Remembering:
     def __init__(self):
         self.store = MemoryStore()
-        self.recent = RecentReads()
+        self.recent = ReadCache()
         self.asked = []
         # What another thread does between a read and its return.
         self.meanwhile = []
@@ -83,6 +83,6 @@ def test_a_failed_write_is_not_cached():
 def test_the_cache_limits_record_size_and_key_count():
     both = Remembering()
     both.write({b"large": LARGE})
-    for key in (b"large", b"large", b"first", *(b"%d" % each for each in range(REMEMBERED_MAX_KEYS)), b"first"):
+    for key in (b"large", b"large", b"first", *(b"%d" % each for each in range(CACHE_MAX_KEYS)), b"first"):
         both.get(key)
     assert (both.asked.count(b"large"), both.asked.count(b"first")) == (2, 2)

@@ -16,7 +16,7 @@ from comity.nodes.finality.cosignature_broadcast import Publishing
 from comity.nodes.finality.cosigning import Finality
 from comity.nodes.membership.own_role import Participation
 from comity.nodes.provisioning.rehearsal_network import policy_text
-from comity.nodes.storage.rollback_detector import Recollection
+from comity.nodes.storage.rollback_detector import RollbackDetector
 from tests.nodes.world import ORIGIN, World
 
 WORLD = World()
@@ -54,7 +54,7 @@ def publishing(*, majority: bool, leader: str | None, sent: Sent) -> Publishing:
     roster = SimpleNamespace(members=lambda: VOTERS)
     participation = Participation(config, SimpleNamespace(further_policy=None), roster, SimpleNamespace())  # type: ignore[arg-type]
     ordering: Any = SimpleNamespace(leader=leader)
-    recollection = Recollection(OURS, ORIGIN, WORLD.cosigners[OURS], 0)
+    recollection = RollbackDetector(OURS, ORIGIN, WORLD.cosigners[OURS], 0)
     return Publishing(OURS, "kz-kgd", finality, participation, ordering, sent, recollection)  # type: ignore[arg-type]
 
 

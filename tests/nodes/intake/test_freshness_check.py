@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from comity.nodes.intake.freshness_check import Confirming
-from comity.nodes.ordering.read_index import NotConfirmed
+from comity.nodes.ordering.read_index import ReadNotConfirmed
 
 
 async def some_turns() -> None:
@@ -29,7 +29,7 @@ async def test_each_is_answered_by_a_question_put_after_it_asked() -> None:
     questions[0].set_result(None)
     await some_turns()
     assert answers == [("first", None)]
-    questions[1].set_exception(NotConfirmed("no majority"))
+    questions[1].set_exception(ReadNotConfirmed("no majority"))
     await some_turns()
     assert answers[1:] == [("second", "no majority"), ("third", "no majority")]
     assert len(questions) == 2

@@ -19,7 +19,7 @@ from comity.nodes.execution.signature_checks import SignatureChecks
 from comity.nodes.intake.precheck import wrong_in_itself
 from comity.nodes.intake.rejection_limits import REJECTIONS_MAX, RejectionLimits
 from comity.nodes.metrics import Metrics
-from comity.nodes.ordering.read_index import NotConfirmed
+from comity.nodes.ordering.read_index import ReadNotConfirmed
 from tests.api.access import story as s
 from tests.contracts import corridor as c
 from tests.nodes.intake.submissions_support import answers_of
@@ -82,7 +82,7 @@ async def test_a_validator_that_is_behind_refuses_nothing_for_good(told: s.Story
     assert (result.refused.code, result.refused.detail, asked.raws) == ("unavailable", behind[1], [])
 
     async def cut_off() -> None:
-        raise NotConfirmed("no majority")
+        raise ReadNotConfirmed("no majority")
 
     # One that does not know that it is behind.
     (result,), asked = await answers_of(

@@ -16,7 +16,7 @@ from comity.ledger.statement import Statement, sign_statement
 from comity.nodes.execution.signature_checks import SignatureChecks
 from comity.nodes.intake.rejection_limits import REJECTIONS_MAX, REJECTIONS_PER_S, RejectionLimits
 from comity.nodes.intake.submissions import Submissions
-from comity.nodes.ordering.read_index import NotConfirmed
+from comity.nodes.ordering.read_index import ReadNotConfirmed
 from tests.nodes.intake.submissions_support import Asked, answers_of
 from tests.nodes.world import HandClock, World
 
@@ -138,7 +138,7 @@ async def test_a_key_that_only_the_others_know_yet_is_not_called_unknown(monkeyp
         enrolled.append(key.public)
 
     async def cut_off() -> None:
-        raise NotConfirmed("no majority has confirmed the leader in time")
+        raise ReadNotConfirmed("no majority has confirmed the leader in time")
 
     def find_key(issuer: str, kid: bytes) -> PublicKey | None:
         return enrolled[0] if enrolled else None

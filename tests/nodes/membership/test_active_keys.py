@@ -21,7 +21,7 @@ from comity.nodes.finality.cosigning import Cosigner, Finality
 from comity.nodes.membership.active_keys import KeysInForce
 from comity.nodes.membership.identity import Identity
 from comity.nodes.transport import certificates
-from comity.nodes.transport.certificates import NotThePeer, PeerDirectory, certificate_sha256
+from comity.nodes.transport.certificates import PeerAuthenticationFailed, PeerDirectory, certificate_sha256
 from tests.nodes.world import ORIGIN, World
 
 KZ, CN = "kz-kgd", "cn-gacc"
@@ -250,10 +250,10 @@ def test_a_peer_is_taken_by_the_cas_that_count_there_and_by_no_other(
         if ca in taken:
             assert directory.identify_certificate(certificate) == "kz-kgd-1", when
         else:
-            with pytest.raises(NotThePeer, match="not issued by the CA of kz-kgd"):
+            with pytest.raises(PeerAuthenticationFailed, match="not issued by the CA of kz-kgd"):
                 directory.identify_certificate(certificate)
         forged, _ = certificates.issue(ca, "cn-gacc-1", NOW)
-        with pytest.raises(NotThePeer, match="not issued by the CA of cn-gacc"):
+        with pytest.raises(PeerAuthenticationFailed, match="not issued by the CA of cn-gacc"):
             directory.identify_certificate(forged)
 
 
@@ -266,7 +266,7 @@ def test_whoever_lacks_the_certificate_in_force_believes_nobody_of_that_authorit
         "kz.pem lacks the CA certificate of kz-kgd that is in force since height 40" in each for each in at.to_do()
     )
     certificate, _ = certificates.issue(FIRST, "kz-kgd-1", NOW)
-    with pytest.raises(NotThePeer):
+    with pytest.raises(PeerAuthenticationFailed):
         PeerDirectory({"kz-kgd-1": KZ}, at.cas()).identify_certificate(certificate)
 
 

@@ -17,7 +17,7 @@ from comity.nodes.membership.changes import MAX_WAITING, Changes, State
 from comity.nodes.membership.own_role import Participation
 from comity.nodes.membership.roster import Roster, change_of
 from comity.nodes.proto import peer_pb2
-from comity.nodes.transport.misbehaviour import Offences
+from comity.nodes.transport.misbehaviour import MisbehaviourTracker
 from tests.nodes.membership.roster_support import Log, after
 
 
@@ -121,7 +121,7 @@ async def test_a_change_that_follows_one_which_peers_have_shown_us_is_handed_on(
 def test_a_change_that_not_all_have_signed_is_an_offence_of_whoever_shows_it() -> None:
     log = Log()
     note = log.change(Step(Verb.DEMOTE, "kz-kgd-2")).authorisation
-    offences = Offences(SystemClock())
+    offences = MisbehaviourTracker(SystemClock())
     validator: Any = SimpleNamespace(offences=offences)
     participation: Any = None
     changes = Changes(validator, Roster(log.genesis, MemoryStore()), participation, on_removed=lambda _: None)

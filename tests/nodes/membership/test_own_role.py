@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from comity.consensus import Membership, enter
+from comity.consensus import Membership, begin_change
 from comity.ledger.store.interface import MemoryStore
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signature
 from comity.ledger.tlog.cosignature import cosign
@@ -115,7 +115,7 @@ def test_who_has_not_left_a_joint_configuration_believes_a_snapshot_of_those_who
         change = change_of(before, verify_change(before, note), note)
         roster.appended([log.entry(number, change)])
     assert roster.record(2)
-    roster.in_force(enter(Membership(configuration_of(before)), change))
+    roster.in_force(begin_change(Membership(configuration_of(before)), change))
     part = participation(wanting("any", log.genesis), roster, log.genesis)
     assert roster.joint
     assert roster.voters().keys() == {member.name for member in before.of(Role.VOTER)}

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from comity.consensus import Configuration, ConfigurationChange, Membership, enter
+from comity.consensus import Configuration, ConfigurationChange, Membership, begin_change
 from comity.ledger import cbor
 from comity.ledger.errors import Untrue
 from comity.ledger.store.interface import MemoryStore
@@ -116,7 +116,7 @@ def test_the_order_says_for_ever_who_was_lost_and_spells_all_others_as_before() 
     )
     from tests.consensus.recovery_support import recovery
 
-    after = enter(before, recovery(("k1",), ("k8",)))
+    after = begin_change(before, recovery(("k1",), ("k8",)))
     assert decode_membership(encode_membership(after)) == after
     assert after.recovering
     assert after.lost == {"k1"}

@@ -12,14 +12,14 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from nacl.bindings import crypto_scalarmult_ed25519_base_noclamp
 
 from comity.consensus import (
-    Action,
+    ChangeAction,
     Configuration,
     Entry,
     Membership,
     MessageRefused,
-    enter,
+    begin_change,
 )
-from comity.consensus import Step as RaftStep
+from comity.consensus import ChangeStep as RaftStep
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import LedgerError, UnknownDurableState
 from comity.ledger.store.interface import MemoryStore, StoreUnavailable
@@ -96,8 +96,8 @@ def test_a_follower_takes_no_change_that_one_authority_alone_has_signed(log: Log
 def test_a_follower_takes_no_steps_but_those_that_were_signed(log: Log) -> None:
     roster = Roster(log.genesis, MemoryStore())
     good = log.change(log.add())
-    more = replace(good, steps=(*good.steps, RaftStep(Action.REMOVE, "kz-kgd-1", None)))
-    voter = replace(good, steps=(RaftStep(Action.ADD_VOTER, "kz-kgd-3", "kz-kgd"),))
+    more = replace(good, steps=(*good.steps, RaftStep(ChangeAction.REMOVE, "kz-kgd-1", None)))
+    voter = replace(good, steps=(RaftStep(ChangeAction.ADD_VOTER, "kz-kgd-3", "kz-kgd"),))
     none = replace(good, authorisation=b"")
     for forged in (more, voter, none):
         refused(lambda forged=forged: roster.offered(0, [log.entry(1, forged)]))  # type: ignore[misc]
@@ -126,7 +126,7 @@ def test_several_changes_in_one_append_are_each_seen_in_their_place(log: Log) ->
     roster.offered(0, [log.entry(1, first), Entry(1, 2, data=b"x"), log.entry(3, second)])
     members = Membership(configuration_of(log.register))
     roster.authorise(first, members)
-    roster.authorise(second, enter(members, first))
+    roster.authorise(second, begin_change(members, first))
     assert "out_of_turn" in refused(lambda: roster.offered(0, [log.entry(1, second)]))
 
 
@@ -308,7 +308,7 @@ def test_a_new_voter_makes_nothing_final_before_its_change_is_committed(log: Log
     roster.appended([log.entry(1, first)])
     roster.record(1)
     roster.appended([log.entry(2, second)])
-    roster.in_force(enter(before, second))
+    roster.in_force(begin_change(before, second))
     assert roster.register.members["kz-kgd-3"].role is Role.VOTER
     assert "kz-kgd-3" not in roster.voters()
     assert "kz-kgd-1" in roster.voters()

@@ -15,7 +15,7 @@ from comity.consensus import Config, Configuration, Membership
 from comity.ledger.store.interface import MemoryStore
 from comity.nodes.clock import SystemClock
 from comity.nodes.metrics import Metrics
-from comity.nodes.ordering.disk_health import HAND_OVER_AGAIN_S, SLOW_SYNC_S, STUCK_S, DiskHealth
+from comity.nodes.ordering.disk_health import SLOW_SYNC_S, STUCK_S, TRANSFER_INTERVAL_S, DiskHealth
 from comity.nodes.ordering.raft_ordering import RaftOrdering
 from comity.nodes.ordering.raft_store import RaftStore
 
@@ -67,9 +67,9 @@ def test_leadership_transfers_for_a_slow_disk_are_rate_limited() -> None:
     assert not health.shall_hand_over()
     health.smoothed_s = SLOW_SYNC_S * 2
     assert health.shall_hand_over()
-    clock.now_s += HAND_OVER_AGAIN_S / 2
+    clock.now_s += TRANSFER_INTERVAL_S / 2
     assert not health.shall_hand_over()
-    clock.now_s += HAND_OVER_AGAIN_S
+    clock.now_s += TRANSFER_INTERVAL_S
     assert health.shall_hand_over()
 
 

@@ -7,13 +7,13 @@ from typing import Any
 
 import pytest
 
-from comity.nodes.ordering.leader_transfer import HandingOver
+from comity.nodes.ordering.leader_transfer import LeadershipTransfer
 from tests.nodes.world import HandClock
 
 OTHERS = ["kz-kgd-2", "cn-gacc-2", "cn-gacc-1"]
 
 
-def _made(asked: list[str], **ordering: Any) -> HandingOver:
+def _made(asked: list[str], **ordering: Any) -> LeadershipTransfer:
     known: Any = {
         "leading": True,
         "electors": set(OTHERS),
@@ -24,7 +24,7 @@ def _made(asked: list[str], **ordering: Any) -> HandingOver:
     }
     transport: Any = SimpleNamespace(connected=lambda: OTHERS)
     roster: Any = SimpleNamespace(voters=lambda: dict.fromkeys(OTHERS))
-    return HandingOver(SimpleNamespace(**known | ordering), transport, roster, HandClock(0))  # type: ignore[arg-type]
+    return LeadershipTransfer(SimpleNamespace(**known | ordering), transport, roster, HandClock(0))  # type: ignore[arg-type]
 
 
 def test_transfer_targets_rotate_because_the_first_may_have_halted() -> None:
@@ -59,5 +59,5 @@ def test_a_voter_with_the_same_wrong_clock_is_avoided_if_there_is_another() -> N
 )
 def test_leadership_is_transferred_once_when_there_is_a_reason(why: str, ordering: dict[str, Any], times: int) -> None:
     asked: list[str] = []
-    _made(asked, **ordering).if_better()
+    _made(asked, **ordering).transfer_if_unhealthy()
     assert len(asked) == times, why

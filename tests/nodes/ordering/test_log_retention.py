@@ -14,11 +14,11 @@ from comity.ledger.store.interface import MemoryStore
 from comity.nodes.config import load_validator_config
 from comity.nodes.environment import Environment
 from comity.nodes.membership.identity import load_identity
-from comity.nodes.ordering.log_retention import BUCKET, COUNT_BYTES, OrderTail
+from comity.nodes.ordering.log_retention import BUCKET, COUNT_BYTES, LogRetention
 from comity.nodes.ordering.raft_store import RaftStore
 from comity.nodes.proto.peer_pb2 import FetchPiece
 from comity.nodes.provisioning.rehearsal_network import init_network
-from comity.nodes.statesync.snapshots import Snapshots
+from comity.nodes.statesync.snapshots import SnapshotService
 from comity.nodes.storage.open_stores import open_stores
 from comity.nodes.transport.fetching import PeerFailed
 from tests.nodes.network import AUTHORITIES, ORIGIN
@@ -46,15 +46,15 @@ class World:
     def kept(self, position: int) -> int:
         return sum(self.sizes[position:])
 
-    def tail(self, *, max_entries: int = 10**9, max_bytes: int) -> OrderTail:
-        return OrderTail(self.order, max_entries=max_entries, max_bytes=max_bytes)
+    def tail(self, *, max_entries: int = 10**9, max_bytes: int) -> LogRetention:
+        return LogRetention(self.order, max_entries=max_entries, max_bytes=max_bytes)
 
 
-def counted(tail: OrderTail, applied: int) -> int:
+def counted(tail: LogRetention, applied: int) -> int:
     """Asked again until nothing is left to count."""
-    before, now = (-1, -1), (tail.bytes, tail.forgettable(applied))
+    before, now = (-1, -1), (tail.bytes, tail.compactable_index(applied))
     while now != before:
-        before, position = now, tail.forgettable(applied)
+        before, position = now, tail.compactable_index(applied)
         now = (tail.bytes, position)
     return now[1]
 
@@ -83,7 +83,7 @@ def test_a_long_log_is_measured_incrementally_after_startup() -> None:
     world = World()
     world.append(*[COUNT_BYTES // 4] * 64)
     tail = world.tail(max_bytes=2 * COUNT_BYTES)
-    tail.forgettable(64)
+    tail.compactable_index(64)
     assert 0 < tail.bytes <= COUNT_BYTES
     assert world.kept(counted(tail, 64)) <= 2 * COUNT_BYTES + BUCKET * COUNT_BYTES // 4
 
@@ -112,7 +112,7 @@ def test_a_validator_keeps_what_its_configuration_says(tmp_path: Path) -> None:
         raise PeerFailed(peer)
         yield FetchPiece()
 
-    snapshots = Snapshots(
+    snapshots = SnapshotService(
         config,
         identity,
         stores,
@@ -156,7 +156,7 @@ def test_retention_always_meets_the_limits_with_little_excess(
         elif what == "restart":
             world.open()
             tail = world.tail(max_entries=max_entries, max_bytes=max_bytes)
-        elif what == "compact" and world.order.first_index() <= (position := tail.forgettable(applied)):
+        elif what == "compact" and world.order.first_index() <= (position := tail.compactable_index(applied)):
             world.order.compact(position)
         position = counted(tail, applied)
         assert position <= applied

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from comity.nodes.ordering.peer_clocks import PATIENCE_S, Doubt, PeerClocks
+from comity.nodes.ordering.peer_clocks import SIGNING_PAUSE_S, ClockSkewGuard, PeerClocks
 from tests.nodes.world import HandClock
 
 NOW_MS = 1_800_000_000_000
@@ -30,11 +30,16 @@ def test_a_clock_that_is_ahead_suspends_signing_for_at_most_a_minute() -> None:
     at_s = [1000.0]
     clock.monotonic_s = lambda: at_s[0]  # type: ignore[method-assign]
     reasons: list[str | None] = [None]
-    doubt = Doubt(clock, lambda: reasons[0])
+    doubt = ClockSkewGuard(clock, lambda: reasons[0])
     assert doubt() is None
     for began_s in (1000.0, 5000.0):  # a second fault is one of its own
         reasons[0] = "ahead"
-        for passed_s, expected in ((0.0, "ahead"), (PATIENCE_S - 1, "ahead"), (PATIENCE_S, None), (3600.0, None)):
+        for passed_s, expected in (
+            (0.0, "ahead"),
+            (SIGNING_PAUSE_S - 1, "ahead"),
+            (SIGNING_PAUSE_S, None),
+            (3600.0, None),
+        ):
             at_s[0] = began_s + passed_s
             assert doubt() == expected
         reasons[0] = None

@@ -15,7 +15,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.consensus import (
-    Action,
+    ChangeAction,
+    ChangeStep,
     Config,
     Configuration,
     ConfigurationChange,
@@ -24,7 +25,6 @@ from comity.consensus import (
     MessageType,
     RawNode,
     Role,
-    Step,
 )
 from comity.ledger.errors import UnknownDurableState
 from comity.nodes.metrics import Metrics
@@ -229,7 +229,7 @@ async def test_a_block_in_another_name_is_never_committed_and_its_sender_loses_l
 
 
 async def check_lie_is_not_committed(monkeypatch: pytest.MonkeyPatch, lie: Callable[[str], bytes]) -> None:
-    monkeypatch.setattr(ordering_module, "SILENCE_S", 0.3)
+    monkeypatch.setattr(ordering_module, "IGNORE_LEADER_S", 0.3)
     names = ["a-1", "a-2", "b-1", "b-2"]
     async with group(FOUR, {name: Disk() for name in names}) as made:
         liar = await made.leader()
@@ -247,7 +247,7 @@ async def check_lie_is_not_committed(monkeypatch: pytest.MonkeyPatch, lie: Calla
 async def test_an_unauthorised_change_is_refused_and_its_sender_loses_leadership(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(ordering_module, "SILENCE_S", 0.3)
+    monkeypatch.setattr(ordering_module, "IGNORE_LEADER_S", 0.3)
     async with group(FOUR, {name: Disk() for name in ("a-1", "a-2", "b-1", "b-2")}) as made:
         liar = await made.leader()
         await until(lambda: liar.committed)  # before its term is open, it makes no change at all
@@ -255,7 +255,7 @@ async def test_an_unauthorised_change_is_refused_and_its_sender_loses_leadership
         core = liar._node._raft
         core.config = replace(core.config, authorise=lambda change, before: None)
         victim = next(name for name, node in made.nodes.items() if node is not liar)
-        liar._node.propose_change(ConfigurationChange((Step(Action.ADD_LEARNER, victim),)))
+        liar._node.propose_change(ConfigurationChange((ChangeStep(ChangeAction.ADD_LEARNER, victim),)))
         liar._wake.set()
         await until(lambda: any(node.leading for node in honest))
         for node in honest:

@@ -10,22 +10,22 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.consensus import (
-    Action,
+    ChangeAction,
+    ChangeStep,
     Compacted,
     Configuration,
     ConfigurationChange,
     Entry,
     EntryType,
     HardState,
+    IndexBeyondLog,
     Membership,
     Misuse,
     Snapshot,
     SnapshotMetadata,
     SnapshotUnavailable,
-    Step,
-    Unavailable,
+    begin_change,
     encode_change,
-    enter,
 )
 from comity.ledger import cbor
 from comity.ledger.errors import UnknownDurableState
@@ -72,7 +72,7 @@ def test_replacing_entries_deletes_all_later_ones() -> None:
     for each in (store, opened(disk.reopen())):
         assert each.last_index() == 2
         assert list(each.entries(1, 3, 10_000)) == entries(1, 1, 2)
-        with pytest.raises(Unavailable):
+        with pytest.raises(IndexBeyondLog):
             each.term(3)
 
 
@@ -240,7 +240,7 @@ class DyingStore(MemoryStore):
 
 
 def add(member: str) -> ConfigurationChange:
-    return ConfigurationChange((Step(Action.ADD_LEARNER, member, "a"),))
+    return ConfigurationChange((ChangeStep(ChangeAction.ADD_LEARNER, member, "a"),))
 
 
 def change(term: int, index: int, member: str) -> Entry:
@@ -302,7 +302,10 @@ def test_membership_changes_are_found_at_startup_and_survive_compaction_in_the_b
     store = opened(disk)
     log = [*entries(1, 1), change(1, 2, "a-2"), *entries(3, 1), change(1, 4, "a-3"), *entries(5, 1)]
     store.write(HardState(1, None, 5), log, sync=True)
-    with_one, with_both = enter(MEMBERSHIP, add("a-2")), enter(enter(MEMBERSHIP, add("a-2")), add("a-3"))
+    with_one, with_both = (
+        begin_change(MEMBERSHIP, add("a-2")),
+        begin_change(begin_change(MEMBERSHIP, add("a-2")), add("a-3")),
+    )
     for each in (store, opened(disk.reopen())):
         assert list(each.configuration_indexes()) == [2, 4]
         assert each.initial_state()[1] == MEMBERSHIP
@@ -399,7 +402,7 @@ def test_a_power_cut_at_any_write_leaves_the_old_or_the_new_log(
             store.compact(7)
         else:
             index, term = {"beyond": (20, 3), "within": (6, 2), "history": (6, 3)}[what.split()[-1]]
-            membership = enter(MEMBERSHIP, add("a-2")) if what == "install within" else JOINT
+            membership = begin_change(MEMBERSHIP, add("a-2")) if what == "install within" else JOINT
             store.install(SnapshotMetadata(index, term, membership))
 
     def started(lives: int) -> tuple[DyingStore, RaftStore]:
@@ -467,7 +470,7 @@ def test_a_full_disk_during_compaction_leaves_a_usable_log(
     assert store.first_index() == 6
     assert store.configuration_indexes() == ()
     assert next(disk.iterate(b"e", b"f"))[0] == b"e" + (3).to_bytes(8, "big")
-    membership = enter(MEMBERSHIP, add("a-2"))
+    membership = begin_change(MEMBERSHIP, add("a-2"))
     assert store.membership_at(6) == membership
     assert store.changes() == (6, membership, [])
     disk.room = 1000

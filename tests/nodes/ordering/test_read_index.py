@@ -12,7 +12,7 @@ from comity.nodes.metrics import Metrics
 from comity.nodes.ordering import read_index as reading
 from comity.nodes.ordering.raft_ordering import NotLeading, RaftOrdering
 from comity.nodes.ordering.raft_store import RaftStore
-from comity.nodes.ordering.read_index import FreshReads, NotConfirmed, whole
+from comity.nodes.ordering.read_index import ReadBarrier, ReadNotConfirmed, read_consistently
 from comity.nodes.proto import peer_pb2
 from comity.nodes.transport import codec as wire
 from tests.nodes.ordering.raft_ordering_support import CLOCK, Disk, Group, group, taken, until
@@ -24,8 +24,8 @@ def disks() -> dict[str, Disk]:
     return {name: Disk() for name in FOUR.electors}
 
 
-def reads_of(node: RaftOrdering, applied: int = 1 << 60) -> FreshReads:
-    return FreshReads(node, lambda: applied, lambda: None)
+def reads_of(node: RaftOrdering, applied: int = 1 << 60) -> ReadBarrier:
+    return ReadBarrier(node, lambda: applied, lambda: None)
 
 
 async def committed(made: Group, payload: bytes) -> int:
@@ -57,15 +57,15 @@ async def test_a_partitioned_leader_returns_no_stale_state_while_another_commits
         asked = asyncio.create_task(reads_of(old).confirm())
         await until(lambda: any(node.leading for node in made.nodes.values() if node is not old))
         index = await committed(made, b"after")
-        with pytest.raises(NotConfirmed):
+        with pytest.raises(ReadNotConfirmed):
             await asked
-        with pytest.raises(NotConfirmed):
+        with pytest.raises(ReadNotConfirmed):
             await reads_of(old).confirm()
         made.cut.clear()
 
         async def confirmed() -> int:
             while True:
-                with contextlib.suppress(NotConfirmed):
+                with contextlib.suppress(ReadNotConfirmed):
                     return await reads_of(old).confirm()
                 await asyncio.sleep(0.01)
 
@@ -90,7 +90,7 @@ async def test_a_node_waiting_for_its_disk_drops_reads_instead_of_queueing_them(
         with monkeypatch.context() as hurried:
             hurried.setattr(reading, "CONFIRM_TIMEOUT_S", 0.01)
             for _ in range(20):
-                with pytest.raises(NotConfirmed):
+                with pytest.raises(ReadNotConfirmed):
                     await reads_of(node).confirm()
         assert not any(each.type is MessageType.READ_INDEX for each in node._node._raft.outbox)
         stores[name].full = False
@@ -104,8 +104,8 @@ async def test_a_read_waits_until_its_index_is_executed_locally(monkeypatch: pyt
         leader = await made.leader()
         index = await committed(made, b"x")
         executed = [0]
-        reads = FreshReads(leader, lambda: executed[0], lambda: None)
-        with pytest.raises(NotConfirmed, match="still to be executed"):
+        reads = ReadBarrier(leader, lambda: executed[0], lambda: None)
+        with pytest.raises(ReadNotConfirmed, match="still to be executed"):
             await reads.confirm()
         monkeypatch.setattr("comity.nodes.ordering.read_index.EXECUTE_TIMEOUT_S", 20)
         asked = asyncio.create_task(reads.confirm())
@@ -124,7 +124,7 @@ async def test_a_restarted_validator_reports_missed_blocks_until_it_has_caught_u
         made.cut.add(name)
         index = await committed(made, b"while it was away")
         executed = [index - 1]
-        reads = FreshReads(away, lambda: executed[0], lambda: None)
+        reads = ReadBarrier(away, lambda: executed[0], lambda: None)
         settling = asyncio.create_task(reads.settle())
         made.cut.clear()
         await until(lambda: away.committed >= index)
@@ -140,14 +140,14 @@ async def test_a_restarted_validator_reports_missed_blocks_until_it_has_caught_u
 async def test_no_missed_blocks_are_reported_when_the_leader_cannot_be_asked() -> None:
     """Its release does not know the question: an upgrade has to go on all the same."""
     async with group(FOUR, disks()) as made:
-        assert not FreshReads(await made.leader(), lambda: 0, lambda: "a-1 does not know it: upgrade it").missed
+        assert not ReadBarrier(await made.leader(), lambda: 0, lambda: "a-1 does not know it: upgrade it").missed
 
 
 async def test_a_halted_validator_confirms_nothing() -> None:
     async with group(FOUR, disks()) as made:
         leader = await made.leader()
-        with pytest.raises(NotConfirmed, match="has halted"):
-            await FreshReads(leader, lambda: 1 << 60, lambda: "this validator has halted").confirm()
+        with pytest.raises(ReadNotConfirmed, match="has halted"):
+            await ReadBarrier(leader, lambda: 1 << 60, lambda: "this validator has halted").confirm()
 
 
 async def test_a_read_response_from_before_a_restart_matches_no_later_read() -> None:
@@ -212,10 +212,10 @@ class Ledger:
 
 async def test_a_read_during_a_block_write_sees_all_or_none_of_the_block() -> None:
     ledger = Ledger()
-    assert await whole(ledger, ledger.read) == (1, 1)
+    assert await read_consistently(ledger, ledger.read) == (1, 1)
     ledger.begin()
     assert ledger.read() == (1, 2), "half of it is there to be seen"
-    waiting = asyncio.create_task(whole(ledger, ledger.read))
+    waiting = asyncio.create_task(read_consistently(ledger, ledger.read))
     await asyncio.sleep(0.01)
     assert not waiting.done()
     ledger.end()
@@ -234,15 +234,15 @@ async def test_a_read_is_retried_if_a_block_write_starts_during_it() -> None:
         times.append(1)
         return size, ledger.shown
 
-    assert await whole(ledger, read) == (2, 2)
+    assert await read_consistently(ledger, read) == (2, 2)
     assert len(times) == 2
 
 
 async def test_a_read_fails_instead_of_waiting_for_a_very_slow_disk(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(reading, "WHOLE_TIMEOUT_S", 0.01)
+    monkeypatch.setattr(reading, "CONSISTENT_READ_TIMEOUT_S", 0.01)
     ledger = Ledger()
     ledger.begin()
-    with pytest.raises(NotConfirmed, match="a block is being written, and the disk is slow"):
-        await whole(ledger, ledger.read)
+    with pytest.raises(ReadNotConfirmed, match="a block is being written, and the disk is slow"):
+        await read_consistently(ledger, ledger.read)

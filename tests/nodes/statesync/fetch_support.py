@@ -22,9 +22,9 @@ from comity.nodes.proto import peer_pb2
 from comity.nodes.statesync import fetch as catch_up
 from comity.nodes.statesync import positions
 from comity.nodes.statesync import serve as catch_up_serving
-from comity.nodes.statesync.fetch import CatchUp
+from comity.nodes.statesync.fetch import SnapshotFetcher
 from comity.nodes.statesync.serve import SnapshotServer
-from comity.nodes.storage.install_snapshot import LEDGER, ORDER_BASE, STAGING, OrderBase
+from comity.nodes.storage.install_snapshot import LEDGER, ORDER_BASE, STAGING, RaftLogBase
 from comity.nodes.transport.fetching import FetchRefused, PeerFailed
 from tests.ledger.snapshots import make_builder
 from tests.ledger.toy import World
@@ -107,8 +107,8 @@ def make_catch_up(
     open_store: Callable[[Path], Store] = LevelDBStore,
     policies: Callable[[], Sequence[Policy]] | None = None,
     **more: Any,
-) -> CatchUp:
-    return CatchUp(
+) -> SnapshotFetcher:
+    return SnapshotFetcher(
         data,
         open_store=open_store,
         make_builder=lambda store: make_builder(world, store),
@@ -125,7 +125,7 @@ def make_catch_up(
     )
 
 
-async def run(catching_up: CatchUp, needed: int = 1, first: str | None = "cn-gacc-1") -> bool:
+async def run(catching_up: SnapshotFetcher, needed: int = 1, first: str | None = "cn-gacc-1") -> bool:
     """To its end."""
     catching_up.need(needed, first)
     await catching_up.run()
@@ -133,7 +133,7 @@ async def run(catching_up: CatchUp, needed: int = 1, first: str | None = "cn-gac
     return catching_up.done.is_set()
 
 
-async def trouble_of(catching_up: CatchUp, needed: int = 1) -> str:
+async def trouble_of(catching_up: SnapshotFetcher, needed: int = 1) -> str:
     """What keeps it from coming to an end, as soon as it says so."""
     catching_up.need(needed, "cn-gacc-1")
     task = asyncio.create_task(catching_up.run())
@@ -151,5 +151,5 @@ def check(data: Path, world: World) -> None:
     store = LevelDBStore(data / STAGING / LEDGER)
     chain = Chain.open(store, thorough=True)
     assert (chain.size, chain.root, chain.applied) == (world.chain.size, world.chain.root, world.chain.applied)
-    assert OrderBase.decode(store.get(ORDER_BASE) or b"") == OrderBase(world.chain.applied, TERM, MEMBERS)
+    assert RaftLogBase.decode(store.get(ORDER_BASE) or b"") == RaftLogBase(world.chain.applied, TERM, MEMBERS)
     store.close()

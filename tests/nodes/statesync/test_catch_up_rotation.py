@@ -12,15 +12,15 @@ import pytest
 
 from comity.ledger.chain.chain import Chain
 from comity.ledger.chain.layout import HEAD
-from comity.ledger.chain.snapshot import Descriptor, SnapshotSource
+from comity.ledger.chain.snapshot import SnapshotDescriptor, SnapshotSource
 from comity.ledger.chain.snapshot_builder import SnapshotBuilder
 from comity.ledger.errors import Untrue
 from comity.ledger.store.interface import MemoryStore, Store
 from comity.ledger.store.leveldb import LevelDBStore
 from comity.ledger.tlog.note import NoteSigner
 from comity.ledger.tlog.policy import parse_policy
-from comity.nodes.statesync.fetch import CatchUp
-from comity.nodes.statesync.snapshots import judge_by_ledger
+from comity.nodes.statesync.fetch import SnapshotFetcher
+from comity.nodes.statesync.snapshots import make_log_key_check
 from comity.nodes.storage.install_snapshot import LEDGER, STAGING
 from tests.contracts.rotated import CN, OVERLAP_S, RotatedWorld
 from tests.ledger.snapshots import Piece, genesis_state_root, take
@@ -59,7 +59,7 @@ class Rotated:
         world = self.world
         known = parse_policy(world.policy_of(self.signers(policy)))
         root = genesis_state_root(world)
-        return SnapshotBuilder(store, [known], world.genesis, root, lambda _: {}, judge_by_ledger(world.genesis))
+        return SnapshotBuilder(store, [known], world.genesis, root, lambda _: {}, make_log_key_check(world.genesis))
 
     def receive(self, pieces: list[Piece], policy: str, store: Store | None = None) -> Chain:
         builder = self.builder(store if store is not None else MemoryStore(), policy)
@@ -127,7 +127,7 @@ def test_a_pending_key_is_accepted_for_the_checkpoint_of_a_later_block(lines: st
     source = SnapshotSource(away.world.store)
     away.world.idle()
     pieces = away.offer(away.note(lines), source)
-    assert Descriptor.decode(pieces[0].data).height == height - 1
+    assert SnapshotDescriptor.decode(pieces[0].data).height == height - 1
     builder = away.builder(MemoryStore(), "old")
     take(builder, pieces)
     if taken:
@@ -153,13 +153,13 @@ def test_too_few_cosignatures_are_refused_at_once_whoever_signed_for_the_log(
     with monkeypatch.context() as kz:
         kz.setattr(ended.world, "cosigners", {each: ended.world.cosigners[each] for each in ("kz-kgd-1", "kz-kgd-2")})
         note = ended.note("new cn")
-    descriptor = Descriptor.decode(ended.offer(note)[0].data)
+    descriptor = SnapshotDescriptor.decode(ended.offer(note)[0].data)
     for policy in ("old", "new"):
         with pytest.raises(Untrue, match="missing"):
             ended.builder(MemoryStore(), policy).begin(descriptor)
 
 
-def catch_up_of(ended: Rotated, data: Path, peers: Peers, monkeypatch: pytest.MonkeyPatch) -> CatchUp:
+def catch_up_of(ended: Rotated, data: Path, peers: Peers, monkeypatch: pytest.MonkeyPatch) -> SnapshotFetcher:
     """Of a validator with the policy file of before."""
     monkeypatch.setattr(fetch_support, "make_builder", lambda world, store: ended.builder(store, "old"))
     return make_catch_up(data, ended.world, peers)
@@ -173,7 +173,7 @@ async def test_a_snapshot_under_the_old_key_is_refused_and_an_honest_peer_is_tri
 
     def under_the_old_key(number: int, piece: fetch_support.Piece) -> fetch_support.Piece:
         if piece.WhichOneof("piece") == "beginning":
-            descriptor = Descriptor.decode(piece.beginning.descriptor)
+            descriptor = SnapshotDescriptor.decode(piece.beginning.descriptor)
             forged = replace(descriptor, note=ended.note("old cn"))
             piece.beginning.descriptor = forged.encode()
         return piece

@@ -13,13 +13,13 @@ from comity.ledger.errors import UnknownDurableState
 from comity.ledger.store.interface import MemoryStore
 from comity.ledger.store.leveldb import LevelDBStore
 from comity.nodes.proto import peer_pb2
-from comity.nodes.statesync.confirm_position import Corroboration
-from comity.nodes.storage.install_snapshot import LEDGER, STAGING, UNCONFIRMED, Place
+from comity.nodes.statesync.confirm_position import PositionConfirmer
+from comity.nodes.storage.install_snapshot import LEDGER, STAGING, UNCONFIRMED, SnapshotPosition
 from comity.nodes.transport.fetching import PeerFailed
 from tests.ledger.toy import World
 from tests.nodes.statesync.fetch_support import MEMBERS, TERM, Peers, make_catch_up, run
 
-PLACE = Place(40, 3, sha256(b"members").digest(), 12)
+PLACE = SnapshotPosition(40, 3, sha256(b"members").digest(), 12)
 Position = peer_pb2.Position
 
 
@@ -50,9 +50,9 @@ class Colleagues:
             raise PeerFailed("cannot be reached")
         yield peer_pb2.FetchPiece(position=answer)
 
-    def of(self, store: MemoryStore) -> Corroboration:
+    def of(self, store: MemoryStore) -> PositionConfirmer:
         names = [f"kz-kgd-{number}" for number in range(2, 2 + len(self.answers))]
-        return Corroboration(store, fetch=self.fetch, colleagues=lambda: names, halt=self.halted.append)
+        return PositionConfirmer(store, fetch=self.fetch, colleagues=lambda: names, halt=self.halted.append)
 
 
 def unconfirmed() -> MemoryStore:
@@ -112,5 +112,5 @@ async def test_the_unconfirmed_marker_is_stored_with_the_new_ledger(
     store = LevelDBStore(tmp_path / STAGING / LEDGER)
     stored = store.get(UNCONFIRMED)
     store.close()
-    place = Place(world.chain.applied, TERM, sha256(MEMBERS).digest(), world.chain.height)
+    place = SnapshotPosition(world.chain.applied, TERM, sha256(MEMBERS).digest(), world.chain.height)
     assert stored == (place.encode() if alone else None)

@@ -11,7 +11,7 @@ from comity.ledger.store.interface import Batch, StoreUnavailable, check_batch
 from comity.ledger.store.leveldb import LevelDBStore
 from comity.nodes.data_files import Files
 from comity.nodes.environment import STAGING_RESERVE_BYTES
-from comity.nodes.statesync.disk_space import MIB, NoRoom, check_room, expected_bytes
+from comity.nodes.statesync.disk_space import MIB, InsufficientDiskSpace, check_free_space, expected_bytes
 from tests.ledger.toy import World
 from tests.nodes.network import make_network
 from tests.nodes.statesync.fetch_support import Peers, check, impatient, make_catch_up, run, trouble_of, world
@@ -104,13 +104,13 @@ def test_a_snapshots_size_is_estimated_from_the_full_ledgers_size() -> None:
 
 def test_a_disk_without_room_for_the_raft_log_is_full_and_not_just_too_small(tmp_path: Path) -> None:
     disk = Disk()
-    for free, kind in ((STAGING_RESERVE_BYTES, NoRoom), (STAGING_RESERVE_BYTES - 1, StoreUnavailable)):
+    for free, kind in ((STAGING_RESERVE_BYTES, InsufficientDiskSpace), (STAGING_RESERVE_BYTES - 1, StoreUnavailable)):
         disk.free = free
         with pytest.raises(StoreUnavailable) as raised:
-            check_room(disk, tmp_path, 1, "it")
+            check_free_space(disk, tmp_path, 1, "it")
         assert type(raised.value) is kind
     disk.free = STAGING_RESERVE_BYTES + 1
-    check_room(disk, tmp_path, 1, "it")
+    check_free_space(disk, tmp_path, 1, "it")
 
 
 async def test_a_validator_reports_its_ledger_size_to_peers_and_lack_of_space_to_operators(tmp_path: Path) -> None:

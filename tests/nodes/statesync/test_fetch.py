@@ -16,7 +16,7 @@ import pytest
 
 from comity.consensus import Configuration, Membership
 from comity.ledger.chain.chain import Chain
-from comity.ledger.chain.snapshot import Descriptor
+from comity.ledger.chain.snapshot import SnapshotDescriptor
 from comity.ledger.errors import UnknownDurableState
 from comity.ledger.merkle import TILE_WIDTH
 from comity.ledger.store.interface import Batch, MemoryStore, StoreUnavailable, check_batch
@@ -125,7 +125,7 @@ async def test_a_peer_that_alters_a_piece_is_refused_and_another_is_tried(
         altered = Piece()
         altered.CopyFrom(piece)
         if which == "beginning" and piece.HasField("beginning"):
-            descriptor = Descriptor.decode(piece.beginning.descriptor)
+            descriptor = SnapshotDescriptor.decode(piece.beginning.descriptor)
             altered.beginning.descriptor = dataclasses.replace(descriptor, state_root=bytes(32)).encode()
         elif which == "hashes" and piece.HasField("hashes"):
             altered.hashes = piece.hashes[::-1]
@@ -197,7 +197,7 @@ async def test_a_false_raft_log_position_is_contradicted_by_the_other_authority(
             return piece
         beginning = piece.beginning
         if what == "applied":
-            descriptor = Descriptor.decode(beginning.descriptor)
+            descriptor = SnapshotDescriptor.decode(beginning.descriptor)
             lied = dataclasses.replace(descriptor, applied=descriptor.applied - 1).encode()
             return Piece(beginning=peer_pb2.FetchBeginning(descriptor=lied, order_term=TERM, membership=MEMBERS))
         liars = membership_to_bytes(Membership(Configuration({"cn-gacc-1": "kz-kgd", "cn-gacc-2": "cn-gacc"})))

@@ -17,9 +17,9 @@ from comity.ledger.store.interface import Batch, StoreUnavailable
 from comity.ledger.store.leveldb import LevelDBStore
 from comity.nodes.data_files import Files
 from comity.nodes.proto import peer_pb2
-from comity.nodes.statesync.fetch import CatchUp
+from comity.nodes.statesync.fetch import SnapshotFetcher
 from comity.nodes.statesync.serve import SnapshotServer
-from comity.nodes.statesync.snapshots import Snapshots
+from comity.nodes.statesync.snapshots import SnapshotService
 from comity.nodes.storage.install_snapshot import LEDGER, STAGING
 from comity.nodes.transport.fetching import PeerFailed
 from tests.ledger.toy import World
@@ -59,7 +59,9 @@ def peers_of(**worlds: World) -> Peers:
     return peers
 
 
-def recovering(data: Path, world: World, peers: Peers, execute_again: Callable[[Chain], None], **more: Any) -> CatchUp:
+def recovering(
+    data: Path, world: World, peers: Peers, execute_again: Callable[[Chain], None], **more: Any
+) -> SnapshotFetcher:
     catching_up = make_catch_up(data, world, peers, recovering=lambda: True, execute_again=execute_again, **more)
     catching_up.set_authorities(dict.fromkeys(peers.names, "cn-gacc"))
     return catching_up
@@ -167,5 +169,5 @@ def test_an_interrupted_re_execution_frees_its_disk_space(world: World, tmp_path
         _identity=SimpleNamespace(genesis=world.genesis),
     )
     with pytest.raises(StoreUnavailable):
-        Snapshots._execute_again(snapshots, world.chain)
+        SnapshotService._execute_again(snapshots, world.chain)
     assert [path.exists() for path in opened] == [False]

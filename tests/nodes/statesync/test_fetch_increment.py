@@ -23,9 +23,16 @@ from comity.ledger.store.leveldb import LevelDBStore
 from comity.ledger.tlog.policy import parse_policy
 from comity.nodes.data_files import Files
 from comity.nodes.proto import peer_pb2
-from comity.nodes.statesync.fetch import CatchUp
-from comity.nodes.storage.checksummed_stores import take_back
-from comity.nodes.storage.install_snapshot import INCREMENT, LEDGER, STAGING, OrderBase, adopt, order_base_of
+from comity.nodes.statesync.fetch import SnapshotFetcher
+from comity.nodes.storage.checksummed_stores import downgrade_stores
+from comity.nodes.storage.install_snapshot import (
+    INCREMENT,
+    LEDGER,
+    STAGING,
+    RaftLogBase,
+    install_staged_snapshot,
+    read_raft_log_base,
+)
 from comity.nodes.transport.fetching import FetchRefused, PeerFailed
 from tests.ledger.snapshots import genesis_state_root
 from tests.ledger.toy import World
@@ -63,7 +70,7 @@ def ledger(away: Away, tmp_path: Path) -> Iterator[Store]:
     store.close()
 
 
-def catching_up(data: Path, away: Away, peers: Peers, ledger: Store, **more: Any) -> CatchUp:
+def catching_up(data: Path, away: Away, peers: Peers, ledger: Store, **more: Any) -> SnapshotFetcher:
     world = away.world
     return make_catch_up(
         data,
@@ -81,12 +88,12 @@ def check_adopted(data: Path, away: Away, ledger: Store, *, increment: bool = Tr
     """By the next start of the validator."""
     ledger.close()
     assert (data / STAGING / (INCREMENT if increment else LEDGER)).exists()
-    assert adopt(data, LevelDBStore, Files())
+    assert install_staged_snapshot(data, LevelDBStore, Files())
     assert sorted(path.name for path in data.iterdir()) == [LEDGER]
     store = LevelDBStore(data / LEDGER)
     chain, expected = Chain.open(store, thorough=True), away.world.chain
     assert (chain.size, chain.root, chain.applied) == (expected.size, expected.root, expected.applied)
-    assert order_base_of(store) == OrderBase(expected.applied, TERM, MEMBERS)
+    assert read_raft_log_base(store) == RaftLogBase(expected.applied, TERM, MEMBERS)
     assert store.get(KEPT) == (b"beside the ledger" if increment else None)
     store.close()
 
@@ -122,7 +129,7 @@ async def test_a_partial_increment_survives_a_restart(away: Away, tmp_path: Path
         await task
     await first.close()
     ledger.close()
-    assert not adopt(tmp_path, LevelDBStore, Files())
+    assert not install_staged_snapshot(tmp_path, LevelDBStore, Files())
     again = LevelDBStore(tmp_path / LEDGER)
     peers.lies, peers.requests = {}, []
     assert await run(catching_up(tmp_path, away, peers, again))
@@ -246,7 +253,7 @@ async def test_an_obsolete_increment_is_discarded(away: Away, tmp_path: Path, le
     Chain.open(store).initialise(away.world.genesis, {})
     store.close()
     for data, size in ((tmp_path, away.size + 1), (begun_anew, 1)):
-        assert not adopt(data, LevelDBStore, Files())
+        assert not install_staged_snapshot(data, LevelDBStore, Files())
         assert not (data / STAGING / INCREMENT).exists()
         store = LevelDBStore(data / LEDGER)
         assert Chain.open(store, thorough=True).size == size
@@ -271,13 +278,13 @@ async def test_an_unfinished_merge_resumes_at_the_next_start(away: Away, tmp_pat
     ledger.close()
     FailingStore.writes_left = 2
     with pytest.raises(StoreUnavailable):
-        adopt(tmp_path, FailingStore, Files())
+        install_staged_snapshot(tmp_path, FailingStore, Files())
     half = LevelDBStore(tmp_path / LEDGER)
     with pytest.raises(UnknownDurableState, match="start the validator"):
         Chain.open(half)
     half.close()
     with pytest.raises(UnknownDurableState, match="start this release once"):
-        take_back(tmp_path)
+        downgrade_stores(tmp_path)
     check_adopted(tmp_path, away, half)
 
 

@@ -7,7 +7,7 @@ import pytest
 from comity.contracts.governance.authority_keys import read_authority_keys
 from comity.ledger.errors import Untrue
 from comity.ledger.tlog.policy import parse_policy
-from comity.nodes.statesync.log_key_check import check_counts
+from comity.nodes.statesync.log_key_check import check_log_key_valid
 from tests.contracts.rotated import CN, KZ, OVERLAP_S, RotatedWorld
 
 
@@ -40,7 +40,7 @@ def test_the_signature_that_the_policy_accepts_must_be_by_a_currently_valid_key(
     keys, last = read_authority_keys(ended.chain.state, [KZ, CN]), ended.chain.last_block
     assert last is not None
     if holds:
-        check_counts(note, named, keys, last.height, last.time_ms)
+        check_log_key_valid(note, named, keys, last.height, last.time_ms)
         return
     with pytest.raises(Untrue, match="comity governance policy"):
-        check_counts(note, named, keys, last.height, last.time_ms)
+        check_log_key_valid(note, named, keys, last.height, last.time_ms)

@@ -11,7 +11,7 @@ import pytest
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Untrue
 from comity.ledger.store.leveldb import LevelDBStore
-from comity.nodes.statesync.pinned_snapshot import HeldSnapshot
+from comity.nodes.statesync.pinned_snapshot import PinnedSnapshot
 from comity.nodes.statesync.serve import SnapshotServer
 from comity.nodes.storage.install_snapshot import LEDGER, STAGING
 from tests.ledger.toy import World
@@ -32,7 +32,7 @@ def world() -> World:
 
 
 def test_the_raft_log_may_be_compacted_up_to_the_newest_final_state(world: World) -> None:
-    held = HeldSnapshot(world.store, world.chain, refresh_entries=5)
+    held = PinnedSnapshot(world.store, world.chain, refresh_entries=5)
     assert held.refresh() == 0  # taken, and not final yet
     then = world.chain.applied
     world.grow(20, statements=9)
@@ -50,7 +50,7 @@ def test_the_raft_log_may_be_compacted_up_to_the_newest_final_state(world: World
 
 
 def test_a_returned_snapshot_is_reused_unless_a_newer_one_replaced_it(world: World) -> None:
-    held = HeldSnapshot(world.store, world.chain, refresh_entries=5)
+    held = PinnedSnapshot(world.store, world.chain, refresh_entries=5)
     held.refresh()
     make_final(world)
     held.refresh()
@@ -77,7 +77,7 @@ async def test_a_validator_returning_while_finality_is_stalled_gets_the_last_fin
 ) -> None:
     """Its only colleague signs another root than the others, say. Without this, nobody could ever sign theirs."""
     peers, executor = Peers(world), ThreadPoolExecutor(1)
-    held = HeldSnapshot(world.store, world.chain)
+    held = PinnedSnapshot(world.store, world.chain)
     if holds:
         held.refresh()
         make_final(world)

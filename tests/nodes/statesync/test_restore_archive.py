@@ -37,7 +37,7 @@ from comity.nodes.membership.own_role import Participation
 from comity.nodes.provisioning.new_validator import Addresses, make_newcomer
 from comity.nodes.provisioning.rehearsal_network import Network, init_network
 from comity.nodes.statesync.restore_archive import restore
-from comity.nodes.storage.checksummed_stores import open_checked
+from comity.nodes.storage.checksummed_stores import open_checksummed
 from comity.nodes.storage.open_stores import open_stores
 from comity.nodes.storage.scrub import walk_ledger
 from tests.benchmarks.micro import InProcessLedger
@@ -110,7 +110,7 @@ def newcomer(corridor: Corridor, directory: Path, notes: Sequence[bytes] = ()) -
 
 def restore_into(config: ValidatorConfig, archive: Path, policy: bytes, **options: object) -> object:
     identity = load_identity(config)
-    return restore(archive, config, identity, policy, open_store=open_checked, threads=1, **options)  # type: ignore[arg-type]
+    return restore(archive, config, identity, policy, open_store=open_checksummed, threads=1, **options)  # type: ignore[arg-type]
 
 
 def forged(corridor: Corridor, directory: Path, entries: list[bytes]) -> Path:
@@ -131,7 +131,7 @@ def test_what_is_restored_is_the_ledger_of_an_honest_validator_key_by_key(corrid
     assert result.exit_code == EXIT_HOLDS, result.output
     shown = json.loads(result.stdout)
     assert (shown["size"], shown["height"]) == (len(corridor.entries), corridor.height)
-    store = open_checked(config.data / "ledger")
+    store = open_checksummed(config.data / "ledger")
     try:
         found = dict(store.iterate(b"", FIRST_FOREIGN_KEY))
         elsewhere = (HEAD, BLOCK_AT, b"\x01n")  # where the order was, and the note
@@ -247,7 +247,7 @@ def test_restored_data_is_durable_before_it_becomes_the_ledger(
     monkeypatch.setattr("comity.nodes.statesync.restore_archive.flush", lambda store: done.append("flushed"))
 
     def opened(path: Path) -> Store:
-        store = open_checked(path)
+        store = open_checksummed(path)
         write = store.write
 
         def noted(batch: Batch, sync: bool = True) -> None:

@@ -15,8 +15,8 @@ from comity.ledger.store.interface import Store
 from comity.ledger.store.leveldb import LevelDBStore
 from comity.nodes.finality.cosigning import INTENT_KEY
 from comity.nodes.ordering.blocks import encode_block
-from comity.nodes.storage.checksummed_stores import open_checked
-from comity.nodes.storage.record_names import ledger_record, order_record
+from comity.nodes.storage.checksummed_stores import open_checksummed
+from comity.nodes.storage.record_names import describe_ledger_record, describe_raft_record
 from tests.nodes.world import World
 
 
@@ -38,14 +38,14 @@ def test_a_ledger_of_the_earlier_release_is_unchanged_by_migration(tmp_path: Pat
     before = dict(old.iterate(b"", b"\xff" * 8))
     old.close()
     for _ in range(2):
-        store = open_checked(tmp_path / "ledger")
+        store = open_checksummed(tmp_path / "ledger")
         assert dict(store.iterate(b"", b"\xff" * 8)) == before
         assert Chain.open(store, thorough=True).head == head
         store.close()
 
 
 def test_the_earlier_release_refuses_a_store_with_checksums(tmp_path: Path) -> None:
-    store = open_checked(tmp_path / "ledger")
+    store = open_checksummed(tmp_path / "ledger")
     filled(store)
     store.close()
     old = LevelDBStore(tmp_path / "ledger")
@@ -69,18 +69,18 @@ def test_the_earlier_release_refuses_a_store_with_checksums(tmp_path: Path) -> N
     ],
 )
 def test_damage_in_a_ledger_is_named(key: bytes, name: str) -> None:
-    assert ledger_record(key) == name
+    assert describe_ledger_record(key) == name
 
 
 def test_damage_in_a_raft_log_is_named() -> None:
-    assert order_record(b"e" + (7).to_bytes(8, "big")) == "entry 7 of the Raft log"
-    assert order_record(b"c" + (7).to_bytes(8, "big")) == "marker of the membership change at 7 of the Raft log"
-    assert order_record(b"s") == "record of term and vote"
-    assert order_record(b"\x00x") == "record 0078"
+    assert describe_raft_record(b"e" + (7).to_bytes(8, "big")) == "entry 7 of the Raft log"
+    assert describe_raft_record(b"c" + (7).to_bytes(8, "big")) == "marker of the membership change at 7 of the Raft log"
+    assert describe_raft_record(b"s") == "record of term and vote"
+    assert describe_raft_record(b"\x00x") == "record 0078"
 
 
 def test_the_store_and_the_record_are_named_when_a_value_was_altered_below_the_checksums(tmp_path: Path) -> None:
-    store = open_checked(tmp_path / "ledger")
+    store = open_checksummed(tmp_path / "ledger")
     filled(store)
     store.close()
     below = LevelDBStore(tmp_path / "ledger")
@@ -88,14 +88,14 @@ def test_the_store_and_the_record_are_named_when_a_value_was_altered_below_the_c
     record = below.get(key) or b""
     below.write({key: record[:5] + bytes((record[5] ^ 1,)) + record[6:]})
     below.close()
-    store = open_checked(tmp_path / "ledger")
+    store = open_checksummed(tmp_path / "ledger")
     with pytest.raises(DamagedRecord, match=r"ledger: entry 2 is damaged"):
         store.get(key)
     store.close()
 
 
 def test_a_store_that_cannot_be_opened_is_not_kept_open(tmp_path: Path) -> None:
-    store = open_checked(tmp_path / "ledger")
+    store = open_checksummed(tmp_path / "ledger")
     store.write({b"aa": b"1"})
     store.close()
     below = LevelDBStore(tmp_path / "ledger")
@@ -103,5 +103,5 @@ def test_a_store_that_cannot_be_opened_is_not_kept_open(tmp_path: Path) -> None:
     below.close()
     for _ in range(2):
         with pytest.raises(DamagedRecord, match="format is missing"):
-            open_checked(tmp_path / "ledger")
+            open_checksummed(tmp_path / "ledger")
     shutil.rmtree(tmp_path / "ledger")

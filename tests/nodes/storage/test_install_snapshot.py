@@ -26,10 +26,10 @@ from comity.nodes.storage.install_snapshot import (
     ORDER_BASE,
     REPLACED,
     STAGING,
-    OrderBase,
-    adopt,
-    install_order_base,
-    order_base_of,
+    RaftLogBase,
+    install_raft_log_base,
+    install_staged_snapshot,
+    read_raft_log_base,
 )
 from tests.ledger.snapshots import pieces_of, receive
 from tests.ledger.toy import World
@@ -97,7 +97,7 @@ def prepare(data: Path, world: World) -> None:
 def stage(data: Path, world: World) -> None:
     staging = LevelDBStore(data / STAGING / LEDGER)
     receive(world, pieces_of(world), staging)
-    staging.write({ORDER_BASE: OrderBase(world.chain.applied, 7, MEMBERS).encode()})
+    staging.write({ORDER_BASE: RaftLogBase(world.chain.applied, 7, MEMBERS).encode()})
     staging.close()
 
 
@@ -108,12 +108,12 @@ def prepared(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, World]:
     return data, world
 
 
-def look(data: Path) -> tuple[int, bytes | None, OrderBase | None]:
+def look(data: Path) -> tuple[int, bytes | None, RaftLogBase | None]:
     """Size, what was signed, and where the order goes on, of the ledger that is there."""
     store = LevelDBStore(data / LEDGER)
     try:
         chain = Chain.open(store, thorough=True)
-        return chain.size, store.get(INTENT_KEY), order_base_of(store)
+        return chain.size, store.get(INTENT_KEY), read_raft_log_base(store)
     finally:
         store.close()
 
@@ -123,14 +123,14 @@ def test_the_new_ledger_keeps_the_signing_intent_and_the_notes_of_issued_proofs(
 ) -> None:
     data, world = tmp_path / "data", prepared[1]
     shutil.copytree(prepared[0], data)
-    assert adopt(data, LevelDBStore, Files())
-    assert look(data) == (world.chain.size, intent_of(world, OLD_SIZE), OrderBase(world.chain.applied, 7, MEMBERS))
+    assert install_staged_snapshot(data, LevelDBStore, Files())
+    assert look(data) == (world.chain.size, intent_of(world, OLD_SIZE), RaftLogBase(world.chain.applied, 7, MEMBERS))
     store = LevelDBStore(data / LEDGER)
     assert Chain.open(store).cosigned_at_or_after(1) is not None
     assert (Chain.open(store).cosigned_at_or_after(1) or (0, b""))[0] == OLD_SIZE
     store.close()
     assert sorted(path.name for path in data.iterdir()) == [LEDGER]
-    assert not adopt(data, LevelDBStore, Files())
+    assert not install_staged_snapshot(data, LevelDBStore, Files())
 
 
 def test_wherever_the_power_is_cut_there_is_the_old_ledger_or_the_new_one(
@@ -139,21 +139,21 @@ def test_wherever_the_power_is_cut_there_is_the_old_ledger_or_the_new_one(
     source, world = prepared
     rehearsal = DyingFiles()
     shutil.copytree(source, tmp_path / "rehearsal")
-    assert adopt(tmp_path / "rehearsal", LevelDBStore, rehearsal)
+    assert install_staged_snapshot(tmp_path / "rehearsal", LevelDBStore, rehearsal)
     assert [what.split()[0] for what in rehearsal.what] == ["keep", "rename", "rename", "remove", "remove", "remove"]
     for number in range(rehearsal.done):
         for after in (False, True):
             data = tmp_path / f"{number}-{after}"
             shutil.copytree(source, data)
             with pytest.raises(PowerCut):
-                adopt(data, LevelDBStore, DyingFiles(dies_at=number, after=after))
+                install_staged_snapshot(data, LevelDBStore, DyingFiles(dies_at=number, after=after))
             begun = number > 0 or after
             assert (data / STAGING / ADOPTED).exists() is begun or number >= 4
             # Cut once more at the first thing that the next start does, and then left alone.
             if begun and number < 4:
                 with pytest.raises(PowerCut):
-                    adopt(data, LevelDBStore, DyingFiles(dies_at=0, after=True))
-            adopt(data, LevelDBStore, Files())
+                    install_staged_snapshot(data, LevelDBStore, DyingFiles(dies_at=0, after=True))
+            install_staged_snapshot(data, LevelDBStore, Files())
             assert look(data)[0] == world.chain.size
             assert look(data)[1] == intent_of(world, OLD_SIZE)
             assert not (data / REPLACED).exists()
@@ -167,7 +167,7 @@ def test_an_incomplete_ledger_is_left_for_the_download_to_resume(prepared: tuple
         staging = LevelDBStore(data / STAGING / LEDGER)
         staging.write({missing: None})
         staging.close()
-        assert not adopt(data, LevelDBStore, Files())
+        assert not install_staged_snapshot(data, LevelDBStore, Files())
         assert (data / STAGING / LEDGER).exists()
         assert look(data)[0] == OLD_SIZE
 
@@ -175,10 +175,10 @@ def test_an_incomplete_ledger_is_left_for_the_download_to_resume(prepared: tuple
 def test_a_snapshot_older_than_the_ledger_is_discarded(prepared: tuple[Path, World], tmp_path: Path) -> None:
     data = tmp_path / "data"
     shutil.copytree(prepared[0], data)
-    assert adopt(data, LevelDBStore, Files())
+    assert install_staged_snapshot(data, LevelDBStore, Files())
     shutil.copytree(prepared[0] / STAGING, data / STAGING)
     before = look(data)
-    assert not adopt(data, LevelDBStore, Files())
+    assert not install_staged_snapshot(data, LevelDBStore, Files())
     assert look(data) == before
     assert not (data / STAGING / LEDGER).exists()
 
@@ -188,7 +188,7 @@ def test_nothing_is_installed_without_the_old_ledger_because_its_signatures_are_
 ) -> None:
     data = tmp_path / "data"
     shutil.copytree(prepared[0] / STAGING, data / STAGING)
-    assert not adopt(data, LevelDBStore, Files())
+    assert not install_staged_snapshot(data, LevelDBStore, Files())
     assert not (data / LEDGER).exists()
 
 
@@ -204,7 +204,7 @@ def test_a_cosigned_log_that_is_not_the_one_we_executed_stops_the_validator(
     copied(fork.store, LevelDBStore(data / LEDGER)).close()
     shutil.copytree(prepared[0] / STAGING, data / STAGING)
     with pytest.raises(UnknownDurableState, match="another log"):
-        adopt(data, LevelDBStore, Files())
+        install_staged_snapshot(data, LevelDBStore, Files())
     assert (data / STAGING / LEDGER).exists()
 
 
@@ -216,7 +216,7 @@ def test_a_staging_folder_torn_by_a_power_cut_is_discarded(prepared: tuple[Path,
             path.write_bytes(path.read_bytes()[: path.stat().st_size // 2])
     for path in (data / STAGING / LEDGER).glob("*.ldb"):
         path.write_bytes(b"")
-    assert not adopt(data, LevelDBStore, Files())
+    assert not install_staged_snapshot(data, LevelDBStore, Files())
     assert look(data)[0] == OLD_SIZE
 
 
@@ -233,27 +233,27 @@ def order_store(entries: int, term: int = 3) -> RaftStore:
 
 def test_a_raft_log_that_ends_before_the_snapshot_restarts_after_it() -> None:
     order = order_store(10)
-    assert install_order_base(order, OrderBase(50, 4, MEMBERS), MEMBERSHIP)
+    assert install_raft_log_base(order, RaftLogBase(50, 4, MEMBERS), MEMBERSHIP)
     assert (order.first_index(), order.last_index(), order.term(50)) == (51, 50, 4)
-    assert not install_order_base(order, OrderBase(50, 4, MEMBERS), MEMBERSHIP)
+    assert not install_raft_log_base(order, RaftLogBase(50, 4, MEMBERS), MEMBERSHIP)
 
 
 def test_a_raft_log_that_extends_beyond_the_snapshot_keeps_its_acknowledged_entries() -> None:
     order = order_store(10)
-    assert not install_order_base(order, OrderBase(6, 3, MEMBERS), MEMBERSHIP)
+    assert not install_raft_log_base(order, RaftLogBase(6, 3, MEMBERS), MEMBERSHIP)
     assert (order.first_index(), order.last_index()) == (1, 10)
 
 
 def test_a_conflicting_raft_log_discards_its_uncommitted_tail() -> None:
     order = order_store(10)
-    assert install_order_base(order, OrderBase(6, 5, MEMBERS), MEMBERSHIP)
+    assert install_raft_log_base(order, RaftLogBase(6, 5, MEMBERS), MEMBERSHIP)
     assert (order.first_index(), order.last_index(), order.term(6)) == (7, 6, 5)
 
 
 def test_the_snapshot_base_record_is_read_back_or_stops_the_validator() -> None:
-    base = OrderBase(9, 2, MEMBERS)
-    assert OrderBase.decode(base.encode()) == base
+    base = RaftLogBase(9, 2, MEMBERS)
+    assert RaftLogBase.decode(base.encode()) == base
     assert membership_from_bytes(base.membership) == MEMBERSHIP
     for damaged in (b"", b"\xa0", base.encode()[:-1], base.encode() + b"x"):
         with pytest.raises(UnknownDurableState):
-            OrderBase.decode(damaged)
+            RaftLogBase.decode(damaged)

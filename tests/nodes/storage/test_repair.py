@@ -15,14 +15,14 @@ from click.testing import CliRunner
 
 from comity.ledger.chain import layout
 from comity.ledger.errors import LedgerError, Misuse, UnknownDurableState
-from comity.ledger.store.checksummed import write_unchecked
+from comity.ledger.store.checksummed import remove_checksums
 from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.store.leveldb import LevelDBStore, plyvel
 from comity.nodes.cli import comity
 from comity.nodes.finality.cosigning import INTENT_KEY
-from comity.nodes.storage.checksummed_stores import open_checked, take_back
-from comity.nodes.storage.repair import Refused, check, read_what_is_out_of_use, repair
-from comity.nodes.storage.signing_watermark import Promise
+from comity.nodes.storage.checksummed_stores import downgrade_stores, open_checksummed
+from comity.nodes.storage.repair import RepairRefused, check, read_obsolete_records, repair
+from comity.nodes.storage.signing_watermark import WatermarkRecord
 from tests.nodes.stored import Stored, make
 from tests.nodes.world import World
 
@@ -38,7 +38,7 @@ def whole(tmp_path_factory: pytest.TempPathFactory, world: World) -> Path:
     data = tmp_path_factory.mktemp("whole") / "data"
     make(data, world, blocks=3)
     for part in ("ledger", "order"):
-        store = open_checked(data / part)
+        store = open_checksummed(data / part)
         store.flush()
         store.close()
     make(data, world, blocks=2, statements=20)
@@ -135,7 +135,7 @@ def test_damage_in_obsolete_records_is_found_before_compaction_meets_it(tmp_path
     store = LevelDBStore(tmp_path)
     assert list(store.iterate(b"f", b"g")) == [(b"f", b"in use")]
     with pytest.raises(UnknownDurableState, match="checksum mismatch"):
-        read_what_is_out_of_use(store)
+        read_obsolete_records(store)
     store.close()
 
 
@@ -212,7 +212,7 @@ def test_a_damaged_raft_log_is_never_repaired_and_nothing_is_touched(data: Path)
     flip(data, "order", b"e" + (3).to_bytes(8, "big"))
     flip(data, "ledger", layout.numbered_key(layout.ENTRY, 7))
     before = listing(data)
-    with pytest.raises(Refused, match="must not run again under its name"):
+    with pytest.raises(RepairRefused, match="must not run again under its name"):
         repair(data)
     assert listing(data) == before
 
@@ -221,7 +221,7 @@ def test_a_damaged_ledger_without_a_signing_watermark_is_not_repaired(data: Path
     below(data, "order", lambda store: store.write({b"p": None}))
     flip(data, "ledger", layout.numbered_key(layout.ENTRY, 7))
     assert check(data).verdict == "replace"
-    with pytest.raises(Refused, match="no other record of what was signed"):
+    with pytest.raises(RepairRefused, match="no other record of what was signed"):
         repair(data)
 
 
@@ -390,9 +390,9 @@ def listing_of_stores(data: Path, copy: Path | None, world: World) -> tuple[obje
     if copy is not None:
         shutil.copytree(data, copy)
         data = copy
-    order, ledger = open_checked(data / "order"), None
+    order, ledger = open_checksummed(data / "order"), None
     try:
-        ledger = open_checked(data / "ledger")
+        ledger = open_checksummed(data / "ledger")
         found = tuple(tuple(store.iterate(b"", b"\xff" * 64)) for store in (order, ledger))
     finally:
         order.close()
@@ -432,7 +432,7 @@ def test_the_commands_report_findings_actions_and_next_steps(data: Path, world: 
         "derived_from": "order",
     }
     stored = Stored(data, world)
-    assert Promise.decode(stored.order.promise or b"").floor == 226
+    assert WatermarkRecord.decode(stored.order.promise or b"").floor == 226
     stored.close()
 
 
@@ -462,16 +462,16 @@ def test_a_downgrade_interrupted_at_its_last_step_leaves_a_folder_that_every_rel
     taken_back = []
 
     def dies(store: LevelDBStore, **options: Any) -> None:
-        write_unchecked(store, **options)
+        remove_checksums(store, **options)
         taken_back.append(options["name"])
         if len(taken_back) == at:
             raise OSError("the machine is gone")
 
-    monkeypatch.setattr("comity.nodes.storage.checksummed_stores.write_unchecked", dies)
+    monkeypatch.setattr("comity.nodes.storage.checksummed_stores.remove_checksums", dies)
     for at in (1, 2):
         taken_back.clear()
         with pytest.raises(OSError, match="gone"):
-            take_back(data)
+            downgrade_stores(data)
         assert len(taken_back) == at
         assert archive(data, world) == expected
 
@@ -507,7 +507,7 @@ def test_a_partly_installed_snapshot_is_not_downgraded(data: Path) -> None:
 @pytest.mark.parametrize(("part", "verdict"), [("order", "replace"), ("ledger", "repairable")])
 def test_damage_in_old_write_sequence_numbers_is_found(data: Path, part: str, verdict: str) -> None:
     """Each synced write leaves one, in front of all other keys. Nothing reads them until the table is rewritten."""
-    store = open_checked(data / part)
+    store = open_checksummed(data / part)
     for _ in range(600):
         store.write({}, sync=True)
     store.flush()
@@ -522,7 +522,7 @@ def test_damage_in_old_write_sequence_numbers_is_found(data: Path, part: str, ve
 @pytest.mark.parametrize("part", ["order", "ledger"])
 def test_leveldb_can_compact_a_store_that_was_reported_intact(data: Path, tmp_path: Path, part: str) -> None:
     """Wherever in a table the damage is: LevelDB's own merge of all tables is the judge."""
-    store = open_checked(data / part)
+    store = open_checksummed(data / part)
     for number in range(300):
         store.write({b"\xf0 gone": bytes(8) if number < 299 else None}, sync=True)
     store.flush()

@@ -13,9 +13,9 @@ from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.note import NoteSignature
 from comity.nodes.config import load_validator_config
 from comity.nodes.membership.identity import load_identity
-from comity.nodes.storage.checksummed_stores import take_back
-from comity.nodes.storage.repair import Refused, check, repair
-from comity.nodes.storage.rollback_detector import FORGOTTEN, SIGNED_MAX, Recollection
+from comity.nodes.storage.checksummed_stores import downgrade_stores
+from comity.nodes.storage.repair import RepairRefused, check, repair
+from comity.nodes.storage.rollback_detector import ROLLBACK_MARKER, SIGNED_MAX, RollbackDetector
 from comity.nodes.transport import codec as wire
 from comity.nodes.validator import EXIT_DURABLE_STATE, Validator
 from tests.nodes.network import Client, Signer, all_final, make_network, until, wait_ready
@@ -27,8 +27,8 @@ NAME, PEER = "kz-kgd-1", "cn-gacc-2"
 ROOT = bytes(range(32))
 
 
-def recollection(ceiling: int, name: str = NAME) -> Recollection:
-    return Recollection(name, ORIGIN, WORLD.cosigners[name], ceiling)
+def recollection(ceiling: int, name: str = NAME) -> RollbackDetector:
+    return RollbackDetector(name, ORIGIN, WORLD.cosigners[name], ceiling)
 
 
 def lines(size: int, name: str = NAME, time_s: int = 1_800_000_000) -> tuple[NoteSignature, ...]:
@@ -115,12 +115,12 @@ async def test_a_validator_started_on_an_older_copy_of_its_folder_exits_and_does
         assert "this is an older copy of its data" in told["reason"]
     finally:
         processes.stop()
-    assert (data / FORGOTTEN).exists()
+    assert (data / ROLLBACK_MARKER).exists()
     config = load_validator_config(processes.validator(PEER).config)
     with pytest.raises(UnknownDurableState, match="older copy of its data"):
         Validator(config, load_identity(config))
     assert check(data).verdict == "replace"
-    with pytest.raises(Refused, match="older copy of its data"):
+    with pytest.raises(RepairRefused, match="older copy of its data"):
         repair(data)
     with pytest.raises(UnknownDurableState, match="older copy of its data"):
-        take_back(data)
+        downgrade_stores(data)

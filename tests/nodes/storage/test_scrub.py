@@ -10,9 +10,9 @@ import pytest
 
 from comity.ledger.chain import layout
 from comity.ledger.errors import UnknownDurableState
-from comity.ledger.store.checksummed import CheckedStore
+from comity.ledger.store.checksummed import ChecksummedStore
 from comity.ledger.store.interface import MemoryStore, Store
-from comity.nodes.storage.scrub import Scrub, Step, walk_ledger, walk_order
+from comity.nodes.storage.scrub import Scrubber, ScrubStep, walk_ledger, walk_raft_log
 from tests.nodes.stored import Stored
 from tests.nodes.world import HandClock, World
 
@@ -23,7 +23,7 @@ def filled() -> dict[str, MemoryStore]:
     disks: dict[str, MemoryStore] = {"ledger": MemoryStore(), "order": MemoryStore()}
     from pathlib import Path
 
-    stored = Stored(Path("."), World(), lambda path: CheckedStore(disks[path.name]))
+    stored = Stored(Path("."), World(), lambda path: ChecksummedStore(disks[path.name]))
     for _ in range(5):
         stored.append(60)
         stored.execute()
@@ -35,9 +35,9 @@ def records(disk: MemoryStore) -> dict[bytes, bytes]:
     return dict(disk.iterate(b"", b"\xff" * 64))
 
 
-def walk(name: str, disk: MemoryStore) -> list[Step]:
-    store = CheckedStore(disk)
-    return list(walk_order(store.view()) if name == "order" else walk_ledger(store.view()))
+def walk(name: str, disk: MemoryStore) -> list[ScrubStep]:
+    store = ChecksummedStore(disk)
+    return list(walk_raft_log(store.view()) if name == "order" else walk_ledger(store.view()))
 
 
 def test_an_intact_store_is_read_completely(filled: dict[str, MemoryStore]) -> None:
@@ -99,7 +99,7 @@ def test_extra_ledger_records_are_found(filled: dict[str, MemoryStore]) -> None:
     }
     for key, value in strange.items():
         disk = filled["ledger"].reopen()
-        CheckedStore(disk).write({key: value})
+        ChecksummedStore(disk).write({key: value})
         with pytest.raises(UnknownDurableState):
             walk("ledger", disk)
 
@@ -107,7 +107,7 @@ def test_extra_ledger_records_are_found(filled: dict[str, MemoryStore]) -> None:
 def test_a_value_of_the_state_under_another_path_is_found(filled: dict[str, MemoryStore]) -> None:
     """The order of the values is the same, and so is their root; but execution would not find this one."""
     disk = filled["ledger"].reopen()
-    store = CheckedStore(disk)
+    store = ChecksummedStore(disk)
     key, value = next(store.iterate(layout.STATE + b"v", layout.STATE + b"w"))
     store.write({key: None, key[:-1] + bytes((key[-1] ^ 1,)): value})
     with pytest.raises(UnknownDurableState, match=key.hex()):
@@ -118,10 +118,10 @@ def test_a_record_altered_together_with_its_checksum_is_found_by_cross_checks(
     filled: dict[str, MemoryStore],
 ) -> None:
     for key in one_of_each_kind(filled["ledger"]):
-        if key < b"\x01" or key.startswith(DISPENSABLE) or not CheckedStore(filled["ledger"]).get(key):
+        if key < b"\x01" or key.startswith(DISPENSABLE) or not ChecksummedStore(filled["ledger"]).get(key):
             continue
         disk = filled["ledger"].reopen()
-        store = CheckedStore(disk)
+        store = ChecksummedStore(disk)
         value = bytearray(store.get(key) or b"")
         value[-1] ^= 1
         if key.startswith((layout.CTI, layout.BLOCK_AT)):
@@ -135,7 +135,7 @@ def test_a_store_that_grows_meanwhile_is_read_as_it_was() -> None:
     from pathlib import Path
 
     disks: dict[str, MemoryStore] = {"ledger": MemoryStore(), "order": MemoryStore()}
-    stored = Stored(Path("."), World(), lambda path: CheckedStore(disks[path.name]))
+    stored = Stored(Path("."), World(), lambda path: ChecksummedStore(disks[path.name]))
     stored.append(70)
     stored.execute()
     steps = walk_ledger(stored.ledger.view())
@@ -153,8 +153,8 @@ async def until(condition: Callable[[], bool]) -> None:
         await asyncio.sleep(0.01)
 
 
-async def scrubbing(walks: dict[str, tuple[Store, object]], rate: int = 1 << 30, **more) -> Scrub:
-    return Scrub(
+async def scrubbing(walks: dict[str, tuple[Store, object]], rate: int = 1 << 30, **more) -> Scrubber:
+    return Scrubber(
         walks,  # type: ignore[arg-type]
         rate_bytes_per_s=rate,
         interval_s=0.01,
@@ -166,8 +166,10 @@ async def scrubbing(walks: dict[str, tuple[Store, object]], rate: int = 1 << 30,
 
 async def test_passes_repeat_until_a_fault_is_found(filled: dict[str, MemoryStore]) -> None:
     disk = filled["ledger"].reopen()
-    store = CheckedStore(disk)
-    scrub = await scrubbing({"order": (CheckedStore(filled["order"]), walk_order), "ledger": (store, walk_ledger)})
+    store = ChecksummedStore(disk)
+    scrub = await scrubbing(
+        {"order": (ChecksummedStore(filled["order"]), walk_raft_log), "ledger": (store, walk_ledger)}
+    )
     task = asyncio.create_task(scrub.run())
     async with asyncio.timeout(20):
         await until(lambda: scrub.passes >= 2)
@@ -185,7 +187,7 @@ async def test_passes_repeat_until_a_fault_is_found(filled: dict[str, MemoryStor
 async def test_a_pass_pauses_while_blocks_wait_and_then_reads_the_rest(filled, monkeypatch):
     monkeypatch.setattr("comity.nodes.storage.scrub.GIVE_WAY_S", 0)
     monkeypatch.setattr("comity.nodes.storage.scrub.SLICE_BYTES", 1000)
-    store = CheckedStore(filled["ledger"])
+    store = ChecksummedStore(filled["ledger"])
     read = []
 
     def catching_up():
@@ -205,15 +207,15 @@ async def test_the_rate_limit_is_respected(filled: dict[str, MemoryStore], monke
     async def sleep(seconds: float) -> None:
         slept.append(seconds)
 
-    scrub = await scrubbing({"ledger": (CheckedStore(filled["ledger"]), walk_ledger)}, rate=1000)
+    scrub = await scrubbing({"ledger": (ChecksummedStore(filled["ledger"]), walk_ledger)}, rate=1000)
     monkeypatch.setattr("comity.nodes.storage.scrub.asyncio.sleep", sleep)
-    await scrub._pass("ledger", CheckedStore(filled["ledger"]), walk_ledger)
+    await scrub._pass("ledger", ChecksummedStore(filled["ledger"]), walk_ledger)
     assert scrub.read_bytes / 1000 * 0.5 < sum(slept) <= scrub.read_bytes / 1000
     scrub.close()
 
 
 async def test_a_rate_of_zero_disables_the_scrub(filled: dict[str, MemoryStore]) -> None:
-    scrub = await scrubbing({"ledger": (CheckedStore(filled["ledger"]), walk_ledger)}, rate=0)
+    scrub = await scrubbing({"ledger": (ChecksummedStore(filled["ledger"]), walk_ledger)}, rate=0)
     await scrub.run()
     assert scrub.read_bytes == 0
     scrub.close()

@@ -16,7 +16,7 @@ from comity.nodes.finality.cosigning import INTENT_KEY, Intent
 from comity.nodes.ordering.blocks import encode_block
 from comity.nodes.ordering.raft_store import RaftStore
 from comity.nodes.storage import signing_watermark
-from comity.nodes.storage.signing_watermark import Promise, Promises, growth
+from comity.nodes.storage.signing_watermark import SigningWatermark, WatermarkRecord, max_ledger_growth
 from tests.nodes.world import Node, World
 
 MEMBERSHIP = Membership(Configuration({"kz-kgd-1": "kz-kgd", "cn-gacc-1": "cn-gacc"}))
@@ -42,7 +42,7 @@ class Part:
         self.order = RaftStore(self.order_disk, node="kz-kgd-1", network=bytes(32), membership=MEMBERSHIP)
         self.node: Node = world.node(store=self.ledger_disk)
         stored = self.ledger_disk.get(INTENT_KEY)
-        self.promises = Promises(self.order, self.node.chain, Intent.decode(stored) if stored else None)
+        self.promises = SigningWatermark(self.order, self.node.chain, Intent.decode(stored) if stored else None)
         self.promises.applied = lambda: self.node.execution.applied
         self.promises.intent = lambda: self.node.execution.intent
         self.node.execution._permits = self.promises.permits
@@ -51,7 +51,7 @@ class Part:
     def append(self, first: int, payloads: Sequence[bytes], term: int = 1) -> None:
         entries = [Entry(term, first + number, EntryType.NORMAL, data) for number, data in enumerate(payloads)]
         for entry in entries:
-            self.promises.appended(entry.index, growth(entry))
+            self.promises.appended(entry.index, max_ledger_growth(entry))
         self.order.write(HardState(term), entries, sync=True, promise=self.promises.ahead())
 
     def execute(self, upto: int | None = None) -> None:
@@ -61,8 +61,8 @@ class Part:
                 self.signed.append(executed.signed.checkpoint)
 
     @property
-    def promise(self) -> Promise:
-        return Promise.decode(self.order.promise or b"")
+    def promise(self) -> WatermarkRecord:
+        return WatermarkRecord.decode(self.order.promise or b"")
 
     def again(self, ledger: MemoryStore | None = None) -> Part:
         return Part(self.world, self.order_disk.reopen(), self.ledger_disk.reopen() if ledger is None else ledger)
@@ -73,11 +73,11 @@ def block(world: World, statements: int) -> bytes:
 
 
 def test_a_watermark_record_round_trips() -> None:
-    promise = Promise(7, 5, bytes(32), 1_800_000_000, 3)
-    assert Promise.decode(promise.encode()) == promise
+    promise = WatermarkRecord(7, 5, bytes(32), 1_800_000_000, 3)
+    assert WatermarkRecord.decode(promise.encode()) == promise
     for damaged in (b"", b"\xa0", promise.encode()[:-1]):
         with pytest.raises(UnknownDurableState):
-            Promise.decode(damaged)
+            WatermarkRecord.decode(damaged)
 
 
 def test_nothing_is_signed_above_the_ceiling_on_the_disk_and_the_ceiling_costs_no_sync() -> None:
@@ -97,7 +97,7 @@ def test_a_size_above_the_ceiling_is_not_signed() -> None:
     part = Part(World())
     part.append(1, [block(part.world, 2)])
     low = part.promise
-    part.order.put_promise(Promise(low.ceiling - 1).encode())
+    part.order.put_promise(WatermarkRecord(low.ceiling - 1).encode())
     part.execute()
     assert part.signed == []
     assert part.node.execution.sign_now() is None
@@ -153,7 +153,7 @@ def test_a_validator_of_the_earlier_release_gets_a_watermark_before_it_takes_par
     part.execute(1)
     part.order_disk.write({b"p": None})
     again = part.again()
-    assert again.promise == Promise(8, 4, part.node.chain.root, again.promise.time_s)
+    assert again.promise == WatermarkRecord(8, 4, part.node.chain.root, again.promise.time_s)
 
 
 def test_a_stale_ledger_is_detected() -> None:
@@ -178,7 +178,7 @@ def test_a_ledger_of_another_history_is_noticed() -> None:
         each.append(2, [block(each.world, 1)])
     other.world = part.world
     with pytest.raises(UnknownDurableState, match="but the ledger has root"):
-        Promises(part.order, other.node.chain, other.node.execution.intent)
+        SigningWatermark(part.order, other.node.chain, other.node.execution.intent)
 
 
 # --- after the ledger was lost ---------------------------------------------------------------------------------------
@@ -189,7 +189,7 @@ def without_ledger(part: Part) -> Part:
     promise = part.promise
     order = part.order_disk.reopen()
     RaftStore(order, node="kz-kgd-1", network=bytes(32), membership=MEMBERSHIP).put_promise(
-        Promise(promise.ceiling, promise.size, promise.root, promise.time_s, promise.ceiling).encode()
+        WatermarkRecord(promise.ceiling, promise.size, promise.root, promise.time_s, promise.ceiling).encode()
     )
     return Part(part.world, order, CountingStore())
 

@@ -2,13 +2,13 @@
 
 from pathlib import Path
 
-from comity.nodes.storage.checksummed_stores import open_checked
+from comity.nodes.storage.checksummed_stores import open_checksummed
 from tests.ledger.store.leveldb_support import newest_log
 
 
 def test_stores_that_are_written_alike_do_not_fill_their_buffers_at_the_same_write(tmp_path: Path) -> None:
     def writes_to_fill(folder: Path) -> int:
-        store = open_checked(folder)
+        store = open_checksummed(folder)
         first, count = newest_log(folder), 0
         while newest_log(folder) == first:
             count += 1

@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
 from comity.nodes.transport import certificates
-from comity.nodes.transport.certificates import NotThePeer, PeerDirectory
+from comity.nodes.transport.certificates import PeerAuthenticationFailed, PeerDirectory
 
 NOW = datetime.datetime.now(datetime.UTC)
 KZ = certificates.create_authority("kz-kgd", "KZ", NOW)
@@ -33,16 +33,16 @@ def test_a_cached_certificate_is_refused_once_its_ca_is_no_longer_trusted() -> N
     renewed, _ = certificates.issue(successor, "kz-kgd-1", NOW)
     for _ in range(2):
         assert directory.identify_certificate(certificate) == "kz-kgd-1"
-        with pytest.raises(NotThePeer):
+        with pytest.raises(PeerAuthenticationFailed):
             directory.identify_certificate(renewed)
-    directory.believe({"kz-kgd": successor.certificate_pem, "cn-gacc": CN.certificate_pem})
-    with pytest.raises(NotThePeer, match="not issued by the CA of kz-kgd"):
+    directory.set_trusted_cas({"kz-kgd": successor.certificate_pem, "cn-gacc": CN.certificate_pem})
+    with pytest.raises(PeerAuthenticationFailed, match="not issued by the CA of kz-kgd"):
         directory.identify_certificate(certificate)
     assert directory.identify_certificate(renewed) == "kz-kgd-1"
 
 
 def test_the_certificate_cache_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(certificates, "MAX_PROVEN_CERTIFICATES", 2)
+    monkeypatch.setattr(certificates, "CERTIFICATE_CACHE_SIZE", 2)
     directory = PeerDirectory(MEMBERS, {"kz-kgd": KZ.certificate_pem, "cn-gacc": CN.certificate_pem})
     renewals = [certificates.issue(KZ, "kz-kgd-1", NOW)[0] for _ in range(5)]
     assert {directory.identify_certificate(each) for each in renewals * 2} == {"kz-kgd-1"}
@@ -51,20 +51,20 @@ def test_the_certificate_cache_is_bounded(monkeypatch: pytest.MonkeyPatch) -> No
 
 def test_a_ca_cannot_certify_a_machine_into_the_other_authority() -> None:
     forged, _ = certificates.issue(KZ, "cn-gacc-1", NOW)
-    with pytest.raises(NotThePeer, match="not issued by the CA of cn-gacc"):
+    with pytest.raises(PeerAuthenticationFailed, match="not issued by the CA of cn-gacc"):
         DIRECTORY.identify_certificate(forged)
 
 
 def test_a_ca_with_the_other_authoritys_name_is_not_trusted() -> None:
     impostor = certificates.create_authority("cn-gacc", "CN", NOW)
     forged, _ = certificates.issue(impostor, "cn-gacc-1", NOW)
-    with pytest.raises(NotThePeer, match="not issued by the CA of cn-gacc"):
+    with pytest.raises(PeerAuthenticationFailed, match="not issued by the CA of cn-gacc"):
         DIRECTORY.identify_certificate(forged)
 
 
 def test_a_non_member_certified_by_a_trusted_ca_is_refused() -> None:
     gateway, _ = certificates.issue(KZ, "kz-kgd-gateway-1", NOW)
-    with pytest.raises(NotThePeer, match="not a member"):
+    with pytest.raises(PeerAuthenticationFailed, match="not a member"):
         DIRECTORY.identify_certificate(gateway)
 
 
@@ -74,7 +74,7 @@ def test_a_node_cannot_issue_certificates() -> None:
     assert isinstance(private, ec.EllipticCurvePrivateKey)
     node = certificates.CertificateAuthority(x509.load_pem_x509_certificate(certificate), private)
     forged, _ = certificates.issue(node, "cn-gacc-1", NOW)
-    with pytest.raises(NotThePeer, match="not issued by"):
+    with pytest.raises(PeerAuthenticationFailed, match="not issued by"):
         DIRECTORY.identify_certificate(forged)
 
 
@@ -91,7 +91,7 @@ def test_a_certificate_whose_names_differ_is_refused() -> None:
         .add_extension(x509.SubjectAlternativeName([x509.DNSName("cn-gacc-1")]), critical=False)
         .sign(KZ.key, hashes.SHA256())
     )
-    with pytest.raises(NotThePeer, match="one common name that is also an alternative name"):
+    with pytest.raises(PeerAuthenticationFailed, match="one common name that is also an alternative name"):
         DIRECTORY.identify_certificate(certificate.public_bytes(serialization.Encoding.PEM))
 
 
@@ -109,13 +109,13 @@ def test_two_common_names_are_refused() -> None:
         .add_extension(x509.SubjectAlternativeName([x509.DNSName("kz-kgd-1")]), critical=False)
         .sign(KZ.key, hashes.SHA256())
     )
-    with pytest.raises(NotThePeer, match="one common name that is also an alternative name"):
+    with pytest.raises(PeerAuthenticationFailed, match="one common name that is also an alternative name"):
         DIRECTORY.identify_certificate(certificate.public_bytes(serialization.Encoding.PEM))
 
 
 @pytest.mark.parametrize("pems", [[], [b"one", b"two"]])
 def test_anything_but_exactly_one_certificate_is_refused(pems: list[bytes]) -> None:
-    with pytest.raises(NotThePeer, match="expected one certificate"):
+    with pytest.raises(PeerAuthenticationFailed, match="expected one certificate"):
         DIRECTORY.identify({"x509_pem_cert": pems})
 
 
@@ -133,10 +133,10 @@ def of_a_version_to_come(pem: bytes) -> bytes:
     ],
 )
 def test_a_malformed_certificate_is_refused(pem: bytes) -> None:
-    with pytest.raises(NotThePeer, match="cannot be read"):
+    with pytest.raises(PeerAuthenticationFailed, match="cannot be read"):
         DIRECTORY.identify_certificate(pem)
 
 
 def test_an_oversized_certificate_is_not_parsed() -> None:
-    with pytest.raises(NotThePeer, match="too large"):
+    with pytest.raises(PeerAuthenticationFailed, match="too large"):
         DIRECTORY.identify_certificate(b"x" * (certificates.MAX_CERTIFICATE_BYTES + 1))

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from comity.nodes.transport.misbehaviour import (
+    BACKOFF_RESET_S,
     CUT_OFF_FIRST_S,
     CUT_OFF_LAST_S,
     FORGIVEN_PER_S,
-    GOOD_AFTER_S,
     OFFENCES_MAX,
-    Offences,
+    MisbehaviourTracker,
 )
 
 
@@ -25,13 +25,13 @@ class HandClock:
         return self.time_ms / 1000
 
 
-def offend(offences: Offences, times: int, peer: str = "cn-gacc-1") -> None:
+def offend(offences: MisbehaviourTracker, times: int, peer: str = "cn-gacc-1") -> None:
     for _ in range(times):
         offences.add(peer, "garbage")
 
 
 def test_a_few_mistakes_cost_nothing() -> None:
-    offences = Offences(HandClock())
+    offences = MisbehaviourTracker(HandClock())
     offend(offences, OFFENCES_MAX)
     assert offences.why("cn-gacc-1") is None
     assert offences.cut_off() == []
@@ -39,7 +39,7 @@ def test_a_few_mistakes_cost_nothing() -> None:
 
 
 def test_only_a_peer_that_keeps_offending_is_cut_off() -> None:
-    offences = Offences(HandClock())
+    offences = MisbehaviourTracker(HandClock())
     offend(offences, OFFENCES_MAX + 1)
     offend(offences, 3, "cn-gacc-2")
     assert offences.why("cn-gacc-1") == "cn-gacc-1 is cut off for 1 s: it sent garbage"
@@ -50,7 +50,7 @@ def test_only_a_peer_that_keeps_offending_is_cut_off() -> None:
 
 def test_each_time_lasts_twice_as_long_up_to_a_minute() -> None:
     clock = HandClock()
-    offences = Offences(clock)
+    offences = MisbehaviourTracker(clock)
     lasted = []
     for _ in range(9):
         while offences.why("cn-gacc-1") is None:
@@ -64,7 +64,7 @@ def test_each_time_lasts_twice_as_long_up_to_a_minute() -> None:
 
 def test_infrequent_offences_are_forgiven() -> None:
     clock = HandClock()
-    offences = Offences(clock)
+    offences = MisbehaviourTracker(clock)
     for _ in range(10 * OFFENCES_MAX):
         offences.add("cn-gacc-1", "garbage")
         clock.time_ms += int(1000 / FORGIVEN_PER_S)
@@ -73,8 +73,8 @@ def test_infrequent_offences_are_forgiven() -> None:
 
 def test_the_back_off_resets_after_long_good_behaviour() -> None:
     clock = HandClock()
-    offences = Offences(clock)
-    for wait_s in (5, 5, GOOD_AFTER_S + 1):
+    offences = MisbehaviourTracker(clock)
+    for wait_s in (5, 5, BACKOFF_RESET_S + 1):
         while offences.why("cn-gacc-1") is None:
             offences.add("cn-gacc-1", "garbage")
         clock.time_ms += int(wait_s * 1000)
