@@ -120,7 +120,7 @@ const IN_WORDS = {
   envelope_sha256: hidden,
 };
 const asMap = (value) => (Array.isArray(value) ? value.map(asMap) : typeof value === "object" ? new Map(Object.entries(value).map(([name, each]) => [name, asMap(each)])) : value);
-const nested = (name, value) => [asMap(value)].flat().map((each) => (each instanceof Map ? inWords(each, name) : make("div", {}, each)));
+const nested = (name, value) => (typeof value === "object" ? [asMap(value)].flat().map((each) => (each instanceof Map ? inWords(each, name) : make("div", {}, each))) : value);
 function changes(before, after) {
   const said = (name, value) => (value === null || value === undefined || value.length === 0 ? "—" : (IN_WORDS[name]?.(value) ?? nested(name, value)));
   const changed = Object.keys({ ...before, ...after }).filter((name) => name !== "goods" && JSON.stringify(before[name]) !== JSON.stringify(after[name]));
