@@ -10,7 +10,7 @@ Does not promise anything of its own: every method is the plain call that the va
 from __future__ import annotations
 
 import time
-from collections.abc import AsyncGenerator, Callable, Iterable, Mapping
+from collections.abc import Callable
 from concurrent.futures import Executor, ThreadPoolExecutor
 from pathlib import Path
 from typing import Protocol
@@ -18,7 +18,7 @@ from typing import Protocol
 from comity.ledger.store.interface import Store
 from comity.ledger.store.leveldb import DISK_RESERVE_BYTES
 from comity.nodes.clock import Clock, SystemClock
-from comity.nodes.config import PeerEntry, ValidatorConfig
+from comity.nodes.config import ValidatorConfig
 from comity.nodes.data_files import Files
 from comity.nodes.execution.signature_process import CheckingProcess
 from comity.nodes.finality.witness_client import Answer, post
@@ -26,44 +26,8 @@ from comity.nodes.intake.service import ValidatorService, serve
 from comity.nodes.proto import peer_pb2
 from comity.nodes.protocol_versions import Announcement
 from comity.nodes.storage.checksummed_stores import open_checksummed
+from comity.nodes.transport._interface import Transport as Transport
 from comity.nodes.transport.peers import MembershipExchange, PeerTransport, ServeFetch
-
-
-class Transport(Protocol):
-    """What a validator asks of whatever carries its messages: `nodes.transport.peers.PeerTransport` promises it."""
-
-    refused: int
-    dropped: int
-    # Why nothing of a peer is to be read now, or None.
-    cut_off: Callable[[str], str | None]
-    # The newest cosignature that a peer has told of, to be shown to it when it connects.
-    last_signed: Callable[[str], peer_pb2.Cosignatures | None]
-
-    @property
-    def certificate_ends(self) -> Mapping[str, int]:
-        """When the certificate ends that each peer has shown, in Unix milliseconds."""
-
-    async def start(self) -> None: ...
-
-    async def stop(self) -> None: ...
-
-    def set_peers(self, peers: Iterable[PeerEntry], callers: Mapping[str, str], cas: Mapping[str, bytes]) -> None: ...
-
-    def send(self, name: str, envelope: peer_pb2.Envelope) -> bool: ...
-
-    def broadcast(self, envelope: peer_pb2.Envelope) -> None: ...
-
-    def connected(self) -> list[str]: ...
-
-    def reachable(self, name: str) -> bool: ...
-
-    def unreachable(self) -> Mapping[str, str]:
-        """Why there is no stream to a peer, in words for anybody, by its name."""
-
-    def queued(self) -> int: ...
-
-    def fetch(self, name: str, request: peer_pb2.FetchRequest) -> AsyncGenerator[peer_pb2.FetchPiece, None]: ...
-
 
 # Free space that a snapshot on its way leaves alone: twice what the order, which has to go on meanwhile, asks for.
 STAGING_RESERVE_BYTES = 2 * DISK_RESERVE_BYTES

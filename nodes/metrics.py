@@ -6,14 +6,35 @@ Counters and histograms are updated when something happens; gauges are read when
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from typing import TYPE_CHECKING
+from typing import Protocol
 
 from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, ProcessCollector, generate_latest
 
 from comity.api.gateway.expiry import Ending, EndingGauges
 
-if TYPE_CHECKING:
-    from comity.nodes.finality.extra_cosignatures import Health
+
+class _CosignerHealth(Protocol):
+    @property
+    def name(self) -> str: ...
+
+    @property
+    def size(self) -> int: ...
+
+    @property
+    def trouble(self) -> str: ...
+
+
+class _ExtraCosignatureHealth(Protocol):
+    """The figures that `nodes.finality.extra_cosignatures` reports."""
+
+    @property
+    def size(self) -> int: ...
+
+    @property
+    def lag_ms(self) -> int: ...
+
+    @property
+    def cosigners(self) -> Iterable[_CosignerHealth]: ...
 
 
 _SYNC_BUCKETS_S = (0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.1, 0.5, 2.5)
@@ -51,7 +72,7 @@ class _FurtherGauges:
             registry=registry,
         )
 
-    def set(self, health: Health | None) -> None:
+    def set(self, health: _ExtraCosignatureHealth | None) -> None:
         if health is None:
             return
         self._size.set(health.size)
@@ -79,7 +100,7 @@ class Metrics:
             ["role"],
             registry=registry,
         )
-        self._read_further: Callable[[], Health | None] = lambda: None
+        self._read_further: Callable[[], _ExtraCosignatureHealth | None] = lambda: None
         self.sync_s = Histogram(
             "comity_raft_sync_seconds", "Synced write of the Raft log", buckets=_SYNC_BUCKETS_S, registry=registry
         )
@@ -144,7 +165,7 @@ class Metrics:
         """Tell what ends by itself: `read` gives it, and the time, when somebody asks."""
         self._read_endings = read
 
-    def further(self, read: Callable[[], Health | None]) -> None:
+    def further(self, read: Callable[[], _ExtraCosignatureHealth | None]) -> None:
         """Tell how far behind the further cosigners are: `read` says it when somebody asks; None if none are asked."""
         self._read_further = read
 

@@ -10,28 +10,68 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Callable, Iterator, Sequence
-from typing import TYPE_CHECKING
+from dataclasses import dataclass
+from pathlib import Path
 
 from comity import consensus
+from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import UnknownDurableState
 from comity.ledger.tlog.note import NoteSignature
+from comity.nodes.clock import Clock
+from comity.nodes.data_files import Files
+from comity.nodes.execution.signature_checks import SignatureChecks
+from comity.nodes.finality.attestations import Attesting
+from comity.nodes.finality.cosignature_broadcast import Publishing
+from comity.nodes.finality.cosigning import Finality
+from comity.nodes.finality.extra_cosignature_exchange import FurtherExchange
+from comity.nodes.finality.finaliser import Concluding
+from comity.nodes.intake.pending import Proposals
+from comity.nodes.membership.changes import Changes
+from comity.nodes.membership.roster import Roster
+from comity.nodes.ordering.peer_clocks import PeerClocks
+from comity.nodes.ordering.raft_ordering import RaftOrdering
 from comity.nodes.proto import peer_pb2
-from comity.nodes.storage.rollback_detector import ROLLBACK_MARKER
+from comity.nodes.protocol_versions import Versions
+from comity.nodes.storage.rollback_detector import ROLLBACK_MARKER, RollbackDetector
 from comity.nodes.transport import codec as wire
+from comity.nodes.transport._interface import Transport
+from comity.nodes.transport.misbehaviour import MisbehaviourTracker
 
-if TYPE_CHECKING:
-    from comity.nodes.validator import Validator
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class MessageHandlers:
+    """The components that handle messages from peers, or supply the figures sent to them."""
+
+    data_folder: Path
+    files: Files
+    clock: Clock
+    chain: Chain
+    roster: Roster
+    transport: Transport
+    versions: Versions
+    offences: MisbehaviourTracker
+    peer_clocks: PeerClocks
+    ordering: RaftOrdering
+    proposals: Proposals
+    checks: SignatureChecks
+    finality: Finality
+    concluding: Concluding
+    publishing: Publishing
+    recollection: RollbackDetector
+    attesting: Attesting
+    further: FurtherExchange | None
+    changes: Changes
 
 
 class PeerMessages:
     """Of one validator. Belongs to its event loop."""
 
-    def __init__(self, validator: Validator, on_disk_failed: Callable[[Exception, str], None]) -> None:
-        self._validator = validator
+    def __init__(self, handlers: MessageHandlers, on_disk_failed: Callable[[Exception, str], None]) -> None:
+        self._handlers = handlers
         self._on_disk_failed = on_disk_failed
 
     def deliver(self, peer: str, envelope: peer_pb2.Envelope) -> None:
-        if self._validator.offences.why(peer) is None:
+        if self._handlers.offences.why(peer) is None:
             with self._on_disk():
                 self._take(peer, envelope)
 
@@ -43,62 +83,62 @@ class PeerMessages:
             self._on_disk_failed(error, "messages")
 
     def _take(self, peer: str, envelope: peer_pb2.Envelope) -> None:
-        validator = self._validator
+        handlers = self._handlers
         kind = envelope.WhichOneof("body")
         if kind == "raft":
             if wire.is_known(envelope.raft):
-                validator.ordering.step(peer, envelope.raft)
+                handlers.ordering.step(peer, envelope.raft)
             else:
-                validator.versions.ignore(peer, f"raft message {envelope.raft.type}")
+                handlers.versions.ignore(peer, f"raft message {envelope.raft.type}")
         elif kind == "proposals":
-            fresh = validator.proposals.forwarded(peer, envelope.proposals.statements, envelope.proposals.since)
-            validator.checks.expect(fresh)
+            fresh = handlers.proposals.forwarded(peer, envelope.proposals.statements, envelope.proposals.since)
+            handlers.checks.expect(fresh)
         elif kind == "cosignatures":
             message = envelope.cosignatures
             lines = wire.from_cosignatures(message)
             self._recollect(peer, message, lines)
-            validator.concluding.receive(peer, message.size, message.root, lines)
-            validator.concluding.conclude()
-            if validator.further is not None:
-                validator.further.receive(peer, message.size, message.root, lines)
+            handlers.concluding.receive(peer, message.size, message.root, lines)
+            handlers.concluding.conclude()
+            if handlers.further is not None:
+                handlers.further.receive(peer, message.size, message.root, lines)
         elif kind == "cosignature_query":
             query = envelope.cosignature_query
-            validator.peer_clocks.heard(peer, query.time_ms)
-            validator.changes.heard(peer, query.executed_size)
-            validator.changes.tell(peer, query.membership)
-            for size, root, kept in validator.finality.answer(query.final_size, query.executed_size, query.final_root):
-                validator.transport.send(peer, wire.to_cosignatures(size, root, kept))
+            handlers.peer_clocks.heard(peer, query.time_ms)
+            handlers.changes.heard(peer, query.executed_size)
+            handlers.changes.tell(peer, query.membership)
+            for size, root, kept in handlers.finality.answer(query.final_size, query.executed_size, query.final_root):
+                handlers.transport.send(peer, wire.to_cosignatures(size, root, kept))
         elif kind in ("membership_notes", "membership_change", "membership_answer"):
-            validator.changes.take(peer, envelope)
+            handlers.changes.take(peer, envelope)
         elif kind in ("attestation_query", "attestation_answer"):
-            validator.attesting.take(peer, envelope)
+            handlers.attesting.take(peer, envelope)
         else:
-            validator.versions.ignore(peer, "envelope")
+            handlers.versions.ignore(peer, "envelope")
 
     def _recollect(self, peer: str, message: peer_pb2.Cosignatures, lines: Sequence[NoteSignature]) -> None:
         """Raises UnknownDurableState where this validator signed what its folder does not know."""
-        validator = self._validator
-        validator.recollection.heard(peer, message)
-        why = validator.recollection.forgotten(message.size, message.root, lines)
+        handlers = self._handlers
+        handlers.recollection.heard(peer, message)
+        why = handlers.recollection.forgotten(message.size, message.root, lines)
         if why is not None:
             with contextlib.suppress(OSError):  # without the mark it is told again at the next start
-                validator.environment.files.keep(validator.config.data / ROLLBACK_MARKER, why.encode())
+                handlers.files.keep(handlers.data_folder / ROLLBACK_MARKER, why.encode())
             raise UnknownDurableState(why)
 
     def connected(self, peer: str) -> None:
         with self._on_disk():
             self.exchange()
-            self._validator.ordering.returned(peer)
+            self._handlers.ordering.returned(peer)
 
     def exchange(self) -> None:
         """Tell everybody how far we are, and what we signed last; who has signatures that help us sends them."""
-        validator = self._validator
-        validator.publishing.remind_of_us()
+        handlers = self._handlers
+        handlers.publishing.remind_of_us()
         query = peer_pb2.CosignatureQuery(
-            final_size=validator.finality.final_size,
-            executed_size=validator.chain.size,
-            final_root=validator.finality.final_root,
-            membership=validator.roster.committed.number,
-            time_ms=validator.clock.now_ms(),
+            final_size=handlers.finality.final_size,
+            executed_size=handlers.chain.size,
+            final_root=handlers.finality.final_root,
+            membership=handlers.roster.committed.number,
+            time_ms=handlers.clock.now_ms(),
         )
-        validator.transport.broadcast(peer_pb2.Envelope(cosignature_query=query))
+        handlers.transport.broadcast(peer_pb2.Envelope(cosignature_query=query))

@@ -156,3 +156,4 @@ def install() -> None:
     if not any(isinstance(finder, CompatFinder) for finder in sys.meta_path):
         sys.meta_path.insert(0, CompatFinder())
         _aliases.extend(sys.modules[__name__])
+        _aliases.enable_calls("comity.compat._calls_0_2_nodes")

@@ -399,6 +399,9 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     "ledger.store.sequential_reader": {
         "InOrder": "SequentialReader",
     },
+    "nodes.execution.executor": {
+        "Signed": "nodes.finality.cosigning:Signed",
+    },
     "nodes.ordering.disk_health": {
         "HAND_OVER_AGAIN_S": "TRANSFER_INTERVAL_S",
     },

@@ -19,11 +19,11 @@ import structlog
 from comity.ledger.errors import LedgerError
 from comity.ledger.store.interface import StoreUnavailable
 from comity.nodes.clock import Clock
-from comity.nodes.execution.executor import CATCHING_UP_BLOCKS, Executed, Execution, Halted, Signed
+from comity.nodes.execution.executor import CATCHING_UP_BLOCKS, Executed, Execution, Halted
 from comity.nodes.execution.log_index import Derived, LogIndex, keep_up
 from comity.nodes.execution.signature_checks import SignatureChecks
 from comity.nodes.execution.state_lists import StateLists
-from comity.nodes.finality.cosigning import Contradiction
+from comity.nodes.finality.cosigning import Contradiction, Signed
 from comity.nodes.ordering.raft_ordering import RaftOrdering
 
 EXECUTE_SLICE_S = 0.03

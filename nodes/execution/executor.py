@@ -33,14 +33,13 @@ from comity.ledger.state.value_cache import StateCache
 from comity.ledger.statement import Statement
 from comity.ledger.store.interface import Store, StoreUnavailable
 from comity.ledger.tlog.checkpoint import Checkpoint
-from comity.ledger.tlog.note import NoteSignature
 from comity.nodes.clock import Clock
 from comity.nodes.execution.dwell_index import ended_in
 from comity.nodes.execution.log_index import LogIndex
 from comity.nodes.execution.record_index import RecordIndex
 from comity.nodes.execution.signature_checks import SignatureChecks
 from comity.nodes.execution.state_lists import StateLists
-from comity.nodes.finality.cosigning import INTENT_KEY, Contradiction, Cosigner, Intent
+from comity.nodes.finality.cosigning import INTENT_KEY, Contradiction, Cosigner, Intent, Signed
 from comity.nodes.metrics import Metrics
 from comity.nodes.ordering.blocks import Block, decode_block
 
@@ -86,12 +85,6 @@ _Taken: TypeAlias = tuple[list[Statement], list[tuple[bytes, Result | int]]]
 
 
 @dataclass(frozen=True, slots=True)
-class Signed:
-    checkpoint: Checkpoint
-    lines: tuple[NoteSignature, ...]
-
-
-@dataclass(frozen=True, slots=True)
 class Executed:
     """What became of one payload of the order."""
 
@@ -127,6 +120,7 @@ class Execution:
         permits: Callable[[Checkpoint], bool] = lambda _: True,
         clock_doubt: Callable[[], str | None] = lambda: None,
         state_lists: StateLists | None = None,
+        on_grown: Callable[[int], None] = lambda _: None,
     ) -> None:
         """`is_validator`: whether a name had been admitted at an index of the order. `may_cosign`: whether we are a
         validator whose cosignature counts, now. `clock_doubt`: why our clock is not to be signed with now, or None.
@@ -147,7 +141,7 @@ class Execution:
         self._log = structlog.get_logger().bind(part="execution")
         self._state = StateCache(chain.state)
         # Called with the size of the ledger after each block that grew it, at once and in this thread.
-        self.on_grown: Callable[[int], None] = lambda _: None
+        self.on_grown = on_grown
         self.applied = chain.applied
         # When the next deadline is due, as of the last block; read by others while we write.
         self.next_due_ms = next_deadline_ms(chain.state)

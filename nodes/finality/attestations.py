@@ -104,6 +104,8 @@ class Attesting:
         final_state: FinalState,
         clock: Clock,
         around: Surroundings,
+        *,
+        answer_history: Callable[[bytes], Awaitable[bytes]] | None = None,
     ) -> None:
         self._name = name
         self._origin = origin
@@ -121,7 +123,7 @@ class Attesting:
         self._log = structlog.get_logger().bind(part="attesting")
         self.made = 0
         # Answers a peer's question about the key history; set by whoever keeps that.
-        self.answer_history: Callable[[bytes], Awaitable[bytes]] | None = None
+        self.answer_history = answer_history
 
     # --- key history -------------------------------------------------------------------------------------------------
 

@@ -11,18 +11,24 @@ If the policy needs several validators of an authority, all send at once, and to
 from __future__ import annotations
 
 import asyncio
-from typing import TYPE_CHECKING
+from collections.abc import Sequence
+from typing import Protocol
 
 from comity.ledger.tlog.membership import Role
-from comity.nodes.finality.cosigning import Finality
+from comity.ledger.tlog.note import NoteSignature
+from comity.nodes.finality.cosigning import Finality, Signed
 from comity.nodes.membership.own_role import Participation
+from comity.nodes.ordering.raft_ordering import RaftOrdering
 from comity.nodes.transport import codec as wire
+from comity.nodes.transport._interface import Transport
 
-if TYPE_CHECKING:
-    from comity.nodes.environment import Transport
-    from comity.nodes.execution.executor import Signed
-    from comity.nodes.ordering.raft_ordering import RaftOrdering
-    from comity.nodes.storage.rollback_detector import RollbackDetector
+
+class _SignatureRecorder(Protocol):
+    """Records this validator's own cosignatures. Implemented in `nodes.storage.rollback_detector`."""
+
+    def own(self, lines: Sequence[NoteSignature]) -> list[NoteSignature]: ...
+
+    def signed(self, size: int, lines: Sequence[NoteSignature]) -> None: ...
 
 
 # A signature that nobody seems to need is sent all the same if nothing has become final for so long.
@@ -40,7 +46,7 @@ class Publishing:
         participation: Participation,
         ordering: RaftOrdering,
         transport: Transport,
-        recollection: RollbackDetector,
+        recollection: _SignatureRecorder,
     ) -> None:
         self._name = name
         self._authority = authority

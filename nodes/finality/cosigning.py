@@ -64,6 +64,14 @@ class Intent:
         return cls(**read_small_record(data, what, MAX_INTENT_BYTES, size=int, root=bytes, time_s=int))
 
 
+@dataclass(frozen=True, slots=True)
+class Signed:
+    """A checkpoint with this validator's signature lines."""
+
+    checkpoint: Checkpoint
+    lines: tuple[NoteSignature, ...]
+
+
 class Cosigner:
     """The keys of a validator: its own, and its authority's log key, or those, while one takes the place of another.
     Used in one thread at a time.

@@ -11,7 +11,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor
-from typing import TYPE_CHECKING
+from typing import Protocol
 
 import structlog
 
@@ -23,12 +23,21 @@ from comity.nodes.clock import Clock
 from comity.nodes.config import ValidatorConfig
 from comity.nodes.finality.agreed_policy import AgreedPolicy
 from comity.nodes.finality.extra_cosignatures import Draft, Further
-from comity.nodes.finality.witness_client import Feed, NoAnswer
+from comity.nodes.finality.witness_client import Answer, Feed, NoAnswer
 from comity.nodes.membership.identity import Identity
 from comity.nodes.transport import codec as wire
+from comity.nodes.transport._interface import Transport
 
-if TYPE_CHECKING:
-    from comity.nodes.environment import Environment, Transport
+
+class _Machine(Protocol):
+    """The part of `nodes.environment.Environment` that is needed to contact witnesses."""
+
+    @property
+    def clock(self) -> Clock: ...
+
+    def executor(self, threads: int, name: str) -> Executor: ...
+
+    def post(self, url: str, body: bytes) -> Answer: ...
 
 
 # So often it is looked whether a witness is due again, or a draft lacks a signature.
@@ -169,7 +178,7 @@ def further_exchange(
     identity: Identity,
     chain: Chain,
     store: Store,
-    environment: Environment,
+    environment: _Machine,
     transport: Transport,
     present: Callable[[], Policy | None],
     members: Callable[[], Policy],

@@ -15,6 +15,7 @@ import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
 from concurrent.futures import Future
 from functools import partial
+from typing import Protocol
 
 import structlog
 
@@ -34,7 +35,6 @@ from comity.nodes.intake.precheck import wrong_in_itself
 from comity.nodes.intake.rejection_limits import RejectionLimits
 from comity.nodes.intake.submit_replies import REASON, Replies, malformed, to_result
 from comity.nodes.metrics import Metrics
-from comity.nodes.monitoring.traces import StatementTraces
 
 MAX_ITEMS = 4096
 MAX_UNANSWERED = 32_768
@@ -73,6 +73,12 @@ async def _as_it_is() -> None:
     """For a ledger that nobody else writes to."""
 
 
+class _Traces(Protocol):
+    """Starts the trace of a submitted statement. Implemented in `nodes.monitoring.traces`."""
+
+    def taken(self, raw: bytes) -> None: ...
+
+
 class Submissions:
     """Takes streams of statements; `readiness` says whether this validator is up to date as far as it knows, and what
     it waits for. `confirm`: see `ReadBarrier.confirm`.
@@ -86,7 +92,7 @@ class Submissions:
         rejections: RejectionLimits,
         metrics: Metrics,
         readiness: Callable[[], tuple[bool, str]],
-        traces: StatementTraces | None = None,
+        traces: _Traces | None = None,
         confirm: Callable[[], Awaitable[object]] = _as_it_is,
         budgets: Budgets | None = None,
     ) -> None:

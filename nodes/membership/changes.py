@@ -20,10 +20,11 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from enum import Enum
 from hashlib import sha256
-from typing import TYPE_CHECKING
+from typing import Protocol
 
 import structlog
 
+from comity import consensus
 from comity.api.proto import validator_pb2
 from comity.consensus import ChangeRefused, ProposalDropped
 from comity.ledger.errors import LedgerError, Malformed, Untrue
@@ -33,10 +34,9 @@ from comity.nodes.config import PeerEntry
 from comity.nodes.membership.own_role import Participation
 from comity.nodes.membership.roster import Roster, change_of
 from comity.nodes.proto import peer_pb2
-from comity.nodes.protocol_versions import Feature, NotSpokenByAll
-
-if TYPE_CHECKING:
-    from comity.nodes.validator import Validator
+from comity.nodes.protocol_versions import Feature, NotSpokenByAll, Versions
+from comity.nodes.transport._interface import Transport
+from comity.nodes.transport.misbehaviour import MisbehaviourTracker
 
 # The leader answers at once, so this is a leader that is gone, or that has just changed.
 ANSWER_TIMEOUT_S = 3.0
@@ -70,13 +70,48 @@ def _refused(number: int, code: str, detail: str) -> Outcome:
     return Outcome(State.REFUSED, number, code, detail)
 
 
+class _Ordering(Protocol):
+    """The part of `nodes.ordering.raft_ordering.RaftOrdering` that changes the Raft configuration."""
+
+    @property
+    def leading(self) -> bool: ...
+
+    @property
+    def leader(self) -> str | None: ...
+
+    def propose_change(self, change: consensus.ConfigurationChange) -> None: ...
+
+    def recover(self, change: consensus.ConfigurationChange | None, before: consensus.Membership | None) -> None: ...
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ChangeDependencies:
+    """What membership changes need from the rest of the validator."""
+
+    name: str
+    ordering: _Ordering
+    transport: Transport
+    versions: Versions
+    offences: MisbehaviourTracker
+    ledger_size: Callable[[], int]
+    reachable: Callable[[], set[str]]
+    missing_authorities: Callable[[], tuple[str, ...]]
+    # Passes the current membership on to finality, snapshots and ordering.
+    apply_membership: Callable[[], None]
+
+
 class Changes:
     """See the module. Belongs to the event loop."""
 
     def __init__(
-        self, validator: Validator, roster: Roster, participation: Participation, *, on_removed: Callable[[str], None]
+        self,
+        dependencies: ChangeDependencies,
+        roster: Roster,
+        participation: Participation,
+        *,
+        on_removed: Callable[[str], None],
     ) -> None:
-        self._validator = validator
+        self._node = dependencies
         self._roster = roster
         self._participation = participation
         self._on_removed = on_removed
@@ -94,14 +129,10 @@ class Changes:
 
     def take_effect(self) -> None:
         """The register in force, or how far it is committed, may be another: tell everybody here."""
-        validator, part = self._validator, self._participation
+        part = self._participation
         self._follow_recovery()
-        validator.transport.set_peers(self._peers(), part.callers(), part.cas())
-        policy = part.policy()
-        validator.finality.set_voters(self._roster.voters().values(), policy)
-        validator.divergences.set_policy(policy)
-        validator.snapshots.set_voters(part.voices())
-        validator.ordering.set_passive(passive=validator.halted is not None or not part.orders())
+        self._node.transport.set_peers(self._peers(), part.callers(), part.cas())
+        self._node.apply_membership()
         self._changed.set()
         self._changed = asyncio.Event()
         why = part.removed()
@@ -114,7 +145,7 @@ class Changes:
         """A newcomer has nothing to ask of the lost, and votes for whoever has a log."""
         recovery = None if self._participation.role is None else self._roster.recovery()
         try:
-            self._validator.ordering.recover(*(recovery or (None, None)))
+            self._node.ordering.recover(*(recovery or (None, None)))
         except ChangeRefused as error:
             self._log.error("recovery_refused", reason=str(error))
 
@@ -123,7 +154,7 @@ class Changes:
         recovery = self._roster.recovery()
         if recovery is not None:
             message = peer_pb2.MembershipChange(note=recovery[0].authorisation)
-            self._validator.transport.broadcast(peer_pb2.Envelope(membership_change=message))
+            self._node.transport.broadcast(peer_pb2.Envelope(membership_change=message))
 
     def _peers(self) -> list[PeerEntry]:
         """Whom to connect to: who left stays for a moment, to hear that it is final."""
@@ -187,13 +218,13 @@ class Changes:
     def _recover(self, change: Change, note: bytes) -> Outcome | None:
         """Keep a recovery and follow it. None if that is done."""
         lost = [step.name for step in change.steps if step.verb is Verb.LOST]
-        there = sorted(self._validator.reachable().intersection(lost))
+        there = sorted(self._node.reachable().intersection(lost))
         if there:
             return _refused(change.number, "not_lost", f"{', '.join(there)} can be reached: stop what is not to vote")
         members = self._roster.members()
-        silent = [name for name in members if self._validator.versions.said(name) is None]
+        silent = [name for name in members if self._node.versions.said(name) is None]
         try:
-            self._validator.versions.require(Feature.RECOVERY, leaving=[*lost, *silent])
+            self._node.versions.require(Feature.RECOVERY, leaving=[*lost, *silent])
             if self._roster.learn_recovery(note):
                 self._log.warning("recovery", number=change.number, lost=lost)
                 self.take_effect()
@@ -215,7 +246,7 @@ class Changes:
 
     async def _hand_over(self, change: Change, note: bytes) -> Outcome | None:
         """To whoever leads. None if it is proposed."""
-        ordering = self._validator.ordering
+        ordering = self._node.ordering
         if ordering.leading:
             answer = self._propose(note)
         else:
@@ -224,7 +255,7 @@ class Changes:
                 return _refused(change.number, "overloaded", "this change is being processed, or too many others are")
             envelope = peer_pb2.Envelope(membership_change=peer_pb2.MembershipChange(note=note))
             leader = ordering.leader
-            if leader is None or not self._validator.transport.send(leader, envelope):
+            if leader is None or not self._node.transport.send(leader, envelope):
                 return _refused(change.number, "no_leader", "there is no leader at the moment: submit it again")
             future = self._answers[digest] = asyncio.get_running_loop().create_future()
             try:
@@ -243,7 +274,7 @@ class Changes:
                 while roster.committed.number < change.number or roster.joint:
                     await self._changed.wait()
         if roster.committed.number < change.number:
-            missing = self._silent(change) if change.recovery else [*self._validator.missing_authorities()]
+            missing = self._silent(change) if change.recovery else [*self._node.missing_authorities()]
             because = f": {', '.join(missing)} cannot be reached" if missing else ""
             return Outcome(State.PROPOSED, change.number, detail=f"not committed yet{because}; submit it again to ask")
         if roster.notes(change.number - 1)[0] != note:
@@ -260,8 +291,8 @@ class Changes:
         members = self._roster.known().values()
         voters = {each.name for each in members if each.role is not Role.OBSERVER}
         # Newcomers are no members yet.
-        others = voters - lost - self._validator.reachable()
-        return sorted(name for name in others if not self._validator.transport.reachable(name))
+        others = voters - lost - self._node.reachable()
+        return sorted(name for name in others if not self._node.transport.reachable(name))
 
     def _propose(self, note: bytes) -> peer_pb2.MembershipAnswer:
         """As the leader. What is wrong with the change, and what is not as it has to be, is in the answer."""
@@ -276,11 +307,11 @@ class Changes:
             proposal = change_of(register, change, note)
             # Somebody who is about to leave holds nothing back, and who comes has not spoken yet.
             leaving = [step.name for step in change.steps if step.verb is Verb.REMOVE]
-            silent = [name for name in self._roster.members() if self._validator.versions.said(name) is None]
-            self._validator.versions.require(Feature.MEMBERSHIP_CHANGES, leaving=[*leaving, *silent])
+            silent = [name for name in self._roster.members() if self._node.versions.said(name) is None]
+            self._node.versions.require(Feature.MEMBERSHIP_CHANGES, leaving=[*leaving, *silent])
             if any(step.signer is not None for step in change.steps):
-                self._validator.versions.require(Feature.REGISTRAR_KEYS, leaving=[*leaving, *silent])
-            self._validator.ordering.propose_change(proposal)
+                self._node.versions.require(Feature.REGISTRAR_KEYS, leaving=[*leaving, *silent])
+            self._node.ordering.propose_change(proposal)
         except (Malformed, Untrue) as error:
             answer.refused, answer.detail = error.code, str(error.args[0])
         except ChangeRefused as error:
@@ -301,10 +332,10 @@ class Changes:
             self.learn(peer, list(envelope.membership_notes.notes))
         elif kind == "membership_change" and self._is_recovery(envelope.membership_change.note):
             self._take_recovery(peer, envelope.membership_change.note)
-        elif kind == "membership_change" and self._validator.ordering.leading:
+        elif kind == "membership_change" and self._node.ordering.leading:
             answer = self._propose(envelope.membership_change.note)
-            self._validator.transport.send(peer, peer_pb2.Envelope(membership_answer=answer))
-        elif kind == "membership_answer" and peer == self._validator.ordering.leader:
+            self._node.transport.send(peer, peer_pb2.Envelope(membership_answer=answer))
+        elif kind == "membership_answer" and peer == self._node.ordering.leader:
             future = self._answers.get(envelope.membership_answer.change)
             if future is not None and not future.done():
                 future.set_result(envelope.membership_answer)
@@ -321,7 +352,7 @@ class Changes:
         notes = self._roster.notes(number)
         if notes:
             message = peer_pb2.MembershipNotes(notes=notes)
-            self._validator.transport.send(peer, peer_pb2.Envelope(membership_notes=message))
+            self._node.transport.send(peer, peer_pb2.Envelope(membership_notes=message))
 
     def learn(self, peer: str, notes: list[bytes], stranger_of: str | None = None) -> None:
         """A peer shows us changes that we lack; or a stranger does, certified by the CA of that party."""
@@ -332,7 +363,7 @@ class Changes:
         except LedgerError as error:
             self._log.warning("membership_notes_refused", peer=peer, reason=str(error))
             if stranger_of is None and isinstance(error, Malformed | Untrue):
-                self._validator.offences.add(peer, "changes of the membership that do not hold")
+                self._node.offences.add(peer, "changes of the membership that do not hold")
 
     # --- in words ----------------------------------------------------------------------------------------------------
 
@@ -342,12 +373,12 @@ class Changes:
 
     def report(self) -> validator_pb2.Membership:
         """Who belongs to the order, and how far each is."""
-        validator, roster = self._validator, self._roster
-        register, size = roster.register, validator.chain.size
-        reachable, leader = validator.reachable(), validator.ordering.leader
+        node, roster = self._node, self._roster
+        register, size = roster.register, node.ledger_size()
+        reachable, leader = node.reachable(), node.ordering.leader
         members = []
         for member in sorted(roster.members().values(), key=lambda each: (each.party, each.role.value, each.name)):
-            theirs = size if member.name == validator.config.name else self._sizes.get(member.name, 0)
+            theirs = size if member.name == node.name else self._sizes.get(member.name, 0)
             members.append(
                 validator_pb2.MemberStatus(
                     name=member.name,

@@ -6,17 +6,44 @@ Does not: act on what it finds. It reads the other parts of the validator.
 from __future__ import annotations
 
 import os
+from collections.abc import Callable
+from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from comity.api.gateway.expiry import warning
 from comity.api.proto import validator_pb2
 from comity.api.runtime.logs import dropped_lines
+from comity.ledger.chain.chain import Chain
 from comity.ledger.tlog.membership import Role
+from comity.nodes.clock import Clock
+from comity.nodes.config import ValidatorConfig
+from comity.nodes.execution.apply_loop import Applying
+from comity.nodes.execution.executor import Execution
+from comity.nodes.execution.signature_checks import SignatureChecks
+from comity.nodes.finality.cosigning import Finality
+from comity.nodes.finality.divergence import Divergences
+from comity.nodes.finality.evidence_store import Bundles
+from comity.nodes.finality.extra_cosignature_exchange import FurtherExchange
 from comity.nodes.finality.extra_cosignatures import Health
-
-if TYPE_CHECKING:
-    from comity.nodes.validator import Validator
+from comity.nodes.finality.finaliser import Concluding
+from comity.nodes.intake.pending import Proposals
+from comity.nodes.intake.rejection_limits import RejectionLimits
+from comity.nodes.membership.active_keys import KeysInForce
+from comity.nodes.membership.identity import Identity
+from comity.nodes.membership.own_role import Participation
+from comity.nodes.membership.roster import Roster
+from comity.nodes.metrics import Metrics
+from comity.nodes.monitoring.expiry import Expiry
+from comity.nodes.ordering.raft_ordering import RaftOrdering
+from comity.nodes.ordering.read_index import ReadBarrier
+from comity.nodes.protocol_versions import Versions
+from comity.nodes.statesync.snapshots import SnapshotService
+from comity.nodes.storage.open_stores import Stores
+from comity.nodes.storage.scrub import Scrubber
+from comity.nodes.storage.signing_watermark import SigningWatermark
+from comity.nodes.transport._interface import Transport
+from comity.nodes.transport.misbehaviour import MisbehaviourTracker
 
 CATCHING_UP_BLOCKS = 20
 LATE_FINAL_MS = 3000
@@ -87,50 +114,88 @@ def _disk_room(folder: Path) -> tuple[float, float]:
     return room.f_bavail * room.f_frsize, room.f_blocks * room.f_frsize
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class StatusSources:
+    """The components whose state a status report shows."""
+
+    config: ValidatorConfig
+    identity: Identity
+    clock: Clock
+    metrics: Metrics
+    stores: Stores
+    chain: Chain
+    promises: SigningWatermark
+    scrub: Scrubber
+    roster: Roster
+    participation: Participation
+    keys_in_force: KeysInForce
+    versions: Versions
+    transport: Transport
+    offences: MisbehaviourTracker
+    ordering: RaftOrdering
+    reads: ReadBarrier
+    snapshots: SnapshotService
+    proposals: Proposals
+    rejections: RejectionLimits
+    checks: SignatureChecks
+    execution: Execution
+    applying: Applying
+    finality: Finality
+    concluding: Concluding
+    divergences: Divergences
+    bundles: Bundles
+    further: FurtherExchange | None
+    expiry: Expiry
+    # Returns why the validator has halted, or None.
+    halt_reason: Callable[[], str | None]
+    reachable: Callable[[], set[str]]
+    missing_authorities: Callable[[], tuple[str, ...]]
+
+
 class StatusReport:
     """Reads the parts of a validator; changes nothing but its note of when what was executed became final."""
 
-    def __init__(self, validator: Validator) -> None:
-        self._validator = validator
+    def __init__(self, sources: StatusSources) -> None:
+        self._sources = sources
         self._waiting: list[tuple[int, float]] = []
 
     # --- finality lag ------------------------------------------------------------------------------------------------
 
     def grown(self, size: int) -> None:
         if len(self._waiting) < 10_000:
-            self._waiting.append((size, self._validator.clock.monotonic_s()))
+            self._waiting.append((size, self._sources.clock.monotonic_s()))
 
     def final(self, size: int) -> None:
-        now_s = self._validator.clock.monotonic_s()
+        now_s = self._sources.clock.monotonic_s()
         kept = []
         for waiting, since_s in self._waiting:
             if waiting > size:
                 kept.append((waiting, since_s))
             else:
-                self._validator.metrics.final_s.observe(now_s - since_s)
+                self._sources.metrics.final_s.observe(now_s - since_s)
         self._waiting = kept
 
     def final_lag_ms(self) -> int:
-        return int((self._validator.clock.monotonic_s() - self._waiting[0][1]) * 1000) if self._waiting else 0
+        return int((self._sources.clock.monotonic_s() - self._waiting[0][1]) * 1000) if self._waiting else 0
 
     # --- in words ----------------------------------------------------------------------------------------------------
 
     def readiness(self) -> tuple[bool, str]:
         """Whether the validator takes part, how it is, and what an operator has to see to before it is late."""
         ready, _, state = self._readiness()
-        near = self._validator.expiry.nearing()
-        ahead = [str(each) for each in self._validator.expiry.releases_needed()]
-        ahead += self._validator.keys_in_force.to_do()
+        near = self._sources.expiry.nearing()
+        ahead = [str(each) for each in self._sources.expiry.releases_needed()]
+        ahead += self._sources.keys_in_force.to_do()
         if near:
-            ahead.append(warning(near, self._validator.clock.now_ms()))
+            ahead.append(warning(near, self._sources.clock.now_ms()))
         return ready, "; ".join([state, *ahead])
 
     def _readiness(self) -> tuple[bool, str, str]:
         """Whether it takes part, the code of how it is (`api.gateway.models.StateCode`), and the same in words."""
-        validator = self._validator
-        if validator.halted is not None:
-            return False, "halted", f"halted: {validator.halted}"
-        part = validator.participation
+        sources = self._sources
+        if sources.halt_reason() is not None:
+            return False, "halted", f"halted: {sources.halt_reason()}"
+        part = sources.participation
         if part.removed() is not None:
             return False, "removed", f"removed: {part.removed()}"
         if part.objection() is not None:
@@ -138,12 +203,12 @@ class StatusReport:
         trouble = self._disk_trouble()
         if trouble is not None:
             return False, "disk_trouble", f"waiting for the disk: {trouble}"
-        if validator.snapshots.catch_up.wanted:
-            return False, "catching_up_by_snapshot", f"catching up by {validator.snapshots.catch_up}"
+        if sources.snapshots.catch_up.wanted:
+            return False, "catching_up_by_snapshot", f"catching up by {sources.snapshots.catch_up}"
         if part.role is None:
             return False, "not_a_member", part.in_words()
-        missing = validator.missing_authorities()
-        refusals = [why for name, why in validator.versions.refusals.items() if name not in validator.reachable()]
+        missing = sources.missing_authorities()
+        refusals = [why for name, why in sources.versions.refusals.items() if name not in sources.reachable()]
         if missing and refusals:
             return False, "release_not_understood", refusals[0]
         if missing:
@@ -153,38 +218,38 @@ class StatusReport:
                 "waiting_for_authority",
                 f"waiting for {', '.join(missing)}: nothing is committed until {verb} back",
             )
-        reachable = validator.reachable()
-        everybody = set(validator.ordering.electors)
+        reachable = sources.reachable()
+        everybody = set(sources.ordering.electors)
         if len(reachable & everybody) * 2 <= len(everybody):
             absent = ", ".join(sorted(everybody - reachable))
             return False, "waiting_for_majority", f"waiting for a majority: {absent} cannot be reached"
-        not_believed = validator.ordering.ignored_leader_reason()
+        not_believed = sources.ordering.ignored_leader_reason()
         if not_believed is not None:
             return False, "leader_not_believed", not_believed
-        if validator.ordering.leader is None:
+        if sources.ordering.leader is None:
             return False, "no_leader", "no leader: an election is under way"
-        behind = validator.ordering.waiting(validator.execution.applied)
+        behind = sources.ordering.waiting(sources.execution.applied)
         if behind > CATCHING_UP_BLOCKS:
             return False, "catching_up", f"catching up: {behind} blocks behind"
-        if validator.reads.missed:
+        if sources.reads.missed:
             return False, "catching_up", "catching up with what was ordered while it was away"
-        if validator.execution.key_trouble is not None:
-            return True, "key_unavailable", f"cosigns nothing until its key is back: {validator.execution.key_trouble}"
-        objection = validator.ordering.objection_to(validator.clock.now_ms())
+        if sources.execution.key_trouble is not None:
+            return True, "key_unavailable", f"cosigns nothing until its key is back: {sources.execution.key_trouble}"
+        objection = sources.ordering.objection_to(sources.clock.now_ms())
         if objection is not None:
             return True, "clock_differs", objection
-        if validator.ordering.disk_health.slow:
-            return True, "disk_slow", str(validator.ordering.disk_health)
-        if validator.promises.floor >= validator.chain.size:
+        if sources.ordering.disk_health.slow:
+            return True, "disk_slow", str(sources.ordering.disk_health)
+        if sources.promises.floor >= sources.chain.size:
             return (
                 True,
                 "signs_nothing_yet",
-                f"ready; its ledger was lost, so it signs nothing up to size {validator.promises.floor}",
+                f"ready; its ledger was lost, so it signs nothing up to size {sources.promises.floor}",
             )
         lag_ms = self.final_lag_ms()
         if lag_ms > LATE_FINAL_MS:
             late = []
-            for name, names in validator.finality.lacking().items():
+            for name, names in sources.finality.lacking().items():
                 who = f"{', '.join(names)} missing" if names else "no signature of a valid log key"
                 late.append(f"{name} ({who})")
             return (
@@ -192,36 +257,32 @@ class StatusReport:
                 "waiting_for_cosignature",
                 f"waiting {lag_ms // 1000} s for the cosignature of {' and '.join(late) or 'the others'}",
             )
-        for why in validator.offences.cut_off():
+        for why in sources.offences.cut_off():
             return True, "peer_cut_off", f"ready; {why}"
-        if validator.snapshots.corroboration.place is not None:
-            return True, "place_not_confirmed", f"ready; {validator.snapshots.corroboration}"
-        if validator.divergences.odd:
+        if sources.snapshots.corroboration.place is not None:
+            return True, "place_not_confirmed", f"ready; {sources.snapshots.corroboration}"
+        if sources.divergences.odd:
             return (
                 True,
                 "peer_outvoted",
-                f"ready; {', '.join(sorted(validator.divergences.odd))} signed another root and was outvoted",
+                f"ready; {', '.join(sorted(sources.divergences.odd))} signed another root and was outvoted",
             )
         return True, "ready", "ready"
 
     def for_operators(self) -> tuple[bool, str]:
         """As `readiness`, with each validator that cannot be reached, and why."""
         ready, state = self.readiness()
-        unreachable = self._validator.transport.unreachable()
+        unreachable = self._sources.transport.unreachable()
         return ready, "; ".join([state, *(f"{name}: {why}" for name, why in sorted(unreachable.items()))])
 
     def _disk_trouble(self) -> str | None:
-        validator = self._validator
-        return (
-            validator.ordering.disk_trouble
-            or validator.applying.disk_trouble
-            or validator.snapshots.catch_up.disk_trouble
-        )
+        sources = self._sources
+        return sources.ordering.disk_trouble or sources.applying.disk_trouble or sources.snapshots.catch_up.disk_trouble
 
     def storage(self) -> dict[str, Any]:
         """How the disk is, and what was found on it, for an operator."""
-        validator = self._validator
-        scrub, disk = validator.scrub, validator.ordering.disk_health
+        sources = self._sources
+        scrub, disk = sources.scrub, sources.ordering.disk_health
         return {
             "trouble": self._disk_trouble(),
             "slow": str(disk) if disk.slow else None,
@@ -233,17 +294,17 @@ class StatusReport:
                 "last_pass_ms": scrub.last_pass_ms,
                 "faults": scrub.faults,
             },
-            "order": {"first": self._validator.stores.base + 1, "last": validator.ordering.last_index},
-            "never_sign_up_to": validator.promises.floor,
+            "order": {"first": self._sources.stores.base + 1, "last": sources.ordering.last_index},
+            "never_sign_up_to": sources.promises.floor,
         }
 
     def latest_final(self) -> tuple[int, bytes] | None:
         """Size and note of the newest final checkpoint."""
-        return self._validator.concluding.latest
+        return self._sources.concluding.latest
 
     def evidence(self) -> list[validator_pb2.EvidenceBundle]:
         """The bundles that this validator has made, in the order of their files."""
-        kept = self._validator.bundles.kept
+        kept = self._sources.bundles.kept
         return [
             validator_pb2.EvidenceBundle(
                 id=kept[stem].evidence.id,
@@ -255,16 +316,16 @@ class StatusReport:
         ]
 
     def cosigned_at(self, note: bytes) -> dict[str, int]:
-        return self._validator.finality.cosigned_at(note)
+        return self._sources.finality.cosigned_at(note)
 
     def status(self) -> validator_pb2.ValidatorStatus:
-        validator = self._validator
+        sources = self._sources
         ready, state = self.readiness()
-        reachable = validator.reachable()
+        reachable = sources.reachable()
         authorities = []
-        for authority in validator.identity.genesis.authorities:
-            names = validator.participation.names(authority.name, Role.VOTER)
-            times = validator.finality.times[authority.name]
+        for authority in sources.identity.genesis.authorities:
+            names = sources.participation.names(authority.name, Role.VOTER)
+            times = sources.finality.times[authority.name]
             authorities.append(
                 validator_pb2.AuthorityStatus(
                     name=authority.name,
@@ -277,46 +338,46 @@ class StatusReport:
                 )
             )
         return validator_pb2.ValidatorStatus(
-            validator=validator.config.name,
-            authority=validator.config.authority,
-            origin=validator.config.origin,
-            term=validator.ordering.term,
-            leader=validator.ordering.leader or "",
-            commit_index=validator.ordering.committed,
-            applied_index=validator.execution.applied,
-            size=validator.chain.size,
-            height=validator.chain.height,
-            final_size=validator.finality.final_size,
+            validator=sources.config.name,
+            authority=sources.config.authority,
+            origin=sources.config.origin,
+            term=sources.ordering.term,
+            leader=sources.ordering.leader or "",
+            commit_index=sources.ordering.committed,
+            applied_index=sources.execution.applied,
+            size=sources.chain.size,
+            height=sources.chain.height,
+            final_size=sources.finality.final_size,
             final_lag_ms=self.final_lag_ms(),
             authorities=authorities,
             ready=ready,
             state=state,
             state_code=self._readiness()[1],
-            genesis=validator.identity.genesis_raw,
-            halted=validator.halted or "",
-            protocol_effective=validator.versions.effective,
+            genesis=sources.identity.genesis_raw,
+            halted=sources.halt_reason() or "",
+            protocol_effective=sources.versions.effective,
             protocols=self.protocols(),
             endings=[
                 validator_pb2.Ending(
-                    what=each.what, ends_ms=each.ends_ms, within_days=each.within_days(validator.clock.now_ms()) or 0
+                    what=each.what, ends_ms=each.ends_ms, within_days=each.within_days(sources.clock.now_ms()) or 0
                 )
-                for each in validator.expiry.nearing()
+                for each in sources.expiry.nearing()
             ],
-            evidence=validator.bundles.words()[:EVIDENCE_WORDS_MAX],
-            releases_needed=[str(each) for each in validator.expiry.releases_needed()],
+            evidence=sources.bundles.words()[:EVIDENCE_WORDS_MAX],
+            releases_needed=[str(each) for each in sources.expiry.releases_needed()],
             further=self._further(),
             unreachable=[
                 validator_pb2.Unreachable(validator=name, reason=why)
-                for name, why in sorted(validator.transport.unreachable().items())
+                for name, why in sorted(sources.transport.unreachable().items())
             ],
         )
 
     def further(self) -> Health | None:
         """How far behind the further cosigners are; None where none are asked."""
-        exchange = self._validator.further
+        exchange = self._sources.further
         if exchange is None or not exchange.further.asked:
             return None
-        return exchange.further.health(self._validator.clock.now_ms())
+        return exchange.further.health(self._sources.clock.now_ms())
 
     def _further(self) -> validator_pb2.FurtherStatus | None:
         health = self.further()
@@ -330,9 +391,9 @@ class StatusReport:
 
     def protocols(self) -> list[validator_pb2.ProtocolSpoken]:
         """What each member of the network speaks, as far as it has said so."""
-        versions = self._validator.versions
+        versions = self._sources.versions
         spoken = []
-        for name in sorted({*self._validator.roster.members(), self._validator.config.name}):
+        for name in sorted({*self._sources.roster.members(), self._sources.config.name}):
             said = versions.said(name)
             spoken.append(
                 validator_pb2.ProtocolSpoken(
@@ -349,56 +410,56 @@ class StatusReport:
     # --- in numbers --------------------------------------------------------------------------------------------------
 
     def gauges(self) -> dict[str, float]:
-        validator = self._validator
-        catch_up = validator.snapshots.catch_up
+        sources = self._sources
+        catch_up = sources.snapshots.catch_up
         progress = catch_up.progress()
-        counted = validator.expiry.counted()
-        free_bytes, size_bytes = _disk_room(validator.config.data)
+        counted = sources.expiry.counted()
+        free_bytes, size_bytes = _disk_room(sources.config.data)
         return {
-            "raft_term": validator.ordering.term,
-            "raft_leading": validator.ordering.leading,
-            "raft_commit_index": validator.ordering.committed,
-            "applied_index": validator.execution.applied,
-            "ledger_size": validator.chain.size,
-            "ledger_height": validator.chain.height,
-            "final_size": validator.finality.final_size,
+            "raft_term": sources.ordering.term,
+            "raft_leading": sources.ordering.leading,
+            "raft_commit_index": sources.ordering.committed,
+            "applied_index": sources.execution.applied,
+            "ledger_size": sources.chain.size,
+            "ledger_height": sources.chain.height,
+            "final_size": sources.finality.final_size,
             "final_lag_seconds": self.final_lag_ms() / 1000,
-            "pending_statements": len(validator.proposals),
-            "blocks_in_flight": validator.proposals.in_flight,
-            "unchecked_or_unexecuted_statements": len(validator.checks),
-            "peers_connected": len(validator.transport.connected()),
-            "peers_unreachable": len(validator.transport.unreachable()),
-            "peer_queue_envelopes": validator.transport.queued(),
-            "peer_refusals": validator.transport.refused,
-            "peer_drops": validator.transport.dropped,
-            "cosignatures_refused": validator.finality.refused,
-            "peer_offences": validator.offences.total(),
-            "evidence_bundles": len(validator.bundles.kept),
-            "rate_limited_participants": len(validator.rejections.limited()),
-            "protocol_highest": validator.versions.own.versions.highest,
-            "protocol_effective": validator.versions.effective,
-            "protocol_unknown_messages": sum(validator.versions.unknown.values()),
-            "key_unavailable": validator.execution.key_trouble is not None,
+            "pending_statements": len(sources.proposals),
+            "blocks_in_flight": sources.proposals.in_flight,
+            "unchecked_or_unexecuted_statements": len(sources.checks),
+            "peers_connected": len(sources.transport.connected()),
+            "peers_unreachable": len(sources.transport.unreachable()),
+            "peer_queue_envelopes": sources.transport.queued(),
+            "peer_refusals": sources.transport.refused,
+            "peer_drops": sources.transport.dropped,
+            "cosignatures_refused": sources.finality.refused,
+            "peer_offences": sources.offences.total(),
+            "evidence_bundles": len(sources.bundles.kept),
+            "rate_limited_participants": len(sources.rejections.limited()),
+            "protocol_highest": sources.versions.own.versions.highest,
+            "protocol_effective": sources.versions.effective,
+            "protocol_unknown_messages": sum(sources.versions.unknown.values()),
+            "key_unavailable": sources.execution.key_trouble is not None,
             "disk_trouble": self._disk_trouble() is not None,
-            "disk_slow": validator.ordering.disk_health.slow,
+            "disk_slow": sources.ordering.disk_health.slow,
             "disk_free_bytes": free_bytes,
             "disk_size_bytes": size_bytes,
-            "contracts_missing": len(validator.expiry.releases_needed()),
-            "scrub_read_bytes": validator.scrub.read_bytes,
-            "scrub_passes": validator.scrub.passes,
-            "scrub_last_pass_seconds": (validator.scrub.last_pass_ms or 0) / 1000,
-            "scrub_faults": validator.scrub.faults,
-            "never_sign_up_to": validator.promises.floor,
-            "halted": validator.halted is not None,
-            "order_first_index": validator.stores.order.first_index(),
+            "contracts_missing": len(sources.expiry.releases_needed()),
+            "scrub_read_bytes": sources.scrub.read_bytes,
+            "scrub_passes": sources.scrub.passes,
+            "scrub_last_pass_seconds": (sources.scrub.last_pass_ms or 0) / 1000,
+            "scrub_faults": sources.scrub.faults,
+            "never_sign_up_to": sources.promises.floor,
+            "halted": sources.halt_reason() is not None,
+            "order_first_index": sources.stores.order.first_index(),
             "catching_up_by_snapshot": catch_up.wanted,
             "catch_up_entries": progress.entries if progress else 0,
             "catch_up_entries_expected": progress.entries_of if progress else 0,
             "catch_up_records": progress.records if progress else 0,
             "catch_up_fraction": progress.fraction if progress else 0.0,
             "snapshots_refused": catch_up.refused,
-            "snapshot_unconfirmed": validator.snapshots.corroboration.place is not None,
-            "snapshots_being_sent": validator.snapshots.server.sessions,
+            "snapshot_unconfirmed": sources.snapshots.corroboration.place is not None,
+            "snapshots_being_sent": sources.snapshots.server.sessions,
             "log_lines_dropped": dropped_lines(),
             "participants_counted": counted.participants,
             "participants_ended": counted.within_days[0],

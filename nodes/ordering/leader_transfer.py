@@ -5,16 +5,12 @@ It does not decide who leads next: the chosen validator starts an election, and 
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 import structlog
 
 from comity.nodes.clock import Clock
 from comity.nodes.membership.roster import Roster
 from comity.nodes.ordering.raft_ordering import RaftOrdering
-
-if TYPE_CHECKING:
-    from comity.nodes.environment import Transport
+from comity.nodes.transport._interface import Transport
 
 
 class LeadershipTransfer:

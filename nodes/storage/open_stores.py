@@ -10,13 +10,15 @@ Startup does not read all stored data; `nodes.storage.scrub` does that while the
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from pathlib import Path
+from typing import Protocol
 
 from comity.contracts.execute import genesis_state
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import UnknownDurableState
 from comity.ledger.store.interface import Store
 from comity.nodes.config import ValidatorConfig
+from comity.nodes.data_files import Files
 from comity.nodes.execution.log_index import LogIndex
 from comity.nodes.execution.record_index import RecordIndex
 from comity.nodes.execution.state_lists import StateLists
@@ -28,8 +30,14 @@ from comity.nodes.storage.install_snapshot import install_raft_log_base, install
 from comity.nodes.storage.rollback_detector import ROLLBACK_MARKER
 from comity.nodes.storage.signing_watermark import WatermarkRecord
 
-if TYPE_CHECKING:
-    from comity.nodes.environment import Environment
+
+class _Disk(Protocol):
+    """The part of `nodes.environment.Environment` that opens stores and files."""
+
+    @property
+    def files(self) -> Files: ...
+
+    def open_store(self, path: Path) -> Store: ...
 
 
 # A marker file created with the configuration, and removed once both stores exist: see `open_stores`.
@@ -78,7 +86,7 @@ class Stores:
         self.order.check()
 
 
-def open_stores(config: ValidatorConfig, identity: Identity, environment: Environment) -> Stores:
+def open_stores(config: ValidatorConfig, identity: Identity, environment: _Disk) -> Stores:
     """Open and cross-check the validator's stores. Raises UnknownDurableState, StoreUnavailable or OSError."""
     open_store, files = environment.open_store, environment.files
     if files.exists(config.data / ROLLBACK_MARKER):

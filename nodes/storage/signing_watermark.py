@@ -115,7 +115,15 @@ class SigningWatermark:
     Call `appended` and `ahead` on the event loop, and `permits` in the thread that executes blocks.
     """
 
-    def __init__(self, order: WatermarkStore, chain: Chain, intent: Intent | None) -> None:
+    def __init__(
+        self,
+        order: WatermarkStore,
+        chain: Chain,
+        intent: Intent | None,
+        *,
+        applied: Callable[[], int] | None = None,
+        latest_intent: Callable[[], Intent | None] | None = None,
+    ) -> None:
         """Load the watermark. Raises UnknownDurableState if the ledger contradicts an earlier signature."""
         self._order = order
         self._chain = chain
@@ -140,8 +148,8 @@ class SigningWatermark:
         self._pending: collections.deque[tuple[int, int, int]] = collections.deque()
         self._pending_growth = 0
         self._signed_root_verified = known.floor == 0 or known.size == 0 or chain.size >= known.size
-        self.applied: Callable[[], int] = lambda: chain.applied
-        self.intent: Callable[[], Intent | None] = lambda: intent
+        self.applied: Callable[[], int] = applied or (lambda: chain.applied)
+        self.intent: Callable[[], Intent | None] = latest_intent or (lambda: intent)
 
     @property
     def floor(self) -> int:

@@ -11,9 +11,8 @@ import pytest
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.membership import Register, Role
 from comity.ledger.tlog.policy import parse_policy
-from comity.nodes.execution.executor import Signed
 from comity.nodes.finality.cosignature_broadcast import Publishing
-from comity.nodes.finality.cosigning import Finality
+from comity.nodes.finality.cosigning import Finality, Signed
 from comity.nodes.membership.own_role import Participation
 from comity.nodes.provisioning.rehearsal_network import policy_text
 from comity.nodes.storage.rollback_detector import RollbackDetector

@@ -38,14 +38,14 @@ async def test_a_crowd_that_hands_in_changes_is_turned_away_and_those_before_it_
     log = Log()
     note = log.change(Step(Verb.DEMOTE, "kz-kgd-2")).authorisation
     ordering = Ordering()
-    validator: Any = SimpleNamespace(
-        identity=SimpleNamespace(genesis=log.genesis),
+    dependencies: Any = SimpleNamespace(
+        apply_membership=lambda: None,
         ordering=ordering,
         versions=SimpleNamespace(require=lambda *_, **__: None, said=lambda name: name),
         missing_authorities=lambda: ["cn-gacc"],
     )
     participation: Any = SimpleNamespace(of_authorities=dict)
-    changes = Changes(validator, Roster(log.genesis, MemoryStore()), participation, on_removed=lambda _: None)
+    changes = Changes(dependencies, Roster(log.genesis, MemoryStore()), participation, on_removed=lambda _: None)
     outcomes = await asyncio.gather(*(changes.submit(note) for _ in range(MAX_WAITING + 3)))
     states = [outcome.state for outcome in outcomes]
     assert states == [State.PROPOSED] * MAX_WAITING + [State.REFUSED] * 3
@@ -63,9 +63,9 @@ async def test_a_key_that_comes_back_as_its_owner_leaves_is_handed_in_to_nobody_
     note = log.note(change)
     ordering = Ordering()
     transport = SimpleNamespace(send=lambda _, envelope: sent.append(envelope.membership_answer))
-    validator: Any = SimpleNamespace(ordering=ordering, transport=transport)
+    dependencies: Any = SimpleNamespace(apply_membership=lambda: None, ordering=ordering, transport=transport)
     participation: Any = SimpleNamespace(of_authorities=dict)
-    changes = Changes(validator, Roster(log.genesis, MemoryStore()), participation, on_removed=lambda _: None)
+    changes = Changes(dependencies, Roster(log.genesis, MemoryStore()), participation, on_removed=lambda _: None)
     outcome = await changes.submit(note)
     assert (outcome.state, outcome.code) == (State.REFUSED, "key_used")
     assert "add kz-kgd-3: its key is the cosigner key of kz-kgd-2: make one" in outcome.detail
@@ -84,8 +84,8 @@ async def test_a_neutral_party_does_not_get_the_ca_that_an_authority_has_by_a_la
     config: Any = SimpleNamespace(peers=())
     identity: Any = SimpleNamespace(further_policy=None)
     roster = Roster(log.genesis, MemoryStore())
-    validator: Any = SimpleNamespace(ordering=Ordering())
-    changes = Changes(validator, roster, Participation(config, identity, roster, keys), on_removed=lambda _: None)
+    dependencies: Any = SimpleNamespace(apply_membership=lambda: None, ordering=Ordering())
+    changes = Changes(dependencies, roster, Participation(config, identity, roster, keys), on_removed=lambda _: None)
     change = log.register.change([newcomer("harbour-1", "harbour-trust", "h:1", ca_credential(b"new CA"))])
     outcome = await changes.submit(log.note(change))
     assert (outcome.state, outcome.code) == (State.REFUSED, "key_used")
@@ -97,9 +97,11 @@ async def test_a_change_that_follows_one_which_we_have_not_heard_of_is_not_ours_
     log = Log()
     first = log.change(log.add())
     second = log.change(Step(Verb.PROMOTE, "kz-kgd-3"), on=after(log, first))
-    validator: Any = SimpleNamespace(ordering=SimpleNamespace(leading=False, leader=None))
+    dependencies: Any = SimpleNamespace(
+        apply_membership=lambda: None, ordering=SimpleNamespace(leading=False, leader=None)
+    )
     participation: Any = SimpleNamespace(of_authorities=dict)
-    changes = Changes(validator, Roster(log.genesis, MemoryStore()), participation, on_removed=lambda _: None)
+    changes = Changes(dependencies, Roster(log.genesis, MemoryStore()), participation, on_removed=lambda _: None)
     outcome = await changes.submit(second.authorisation)
     assert (outcome.state, outcome.code) == (State.REFUSED, "no_leader")
 
@@ -111,9 +113,11 @@ async def test_a_change_that_follows_one_which_peers_have_shown_us_is_handed_on(
     second = log.change(Step(Verb.PROMOTE, "kz-kgd-3"), on=after(log, first))
     roster = Roster(log.genesis, MemoryStore())
     assert roster.learn([first.authorisation], "cn-gacc-1")
-    validator: Any = SimpleNamespace(ordering=SimpleNamespace(leading=False, leader=None))
+    dependencies: Any = SimpleNamespace(
+        apply_membership=lambda: None, ordering=SimpleNamespace(leading=False, leader=None)
+    )
     participation: Any = SimpleNamespace(of_authorities=dict)
-    changes = Changes(validator, roster, participation, on_removed=lambda _: None)
+    changes = Changes(dependencies, roster, participation, on_removed=lambda _: None)
     outcome = await changes.submit(second.authorisation)
     assert (outcome.state, outcome.code) == (State.REFUSED, "no_leader")
 
@@ -122,8 +126,8 @@ def test_a_change_that_not_all_have_signed_is_an_offence_of_whoever_shows_it() -
     log = Log()
     note = log.change(Step(Verb.DEMOTE, "kz-kgd-2")).authorisation
     offences = MisbehaviourTracker(SystemClock())
-    validator: Any = SimpleNamespace(offences=offences)
+    dependencies: Any = SimpleNamespace(apply_membership=lambda: None, offences=offences)
     participation: Any = None
-    changes = Changes(validator, Roster(log.genesis, MemoryStore()), participation, on_removed=lambda _: None)
+    changes = Changes(dependencies, Roster(log.genesis, MemoryStore()), participation, on_removed=lambda _: None)
     changes.learn("cn-gacc-1", [note[: note.rindex(b"\n", 0, -1) + 1]])
     assert offences.total() == 1

@@ -81,14 +81,15 @@ def test_whoever_lacks_the_change_before_it_takes_part_without_leading(log: Log)
 async def hand_in(log: Log, note: bytes, reachable: set[str]) -> tuple[str, list[object]]:
     given: list[object] = []
     roster = Roster(log.genesis, MemoryStore())
-    validator: Any = SimpleNamespace(
+    dependencies: Any = SimpleNamespace(
+        apply_membership=lambda: None,
         ordering=SimpleNamespace(leading=True, recover=lambda *recovery: given.append(recovery)),
         versions=SimpleNamespace(require=lambda *_, **__: None, said=lambda name: name),
         missing_authorities=lambda: ["kz-kgd"],
         reachable=lambda: reachable,
         transport=SimpleNamespace(broadcast=lambda envelope: given.append(envelope), reachable=lambda name: False),
     )
-    changes = Changes(validator, roster, SimpleNamespace(role=True, of_authorities=dict), on_removed=lambda _: None)  # type: ignore[arg-type]
+    changes = Changes(dependencies, roster, SimpleNamespace(role=True, of_authorities=dict), on_removed=lambda _: None)  # type: ignore[arg-type]
     changes.take_effect = changes._follow_recovery  # type: ignore[method-assign]
     outcome = await changes.submit(note)
     assert (outcome.state is State.REFUSED) == (not given)

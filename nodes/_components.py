@@ -1,0 +1,557 @@
+"""Builds the components of a validator and connects them to each other.
+
+Each component receives what it needs in its constructor. A component that is built later is reached through a lambda.
+`nodes.validator` adds the life cycle: starting, halting and stopping.
+"""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Sequence
+
+import structlog
+
+from comity.api.runtime.tracing import tracer_of
+from comity.consensus import Config, Entry
+from comity.ledger.errors import Malformed
+from comity.nodes.config import ValidatorConfig
+from comity.nodes.environment import Environment
+from comity.nodes.execution.apply_loop import Applying
+from comity.nodes.execution.executor import Accepted, Executed, Execution, Rejected
+from comity.nodes.execution.signature_checks import KnownKeys, SignatureChecks
+from comity.nodes.finality._history_draft import HistoryDrafter
+from comity.nodes.finality._history_keeper import HistoryKeeper, HistoryPeers
+from comity.nodes.finality.attestations import Attesting, Surroundings
+from comity.nodes.finality.cosignature_broadcast import Publishing
+from comity.nodes.finality.cosigning import Cosigner, Finality
+from comity.nodes.finality.divergence import Divergences
+from comity.nodes.finality.evidence_store import Bundles
+from comity.nodes.finality.extra_cosignature_exchange import further_exchange
+from comity.nodes.finality.final_state import FinalState
+from comity.nodes.finality.finaliser import Concluding
+from comity.nodes.finality.proof_service import Proving
+from comity.nodes.intake.budgets import Budgets
+from comity.nodes.intake.pending import Proposals
+from comity.nodes.intake.rejection_limits import RejectionLimits
+from comity.nodes.intake.service import Following, ValidatorService
+from comity.nodes.intake.submissions import Submissions
+from comity.nodes.membership.active_keys import read_keys_in_force
+from comity.nodes.membership.changes import ChangeDependencies, Changes
+from comity.nodes.membership.identity import Identity, check_against_own_data
+from comity.nodes.membership.own_role import Participation
+from comity.nodes.metrics import Metrics
+from comity.nodes.monitoring.expiry import Expiry
+from comity.nodes.monitoring.status import GAUGES, StatusReport, StatusSources
+from comity.nodes.monitoring.traces import StatementTraces
+from comity.nodes.ordering.blocks import decode_block
+from comity.nodes.ordering.leader_transfer import LeadershipTransfer
+from comity.nodes.ordering.peer_clocks import ClockSkewGuard, PeerClocks
+from comity.nodes.ordering.raft_ordering import RaftOrdering
+from comity.nodes.ordering.read_index import ReadBarrier
+from comity.nodes.peer_messages import MessageHandlers, PeerMessages
+from comity.nodes.protocol_versions import SINCE, Feature, VersionRange, Versions
+from comity.nodes.statesync.snapshots import SnapshotService
+from comity.nodes.storage.open_stores import open_stores
+from comity.nodes.storage.rollback_detector import RollbackDetector
+from comity.nodes.storage.scrub import Scrubber, walk_ledger, walk_raft_log
+from comity.nodes.storage.signing_watermark import SigningWatermark
+from comity.nodes.transport.certificates import PeerDirectory
+from comity.nodes.transport.misbehaviour import MisbehaviourTracker
+from comity.nodes.transport.peers import MembershipExchange
+
+
+class ValidatorComponents(ABC):
+    """The components of one validator, and the callbacks that pass events between them."""
+
+    def __init__(
+        self, config: ValidatorConfig, identity: Identity, environment: Environment, spoken: VersionRange
+    ) -> None:
+        self.config = config
+        self.identity = identity
+        self.environment = environment
+        self.clock = self.environment.clock
+        self._log = structlog.get_logger().bind(part="validator")
+        self.metrics = Metrics(config.name)
+        self.halted: str | None = None
+        self.stores = open_stores(config, identity, self.environment)
+        self._store, self.chain, self.records = self.stores.ledger, self.stores.chain, self.stores.records
+        self.promises = SigningWatermark(
+            self.stores.order,
+            self.chain,
+            self.stores.intent,
+            applied=lambda: self.execution.applied,
+            latest_intent=lambda: self.execution.intent,
+        )
+        self.roster = self.stores.roster
+        self.keys_in_force = read_keys_in_force(config, identity, self.chain, self.environment.files)
+        check_against_own_data(config, identity, self.roster, self.keys_in_force.keys)
+        self.participation = Participation(config, identity, self.roster, self.keys_in_force)
+        self.versions = Versions(
+            config.name,
+            self.roster.members,
+            self._store,
+            spoken=spoken,
+            given_up=lambda name: self.participation.is_given_up(name, self.ordering.committed),
+        )
+        self._assemble()
+
+    # --- putting it together -----------------------------------------------------------------------------------------
+
+    def _assemble(self) -> None:
+        self._assemble_order()
+        self._assemble_execution()
+        self._assemble_finality()
+        self._assemble_upkeep()
+        self._assemble_messages()
+        self._assemble_status()
+        self._assemble_service()
+
+    def _assemble_order(self) -> None:
+        """Statements checked, forwarded, ordered; and the order's messages."""
+        config, identity, tuning, environment = self.config, self.identity, self.config.tuning, self.environment
+        processes = environment.checking_processes(tuning.signature_processes)
+        threads = len(processes) or tuning.signature_threads
+        self.checks = SignatureChecks(
+            KnownKeys(self.chain).find, self.metrics, environment.executor(threads, "signatures"), processes
+        )
+        self.following = Following()
+        self.offences = MisbehaviourTracker(self.clock)
+        self.peer_clocks = PeerClocks(self.clock)
+        self.clock_doubt = ClockSkewGuard(self.clock, lambda: self.ordering.objection_to(self.clock.now_ms()))
+        self.rejections = RejectionLimits(self.clock)
+        self.budgets = Budgets(tuning, self.clock, lambda key: self.chain.state.get(key))
+        self.transport = environment.transport(
+            config,
+            identity.network,
+            lambda peer, envelope: self.messages.deliver(peer, envelope),
+            announcement=self.versions.own,
+            on_announced=self.versions.hear,
+            on_connected=lambda peer: self.messages.connected(peer),
+            serve_fetch=lambda peer, request: self.snapshots.serve(peer, request),
+            on_unreachable=lambda peer: self.ordering.unreachable(peer),
+            membership=MembershipExchange(
+                lambda: self.roster.committed.number,
+                self.roster.notes,
+                lambda peer, notes: self.changes.learn(peer, list(notes)),
+                lambda name, party, notes: self.changes.learn(name, list(notes), party),
+            ),
+        )
+        self.ordering = RaftOrdering(
+            Config(
+                id=config.name,
+                seed=environment.seed(),
+                election_timeout_ticks=tuning.election_timeout_ticks,
+                heartbeat_ticks=tuning.heartbeat_ticks,
+                applied=max(self.chain.applied, self.stores.base),
+                authorise=self.roster.authorise,
+            ),
+            self.stores.order,
+            tick_ms=tuning.tick_ms,
+            send=self.transport.send,
+            metrics=self.metrics,
+            clock=self.clock,
+            disk=environment.executor(1, "raft-disk"),
+            on_appended=self._appended,
+            promise=self.promises.ahead,
+            on_leadership=lambda: self.proposals.leadership_changed(),
+            on_refused=self.offences.add,
+            on_behind=lambda leader, index: self.snapshots.behind(leader, index),
+            roster=self.roster,
+            on_membership=lambda: self.changes.in_force(),
+            peer_clocks=self.peer_clocks,
+        )
+        self.handing_over = LeadershipTransfer(self.ordering, self.transport, self.roster, self.clock)
+        self.proposals = Proposals(
+            config.name,
+            self.ordering,
+            tuning=tuning,
+            clock=self.clock,
+            metrics=self.metrics,
+            send=self.transport.send,
+            missing_authorities=self.missing_authorities,
+            applied=lambda: self.execution.applied,
+            due_ms=lambda: self.execution.next_due_ms,
+            on_garbage=self.offences.add,
+            all_final=lambda: self.finality.final_size >= self.chain.size,
+        )
+        self.snapshots = SnapshotService(
+            config,
+            identity,
+            self.stores,
+            environment,
+            order_record=self.ordering.record,
+            fetch=self.transport.fetch,
+            peers=self.transport.connected,
+            policies=self.participation.policies_of_snapshots,
+            party_of=self.participation.party_of,
+            halt=self.halt,
+        )
+        # Assigned here and not passed: subclasses of `Environment` build transports from a fixed set of arguments.
+        self.transport.cut_off = self.offences.why
+
+    def _assemble_execution(self) -> None:
+        """What is ordered, executed and signed; the state of it, and what is attested from that."""
+        config, identity = self.config, self.identity
+        cosigner = Cosigner(
+            config.name,
+            identity.cosigner_key,
+            identity.log_keys,
+            self.stores.intent,
+            not_before_s=self.promises.last_time_s,
+        )
+        self.final_state = FinalState(
+            self._store, self.chain, self.clock, lambda: self.concluding.latest, lambda: self.following.next_change
+        )
+        self.execution = Execution(
+            self.chain,
+            self._store,
+            self.checks,
+            cosigner,
+            self.records,
+            self.stores.log_index,
+            clock=self.clock,
+            metrics=self.metrics,
+            is_validator=self.roster.was_member,
+            may_cosign=self.participation.cosigns,
+            permits=self.promises.permits,
+            clock_doubt=self.clock_doubt,
+            state_lists=self.stores.state_lists,
+            on_grown=self.final_state.grown,
+        )
+        self.attesting = Attesting(
+            config.name,
+            config.origin,
+            identity.cosigner_key,
+            self.chain,
+            self.final_state,
+            self.clock,
+            Surroundings(
+                voters=self.roster.voters,
+                policy=self.participation.policy,
+                reachable=self.transport.reachable,
+                speaks=lambda name: self.versions.peer_speaks(name, Feature.ATTESTATIONS),
+                send=self.transport.send,
+                objection=lambda: self.halted,
+            ),
+            answer_history=lambda request: self.key_history.answer(request),
+        )
+
+    def _assemble_finality(self) -> None:
+        """Cosignatures of the others, and who belongs here; then what is ordered can be taken in turn."""
+        config, identity, environment = self.config, self.identity, self.environment
+        latest = self.chain.latest_final
+        note = latest[1] if latest is not None else None
+        policy = self.participation.policy() if note is None else self.participation.policy_of_note(note)
+        self.finality = Finality(identity.genesis, policy, note, self.participation.ever())
+        kept = config.data / "evidence"
+        self.bundles = Bundles(
+            identity.genesis, kept, environment.files, self.chain, self.finality, self.participation.policy
+        )
+        self.divergences = Divergences(policy, kept, self.metrics, environment.files, self.bundles)
+        self.concluding = Concluding(
+            self.chain,
+            self.finality,
+            self.divergences,
+            self.clock,
+            halt=self.halt,
+            became_final=self._became_final,
+            on_refused=self.offences.add,
+        )
+        self.reads = ReadBarrier(self.ordering, lambda: self.execution.applied, self._no_fresh_reads)
+        self.recollection = RollbackDetector(
+            config.name, config.origin, identity.cosigner_key, self.promises.ceiling_at_start
+        )
+        self.transport.last_signed = self.recollection.told
+        self.publishing = Publishing(
+            config.name,
+            config.authority,
+            self.finality,
+            self.participation,
+            self.ordering,
+            self.transport,
+            self.recollection,
+        )
+        self.changes = Changes(
+            ChangeDependencies(
+                name=config.name,
+                ordering=self.ordering,
+                transport=self.transport,
+                versions=self.versions,
+                offences=self.offences,
+                ledger_size=lambda: self.chain.size,
+                reachable=self.reachable,
+                missing_authorities=self.missing_authorities,
+                apply_membership=self._apply_membership,
+            ),
+            self.roster,
+            self.participation,
+            on_removed=self._removed,
+        )
+        self.changes.take_effect()
+        self.applying = Applying(
+            self.ordering,
+            self.execution,
+            self.checks,
+            self.stores.log_index,
+            clock=self.clock,
+            thread=environment.executor(1, "execution"),
+            # The event loop waits for no token.
+            quick_max_bytes=0 if self.identity.signs_with_hardware else config.tuning.inline_max_bytes,
+            absorb=self._absorb,
+            halt=self.halt,
+            halted=lambda: self.halted is not None,
+            hand_over=self.handing_over.now,
+        )
+
+    def _assemble_upkeep(self) -> None:
+        """What looks after this machine, and the cosignatures that nothing waits for."""
+        config, tuning, environment = self.config, self.config.tuning, self.environment
+        self.scrub = Scrubber(
+            {
+                "order": (self.stores.order.store, walk_raft_log),
+                "ledger": (self._store, walk_ledger),
+            },
+            rate_bytes_per_s=tuning.scrub_bytes_per_s,
+            interval_s=tuning.scrub_interval_s,
+            clock=self.clock,
+            executor=environment.executor(1, "scrub"),
+            catching_up=self.applying.is_catching_up,
+        )
+        self.further = further_exchange(
+            config,
+            self.identity,
+            self.chain,
+            self._store,
+            environment,
+            self.transport,
+            self.participation.further_policy,
+            self.participation.policy,
+            self.offences.add,
+        )
+        self.key_history = HistoryKeeper(
+            self.identity.genesis,
+            self.roster,
+            HistoryDrafter(self.chain, self.roster, lambda: self.execution.applied),
+            HistoryPeers(
+                config.name,
+                self.attesting.sign_history,
+                self.attesting.ask_history,
+                lambda name: self.transport.reachable(name) and self.versions.peer_speaks(name, Feature.ATTESTATIONS),
+            ),
+            self.clock,
+            environment.files,
+            config.data,
+        )
+        self.expiry = Expiry(
+            config,
+            environment.files,
+            self.chain.state,
+            self.records,
+            self.clock,
+            peers=lambda: self.transport.certificate_ends,
+        )
+
+    def _assemble_messages(self) -> None:
+        handlers = MessageHandlers(
+            data_folder=self.config.data,
+            files=self.environment.files,
+            clock=self.clock,
+            chain=self.chain,
+            roster=self.roster,
+            transport=self.transport,
+            versions=self.versions,
+            offences=self.offences,
+            peer_clocks=self.peer_clocks,
+            ordering=self.ordering,
+            proposals=self.proposals,
+            checks=self.checks,
+            finality=self.finality,
+            concluding=self.concluding,
+            publishing=self.publishing,
+            recollection=self.recollection,
+            attesting=self.attesting,
+            further=self.further,
+            changes=self.changes,
+        )
+        self.messages = PeerMessages(handlers, self._disk_failed)
+
+    def _assemble_status(self) -> None:
+        sources = StatusSources(
+            config=self.config,
+            identity=self.identity,
+            clock=self.clock,
+            metrics=self.metrics,
+            stores=self.stores,
+            chain=self.chain,
+            promises=self.promises,
+            scrub=self.scrub,
+            roster=self.roster,
+            participation=self.participation,
+            keys_in_force=self.keys_in_force,
+            versions=self.versions,
+            transport=self.transport,
+            offences=self.offences,
+            ordering=self.ordering,
+            reads=self.reads,
+            snapshots=self.snapshots,
+            proposals=self.proposals,
+            rejections=self.rejections,
+            checks=self.checks,
+            execution=self.execution,
+            applying=self.applying,
+            finality=self.finality,
+            concluding=self.concluding,
+            divergences=self.divergences,
+            bundles=self.bundles,
+            further=self.further,
+            expiry=self.expiry,
+            halt_reason=lambda: self.halted,
+            reachable=self.reachable,
+            missing_authorities=self.missing_authorities,
+        )
+        self.report = StatusReport(sources)
+
+    def _assemble_service(self) -> None:
+        """What gateways and operators are told."""
+        config = self.config
+        tracer = tracer_of(config.tracing, config.name, config.authority)
+        self.traces = None if tracer is None else StatementTraces(tracer)
+        self._gateways = PeerDirectory(dict.fromkeys(config.gateways, config.authority), self.participation.cas())
+        self._reading = self.environment.executor(1, "reading")
+        self.submissions = Submissions(
+            self.chain,
+            self.checks,
+            self.proposals,
+            self.rejections,
+            self.metrics,
+            self.report.readiness,
+            self.traces,
+            self.reads.confirm,
+            self.budgets,
+        )
+        self.service = ValidatorService(
+            self.chain,
+            self.submissions,
+            self.following,
+            self.records,
+            self.stores.log_index,
+            self.report,
+            self._gateways,
+            self.changes,
+            self.reads,
+            Proving(
+                self.chain,
+                self.final_state,
+                self.attesting,
+                None if self.further is None else self.further.further,
+                is_current=self.participation.is_current,
+                trust_file=lambda: self.key_history.trust_file(*self.participation.trust_terms()),
+            ),
+            self._reading,
+            self.stores.state_lists,
+            self.applying.list_waiting,
+        )
+        self.metrics.gauges(self.report.gauges, GAUGES)
+        self.metrics.further(self.report.further)
+        self.metrics.endings(lambda: (self.expiry.endings(), self.clock.now_ms()))
+
+    # --- messages ----------------------------------------------------------------------------------------------------
+
+    def _appended(self, entries: Sequence[Entry]) -> None:
+        """Blocks on their way to our disk: begin to check their signatures, long before they are committed."""
+        for entry in entries:
+            grows_by = 0
+            if entry.data:
+                grows_by = 1
+                try:
+                    block = decode_block(entry.data)
+                except Malformed:
+                    pass  # execution will say so, if it is ever committed
+                else:
+                    grows_by += len(block.statements)
+                    self.proposals.block_seen(block.time_ms)
+                    self.checks.expect(block.statements)
+            self.promises.appended(entry.index, grows_by)
+
+    def _absorb(self, executed: Sequence[Executed]) -> None:
+        """Back on the event loop: answer, publish our signatures, see what is final now."""
+        grown = False
+        for each in executed:
+            if each.block is None:
+                continue
+            if each.checkpoint is not None:
+                grown = True
+                self.report.grown(each.checkpoint.size)
+                self.finality.executed(each.checkpoint, each.keys.log_keys_of_all_at(each.height, each.time_ms))
+                if self.keys_in_force.follow(each.keys, each.height, each.time_ms):
+                    self._log.warning("keys_in_force", height=each.height, to_do=self.keys_in_force.to_do())
+                    self._gateways.set_trusted_cas(self.participation.cas())
+                    self.changes.take_effect()
+            if each.signed is not None:
+                self.publishing.publish(each.signed)
+            if self.traces is not None:
+                self.traces.executed(each)
+            for raw, result in each.results:
+                self.proposals.executed(raw, result, None if isinstance(result, Accepted) else each.index)
+                if isinstance(result, Rejected):
+                    self.rejections.charge(self.checks.statement(raw), each.time_ms)
+                    self.metrics.rejected.labels(result.outcome.fact).inc()
+                elif isinstance(result, Accepted) and not result.duplicate:
+                    self.budgets.charge(self.checks.statement(raw).iss, len(raw), each.time_ms)
+            self.checks.forget(each.block.statements)
+            self.proposals.block_executed(each.block.proposer, each.time_ms)
+        if grown:
+            self.concluding.receive_early()
+            if not self.concluding.conclude():
+                self.following.changed()
+        self.reads.advanced()
+
+    # --- finality ----------------------------------------------------------------------------------------------------
+
+    def _became_final(self, size: int) -> None:
+        self.final_state.became_final()
+        if self.traces is not None:
+            self.traces.final(size)
+        self.report.final(size)
+        self.following.changed()
+
+    def _no_fresh_reads(self) -> str | None:
+        """Why reads cannot be confirmed now, in words; None if they may."""
+        if self.halted is not None:
+            return "this validator has halted"
+        leader = self.ordering.leader
+        said = self.versions.said(leader) if leader is not None else None
+        if said is not None and said.versions.highest < SINCE[Feature.LINEARIZABLE_READS]:
+            return f"{leader}, which leads, does not know linearizable reads: upgrade it"
+        return None
+
+    # --- who is there ------------------------------------------------------------------------------------------------
+
+    def _apply_membership(self) -> None:
+        """Pass the current membership on to the components that count signatures or votes."""
+        policy = self.participation.policy()
+        self.finality.set_voters(self.roster.voters().values(), policy)
+        self.divergences.set_policy(policy)
+        self.snapshots.set_voters(self.participation.voices())
+        self.ordering.set_passive(passive=self.halted is not None or not self.participation.orders())
+
+    def reachable(self) -> set[str]:
+        return {self.config.name} | {name for name in self.roster.members() if self.transport.reachable(name)}
+
+    def missing_authorities(self) -> tuple[str, ...]:
+        """The authorities of which no validator can be reached: without them nothing is committed."""
+        return self.ordering.missing_authorities(self.reachable())
+
+    # --- life cycle, implemented by the validator ---------------------------------------------------------------------
+
+    @abstractmethod
+    def halt(self, why: str, *, in_doubt: bool = False) -> None:
+        """Stop executing and signing."""
+
+    @abstractmethod
+    def _disk_failed(self, error: Exception, part: str) -> None:
+        """Handle a storage error that the named component cannot recover from."""
+
+    @abstractmethod
+    def _removed(self, why: str) -> None:
+        """Handle this validator's removal from the membership."""
