@@ -47,8 +47,9 @@ class Storage(Protocol):
         """Return the last persisted index, or `first_index() - 1` if there are no entries."""
 
     def term(self, index: int) -> int:
-        """Return the term at an index in `first_index() - 1 .. last_index()`. Raises Compacted or Unavailable
-        outside.
+        """Return the term at an index in `first_index() - 1 .. last_index()`.
+
+        Raises Compacted below that range and IndexBeyondLog above it.
         """
 
     def entries(self, low: int, high: int, max_bytes: int) -> Sequence[Entry]:

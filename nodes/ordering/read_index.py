@@ -42,7 +42,7 @@ class GrowingLedger(Protocol):
 
 
 async def read_consistently(ledger: GrowingLedger, read: Callable[[], T]) -> T:
-    """Call `read`, retrying until no block write overlaps it, and return its result. Raises NotConfirmed.
+    """Call `read`, retrying until no block write overlaps it, and return its result. Raises ReadNotConfirmed.
 
     This is needed because a block is visible in the store for the duration of a disk sync before the head includes it.
     """
@@ -97,7 +97,7 @@ class ReadBarrier:
 
     async def confirm(self) -> int:
         """Wait until everything committed before this call is executed here, and return that index. Raises
-        NotConfirmed.
+        ReadNotConfirmed.
         """
         objection = self._objection()
         if objection is not None:

@@ -38,7 +38,7 @@ def expected_bytes(whole_bytes: int, size: int, *, have: int = 0, again: bool = 
 
 
 def check_free_space(files: Files, folder: Path, needed_bytes: int, what: str) -> None:
-    """Raise NoRoom unless ``folder`` has room for ``needed_bytes`` plus the reserve that the Raft log needs.
+    """Raise InsufficientDiskSpace unless ``folder`` has room for ``needed_bytes`` plus the Raft log's reserve.
 
     Raises a plain StoreUnavailable if even the reserve is not free.
     """

@@ -219,7 +219,7 @@ class RepairResult:
 def repair(data: Path, on_progress: Progress = lambda what, size: None) -> tuple[StorageReport, RepairResult | None]:
     """Move a damaged ledger aside so that it is rebuilt. Return the report and the repair, or None if all is intact.
 
-    Raises Refused if the Raft log is damaged, or if there is no record of what was signed.
+    Raises RepairRefused if the Raft log is damaged, or if there is no record of what was signed.
     """
     with _lock_stores(data):
         return _repair(data, on_progress)

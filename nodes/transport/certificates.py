@@ -222,7 +222,7 @@ class PeerDirectory:
         self._verified.clear()
 
     def identify(self, auth_context: Mapping[str, Iterable[bytes]]) -> str:
-        """Return the name of the node at the other end of a TLS connection. Raises NotThePeer."""
+        """Return the name of the node at the other end of a TLS connection. Raises PeerAuthenticationFailed."""
         pems = list(auth_context.get("x509_pem_cert", ()))
         if len(pems) != 1:
             raise PeerAuthenticationFailed(f"expected one certificate, got {len(pems)}")
@@ -230,7 +230,7 @@ class PeerDirectory:
 
     def identify_certificate(self, pem: bytes) -> str:
         """Verify a certificate, whose private key TLS has already checked, and return its node name. Raises
-        NotThePeer.
+        PeerAuthenticationFailed.
         """
         if len(pem) > MAX_CERTIFICATE_BYTES:
             raise PeerAuthenticationFailed(
@@ -246,7 +246,10 @@ class PeerDirectory:
         return name
 
     def stranger(self, auth_context: Mapping[str, Iterable[bytes]]) -> tuple[str, str]:
-        """Return the peer's name and the party whose CA certified it, even for a non-member. Raises NotThePeer."""
+        """Return the peer's name and the party whose CA certified it, even for a non-member.
+
+        Raises PeerAuthenticationFailed.
+        """
         pems = [pem for pem in auth_context.get("x509_pem_cert", ()) if len(pem) <= MAX_CERTIFICATE_BYTES]
         certificate, name = self._parse_with_name(b"".join(pems))
         for party in self._cas:

@@ -461,7 +461,10 @@ class PeerTransport:
         )
 
     def _process_announcement(self, name: str, said: peer_pb2.Batch | peer_pb2.Welcome) -> None:
-        """Process a peer's protocol versions. Raises NotThePeer if invalid, VersionsDoNotMeet if none matches ours."""
+        """Process a peer's protocol versions.
+
+        Raises PeerAuthenticationFailed if they are invalid, and VersionsDoNotMeet if none matches ours.
+        """
         try:
             announcement = announcement_of(said.protocol_lowest, said.protocol_highest, said.release)
         except ValueError as error:
