@@ -78,13 +78,9 @@ def newest_versions() -> dict[str, int]:
     return {name: versions[name][0] for name in CONTRACT_NAMES}
 
 
-# New networks do not begin with it yet: both authorities can bring it into force.
-LATER: set[tuple[str, int]] = set()
-
-
 def usual_versions() -> dict[str, int]:
     """What a new network has if nothing else is said: the newest version of every contract that is no example."""
-    known = [(name, version) for name, version in CONTRACTS if name not in EXAMPLES and (name, version) not in LATER]
+    known = [(name, version) for name, version in CONTRACTS if name not in EXAMPLES]
     return {name: max(version for other, version in known if other == name) for name, _ in known}
 
 

@@ -41,17 +41,17 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import encode_parameter, genesis_parameters, parameter_key, read_parameters
 from comity.contracts.kernel.schema import PayloadError, Schema
 from comity.contracts.kernel.working_set import Revocable, StateView, Working, row_of
-from comity.contracts.registry.v1_2.contract import (
+from comity.contracts.registry.record import (
     ACTIVE,
     AuthorityRecord,
     Key,
     Participant,
     authority_key,
     key_index_key,
-    key_refusal,
     load_participant,
     participant_key,
 )
+from comity.contracts.registry.v1_2.contract import key_refusal
 from comity.contracts.releases import check_release
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.binding import is_bound, is_bound_elsewhere

@@ -26,10 +26,12 @@ SUBJECTS: dict[str, str] = {
     "statement": "ledger.statement",
     "CBOR in any file": "ledger.cbor:MAX_CBOR_DEPTH,MAX_CBOR_ITEMS",
     "identifiers and texts in a statement": "contracts.kernel.identifiers contracts.kernel.schema",
-    "declaration, versions 1 and 2": "contracts.declaration.v1.payloads contracts.declaration.private_fields",
+    "declaration, versions 1 and 2": "contracts.declaration.content_schemas:MAX_GOODS_ITEMS,MAX_DECLARED_CONTAINERS,"
+    "MAX_PARTY_CHARS,MAX_PACKAGES,MAX_AMOUNT contracts.declaration.v1.payloads"
+    " contracts.declaration.private_fields",
     "declaration, version 3": "contracts.declaration.v3.payloads contracts.declaration.additions",
-    "large declaration": "contracts.declaration.v2.payloads contracts.declaration.goods_list"
-    " contracts.declaration.list_summary",
+    "large declaration": "contracts.declaration.content_schemas:MAX_LISTED_ITEMS,MAX_LISTED_DANGERS"
+    " contracts.declaration.goods_list contracts.declaration.list_summary",
     "private fields": "contracts.declaration.commitments contracts.documents.disclosure",
     "movements of one declaration": "contracts.declaration.consignment:MAX_UNDER_WAY",
     "movement": "contracts.escort.v1_2.payloads contracts.escort.v3.payloads contracts.escort.v3.exception_guards",

@@ -97,12 +97,6 @@ def _number(digits: str, *, in_tonnes: bool) -> Decimal | None:
     return Decimal(digits.replace(",", ".")) if _plain(digits) else None
 
 
-def mass_in(line: bytes, value: str = "Gross") -> int | None:
-    """The grams that a line says of this value, if the weighbridge stands still; None for any other line."""
-    found = read_line(line)
-    return found.mass_g if found is not None and found.which in ("", _LETTERS[value]) else None
-
-
 class Weighbridge:
     """`weighed` is told each new mass that stands still, and 0 when nothing is on it; `say`, when the line comes and
     goes; `unwatched`, when it goes.

@@ -43,8 +43,9 @@ from comity.contracts.catalogue import CONTRACTS, contract_of, kind_parts, read_
 from comity.contracts.declaration.record import Declaration
 from comity.contracts.escort.record import Movement, active_terminal_authorities, movement_authors, movement_members
 from comity.contracts.governance.v4.binding import REQUIRED_ROLES_KEYS, must_bind, required_roles
+from comity.contracts.registry.record import Participant
 from comity.contracts.registry.succession import MAX_SUCCESSIONS, successor_in_row, successor_key
-from comity.contracts.registry.v1_2.contract import Participant, key_refusal
+from comity.contracts.registry.v1_2.contract import key_refusal
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.errors import Misuse
 from comity.ledger.statement import is_participant_id

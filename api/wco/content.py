@@ -15,7 +15,7 @@ from comity.api.wco.import_report import Leaves
 from comity.api.wco.mapping import Fate
 from comity.api.wco.units import MeasureError, amount, count, mass_g
 from comity.api.wco.xml_reader import Element
-from comity.contracts.declaration.v2.payloads import MAX_LISTED_ITEMS
+from comity.contracts.declaration.content_schemas import MAX_LISTED_ITEMS
 from comity.contracts.identify import as_written, exactly
 from comity.contracts.kernel.dangerous_goods import parse_un_number
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container, parse_country, parse_hs, parse_seal

@@ -20,9 +20,9 @@ from comity.api.wco.content import ContentReader, Payload, identified
 from comity.api.wco.import_report import Leaf, Leaves, Problem
 from comity.api.wco.mapping import Fate
 from comity.api.wco.xml_reader import DECLARATION_NAMESPACE, METADATA_NAMESPACE, Element, XmlRefused, read_document
+from comity.contracts.declaration.content_schemas import GOODS_ITEM_2
 from comity.contracts.declaration.goods_list import fold_if_large
 from comity.contracts.declaration.private_fields import every_private_field, private_fields_refusal
-from comity.contracts.declaration.v2.payloads import GOODS_ITEM_2
 from comity.contracts.declaration.v3.payloads import GOODS_ITEM_3
 from comity.contracts.kernel.identifiers import parse_ucr
 from comity.contracts.kernel.schema import PayloadError

@@ -6,6 +6,7 @@ import signal
 from typing import Any
 
 STOP_SIGNALS = (signal.SIGTERM, signal.SIGINT)
+LATER: set[tuple[str, int]] = set()
 
 _EXAMPLE_EVENTS = {
     "@context": ["https://ref.gs1.org/standards/epcis/2.0.0/epcis-context.jsonld"],
@@ -18,3 +19,12 @@ DESCRIBED: dict[str, dict[str, Any]] = {
     "application/ld+json": {"schema": {"type": "object"}, "example": _EXAMPLE_EVENTS},
     "application/xml": {"schema": {"type": "string"}, "example": _EXAMPLE_XML},
 }
+
+
+def mass_in(line: bytes, value: str = "Gross") -> int | None:
+    """Return the stable gross or net mass in grams from a weighbridge line, or None for any other line."""
+    # Imported here so that the other names in this module do not load the bridge.
+    from comity.api.bridge.weighbridge import read_line
+
+    found = read_line(line)
+    return found.mass_g if found is not None and found.which in ("", {"Gross": "GS", "Net": "NT"}[value]) else None

@@ -183,6 +183,9 @@ MODULES: Final[dict[str, str]] = {
 
 # Current module -> released name -> current name, as `name` in the same module or as `module:name`.
 NAMES: Final[dict[str, dict[str, str]]] = {
+    "api.bridge.weighbridge": {
+        "mass_in": "compat._removed:mass_in",
+    },
     "api.gateway.routes.formats": {
         "DESCRIBED": "compat._removed:DESCRIBED",
     },
@@ -220,6 +223,37 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "READ_PATIENCE_ROUNDS": "READ_TIMEOUT_ROUNDS",
         "ReadRounds": "ReadIndexQueue",
         "Reads": "PendingReads",
+    },
+    "contracts.catalogue": {
+        "LATER": "compat._removed:LATER",
+    },
+    "contracts.declaration.consignment": {
+        "consignment_of": "contracts.declaration.consignment_record:consignment_of",
+        "MAX_REMEMBERED_ENTRIES": "contracts.declaration.consignment_record:MAX_REMEMBERED_ENTRIES",
+        "Consignment": "contracts.declaration.consignment_record:Consignment",
+    },
+    "contracts.declaration.v1.payloads": {
+        "MAX_PARTY_CHARS": "contracts.declaration.content_schemas:MAX_PARTY_CHARS",
+        "MAX_PACKAGES": "contracts.declaration.content_schemas:MAX_PACKAGES",
+        "MAX_GOODS_ITEMS": "contracts.declaration.content_schemas:MAX_GOODS_ITEMS",
+        "MAX_DECLARED_CONTAINERS": "contracts.declaration.content_schemas:MAX_DECLARED_CONTAINERS",
+        "MAX_AMOUNT": "contracts.declaration.content_schemas:MAX_AMOUNT",
+        "MASS": "contracts.declaration.content_schemas:MASS",
+        "INVOICE_VALUE": "contracts.declaration.content_schemas:INVOICE_VALUE",
+        "GOODS_ITEM": "contracts.declaration.content_schemas:GOODS_ITEM",
+        "DOCUMENT": "contracts.declaration.content_schemas:DOCUMENT",
+        "COUNTRY": "contracts.declaration.content_schemas:COUNTRY",
+        "CONTENT": "contracts.declaration.content_schemas:CONTENT",
+        "CONTAINER": "contracts.declaration.content_schemas:CONTAINER",
+        "COMMITMENT": "contracts.declaration.content_schemas:COMMITMENT",
+    },
+    "contracts.declaration.v2.payloads": {
+        "MAX_LISTED_ITEMS": "contracts.declaration.content_schemas:MAX_LISTED_ITEMS",
+        "MAX_LISTED_DANGERS": "contracts.declaration.content_schemas:MAX_LISTED_DANGERS",
+        "GOODS_LIST": "contracts.declaration.content_schemas:GOODS_LIST",
+        "GOODS_ITEM_2": "contracts.declaration.content_schemas:GOODS_ITEM_2",
+        "DANGEROUS": "contracts.declaration.content_schemas:DANGEROUS",
+        "CONTENT_2": "contracts.declaration.content_schemas:CONTENT_2",
     },
     "contracts.escort.incidents": {
         "ANYBODY": "ALL_REPORTERS",
@@ -350,6 +384,24 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "number_is_of_the_own_country": "contracts.phytosanitary.v1:number_is_of_the_own_country",
         "parse_certificate_number": "contracts.phytosanitary.v1:parse_certificate_number",
         "replacement_is_in_force": "contracts.phytosanitary.v1:replacement_is_in_force",
+    },
+    "contracts.registry.v1_2.contract": {
+        "participant_key": "contracts.registry.record:participant_key",
+        "lookup": "contracts.registry.record:lookup",
+        "load_participant": "contracts.registry.record:load_participant",
+        "load_authority": "contracts.registry.record:load_authority",
+        "key_index_key": "contracts.registry.record:key_index_key",
+        "decode_participant": "contracts.registry.record:decode_participant",
+        "decode_authority": "contracts.registry.record:decode_authority",
+        "authority_key": "contracts.registry.record:authority_key",
+        "SUSPENDED": "contracts.registry.record:SUSPENDED",
+        "REVOKED": "contracts.registry.record:REVOKED",
+        "Participant": "contracts.registry.record:Participant",
+        "PARTICIPANT_TAG": "contracts.registry.record:PARTICIPANT_TAG",
+        "Key": "contracts.registry.record:Key",
+        "AuthorityRecord": "contracts.registry.record:AuthorityRecord",
+        "AUTHORITY_TAG": "contracts.registry.record:AUTHORITY_TAG",
+        "ACTIVE": "contracts.registry.record:ACTIVE",
     },
     "ledger.chain.increment_builder": {
         "is_taking_over": "is_merge_unfinished",

@@ -18,63 +18,20 @@ movements before this count existed: `taken` leaves it as it is, and its exits c
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
-from functools import lru_cache
-from typing import TYPE_CHECKING, Any
+from dataclasses import replace
+from typing import Any
 
+from comity.contracts.declaration.consignment_record import Consignment
+from comity.contracts.declaration.record import Declaration
 from comity.contracts.kernel.parameters import Parameters
-from comity.ledger.cbor import encode, head
-
-if TYPE_CHECKING:
-    from comity.contracts.declaration.record import Declaration
 
 # Movements that a declaration can have under way at once: its record has to fit into the state.
 MAX_UNDER_WAY = 1_000
 # Of those that have left, the latest are kept one by one; of earlier ones the number and the mass together.
 MAX_GONE_KEPT = 64
-# Of the entries' encodings: each is written again whenever another movement takes or leaves.
-MAX_REMEMBERED_ENTRIES = 4_096
-_START = head(4, 3)
-_encode_entry = lru_cache(MAX_REMEMBERED_ENTRIES)(encode)
-
-
-@dataclass(frozen=True, slots=True)
-class Consignment:
-    """MRN and mass of each movement, in the order in which they took it."""
-
-    under_way: tuple[tuple[str, int], ...] = ()
-    gone: tuple[tuple[str, int], ...] = ()
-    gone_earlier: tuple[int, int] = (0, 0)  # movements, and their mass together
-
-    def encode(self) -> bytes:
-        """Only the last of a block is written, however many vehicles take from it."""
-        under_way, gone = self.under_way, self.gone
-        entries = (
-            head(4, len(under_way)),
-            *map(_encode_entry, under_way),
-            head(4, len(gone)),
-            *map(_encode_entry, gone),
-        )
-        return b"".join((_START, *entries, _encode_entry(self.gone_earlier)))
-
-    def under_way_g(self) -> int:
-        return sum(mass_g for _, mass_g in self.under_way)
-
-    def gone_g(self) -> int:
-        return self.gone_earlier[1] + sum(mass_g for _, mass_g in self.gone)
 
 
 _NOTHING_YET = Consignment()
-
-
-def consignment_of(fields: Any) -> Consignment:
-    """The inverse of its encoding."""
-    under_way, gone, earlier = fields
-    return Consignment(
-        tuple((mrn, mass_g) for mrn, mass_g in under_way),
-        tuple((mrn, mass_g) for mrn, mass_g in gone),
-        (earlier[0], earlier[1]),
-    )
 
 
 def is_counted(record: Declaration) -> bool:

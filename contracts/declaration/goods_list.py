@@ -29,11 +29,10 @@ from dataclasses import dataclass
 from typing import Any, cast
 
 from comity.contracts.declaration.commitments import MAX_OPENINGS, SALT_BYTES, Salts
+from comity.contracts.declaration.content_schemas import COMMITMENT, GOODS_ITEM_2, MAX_GOODS_ITEMS, MAX_LISTED_ITEMS
 from comity.contracts.declaration.field_forms import SEALABLE_ITEM_FIELDS
 from comity.contracts.declaration.list_summary import summarize
 from comity.contracts.declaration.record import is_version_2_content
-from comity.contracts.declaration.v1.payloads import COMMITMENT, MAX_GOODS_ITEMS
-from comity.contracts.declaration.v2.payloads import GOODS_ITEM_2, MAX_LISTED_ITEMS
 from comity.contracts.declaration.v3.content_rules import consistency_fault, item_inconsistency
 from comity.contracts.declaration.v3.payloads import CONTENT_3, DOCUMENT_3, GOODS_ITEM_3, MAX_DOCUMENTS
 from comity.contracts.kernel.schema import PayloadError, Schema, list_of, map_of

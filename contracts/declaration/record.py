@@ -16,9 +16,9 @@ from functools import lru_cache
 from typing import Any, cast
 
 from comity.contracts.declaration.additions import NO_ADDITIONS, Additions, ImportDeclaration, additions_of
-from comity.contracts.declaration.consignment import Consignment, consignment_of
+from comity.contracts.declaration.consignment_record import Consignment, consignment_of
+from comity.contracts.declaration.content_schemas import CONTENT_2
 from comity.contracts.declaration.list_summary import listed_codes
-from comity.contracts.declaration.v2.payloads import CONTENT_2
 from comity.contracts.kernel.fast_replace import amender
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.kernel.working_set import Working, record_fields

@@ -14,7 +14,7 @@ from comity.contracts.declaration.record import RECOGNISED, declaration_key, dec
 from comity.contracts.documents.crossing_pass import MAX_DANGERS, MAX_TRUCK_KEYS, PassedDeclaration, PassFacts
 from comity.contracts.escort.record import decode_movement, movement_key
 from comity.contracts.kernel.parameters import parameter_value
-from comity.contracts.registry.v1_2.contract import decode_participant, participant_key
+from comity.contracts.registry.record import decode_participant, participant_key
 
 
 def pass_facts(

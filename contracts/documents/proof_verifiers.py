@@ -339,7 +339,7 @@ def _read(prefix: str, value: bytes) -> dict[str, Any]:
         from comity.contracts.escort.record import decode_movement
 
         return movement_view(decode_movement(value))
-    from comity.contracts.registry.v1_2.contract import decode_participant
+    from comity.contracts.registry.record import decode_participant
 
     return participant_view(decode_participant(value))
 
@@ -367,7 +367,7 @@ def _status_summary(proof: StatusProof | None, facts: dict[str, Any]) -> str:
 
 def _roles_told(value: bytes, time_ms: int) -> str:
     """Who is stopped keeps the roles, and no key with which to use them."""
-    from comity.contracts.registry.v1_2.contract import decode_participant
+    from comity.contracts.registry.record import decode_participant
 
     participant = decode_participant(value)
     roles = ", ".join(participant.roles)

@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from comity.contracts.governance.changes import fields_of, topic_of
 from comity.contracts.governance.record import IN_FORCE, SCHEDULE, Proposal, load_proposal, now_key, pending_key
 from comity.contracts.kernel.working_set import StateView, UnreadableRecord, Working
-from comity.contracts.registry.v1_2.contract import load_authority
+from comity.contracts.registry.record import load_authority
 from comity.ledger.tlog.key_periods import Tenure, Tenures, counting
 
 # Rewritten by whatever is approved, taken back, or takes effect: while it stays, so does everything here.

@@ -45,9 +45,8 @@ from comity.contracts.kernel.parameters import (
     parameter_key,
 )
 from comity.contracts.kernel.working_set import Working
-from comity.contracts.registry.v1_2.contract import (
+from comity.contracts.registry.record import (
     ACTIVE,
-    MAX_KEYS,
     REVOKED,
     Key,
     Participant,
@@ -57,6 +56,7 @@ from comity.contracts.registry.v1_2.contract import (
     load_participant,
     participant_key,
 )
+from comity.contracts.registry.v1_2.contract import MAX_KEYS
 from comity.ledger.algorithms import EDDSA, PublicKey
 from comity.ledger.cbor import encode
 from comity.ledger.errors import Malformed, Misuse

@@ -19,16 +19,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import Any, Generic, Protocol, TypeVar
 
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import Parameters
+from comity.contracts.kernel.schema import Schema
 from comity.contracts.kernel.working_set import Record, Working
-
-if TYPE_CHECKING:
-    from comity.contracts.kernel.schema import Schema
-    from comity.contracts.registry.v1_2.contract import Participant
-    from comity.ledger.statement import Statement
+from comity.ledger.statement import Statement
 
 # The state of what is not there yet.
 ABSENT = "-"
@@ -51,6 +48,29 @@ class ContractBug(Exception):
     """A contract did what its own table does not say. The validator must stop before it cosigns."""
 
 
+class IssuerKey(Protocol):
+    """The part of an enrolled key that contracts read."""
+
+    @property
+    def cose_key(self) -> bytes: ...
+
+
+class Issuer(Protocol):
+    """The participant who signed a statement, as contracts see it. The registry's `Participant` implements it."""
+
+    @property
+    def id(self) -> str: ...
+    @property
+    def authority(self) -> str: ...
+    @property
+    def country(self) -> str: ...
+    @property
+    def roles(self) -> tuple[str, ...]: ...
+    @property
+    def post(self) -> str: ...
+    def key(self, kid: bytes) -> IssuerKey | None: ...
+
+
 @dataclass(slots=True)
 class Context:
     """One statement on its way through a contract. `record` is the subject's, None where there is none."""
@@ -61,7 +81,7 @@ class Context:
     height: int  # of the block that the statement is in
     statement: Statement
     payload: Mapping[str, Any]  # checked against the schema of its kind
-    issuer: Participant
+    issuer: Issuer
     record: Any = None
     # What a guard says beside its outcome: which field, what was expected, what got. For people; no state has it.
     detail: str | None = None

@@ -19,7 +19,7 @@ from typing import Any, NoReturn
 from comity.contracts.catalogue import contract_of
 from comity.contracts.kernel.machine import ABSENT, Context, Contract, Transition
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.registry.v1_2.contract import Participant
+from comity.contracts.registry.record import Participant
 
 
 @dataclass(frozen=True, slots=True)

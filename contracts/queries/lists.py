@@ -31,7 +31,7 @@ from comity.contracts.escort.record import DISCHARGED, REFUSED, Movement, active
 from comity.contracts.escort.views import movement_pending
 from comity.contracts.kernel.machine import DECLARANT, OFFICER, SYSTEM, TERMINAL, TRUCK
 from comity.contracts.kernel.plain_view import View
-from comity.contracts.registry.v1_2.contract import Participant
+from comity.contracts.registry.record import Participant
 
 DECLARATIONS = "declarations"
 MOVEMENTS = "movements"

@@ -2,12 +2,8 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from comity.contracts.kernel.plain_view import View, hex_view
-
-if TYPE_CHECKING:
-    from comity.contracts.registry.v1_2.contract import Participant
+from comity.contracts.registry.record import Participant
 
 
 def participant_view(record: Participant) -> View:

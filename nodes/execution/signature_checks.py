@@ -18,7 +18,7 @@ import contextlib
 import queue
 from collections.abc import Iterable, Sequence
 
-from comity.contracts.registry.v1_2.contract import decode_participant, participant_key
+from comity.contracts.registry.record import decode_participant, participant_key
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Malformed, Untrue

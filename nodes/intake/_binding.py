@@ -9,7 +9,7 @@ from __future__ import annotations
 from comity.contracts.governance.v4.binding import must_bind, other_ledger_detail, required_roles
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.working_set import Working
-from comity.contracts.registry.v1_2.contract import load_participant
+from comity.contracts.registry.record import load_participant
 from comity.ledger.binding import genesis_sha256_of, is_bound, is_bound_elsewhere
 from comity.ledger.chain.chain import Chain
 from comity.ledger.statement import Statement

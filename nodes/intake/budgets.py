@@ -17,7 +17,7 @@ from dataclasses import dataclass
 import structlog
 
 from comity.contracts.kernel.machine import ESEAL, OFFICER, REGISTRAR, SYSTEM, TERMINAL, TRUCK
-from comity.contracts.registry.v1_2.contract import decode_participant, participant_key
+from comity.contracts.registry.record import decode_participant, participant_key
 from comity.nodes.clock import Clock
 from comity.nodes.config import Tuning
 

@@ -21,7 +21,7 @@ import structlog
 
 from comity.api.proto import validator_pb2
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.registry.v1_2.contract import participant_key
+from comity.contracts.registry.record import participant_key
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Malformed
 from comity.ledger.statement import MAX_STATEMENT_BYTES, Statement

@@ -20,7 +20,7 @@ from itertools import islice
 
 from comity.api.gateway.expiry import DAY_MS, WARNED_DAYS, Ending, certificate_endings, nearing
 from comity.contracts.kernel.working_set import StateView, UnreadableRecord
-from comity.contracts.registry.v1_2.contract import ACTIVE, Participant, decode_authority, decode_participant
+from comity.contracts.registry.record import ACTIVE, Participant, decode_authority, decode_participant
 from comity.contracts.releases import Missing, missing_ahead
 from comity.ledger.errors import LedgerError
 from comity.nodes.clock import Clock

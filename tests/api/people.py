@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from comity.contracts.declaration.record import Content, Declaration, Recognition
 from comity.contracts.escort.record import Custody, Movement, Plan
-from comity.contracts.registry.v1_2.contract import ACTIVE, Key, Participant
+from comity.contracts.registry.record import ACTIVE, Key, Participant
 from comity.ledger.algorithms import EDDSA, ES256, PrivateKey
 from tests.api.fakes import FakeLedger
 

@@ -16,7 +16,7 @@ from comity.api.gateway import core
 from comity.api.gateway.core import STREAMS_SHARE
 from comity.api.gateway.models import EventData
 from comity.api.problems import Problem, type_of
-from comity.contracts.registry.v1_2.contract import REVOKED
+from comity.contracts.registry.record import REVOKED
 from tests.api.conftest import Running, until
 from tests.api.fakes import signed_statement
 from tests.api.people import (

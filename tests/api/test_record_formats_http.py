@@ -17,7 +17,7 @@ from comity.contracts.declaration.record import Declaration, decode_declaration
 from comity.contracts.escort.record import Movement, decode_movement
 from comity.contracts.kernel.machine import Contract
 from comity.contracts.kernel.working_set import UnreadableRecord, record_fields
-from comity.contracts.registry.v1_2.contract import Participant, decode_participant
+from comity.contracts.registry.record import Participant, decode_participant
 from comity.contracts.views import declaration_view, movement_view, participant_view
 from comity.ledger.cbor import encode
 from tests.api.conftest import Running

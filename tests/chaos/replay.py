@@ -10,7 +10,7 @@ from collections.abc import Sequence
 
 from comity.contracts.declaration.record import decode_declaration
 from comity.contracts.escort.record import decode_movement
-from comity.contracts.registry.v1_2.contract import decode_participant
+from comity.contracts.registry.record import decode_participant
 from comity.contracts.replay import ContractReplay
 from comity.contracts.views import declaration_view, movement_view, participant_view
 from comity.ledger.algorithms import PublicKey

@@ -19,7 +19,7 @@ from comity.contracts.kernel.identifiers import iso6346_check_digit
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.working_set import Working
 from comity.contracts.reference.advice import kinds_by_outcome
-from comity.contracts.registry.v1_2.contract import Participant, load_participant
+from comity.contracts.registry.record import Participant, load_participant
 from comity.ledger.algorithms import EDDSA, PrivateKey, PublicKey
 from comity.ledger.cbor import encode
 from comity.ledger.errors import Untrue

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from comity.contracts.documents import crossing_pass
-from comity.contracts.registry.v1_2.contract import Key, Participant, participant_key
+from comity.contracts.registry.record import Key, Participant, participant_key
 from comity.ledger import merkle
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.algorithms.eddsa import Signer

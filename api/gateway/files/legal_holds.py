@@ -27,7 +27,7 @@ from comity.contracts.catalogue import read_record
 from comity.contracts.declaration.record import Declaration, declaration_key
 from comity.contracts.escort.record import Movement, movement_key
 from comity.contracts.kernel.machine import OFFICER, REGISTRAR
-from comity.contracts.registry.v1_2.contract import participant_key
+from comity.contracts.registry.record import participant_key
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.statement import is_participant_id
 from comity.ledger.time_format import DAY, time_text

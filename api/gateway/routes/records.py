@@ -50,7 +50,7 @@ from comity.api.problems import Problem
 from comity.contracts.catalogue import read_record
 from comity.contracts.escort.record import Movement, movement_authors
 from comity.contracts.queries.lists import ALL, DUE, FLAGGED, MOVEMENTS, OPEN, PARTICIPANTS, phase_of
-from comity.contracts.registry.v1_2.contract import Participant
+from comity.contracts.registry.record import Participant
 
 SCAN_PAGE_RECORDS = 200
 SCAN_MAX_RECORDS = 2_000

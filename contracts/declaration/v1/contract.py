@@ -72,7 +72,7 @@ from comity.contracts.kernel.machine import (
     refuses,
 )
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.registry.v1_2.contract import load_authority, load_participant
+from comity.contracts.registry.record import load_authority, load_participant
 
 # The states are words of the contract, though its record holds them.
 __all__ = [

@@ -10,6 +10,22 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from comity.contracts.declaration.commitments import MAX_OPENINGS
+from comity.contracts.declaration.content_schemas import (
+    COMMITMENT,
+    CONTAINER,
+    CONTENT_2,
+    COUNTRY,
+    DOCUMENT,
+    GOODS_ITEM_2,
+    GOODS_LIST,
+    INVOICE_VALUE,
+    MASS,
+    MAX_AMOUNT,
+    MAX_DECLARED_CONTAINERS,
+    MAX_GOODS_ITEMS,
+    MAX_LISTED_ITEMS,
+    MAX_PACKAGES,
+)
 from comity.contracts.declaration.field_forms import (
     LISTED_CODE_PATTERN,
     SEALABLE_ITEM_FIELDS,
@@ -28,21 +44,8 @@ from comity.contracts.declaration.quantities import (
     parse_total,
     parse_unit,
 )
-from comity.contracts.declaration.v1.payloads import (
-    COMMITMENT,
-    CONTAINER,
-    COUNTRY,
-    DOCUMENT,
-    INVOICE_VALUE,
-    MASS,
-    MAX_AMOUNT,
-    MAX_DECLARED_CONTAINERS,
-    MAX_GOODS_ITEMS,
-    MAX_PACKAGES,
-    MAX_VERSION,
-    NUMBER,
-)
-from comity.contracts.declaration.v2.payloads import CONTENT_2, GOODS_ITEM_2, GOODS_LIST, MAX_LISTED_ITEMS, SCHEMAS_2
+from comity.contracts.declaration.v1.payloads import MAX_VERSION, NUMBER
+from comity.contracts.declaration.v2.payloads import SCHEMAS_2
 from comity.contracts.kernel.identifiers import parse_date
 from comity.contracts.kernel.schema import (
     Field,

@@ -11,7 +11,7 @@ from comity.contracts.escort.v1_2.payloads import MAX_SEALS
 from comity.contracts.kernel.identifiers import parse_place
 from comity.contracts.kernel.machine import CARRIER, DECLARANT, ESEAL, TRUCK, Context, refuses
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.registry.v1_2.contract import load_authority, load_participant
+from comity.contracts.registry.record import load_authority, load_participant
 
 # Planning.
 

@@ -8,7 +8,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from types import MappingProxyType
 
-from comity.contracts.declaration.v1.payloads import CONTAINER, MASS, PARTICIPANT
+from comity.contracts.declaration.content_schemas import CONTAINER, MASS
+from comity.contracts.declaration.v1.payloads import PARTICIPANT
 from comity.contracts.escort.incidents import INCIDENTS_2
 from comity.contracts.kernel.identifiers import (
     MAX_LATITUDE_UDEG,

@@ -25,7 +25,7 @@ from comity.contracts.escort.v3.guards import (
 )
 from comity.contracts.kernel.machine import ESEAL, OFFICER, TRUCK, Context, refuses
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.registry.v1_2.contract import load_participant
+from comity.contracts.registry.record import load_participant
 
 # Per record. One statement has at most `MAX_FINDINGS`, and the record stores them twice while a decision can be undone.
 MAX_FINDINGS_IN_ALL = 100

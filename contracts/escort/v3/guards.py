@@ -16,7 +16,7 @@ from comity.contracts.kernel.identifiers import parse_place
 from comity.contracts.kernel.machine import CARRIER, DECLARANT, ESEAL, TRUCK, Context, refuses
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.working_set import Working
-from comity.contracts.registry.v1_2.contract import load_authority, load_participant
+from comity.contracts.registry.record import load_authority, load_participant
 
 PLACE_CACHE_SIZE = 1024
 # Cached, because there are few posts and every plan and arrival names them.

@@ -10,7 +10,8 @@ from collections.abc import Mapping
 from dataclasses import replace
 from types import MappingProxyType
 
-from comity.contracts.declaration.v1.payloads import CONTAINER, INVOICE_VALUE, MASS, PARTICIPANT
+from comity.contracts.declaration.content_schemas import CONTAINER, INVOICE_VALUE, MASS
+from comity.contracts.declaration.v1.payloads import PARTICIPANT
 from comity.contracts.escort.incidents import INCIDENTS_3
 from comity.contracts.escort.v1_2.payloads import (
     FIX,

@@ -9,7 +9,7 @@ from comity.contracts.escort.v1_2.late_reports import its_truck_now_or_before
 from comity.contracts.escort.v3.guards import place_of
 from comity.contracts.kernel.machine import ESEAL, OFFICER, SYSTEM, TERMINAL, TRUCK, Context, Who, refuses
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.registry.v1_2.contract import load_participant
+from comity.contracts.registry.record import load_participant
 
 BORDER_STATES = (AT_BORDER, OFFERED, DISPUTED)
 _BOTH_SEE = (*BORDER_STATES, SENT_BACK)

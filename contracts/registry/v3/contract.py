@@ -24,17 +24,15 @@ from comity.contracts.kernel.identifiers import parse_participant_id, parse_plac
 from comity.contracts.kernel.machine import ABSENT, DECLARANT, TERMINAL, Context, Transition, Transitions, refuses
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import Field, Schema, identifier, text
+from comity.contracts.registry.record import Participant, key_index_key, load_participant
 from comity.contracts.registry.succession import successor_key
 from comity.contracts.registry.v1_2.contract import (
     ENROLLED,
     PARTICIPANT_TRANSITIONS_2,
     REGISTRY_2,
-    Participant,
     enrol,
-    key_index_key,
     key_is_new,
     key_is_well_formed,
-    load_participant,
     validity_is_not_empty,
 )
 from comity.ledger.algorithms import PublicKey

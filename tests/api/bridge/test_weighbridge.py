@@ -13,7 +13,8 @@ from asyncua import Server, ua
 
 from comity.api.bridge import weighbridge
 from comity.api.bridge.barrier import BarrierFailed, ByRequest, ByVariable
-from comity.api.bridge.weighbridge import Lines, OpcUa, Weighbridge, mass_in, try_weighbridge
+from comity.api.bridge.weighbridge import Lines, OpcUa, Weighbridge, try_weighbridge
+from comity.compat._removed import mass_in
 from tests.api.bridge.fleets import free_port
 
 KILOGRAM = int.from_bytes(b"KGM", "big")

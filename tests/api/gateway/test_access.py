@@ -21,7 +21,7 @@ from comity.api.tokens import TOKEN_MAX_BYTES, _taken_names, parse_token, sign_t
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.escort.record import Reading, active_terminal_authorities
 from comity.contracts.escort.record_extension import EMPTY_EXTENSION
-from comity.contracts.registry.v1_2.contract import REVOKED, SUSPENDED
+from comity.contracts.registry.record import REVOKED, SUSPENDED
 from comity.ledger.algorithms import EDDSA, ES256, PrivateKey
 from tests.api.conftest import Running, bearer
 from tests.api.fakes import ORIGIN, FakeLedger, signed_statement

@@ -9,7 +9,7 @@ from dataclasses import replace
 import pytest
 
 from comity.contracts.documents.file_verifier import Context, Verification, kind_of, verify_file
-from comity.contracts.registry.v1_2.contract import decode_participant, participant_key
+from comity.contracts.registry.record import decode_participant, participant_key
 from comity.ledger import cbor
 from comity.ledger.errors import Untrue
 from comity.ledger.merkle import leaf_hash

@@ -9,7 +9,7 @@ import pytest
 from comity.contracts.governance.v1_3.contract import MAX_OPEN_PROPOSALS
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.working_set import Working
-from comity.contracts.registry.v1_2.contract import load_authority
+from comity.contracts.registry.record import load_authority
 from comity.ledger.algorithms import EDDSA, PublicKey
 from tests.contracts import corridor as c
 from tests.contracts.governing import (

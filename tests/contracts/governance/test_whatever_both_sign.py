@@ -15,7 +15,7 @@ from comity.contracts.governance.legal_basis import legal_basis_tenures
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter
 from comity.contracts.kernel.working_set import Working
-from comity.contracts.registry.v1_2.contract import load_authority
+from comity.contracts.registry.record import load_authority
 from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_vkey
 from tests.contracts import corridor as c
 from tests.contracts.governing import CN_DEPUTY, KZ_DEPUTY, Governed, contract, parameter

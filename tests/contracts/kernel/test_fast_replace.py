@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from comity.contracts.kernel.fast_replace import amended, amender
 from comity.contracts.kernel.working_set import Working
-from comity.contracts.registry.v1_2.contract import load_participant
+from comity.contracts.registry.record import load_participant
 from tests.contracts import corridor as c
 
 _LEDGER = c.to_declaration(c.Ledger.of_corridor(), "recognise")

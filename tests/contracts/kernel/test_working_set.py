@@ -11,12 +11,7 @@ from comity.contracts.declaration.record import decode_declaration
 from comity.contracts.escort.record import Movement, decode_movement
 from comity.contracts.escort.v1_2.effects import MAX_INCIDENTS_KEPT
 from comity.contracts.kernel.working_set import Record, RecordMemory, UnreadableRecord, Working
-from comity.contracts.registry.v1_2.contract import (
-    AuthorityRecord,
-    decode_authority,
-    decode_participant,
-    load_participant,
-)
+from comity.contracts.registry.record import AuthorityRecord, decode_authority, decode_participant, load_participant
 from comity.ledger import cbor
 from tests.contracts import corridor as c
 from tests.contracts import stages as s

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.registry.v1_2.contract import decode_participant
+from comity.contracts.registry.record import decode_participant
 from comity.contracts.registry.views import participant_view
 from tests.contracts import corridor as c
 

@@ -14,7 +14,7 @@ from prometheus_client import CollectorRegistry, generate_latest
 
 from comity.api.gateway.expiry import DAY_MS, Ending, EndingGauges, certificate_endings, file_endings, nearing, warning
 from comity.contracts.governance.record import proposal_key
-from comity.contracts.registry.v1_2.contract import REVOKED, Key, Participant, participant_key
+from comity.contracts.registry.record import REVOKED, Key, Participant, participant_key
 from comity.ledger.cbor import encode
 from comity.nodes.data_files import Files
 from comity.nodes.execution.record_index import RecordIndex

@@ -7,7 +7,8 @@ from typing import Any
 import pytest
 
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.registry.v1_2.contract import MAX_KEYS, lookup
+from comity.contracts.registry.record import lookup
+from comity.contracts.registry.v1_2.contract import MAX_KEYS
 from comity.ledger.algorithms import ES256, PrivateKey
 from tests.contracts import corridor as c
 

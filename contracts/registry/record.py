@@ -1,0 +1,149 @@
+"""The registry's records (participants, their keys, authorities): encoding, state keys and loading."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any, cast
+
+from comity.contracts.kernel.fast_replace import amender
+from comity.contracts.kernel.working_set import StateView, Working, encode_record, record_fields
+from comity.ledger.cbor import encode, head
+
+PARTICIPANT_TAG = "participant.v1"
+_START_WITH_POST = head(4, 12) + encode(PARTICIPANT_TAG)
+AUTHORITY_TAG = "authority.v1"
+
+ACTIVE = "active"
+SUSPENDED = "suspended"
+REVOKED = "revoked"
+
+
+@dataclass(frozen=True, slots=True)
+class Key:
+    """`since_ms`, `by` and `statement` tell of the last change of state; a statement of None is the genesis."""
+
+    kid: bytes
+    alg: int
+    cose_key: bytes
+    valid_from_ms: int
+    valid_until_ms: int | None
+    state: str
+    since_ms: int
+    by: str
+    statement: bytes | None
+
+    def expired(self, time_ms: int) -> bool:
+        return self.valid_until_ms is not None and time_ms >= self.valid_until_ms
+
+    def usable(self, time_ms: int) -> bool:
+        return self.state == ACTIVE and time_ms >= self.valid_from_ms and not self.expired(time_ms)
+
+
+@dataclass(frozen=True, slots=True)
+class Participant:
+    id: str
+    authority: str
+    country: str
+    roles: tuple[str, ...]
+    enrolled_by: str
+    enrolled_ms: int
+    statement: bytes | None
+    description: str
+    keys: tuple[Key, ...]
+    flagged: int = 0
+    post: str = ""  # of a terminal that speaks for one post only; at the end, and only where there is one
+
+    def key(self, kid: bytes) -> Key | None:
+        for key in self.keys:
+            if key.kid == kid:
+                return key
+        return None
+
+    def amended(self, **changes: Any) -> Participant:
+        return _amend(self, changes)
+
+    def encode(self) -> bytes:
+        keys = tuple(
+            (
+                k.kid,
+                k.alg,
+                k.cose_key,
+                k.valid_from_ms,
+                k.valid_until_ms,
+                k.state,
+                k.since_ms,
+                k.by,
+                k.statement,
+            )
+            for k in self.keys
+        )
+        post = (self.post,) if self.post else ()
+        return encode_record(
+            PARTICIPANT_TAG,
+            (
+                self.id,
+                self.authority,
+                self.country,
+                self.roles,
+                self.enrolled_by,
+                self.enrolled_ms,
+                self.statement,
+                self.description,
+                keys,
+                self.flagged,
+                *post,
+            ),
+        )
+
+
+_amend = amender(Participant)
+
+
+def decode_participant(raw: bytes) -> Participant:
+    fields = cast(Any, record_fields(PARTICIPANT_TAG, raw, 10 + raw.startswith(_START_WITH_POST)))
+    fields[3] = tuple(fields[3])
+    fields[8] = tuple(Key(*key) for key in fields[8])
+    return Participant(*fields)
+
+
+@dataclass(frozen=True, slots=True)
+class AuthorityRecord:
+    """An authority as the genesis names it."""
+
+    name: str
+    country: str
+    registrar: str
+    log_key: bytes
+    ca_sha256: bytes
+
+    def encode(self) -> bytes:
+        return encode_record(AUTHORITY_TAG, (self.name, self.country, self.registrar, self.log_key, self.ca_sha256))
+
+
+def decode_authority(raw: bytes) -> AuthorityRecord:
+    return AuthorityRecord(*cast(Any, record_fields(AUTHORITY_TAG, raw, 5)))
+
+
+def participant_key(participant_id: str) -> str:
+    return f"registry/{participant_id}"
+
+
+def authority_key(name: str) -> str:
+    return f"authority/{name}"
+
+
+def key_index_key(kid: bytes) -> str:
+    return f"key/{kid.hex()}"
+
+
+def load_participant(working: Working, participant_id: str) -> Participant | None:
+    return working.record(participant_key(participant_id), Participant, decode_participant)
+
+
+def load_authority(working: Working, name: str) -> AuthorityRecord | None:
+    return working.record(authority_key(name), AuthorityRecord, decode_authority)
+
+
+def lookup(state: StateView, participant_id: str) -> Participant | None:
+    """The participant as the state knows it now: for a gateway that must know who asks."""
+    return load_participant(Working(state), participant_id)
