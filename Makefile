@@ -8,7 +8,7 @@ SOURCES := comity
 # benchmark compiles everything again, and takes twice as long to start.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: setup auditor demo up picture test test-all check bench soak chaos model fuzz generate lock clean
+.PHONY: setup auditor demo up picture test test-all check docs bench soak chaos model fuzz generate lock clean
 
 setup: $(STAMP)
 
@@ -57,6 +57,12 @@ check: setup
 	$(BIN)/check-jsonschema --builtin-schema vendor.compose-spec docker/compose.yaml
 	$(BIN)/check-jsonschema --builtin-schema vendor.github-workflows .github/workflows/ci.yml
 
+# The manual as a site, in build/site. It works from the file system, search included.
+docs: setup
+	@$(BIN)/python -c 'import mkdocstrings_handlers.python' 2>/dev/null || $(BIN)/pip install --quiet --disable-pip-version-check --require-hashes -r requirements/docs.txt
+	$(BIN)/mkdocs build --strict --quiet --config-file docs/mkdocs.yml
+	@echo "open build/site/index.html"
+
 bench: setup
 	$(BIN)/python -m tests.benchmarks $(BENCH)
 
@@ -67,7 +73,7 @@ simulate: setup
 	$(BIN)/python -m tests.simulation $(if $(SEED),--seed $(SEED) $(if $(TRACE),--trace $(TRACE)),--seeds $(SEEDS) $(if $(FIRST),--first $(FIRST)) $(if $(WITHIN),--minutes $(WITHIN)) $(if $(ALLOW),--allow $(ALLOW)) $(if $(BASE),--base $(BASE))) $(if $(SHORT),--short) $(if $(SEASON),--season $(SEASON))
 
 # A night of it: make soak SOAK_MINUTES=600. Fresh seeds of the simulator from one that it prints (FIRST=... goes on from
-# there), their tally in TALLY (and in the docs with WRITE=docs/testing.md); then all that takes long, with SEEDS
+# there), their tally in TALLY (and in the docs with WRITE=docs/test-results.md); then all that takes long, with SEEDS
 # of the core alone. What fails is kept, the rest goes on. MORE=1 adds a night to the tally of those before it.
 SOAK_MINUTES ?= 10
 TALLY ?= build/soak.json
@@ -116,4 +122,5 @@ lock: setup
 	echo 'python-pkcs11>=0.10' | $(LOCK) $(AS_TESTED) - -o requirements/pkcs11.txt
 	$(LOCK) $(AS_TESTED) --extra tracing pyproject.toml -o requirements/tracing.txt
 	echo 'hatchling>=1.29' | $(LOCK) $(AS_TESTED) - -o requirements/build.txt
+	printf '%s\n' 'mkdocs>=1.6,<2' 'mkdocs-material>=9.7' 'mkdocstrings-python>=2.0' | $(LOCK) $(AS_TESTED) - -o requirements/docs.txt
 	echo 'atheris>=3,<3.1' | $(LOCK) - -o requirements/fuzz.txt

@@ -1,5 +1,5 @@
 # Alarms for those who run validators and gateways. `page`: somebody is woken. `ticket`: it can wait for the morning.
-# Each says what to do, and which section says more. docs/watching.md lists them.
+# Each says what to do, and which section says more. docs/monitoring.md lists them.
 groups:
   - name: comity, is the other side there
     rules:
@@ -24,7 +24,7 @@ groups:
           description: >-
             Run comity status: it names the reason for each validator. If the reason is not on this side, telephone
             the other one. Nothing that trucks signed is lost.
-          runbook: docs/watching.md#when-the-other-authority-is-away
+          runbook: docs/monitoring.md#when-the-other-authority-is-away
       - alert: ComityGatewayCutOff
         expr: max by (instance) (comity_gateway_validator_up) == 0
         for: 1m
@@ -44,7 +44,7 @@ groups:
             {{ $labels.instance }} does not reach {{ $value }} of the other validators
           description: >-
             Run comity status: it names them, and the reason for each.
-          runbook: docs/watching.md#when-the-other-authority-is-away
+          runbook: docs/monitoring.md#when-the-other-authority-is-away
   - name: comity, is anything final
     rules:
       - alert: ComityHalted
@@ -65,7 +65,7 @@ groups:
             What {{ $labels.instance }} executed has not been final for {{ $value | humanizeDuration }}
           description: >-
             Run comity status: it names whose cosignature is missing. Telephone them if they are the other side's.
-          runbook: docs/watching.md#when-the-other-authority-is-away
+          runbook: docs/monitoring.md#when-the-other-authority-is-away
       - alert: ComityNothingFinal
         expr: |
           delta(comity_gateway_final_size[5m]) == 0
@@ -78,7 +78,7 @@ groups:
             Statements come to {{ $labels.instance }}, and for five minutes none has become final
           description: >-
             Run comity status: it says what the validators are waiting for.
-          runbook: docs/watching.md#when-the-other-authority-is-away
+          runbook: docs/monitoring.md#when-the-other-authority-is-away
       - alert: ComityEvidence
         expr: comity_evidence_bundles > 0 or comity_divergences_total > 0
         labels: {severity: page}
@@ -115,7 +115,7 @@ groups:
           description: >-
             Run comity status: it says what the validator is waiting for. Look whether the authority's other
             validators run.
-          runbook: docs/watching.md#when-a-validator-catches-up
+          runbook: docs/monitoring.md#when-a-validator-catches-up
   - name: comity, disk
     rules:
       - alert: ComityDiskTrouble
@@ -192,7 +192,7 @@ groups:
             Lines of the log of {{ $labels.instance }} are lost
           description: >-
             Its disk is full, or whoever reads it hangs. The node goes on.
-          runbook: docs/watching.md#the-log-of-a-node
+          runbook: docs/monitoring.md#the-log-of-a-node
       - alert: ComityAttachmentsDamaged
         expr: comity_gateway_attachments_damaged > 0
         labels: {severity: ticket}
@@ -268,7 +268,7 @@ groups:
           description: >-
             These are trucks, terminals and people of this authority. GET /v1/participants lists them, and
             GET /v1/participants/ID says when the keys of one end. Enrol a new key in time.
-          runbook: docs/watching.md#what-ends-soon
+          runbook: docs/monitoring.md#what-ends-soon
       - alert: ComityReleaseNeeded
         expr: comity_contracts_missing > 0
         labels: {severity: ticket}
@@ -309,7 +309,7 @@ groups:
             {{ $labels.instance }} has a fault in {{ $labels.operation }}
           description: >-
             Its log has the error and the request. Report it to whoever maintains the program.
-          runbook: docs/watching.md#the-log-of-a-node
+          runbook: docs/monitoring.md#the-log-of-a-node
       - alert: ComityParticipantLimited
         expr: comity_rate_limited_participants > 0
         for: 30m
@@ -342,7 +342,7 @@ groups:
             More than a fifth of the statements were signed long before they came
           description: >-
             Clocks of devices are wrong, or links were lost: GET /v1/participants?flagged_min=1 names the devices.
-          runbook: docs/watching.md#when-a-device-was-out-of-reach
+          runbook: docs/monitoring.md#when-a-device-was-out-of-reach
       - alert: ComityPeerOffences
         expr: |
           delta(comity_peer_offences[1h]) > 0

@@ -23,7 +23,7 @@ OF_THE_LIBRARY = ("process_", "python_")
 _INTRODUCTION = """# Metrics
 
 Written by `make generate` from what validators and gateways register; do not edit by hand. The alarms that
-go by them are in [watching.md](watching.md). A counter's name ends in `_total`; a histogram has
+go by them are in [monitoring.md](monitoring.md). A counter's name ends in `_total`; a histogram has
 `_bucket`, `_sum` and `_count`. A validator also has `process_open_fds`, `process_resident_memory_bytes` and the others
 that Prometheus defines for a process.
 """

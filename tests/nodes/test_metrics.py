@@ -31,7 +31,7 @@ def test_every_metric_that_a_page_names_is_one_that_a_validator_or_a_gateway_has
 
 def test_the_operators_pages_tell_what_to_watch() -> None:
     pages = "".join(
-        (DOCS / name).read_text() for name in ("install.md", "watching.md", "repair.md", "configuration.md")
+        (DOCS / name).read_text() for name in ("install.md", "monitoring.md", "repair.md", "configuration.md")
     )
     assert len(set(re.findall(r"`(?:comity|process)_[a-z_]+`", pages))) > 15
 

@@ -29,7 +29,7 @@ from tests.nodes.network import make_network
 
 ROOT = Path(__file__).resolve().parents[2]
 WATCH = ROOT / "docker" / "watch"
-PAGE = ROOT / "docs" / "watching.md"
+PAGE = ROOT / "docs" / "monitoring.md"
 GRID_COLUMNS = 24
 METRIC = re.compile(r"\b(?:comity|process)_[a-z0-9_]+")
 

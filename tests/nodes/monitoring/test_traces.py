@@ -128,7 +128,7 @@ def test_a_collector_that_is_away_is_said_once_until_it_takes_spans_again(
 
 def test_the_page_has_a_collector_that_shows_each_span_at_its_endpoint() -> None:
     program = runpy.run_path(str(ROOT / "docker" / "watch" / "spans.py"))
-    page = (ROOT / "docs" / "watching.md").read_text()
+    page = (ROOT / "docs" / "monitoring.md").read_text()
     assert f'endpoint = "http://127.0.0.1:{program["PORT"]}/v1/traces"' in page
     shown: list[str] = []
     server = program["collector"](0, shown.append)
