@@ -24,16 +24,16 @@ from comity.api.formats.errors import require as require_library
 from comity.api.formats.interface import InputFile, ReadOptions
 from comity.api.formats.report import Report
 from comity.ledger.statement import parse_statement
-from comity.nodes.demo.attachments import COPY_POLL_S, COPY_TIMEOUT_S, when_copied
+from comity.nodes.demo.authoring.scenario import Declaration, NationalFiles
+from comity.nodes.demo.authoring.script import write_script
+from comity.nodes.demo.authoring.story import Story
+from comity.nodes.demo.checks.archive import run_comity
+from comity.nodes.demo.checks.attachments import COPY_POLL_S, COPY_TIMEOUT_S, when_copied
 from comity.nodes.demo.context import Run
 from comity.nodes.demo.delivery import Delivery, Receipt
-from comity.nodes.demo.offline import run_comity
-from comity.nodes.demo.running import RunningNetwork
-from comity.nodes.demo.scenario import Declaration, NationalFiles
-from comity.nodes.demo.script import write_script
-from comity.nodes.demo.stage import Stage
+from comity.nodes.demo.network import RunningNetwork
+from comity.nodes.demo.script_player import Stage
 from comity.nodes.demo.steps import CheckFailed, counted, require
-from comity.nodes.demo.story import Story
 
 _SHORT_NAMES: Final = {"eaeu-r055": "R.055", "cn-decmessage": "DecMessage"}
 

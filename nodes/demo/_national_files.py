@@ -5,8 +5,8 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
-from comity.nodes.demo.reading import Table
-from comity.nodes.demo.scenario import NationalFiles, shipped_scenario
+from comity.nodes.demo.authoring.scenario import NationalFiles, shipped_scenario
+from comity.nodes.demo.authoring.toml_reader import Table
 
 
 def read_national_files(declaration: Table, folder: Path, *, is_released: bool) -> NationalFiles | None:

@@ -8,12 +8,12 @@ from pathlib import Path
 from typing import Any
 
 from comity.ledger.algorithms import PrivateKey
-from comity.nodes.demo.board import Board
+from comity.nodes.demo.authoring.scenario import Scenario
+from comity.nodes.demo.authoring.script import Script
+from comity.nodes.demo.checks.outage import OutageSeen
+from comity.nodes.demo.dashboard import Board
 from comity.nodes.demo.devices import Records
 from comity.nodes.demo.display import Display
-from comity.nodes.demo.outage import OutageSeen
-from comity.nodes.demo.scenario import Scenario
-from comity.nodes.demo.script import Script
 from comity.nodes.demo.steps import Steps
 from comity.nodes.demo.timeline import Mark
 

@@ -11,7 +11,7 @@ from rich.table import Table
 from rich.text import Text
 
 from comity.nodes.demo._summary import StageLines
-from comity.nodes.demo.board import Board
+from comity.nodes.demo.dashboard import Board
 from comity.nodes.demo.steps import Step
 
 LIVE_REFRESHES_PER_S = 4

@@ -12,12 +12,12 @@ from comity.api.client.http import ClientError
 from comity.ledger.statement import Statement
 from comity.nodes.demo.context import Run
 from comity.nodes.demo.delivery import Receipt
-from comity.nodes.demo.reporting import ReceiptOf, ReportingTruck
-from comity.nodes.demo.running import RunningNetwork
+from comity.nodes.demo.network import RunningNetwork
+from comity.nodes.demo.position_reporters import ReceiptOf, ReportingTruck
 from comity.nodes.demo.steps import counted, require
 
 if TYPE_CHECKING:
-    from comity.nodes.demo.bridged import RunningBridge
+    from comity.nodes.demo.bridged_trucks import RunningBridge
 
 BATCH_S: Final = 1  # a run has no minutes to wait for a track
 
@@ -62,7 +62,7 @@ async def bridged_fleet(run: Run, running: RunningNetwork) -> AsyncIterator[Brid
     if not run.bridged:
         yield BridgedFleet()
         return
-    from comity.nodes.demo.bridged import bridge
+    from comity.nodes.demo.bridged_trucks import bridge
 
     home = run.scenario.authorities[0].name
     crossing = {each.truck for each in run.scenario.crossings}

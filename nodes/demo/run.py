@@ -24,18 +24,18 @@ from rich.console import Console
 
 from comity.ledger.atomic_files import PRIVATE_FOLDER_MODE
 from comity.nodes.demo._summary import next_steps, result_line
-from comity.nodes.demo.afterwards import run_offline
-from comity.nodes.demo.board import Board
+from comity.nodes.demo.authoring.scaling import with_crossings
+from comity.nodes.demo.authoring.scenario import SHIPPED, Pace, Scenario, shipped_scenario
+from comity.nodes.demo.authoring.scenario_file import load_scenario
+from comity.nodes.demo.authoring.script import write_script
+from comity.nodes.demo.authoring.toml_reader import ScenarioError
 from comity.nodes.demo.broker import mosquitto_program
+from comity.nodes.demo.checks.after_shutdown import run_offline
+from comity.nodes.demo.checks.online import run_online
 from comity.nodes.demo.context import Places, Run
+from comity.nodes.demo.dashboard import Board
 from comity.nodes.demo.delivery import Delivery, latency
 from comity.nodes.demo.display import choose_display
-from comity.nodes.demo.online import run_online
-from comity.nodes.demo.reading import ScenarioError
-from comity.nodes.demo.scaling import with_crossings
-from comity.nodes.demo.scenario import SHIPPED, Pace, Scenario, shipped_scenario
-from comity.nodes.demo.scenario_file import load_scenario
-from comity.nodes.demo.script import write_script
 from comity.nodes.demo.steps import StepFailed, Steps, counted
 from comity.nodes.demo.timeline import timeline_table
 from comity.nodes.provisioning.rehearsal_network import Network

@@ -23,13 +23,13 @@ from comity.contracts.kernel.identifiers import iso6346_check_digit
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.cbor import Value
 from comity.ledger.statement import sign_statement
+from comity.nodes.demo.authoring.custom_stories import recognition_of
+from comity.nodes.demo.authoring.scenario import Authority, Declaration, Post, Route, Scenario, Seal, Truck
+from comity.nodes.demo.authoring.story import MINUTE_S, along, new_seal
 from comity.nodes.demo.pictures import hash_of, leave, picture
-from comity.nodes.demo.scenario import Authority, Declaration, Post, Route, Scenario, Seal, Truck
-from comity.nodes.demo.story import MINUTE_S, along, new_seal
-from comity.nodes.demo.told import recognition_of
 
 if TYPE_CHECKING:
-    from comity.nodes.demo.bridged import SpeakingTrucks
+    from comity.nodes.demo.bridged_trucks import SpeakingTrucks
 
 SEND_AGAIN_S: Final = 1.0
 LOOK_S: Final = 1.0

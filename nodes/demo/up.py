@@ -28,12 +28,12 @@ from comity.api.tokens import sign_token
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.keys.loader import private_key
-from comity.nodes.demo.board import Board
+from comity.nodes.demo.authoring.scenario import Scenario, shipped_scenario
+from comity.nodes.demo.authoring.scenario_file import load_scenario
+from comity.nodes.demo.dashboard import Board
+from comity.nodes.demo.network import RunningNetwork
 from comity.nodes.demo.pictures import copy_from
-from comity.nodes.demo.running import RunningNetwork
-from comity.nodes.demo.scenario import Scenario, shipped_scenario
-from comity.nodes.demo.scenario_file import load_scenario
-from comity.nodes.demo.stage import COSE_ALGORITHMS
+from comity.nodes.demo.script_player import COSE_ALGORITHMS
 from comity.nodes.demo.steps import CheckFailed
 from comity.nodes.demo.traffic import Counts, Pace, Traffic
 from comity.nodes.provisioning.node_folders import write_new
@@ -105,7 +105,7 @@ async def demonstration(
         await _enrol(scenario, keys, traffic)
         await _start_documents(network, traffic)
         if bridged:
-            from comity.nodes.demo.bridged import bridge
+            from comity.nodes.demo.bridged_trucks import bridge
 
             home = network.authorities[0].name
             trucks = {name: keys[name] for name in scenario.trucks}

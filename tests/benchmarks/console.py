@@ -25,7 +25,7 @@ from typing import Any, cast
 import psutil
 
 from comity.api.client.http import ProblemError
-from comity.nodes.demo.story import along
+from comity.nodes.demo.authoring.story import along
 from comity.nodes.demo.traffic import POSITIONS, Traffic, Trip
 from tests.browser.corridor import CN, KZ, Corridor, come_in, go
 from tests.browser.driving import Page, browsing

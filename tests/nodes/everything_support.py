@@ -12,9 +12,9 @@ from comity.contracts.telemetry import Fix, batch_payload, encode_telemetry
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import Statement, sign_statement
 from comity.ledger.tlog.entry import BlockRecord
-from comity.nodes.demo.rows import RowsTaken
-from comity.nodes.demo.scenario import Scenario
-from comity.nodes.demo.story import ACCEPTED, Step, Story
+from comity.nodes.demo.authoring.scenario import Scenario
+from comity.nodes.demo.authoring.story import ACCEPTED, Step, Story
+from comity.nodes.demo.checks.transition_coverage import RowsTaken
 from tests.nodes.memory_ledger import make_genesis, make_keys
 
 STEP_MS = 1_000

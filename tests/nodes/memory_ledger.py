@@ -14,12 +14,12 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import Statement, parse_statement, verify_statement
 from comity.ledger.tlog.entry import Genesis, GenesisAuthority, GenesisValidator
 from comity.ledger.tlog.note import NoteSigner
-from comity.nodes.demo.board import Board
+from comity.nodes.demo.authoring.scenario import Scenario
+from comity.nodes.demo.authoring.script import write_script
+from comity.nodes.demo.dashboard import Board
 from comity.nodes.demo.delivery import NotNow, Receipt, TurnedAway
 from comity.nodes.demo.devices import Device, Records
-from comity.nodes.demo.scenario import Scenario
-from comity.nodes.demo.script import write_script
-from comity.nodes.demo.stage import COSE_ALGORITHMS, Stage
+from comity.nodes.demo.script_player import COSE_ALGORITHMS, Stage
 from comity.nodes.provisioning.rehearsal_network import contracts_of
 
 

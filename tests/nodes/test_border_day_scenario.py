@@ -8,10 +8,10 @@ from comity.contracts.catalogue import CONTRACTS, newest_versions
 from comity.contracts.declaration.record import load_declaration
 from comity.contracts.escort.record import load_movement
 from comity.contracts.kernel.working_set import Working
-from comity.nodes.demo.scenario import shipped_scenario
-from comity.nodes.demo.scenario_file import load_scenario
-from comity.nodes.demo.script import Script, write_script
-from comity.nodes.demo.story import ACCEPTED
+from comity.nodes.demo.authoring.scenario import shipped_scenario
+from comity.nodes.demo.authoring.scenario_file import load_scenario
+from comity.nodes.demo.authoring.script import Script, write_script
+from comity.nodes.demo.authoring.story import ACCEPTED
 from tests.nodes.everything_support import Playing
 
 # An officer may end a movement after a day without any decision, at the earliest: too long for a demonstration.

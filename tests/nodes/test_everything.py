@@ -18,14 +18,14 @@ from comity.contracts.kernel.parameters import encode_parameter, parameter_key
 from comity.contracts.kernel.working_set import Working
 from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.statement import sign_statement
+from comity.nodes.demo.authoring.scaling import with_crossings
+from comity.nodes.demo.authoring.scenario import SHIPPED, Scenario, shipped_scenario
+from comity.nodes.demo.authoring.scenario_file import load_scenario
+from comity.nodes.demo.authoring.script import Script, write_script
+from comity.nodes.demo.authoring.story import ACCEPTED
+from comity.nodes.demo.authoring.toml_reader import ScenarioError
+from comity.nodes.demo.checks.transition_coverage import COUNTED, RowsTaken, every_row
 from comity.nodes.demo.processes import comity_command
-from comity.nodes.demo.reading import ScenarioError
-from comity.nodes.demo.rows import COUNTED, RowsTaken, every_row
-from comity.nodes.demo.scaling import with_crossings
-from comity.nodes.demo.scenario import SHIPPED, Scenario, shipped_scenario
-from comity.nodes.demo.scenario_file import load_scenario
-from comity.nodes.demo.script import Script, write_script
-from comity.nodes.demo.story import ACCEPTED
 from tests.nodes.everything_support import STEP_MS, Playing
 
 

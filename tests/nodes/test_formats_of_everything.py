@@ -16,9 +16,9 @@ from comity.api.wco.notifications import ROWS, NothingToNotify, notifications_do
 from comity.contracts.declaration.record import load_declaration
 from comity.contracts.escort.record import Movement, load_movement
 from comity.contracts.kernel.working_set import Working
-from comity.nodes.demo.scenario import shipped_scenario
-from comity.nodes.demo.scenario_file import load_scenario
-from comity.nodes.demo.script import write_script
+from comity.nodes.demo.authoring.scenario import shipped_scenario
+from comity.nodes.demo.authoring.scenario_file import load_scenario
+from comity.nodes.demo.authoring.script import write_script
 from tests.api.epcis.document_support import OUR_SCHEMA, SCHEMA
 from tests.nodes.everything_support import Playing
 

@@ -19,7 +19,7 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import Statement
 from comity.nodes.demo.delivery import Delivery, NotNow, Receipt, TurnedAway, latency
 from comity.nodes.demo.devices import Device, Records
-from comity.nodes.demo.offices import HttpOffice, _meaning_of
+from comity.nodes.demo.gateway_links import HttpOffice, _meaning_of
 from tests.api.fakes import signed_statement
 
 NAME = "kz/truck/t-001"

@@ -9,12 +9,12 @@ import pytest
 from comity.api.formats.importing import ImportOptions, import_file
 from comity.api.formats.interface import InputFile
 from comity.nodes.demo._national import _check_content, _check_released, _Consignment
+from comity.nodes.demo.authoring.scaling import with_crossings
+from comity.nodes.demo.authoring.scenario import shipped_scenario
+from comity.nodes.demo.authoring.scenario_file import load_scenario
+from comity.nodes.demo.authoring.toml_reader import ScenarioError
 from comity.nodes.demo.processes import comity_command
-from comity.nodes.demo.reading import ScenarioError
 from comity.nodes.demo.run import SHORT_TRUCKS
-from comity.nodes.demo.scaling import with_crossings
-from comity.nodes.demo.scenario import shipped_scenario
-from comity.nodes.demo.scenario_file import load_scenario
 from comity.nodes.demo.steps import CheckFailed
 
 SCENARIO = load_scenario(shipped_scenario())

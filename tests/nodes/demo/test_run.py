@@ -53,7 +53,7 @@ def test_a_step_that_does_not_hold_is_named_and_makes_the_run_fail(
     def fail(*_: object, **__: object) -> None:
         raise OSError("no space left on device")
 
-    monkeypatch.setattr("comity.nodes.demo.online.init_network", fail)
+    monkeypatch.setattr("comity.nodes.demo.checks.online.init_network", fail)
     out = tmp_path / "out"
     assert run_demo(DemoOptions(out=out, json=True)) == 1
     shown = capsys.readouterr()
@@ -69,7 +69,7 @@ def test_the_report_is_written_on_every_machine_whatever_its_usual_encoding(
     def fail(*_: object, **__: object) -> None:
         raise OSError("磁盘已满")
 
-    monkeypatch.setattr("comity.nodes.demo.online.init_network", fail)
+    monkeypatch.setattr("comity.nodes.demo.checks.online.init_network", fail)
     monkeypatch.setattr(io, "text_encoding", lambda encoding, stacklevel=2: encoding or "ascii")
     assert run_demo(DemoOptions(out=tmp_path / "out", json=True)) == 1
     assert "磁盘已满" in (tmp_path / "out" / "report.json").read_text(encoding="utf-8")
@@ -93,7 +93,7 @@ def test_nothing_but_the_report_goes_to_standard_output_with_json(
 def test_the_way_of_showing_follows_from_where_it_is_shown() -> None:
     from rich.console import Console
 
-    from comity.nodes.demo.board import Board
+    from comity.nodes.demo.dashboard import Board
 
     board = Board()
     assert isinstance(choose_display(board, Console(force_terminal=True), silent=False), LiveDisplay)
@@ -128,7 +128,7 @@ def test_steps_are_timed_told_and_stop_at_the_first_that_fails() -> None:
 def test_live_and_plain_displays_draw_a_run_in_full(capsys: pytest.CaptureFixture[str]) -> None:
     from rich.console import Console
 
-    from comity.nodes.demo.board import AuthorityLine, Board, TruckLine
+    from comity.nodes.demo.dashboard import AuthorityLine, Board, TruckLine
 
     board = Board(title="a corridor", state="waiting for cn-gacc")
     for number in range(30):

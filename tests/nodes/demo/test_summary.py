@@ -8,7 +8,7 @@ import pytest
 from rich.console import Console
 
 from comity.nodes.demo._summary import next_steps, result_line
-from comity.nodes.demo.board import Board
+from comity.nodes.demo.dashboard import Board
 from comity.nodes.demo.display import choose_display
 from comity.nodes.demo.steps import StepFailed, Steps, require
 

@@ -10,8 +10,8 @@ import pytest
 
 from comity.api.client.http import AsyncClient
 from comity.nodes.demo import traffic as module
-from comity.nodes.demo.scenario import shipped_scenario
-from comity.nodes.demo.scenario_file import load_scenario
+from comity.nodes.demo.authoring.scenario import shipped_scenario
+from comity.nodes.demo.authoring.scenario_file import load_scenario
 from comity.nodes.demo.traffic import Pace, Traffic, Trip
 
 KZ, CN = "kz-kgd", "cn-gacc"

@@ -15,7 +15,7 @@ from comity.contracts.kernel.identifiers import (
     MAX_UCR_CHARS,
     iso6346_check_digit,
 )
-from comity.nodes.demo.scenario import Crossing, Declaration, Scenario, Seal
+from comity.nodes.demo.authoring.scenario import Crossing, Declaration, Scenario, Seal
 
 
 def with_crossings(scenario: Scenario, crossings: int) -> Scenario:

@@ -13,10 +13,10 @@ import pytest
 from comity.contracts.declaration.record import decode_declaration
 from comity.contracts.escort.record import decode_movement
 from comity.contracts.telemetry import check_batch
-from comity.nodes.demo.scaling import with_crossings
-from comity.nodes.demo.scenario import MassDifference, Pace, Scenario, shipped_scenario
-from comity.nodes.demo.scenario_file import load_scenario
-from comity.nodes.demo.script import Script, write_script
+from comity.nodes.demo.authoring.scaling import with_crossings
+from comity.nodes.demo.authoring.scenario import MassDifference, Pace, Scenario, shipped_scenario
+from comity.nodes.demo.authoring.scenario_file import load_scenario
+from comity.nodes.demo.authoring.script import Script, write_script
 from comity.nodes.demo.steps import CheckFailed
 from tests.nodes.demo.stage_support import AT_ONCE
 from tests.nodes.memory_ledger import MemoryLedger, make_stage

@@ -1,6 +1,7 @@
 """Turns a scenario into steps: who signs what, in which order, at which gateway. It sends nothing.
 
-`nodes.demo.told` writes stories that the scenario tells step by step; this module writes those with the usual course.
+`nodes.demo.authoring.custom_stories` writes stories that the scenario tells step by step; this module writes those with
+the usual course.
 """
 
 from __future__ import annotations
@@ -11,9 +12,7 @@ from functools import partial
 
 from comity.contracts.kernel.identifiers import iso6346_check_digit
 from comity.ledger.cbor import Value
-from comity.nodes.demo.scenario import Authority, Crossing, Declaration, Position, Scenario
-from comity.nodes.demo.story import ACCEPTED, MINUTE_S, Payload, Step, Story, along, new_seal, photo
-from comity.nodes.demo.told import (
+from comity.nodes.demo.authoring.custom_stories import (
     StepFault,
     recognition_of,
     told_crossing,
@@ -21,6 +20,8 @@ from comity.nodes.demo.told import (
     told_proposal,
     told_registration,
 )
+from comity.nodes.demo.authoring.scenario import Authority, Crossing, Declaration, Position, Scenario
+from comity.nodes.demo.authoring.story import ACCEPTED, MINUTE_S, Payload, Step, Story, along, new_seal, photo
 
 
 @dataclass(frozen=True, slots=True)

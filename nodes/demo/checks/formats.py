@@ -14,10 +14,10 @@ from pathlib import Path
 from typing import Any, Final
 
 from comity.ledger.statement import parse_statement
+from comity.nodes.demo.checks.archive import run_comity
 from comity.nodes.demo.context import Run
 from comity.nodes.demo.delivery import Delivery, Receipt
-from comity.nodes.demo.offline import run_comity
-from comity.nodes.demo.running import RunningNetwork
+from comity.nodes.demo.network import RunningNetwork
 from comity.nodes.demo.steps import require
 
 # A declaration of our own in WCO Data Model 3.6, of goods that leave Kazakhstan. Lodged is as far as it goes.

@@ -7,11 +7,11 @@ import time
 from dataclasses import dataclass, field
 from typing import Any, Final
 
+from comity.nodes.demo.authoring.scenario import Outage
 from comity.nodes.demo.devices import Records
-from comity.nodes.demo.reporting import ReportingTruck
-from comity.nodes.demo.running import RunningNetwork
-from comity.nodes.demo.scenario import Outage
-from comity.nodes.demo.stage import Stage
+from comity.nodes.demo.network import RunningNetwork
+from comity.nodes.demo.position_reporters import ReportingTruck
+from comity.nodes.demo.script_player import Stage
 from comity.nodes.demo.steps import require
 
 POLL_S: Final = 0.05

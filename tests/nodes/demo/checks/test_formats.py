@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from comity.api.wco.importer import Given, import_declaration
-from comity.nodes.demo.formats import SHIPPED_COUNTRY, SHIPPED_DOCUMENT
+from comity.nodes.demo.checks.formats import SHIPPED_COUNTRY, SHIPPED_DOCUMENT
 
 
 def test_the_document_of_the_demo_is_ready_and_each_value_of_it_has_a_fate() -> None:

@@ -13,7 +13,7 @@ from comity.ledger.statement import Statement, sign_statement
 from comity.ledger.tlog import tiles
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signature
 from comity.ledger.tlog.note import Note, NoteSigner, format_note
-from comity.nodes.demo.offline import archive_statements, check_exactly_once, flip_one_byte, run_comity
+from comity.nodes.demo.checks.archive import archive_statements, check_exactly_once, flip_one_byte, run_comity
 from comity.nodes.demo.steps import CheckFailed
 
 KEY = PrivateKey.generate()

@@ -1,6 +1,6 @@
 """A truck of the demonstration that signs nothing: `comity bridge` does, over a real broker and a real network.
 
-Run it with `pytest -m soak tests/nodes/demo/test_bridged.py`.
+Run it with `pytest -m soak tests/nodes/demo/test_bridged_trucks.py`.
 """
 
 from __future__ import annotations

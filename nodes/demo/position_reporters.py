@@ -3,7 +3,7 @@
 To the stage such a truck is a device like others. What was signed for it is read from the outbox that the bridge keeps,
 as an operator would see it, and whether that is final says a gateway.
 
-Does not know MQTT: `nodes.demo.bridged` does.
+Does not know MQTT: `nodes.demo.bridged_trucks` does.
 """
 
 from __future__ import annotations
@@ -19,10 +19,10 @@ from typing import Any, Final, Protocol
 from comity.api.client.outbox import signed_in
 from comity.ledger.errors import Malformed
 from comity.ledger.statement import Statement
+from comity.nodes.demo.authoring.scenario import Position
+from comity.nodes.demo.authoring.story import Step
 from comity.nodes.demo.delivery import Delivery, NotNow, Receipt
 from comity.nodes.demo.devices import Records
-from comity.nodes.demo.scenario import Position
-from comity.nodes.demo.story import Step
 
 LOOK_S: Final = 0.2
 TRACK: Final = "escort.position"

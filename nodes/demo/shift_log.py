@@ -7,12 +7,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, cast
 
 from comity.api.certificates.translations import EVENTS, payload_details
+from comity.nodes.demo.authoring.custom_stories import USUAL_REASONS
+from comity.nodes.demo.authoring.scenario import Scenario
+from comity.nodes.demo.authoring.script import Script
+from comity.nodes.demo.authoring.story import Step, Story
+from comity.nodes.demo.checks.transition_coverage import DEADLINE_EVENT
 from comity.nodes.demo.delivery import Delivery
-from comity.nodes.demo.rows import DEADLINE_EVENT
-from comity.nodes.demo.scenario import Scenario
-from comity.nodes.demo.script import Script
-from comity.nodes.demo.story import Step, Story
-from comity.nodes.demo.told import USUAL_REASONS
 
 # What a machine reports every few seconds is in the timelines.
 _LEFT_OUT = ("escort.position",)

@@ -14,8 +14,7 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import genesis_parameters
 from comity.ledger.errors import Misuse
 from comity.nodes.demo._national_files import read_national_files
-from comity.nodes.demo.reading import Document, Table, read_document
-from comity.nodes.demo.scenario import (
+from comity.nodes.demo.authoring.scenario import (
     Authority,
     Crossing,
     Declaration,
@@ -37,7 +36,8 @@ from comity.nodes.demo.scenario import (
     Told,
     Truck,
 )
-from comity.nodes.demo.script import told_faults
+from comity.nodes.demo.authoring.script import told_faults
+from comity.nodes.demo.authoring.toml_reader import Document, Table, read_document
 
 PASSES_MAX: Final = 2000
 POSITIONS_MAX: Final = 200

@@ -25,13 +25,13 @@ from comity.api.client.onboard import OnboardDevice
 from comity.contracts.escort.record import decode_movement
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import Statement
-from comity.nodes.demo import reporting
+from comity.nodes.demo import position_reporters
+from comity.nodes.demo.authoring.scaling import with_crossings
+from comity.nodes.demo.authoring.scenario import Position, shipped_scenario
+from comity.nodes.demo.authoring.scenario_file import load_scenario
 from comity.nodes.demo.delivery import NotNow, Receipt
-from comity.nodes.demo.reporting import ReportingTruck
-from comity.nodes.demo.scaling import with_crossings
-from comity.nodes.demo.scenario import Position, shipped_scenario
-from comity.nodes.demo.scenario_file import load_scenario
-from comity.nodes.demo.stage import Stage
+from comity.nodes.demo.position_reporters import ReportingTruck
+from comity.nodes.demo.script_player import Stage
 from comity.nodes.demo.steps import CheckFailed
 from tests.api.bridge.fleets import MAPS
 from tests.nodes.demo.stage_support import AT_ONCE
@@ -103,7 +103,7 @@ class Played:
 @pytest.fixture
 def played(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Played]:
     """The shipped scenario with two trucks, which report to a bridge."""
-    monkeypatch.setattr(reporting, "LOOK_S", 0.001)
+    monkeypatch.setattr(position_reporters, "LOOK_S", 0.001)
     scenario = replace(with_crossings(load_scenario(shipped_scenario()), 2), pace=AT_ONCE)
     stage, ledger, keys = make_stage(scenario, tmp_path / "own")
     names = [each.truck for each in scenario.crossings]

@@ -19,12 +19,12 @@ from comity.api.client.http import Client, TokenSigner
 from comity.contracts.declaration.commitments import Opening
 from comity.contracts.documents.disclosure import Disclosure, parse_disclosure
 from comity.ledger.cbor import Value
+from comity.nodes.demo.authoring.story import Step, Story
+from comity.nodes.demo.checks.archive import run_comity
 from comity.nodes.demo.context import Run
-from comity.nodes.demo.offline import run_comity
-from comity.nodes.demo.running import RunningNetwork
-from comity.nodes.demo.stage import Stage
+from comity.nodes.demo.network import RunningNetwork
+from comity.nodes.demo.script_player import Stage
 from comity.nodes.demo.steps import counted, require
-from comity.nodes.demo.story import Step, Story
 from comity.nodes.provisioning.rehearsal_network import Network, document_statements
 
 PRIVATE_FIELDS: Final = ("consignee", "consignor")

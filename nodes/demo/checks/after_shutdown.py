@@ -6,13 +6,19 @@ import shutil
 from typing import Any, Final
 
 from comity.ledger.tlog.entry import Genesis
-from comity.nodes.demo.attachments import verify_batches
+from comity.nodes.demo.checks.archive import (
+    archive_entries,
+    archive_size,
+    check_exactly_once,
+    flip_one_byte,
+    run_comity,
+)
+from comity.nodes.demo.checks.attachments import verify_batches
+from comity.nodes.demo.checks.crossing_documents import verify_papers
+from comity.nodes.demo.checks.formats import export_formats
+from comity.nodes.demo.checks.private_fields import verify_disclosure
+from comity.nodes.demo.checks.transition_coverage import RowsTaken
 from comity.nodes.demo.context import Run
-from comity.nodes.demo.formats import export_formats
-from comity.nodes.demo.offline import archive_entries, archive_size, check_exactly_once, flip_one_byte, run_comity
-from comity.nodes.demo.papers import verify_papers
-from comity.nodes.demo.private import verify_disclosure
-from comity.nodes.demo.rows import RowsTaken
 from comity.nodes.demo.steps import require
 from comity.nodes.provisioning.rehearsal_network import Network
 

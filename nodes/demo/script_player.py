@@ -13,14 +13,14 @@ from typing import Any, Final
 from comity.contracts.payloads import validate_payload, validate_subject
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.cbor import Value
-from comity.nodes.demo.board import Board, TruckLine
+from comity.nodes.demo.authoring.scenario import Scenario
+from comity.nodes.demo.authoring.script import Script
+from comity.nodes.demo.authoring.story import ACCEPTED, SPEED_MM_S, Step, Story
+from comity.nodes.demo.dashboard import Board, TruckLine
 from comity.nodes.demo.delivery import Delivery, TurnedAway
 from comity.nodes.demo.devices import Device, Records
-from comity.nodes.demo.reporting import TRACK, ReportingTruck, signed_for
-from comity.nodes.demo.scenario import Scenario
-from comity.nodes.demo.script import Script
+from comity.nodes.demo.position_reporters import TRACK, ReportingTruck, signed_for
 from comity.nodes.demo.steps import CheckFailed, require
-from comity.nodes.demo.story import ACCEPTED, SPEED_MM_S, Step, Story
 
 # So often a truck at the end of its road that waits for answers reports once more that it is still there.
 STILL_HERE_MAX: Final = 100

@@ -16,8 +16,8 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.tlog.checkpoint import parse_checkpoint
 from comity.ledger.tlog.note import parse_note
 from comity.nodes.config import Address
-from comity.nodes.demo.board import AuthorityLine, Board
-from comity.nodes.demo.offices import SENT_AT_ONCE_MAX
+from comity.nodes.demo.dashboard import AuthorityLine, Board
+from comity.nodes.demo.gateway_links import SENT_AT_ONCE_MAX
 from comity.nodes.demo.processes import NodeProcess, NodeProcesses, Port, comity_command
 from comity.nodes.demo.steps import CheckFailed
 from comity.nodes.provisioning.rehearsal_network import Network

@@ -16,7 +16,7 @@ from typing import Final
 
 from comity.contracts.payloads import validate_payload, validate_subject
 from comity.ledger.cbor import Value
-from comity.nodes.demo.scenario import Position, Seal
+from comity.nodes.demo.authoring.scenario import Position, Seal
 
 SPEED_MM_S: Final = 8_300
 MINUTE_S: Final = 60

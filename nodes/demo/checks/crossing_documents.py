@@ -16,11 +16,11 @@ from typing import Final
 
 from comity.api.client.http import AsyncClient, ClientError
 from comity.contracts.documents.file_verifier import Context, Verification, verify_file
+from comity.nodes.demo.checks.archive import run_comity
 from comity.nodes.demo.context import Run
 from comity.nodes.demo.delivery import Delivery
-from comity.nodes.demo.offline import run_comity
-from comity.nodes.demo.running import RunningNetwork
-from comity.nodes.demo.stage import Stage
+from comity.nodes.demo.network import RunningNetwork
+from comity.nodes.demo.script_player import Stage
 from comity.nodes.demo.steps import CheckFailed, require
 from comity.nodes.provisioning.rehearsal_network import Network
 

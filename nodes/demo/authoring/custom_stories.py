@@ -22,7 +22,7 @@ from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.payloads import SCHEMAS
 from comity.ledger.algorithms import EDDSA, PrivateKey
-from comity.nodes.demo.scenario import (
+from comity.nodes.demo.authoring.scenario import (
     Authority,
     Crossing,
     Declaration,
@@ -32,7 +32,7 @@ from comity.nodes.demo.scenario import (
     Scenario,
     Told,
 )
-from comity.nodes.demo.story import ACCEPTED, MINUTE_S, Payload, Step, Story, along, new_seal, photo
+from comity.nodes.demo.authoring.story import ACCEPTED, MINUTE_S, Payload, Step, Story, along, new_seal, photo
 
 WORDS: Final = {
     "depart": ("plan", "load", "seal", "start"),

@@ -8,9 +8,9 @@ from typing import Any
 
 from comity.api.client.http import AsyncClient
 from comity.contracts.queries import dwell
+from comity.nodes.demo.checks.archive import archive_size, run_comity
 from comity.nodes.demo.context import Run
-from comity.nodes.demo.offline import archive_size, run_comity
-from comity.nodes.demo.running import RunningNetwork
+from comity.nodes.demo.network import RunningNetwork
 from comity.nodes.demo.steps import CheckFailed, counted, require
 
 

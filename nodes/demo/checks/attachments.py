@@ -14,11 +14,11 @@ from typing import Any, TypeVar
 
 from comity.api.client.errors import NotCopied
 from comity.contracts.telemetry import check_batch
+from comity.nodes.demo.checks.archive import run_comity
 from comity.nodes.demo.context import Run
 from comity.nodes.demo.delivery import Delivery
-from comity.nodes.demo.offline import run_comity
-from comity.nodes.demo.running import RunningNetwork
-from comity.nodes.demo.stage import Stage
+from comity.nodes.demo.network import RunningNetwork
+from comity.nodes.demo.script_player import Stage
 from comity.nodes.demo.steps import require
 from comity.nodes.provisioning.rehearsal_network import Network
 

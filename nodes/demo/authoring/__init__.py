@@ -1,0 +1,1 @@
+"""Scenario files, and the script of statements that is made from one."""
