@@ -10,10 +10,10 @@ from typing import Any
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.demo.authoring.scenario import Scenario
 from comity.nodes.demo.authoring.script import Script
-from comity.nodes.demo.checks.outage import OutageSeen
 from comity.nodes.demo.dashboard import Board
 from comity.nodes.demo.devices import Records
 from comity.nodes.demo.display import Display
+from comity.nodes.demo.outage_scene import OutageSeen
 from comity.nodes.demo.steps import Steps
 from comity.nodes.demo.timeline import Mark
 

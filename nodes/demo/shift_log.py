@@ -11,8 +11,8 @@ from comity.nodes.demo.authoring.custom_stories import USUAL_REASONS
 from comity.nodes.demo.authoring.scenario import Scenario
 from comity.nodes.demo.authoring.script import Script
 from comity.nodes.demo.authoring.story import Step, Story
-from comity.nodes.demo.checks.transition_coverage import DEADLINE_EVENT
 from comity.nodes.demo.delivery import Delivery
+from comity.nodes.demo.transition_coverage import DEADLINE_EVENT
 
 # What a machine reports every few seconds is in the timelines.
 _LEFT_OUT = ("escort.position",)

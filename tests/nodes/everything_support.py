@@ -14,7 +14,7 @@ from comity.ledger.statement import Statement, sign_statement
 from comity.ledger.tlog.entry import BlockRecord
 from comity.nodes.demo.authoring.scenario import Scenario
 from comity.nodes.demo.authoring.story import ACCEPTED, Step, Story
-from comity.nodes.demo.checks.transition_coverage import RowsTaken
+from comity.nodes.demo.transition_coverage import RowsTaken
 from tests.nodes.memory_ledger import make_genesis, make_keys
 
 STEP_MS = 1_000

@@ -24,8 +24,8 @@ from comity.nodes.demo.authoring.scenario_file import load_scenario
 from comity.nodes.demo.authoring.script import Script, write_script
 from comity.nodes.demo.authoring.story import ACCEPTED
 from comity.nodes.demo.authoring.toml_reader import ScenarioError
-from comity.nodes.demo.checks.transition_coverage import COUNTED, RowsTaken, every_row
 from comity.nodes.demo.processes import comity_command
+from comity.nodes.demo.transition_coverage import COUNTED, RowsTaken, every_row
 from tests.nodes.everything_support import STEP_MS, Playing
 
 

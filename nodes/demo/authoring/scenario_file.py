@@ -13,7 +13,7 @@ from comity.contracts.kernel import identifiers
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import genesis_parameters
 from comity.ledger.errors import Misuse
-from comity.nodes.demo._national_files import read_national_files
+from comity.nodes.demo.authoring._national_files import read_national_files
 from comity.nodes.demo.authoring.scenario import (
     Authority,
     Crossing,

@@ -17,9 +17,9 @@ from comity.nodes.demo.checks.attachments import verify_batches
 from comity.nodes.demo.checks.crossing_documents import verify_papers
 from comity.nodes.demo.checks.formats import export_formats
 from comity.nodes.demo.checks.private_fields import verify_disclosure
-from comity.nodes.demo.checks.transition_coverage import RowsTaken
 from comity.nodes.demo.context import Run
 from comity.nodes.demo.steps import require
+from comity.nodes.demo.transition_coverage import RowsTaken
 from comity.nodes.provisioning.rehearsal_network import Network
 
 TWO_JOBS_FROM_ENTRIES: Final = 20_000

@@ -15,14 +15,13 @@ from comity.api.client.http import AsyncClient, ClientError, Retry, TokenSigner
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.keys.loader import private_key
-from comity.nodes.demo._national import NationalDeclarations
 from comity.nodes.demo.authoring.story import ACCEPTED, Step, Story
+from comity.nodes.demo.checks._national import NationalDeclarations
 from comity.nodes.demo.checks.archive import run_comity
 from comity.nodes.demo.checks.attachments import mirror_and_check
 from comity.nodes.demo.checks.crossing_documents import fetch_papers, show_a_pass
 from comity.nodes.demo.checks.formats import import_declaration
 from comity.nodes.demo.checks.lookup import compare_dwell_times, find_from_everything
-from comity.nodes.demo.checks.outage import bring_back, take_away, until_due
 from comity.nodes.demo.checks.private_fields import conceal_declarations, open_and_disclose, publish_envelope_keys
 from comity.nodes.demo.context import Run
 from comity.nodes.demo.delivery import Delivery, PostOffice
@@ -30,6 +29,7 @@ from comity.nodes.demo.devices import Device
 from comity.nodes.demo.fleet import bridged_fleet
 from comity.nodes.demo.gateway_links import GrpcOffice, HttpOffice
 from comity.nodes.demo.network import RunningNetwork
+from comity.nodes.demo.outage_scene import bring_back, take_away, until_due
 from comity.nodes.demo.position_reporters import ReportingTruck
 from comity.nodes.demo.script_player import COSE_ALGORITHMS, Stage
 from comity.nodes.demo.shift_log import shift_log

@@ -10,8 +10,8 @@ import pytest
 from comity.nodes.demo.authoring.scaling import with_crossings
 from comity.nodes.demo.authoring.scenario import Scenario, shipped_scenario
 from comity.nodes.demo.authoring.scenario_file import load_scenario
-from comity.nodes.demo.checks.outage import OutageSeen, _can_be_told, _unheard
 from comity.nodes.demo.delivery import NotNow
+from comity.nodes.demo.outage_scene import OutageSeen, _can_be_told, _unheard
 from tests.nodes.memory_ledger import make_stage
 
 AWAY = OutageSeen("cn-gacc")
