@@ -9,8 +9,9 @@ told it (`api.gateway.files.notices`). Everything else comes from the validators
 from __future__ import annotations
 
 import asyncio
+import time
 from collections import Counter
-from collections.abc import AsyncIterator, Iterator, Sequence
+from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from hashlib import sha256
@@ -19,6 +20,8 @@ from nacl.secret import SecretBox
 
 from comity.api.attachments.kinds import ENVELOPE, GOODS, references_of
 from comity.api.formats.codes import CodeTables
+from comity.api.gateway._binding import LedgerBinding
+from comity.api.gateway._queries import fetch_visible_statement, may_see_entry
 from comity.api.gateway.access import REMEMBERED_S, Access, Principal
 from comity.api.gateway.cache.proofs import GivenProofs
 from comity.api.gateway.cache.tiles import GivenTiles
@@ -33,6 +36,7 @@ from comity.api.gateway.files.legal_holds import Holding
 from comity.api.gateway.files.notices import Notices
 from comity.api.gateway.files.opening import Opener
 from comity.api.gateway.files.service import Attaching
+from comity.api.gateway.files.store import AttachmentStore
 from comity.api.gateway.gate_alerts import Attended
 from comity.api.gateway.metrics import GatewayMetrics
 from comity.api.gateway.reference_check import Listing
@@ -40,12 +44,9 @@ from comity.api.gateway.refusals import Refusals
 from comity.api.gateway.upstream.feed import EntryFeed
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.gateway.upstream.submission import Signed
-from comity.api.problems import Problem, of_malformed, of_rejection
+from comity.api.problems import Problem, of_malformed
 from comity.api.proto import validator_pb2 as wire
 from comity.contracts.attachment_references import document_references
-from comity.contracts.governance.v4.binding import other_ledger_detail
-from comity.contracts.kernel.outcome import Outcome
-from comity.ledger.binding import genesis_sha256_of, is_bound_elsewhere
 from comity.ledger.errors import Malformed
 from comity.ledger.merkle import leaf_hash
 from comity.ledger.statement import MAX_STATEMENT_BYTES, Statement, parse_statement
@@ -59,7 +60,6 @@ RECHECK_S = 30.0  # of who listens and is shown nothing; before anything is show
 LAGGING_PAUSE_S = 0.05
 # Of the event streams that may be open, one participant has at most this part.
 STREAMS_SHARE = 8
-STATEMENT_ID_BYTES = 32
 STATE_RETRY_AFTER_MS = 1_000
 STATUS_PROOF_TYPE = "application/vnd.comity.status-proof+cbor"
 
@@ -88,17 +88,20 @@ def _own_endings(config: GatewayConfig) -> list[Ending]:
 class Gateway:
     """One authority's front: its validators, who may see what, and the log as it grows."""
 
-    def __init__(self, config: GatewayConfig, pool: ValidatorPool) -> None:
+    def __init__(
+        self, config: GatewayConfig, pool: ValidatorPool, *, wall_clock: Callable[[], float] = time.time
+    ) -> None:
         self.config = config
         self.pool = pool
-        self._genesis_sha256: bytes | None = None
+        self.binding = LedgerBinding(pool)
         self.access = Access(
             config.origin,
             pool.records,
+            wall_clock,
             authority=config.authority,
             unbound_tokens=config.unbound_tokens,
             final_size=lambda: pool.finality.size,
-            genesis_sha256=self.genesis_sha256,
+            genesis_sha256=self.binding.genesis_sha256,
             count_without_ledger=lambda role: self.metrics.tokens_without_ledger.labels(role).inc(),
         )
         self.feed = EntryFeed(pool)
@@ -108,24 +111,30 @@ class Gateway:
         self._looked_at = pool.finality.checkpoint
         self.given_tiles = GivenTiles()
         self.counts = Counts(pool)
-        self.attaching = Attaching(self, config.attachments)
-        # After the attachments, which make the folder.
+        # The store comes first: it creates the folder and locks other gateways out.
+        store = None if config.attachments is None else AttachmentStore(config.attachments, time.time)
         folder = None if config.attachments is None else config.attachments.directory
         self.notices = Notices(folder, config.authority)
         self.cursors = SecretBox(self.notices.cursor_key)
         self.asking = Asking(notices=self.notices)
         self.attended = Attended(notices=self.notices)
-        self.erasing = Erasing(self)
-        self.holding = Holding(self)
-        self.opener = Opener(self)
+        access, binding = self.access, self.binding
+        self.holding = Holding(config, pool=pool, access=access, binding=binding, store=store)
+        self.erasing = Erasing(config, pool=pool, access=access, binding=binding, store=store, holds=self.holding)
         self.code_tables = CodeTables(config.code_tables)
-        self.refusals = Refusals(self)
+        self.refusals = Refusals(pool, access)
         # Read at the start, as TLS reads them.
         self.endings = _own_endings(config)
         self.metrics = GatewayMetrics(
-            pool, self.attaching.kept, self.endings, lambda: self.access.unbound_taken, self.erasing.open_requests
+            pool, store, self.endings, lambda: self.access.unbound_taken, self.erasing.open_requests
         )
-        self.copier = None if folder is None or config.copying is None else Copier(self, config.copying, folder)
+        self.copier = self._create_copier(store)
+        self.attaching = Attaching(
+            store, authority=config.authority, pool=pool, access=access, holds=self.holding, copier=self.copier
+        )
+        self.opener = Opener(
+            config, pool=pool, access=access, attachments=self.attaching, openings=self.metrics.openings
+        )
         self.listing = Listing(config.reference, self._is_on_log, self.metrics.registry)
         self.documents = asyncio.Semaphore(DOCUMENTS_AT_ONCE)
         self.heartbeat_s = HEARTBEAT_S
@@ -137,26 +146,27 @@ class Gateway:
         self.customs = CustomsCheck(self.access)
         self.stopping = asyncio.Event()
 
+    def _create_copier(self, store: AttachmentStore | None) -> Copier | None:
+        config = self.config
+        if store is None or config.attachments is None or config.copying is None:
+            return None
+        return Copier(
+            config,
+            config.copying,
+            config.attachments.directory,
+            pool=self.pool,
+            access=self.access,
+            binding=self.binding,
+            store=store,
+            metrics=self.metrics.copying,
+            request_enrolment=self.asking.ask,
+        )
+
     def genesis_sha256(self) -> bytes | None:
         """Return the identity of the ledger; None until a validator has sent its status."""
-        if self._genesis_sha256 is None:
-            genesis = next((lane.status.genesis for lane in self.pool.lanes if lane.status is not None), b"")
-            self._genesis_sha256 = genesis_sha256_of(genesis) if genesis else None
-        return self._genesis_sha256
+        return self.binding.genesis_sha256()
 
     # ---- statements
-
-    def is_for_other_ledger(self, statement: Statement) -> bool:
-        """Return whether the statement is known to be bound to another ledger."""
-        own = self.genesis_sha256()
-        return own is not None and is_bound_elsewhere(statement.cti, statement.sub, own)
-
-    def other_ledger_problem(self, statement_id: bytes) -> Problem:
-        """Return the problem that validators would report for a statement that is bound to another ledger."""
-        outcome = Outcome.BOUND_TO_OTHER_LEDGER
-        problem = of_rejection(int(outcome), outcome.fact, other_ledger_detail(self.genesis_sha256() or b""))
-        problem.statement_id = statement_id.hex()
-        return problem
 
     def signed(self, raw: bytes) -> Signed:
         """Parses a statement far enough to know that it is one; its signature is for the validators to check."""
@@ -172,13 +182,15 @@ class Gateway:
         goods = next((sha256 for sha256, kind in references.items() if kind is GOODS), None)
         unlisted = self.listing.tables.unlisted(statement.kind, statement.payload)
         documents = document_references(statement.kind, statement.payload)
-        return Signed(statement.id, raw, envelope, unlisted, goods, self.is_for_other_ledger(statement), documents)
+        return Signed(
+            statement.id, raw, envelope, unlisted, goods, self.binding.is_for_other_ledger(statement), documents
+        )
 
     async def require(self, signed: Signed) -> None:
         """Raise unless everything is here that must be before a statement is handed on."""
         # An old entry whose random cti looks bound still gets its receipt.
         if signed.is_for_other_ledger and not await self._is_on_log(signed.id):
-            raise self.other_ledger_problem(signed.id)
+            raise self.binding.other_ledger_problem(signed.id)
         await self.attaching.require(signed)
         await self.listing.require(signed)
         if self._only_reserve_in_flight() and await self.customs.signer(signed.raw) is None:
@@ -205,12 +217,7 @@ class Gateway:
         self, principal: Principal, statement_id: bytes, *, linearizable: bool = False
     ) -> wire.StatementInfo:
         """A statement on the log that the caller may see; Problem("not_found") for all else."""
-        if len(statement_id) != STATEMENT_ID_BYTES:
-            raise Problem("bad_identifier", f"statement id: expected 32 bytes, got {len(statement_id)}")
-        info = await self.pool.statement(statement_id, linearizable=linearizable)
-        if not info.found or not await self.may_see(principal, info.statement):
-            raise Problem("not_found")
-        return info
+        return await fetch_visible_statement(self.pool, self.access, principal, statement_id, linearizable=linearizable)
 
     async def visible_proof(
         self, principal: Principal, statement_id: bytes, *, further: bool = False
@@ -301,13 +308,7 @@ class Gateway:
 
     async def may_see(self, principal: Principal, raw: bytes) -> bool:
         """Whether the caller may see an entry."""
-        if principal.sees_all:
-            return True
-        try:
-            statement = parse_statement(raw)
-        except Malformed:
-            return False  # genesis or a block record: the log's own, for those who see all of it
-        return await self.access.may_see_statement(principal, statement.kind, statement.iss, statement.sub)
+        return await may_see_entry(self.access, principal, raw)
 
     # ---- the log as it grows
 

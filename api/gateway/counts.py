@@ -7,14 +7,12 @@ its own to a validator.
 from __future__ import annotations
 
 import asyncio
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.contracts.declaration.record import ACCEPTED, LODGED, REGISTERED, UNDER_CONTROL
 from comity.contracts.escort.v3.contract import ESCORT_3
 from comity.contracts.queries.lists import ALL, DECLARATIONS, MOVEMENTS, OPEN, phase_of
-
-if TYPE_CHECKING:
-    from comity.api.gateway.upstream.pool import ValidatorPool
 
 COUNTED_TO = 1_000
 KEPT_S = 2.0

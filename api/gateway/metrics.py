@@ -9,23 +9,13 @@ from contextlib import contextmanager
 from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, generate_latest
 
 from comity.api.gateway.expiry import Ending, EndingGauges
+from comity.api.gateway.files._copy_metrics import CopyMetrics
 from comity.api.gateway.files.store import AttachmentStore
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.gateway.upstream.submit_results import Accepted, Answer, Refused, Rejected
 from comity.api.runtime.logs import dropped_lines
 
 LATENCY_BUCKETS_S = (0.002, 0.005, 0.01, 0.02, 0.04, 0.06, 0.1, 0.2, 0.3, 0.5, 1.0, 2.0, 5.0, 10.0, 30.0)
-
-
-class _CopyMetrics:
-    def __init__(self, registry: CollectorRegistry) -> None:
-        name = "comity_gateway_copy"
-        self.files = Counter(f"{name}_files", "Attachments copied from other gateways", ["kind"], registry=registry)
-        self.bytes = Counter(f"{name}_bytes", "Bytes fetched from other gateways", registry=registry)
-        self.failures = Counter(f"{name}_failures", "Failed attempts to copy", ["reason"], registry=registry)
-        self.queued = Gauge(f"{name}_queued", "Attachments that are still to be copied", ["kind"], registry=registry)
-        self.position = Gauge(f"{name}_position", "Entries of the log that the copier has read", registry=registry)
-        self.source_up = Gauge(f"{name}_source_up", "Whether a source can be read", ["url"], registry=registry)
 
 
 class GatewayMetrics:
@@ -62,7 +52,7 @@ class GatewayMetrics:
         self._rejected = statements.labels("rejected")
         self._refused = statements.labels("refused")
         self._unavailable = statements.labels("unavailable")
-        self.copying = _CopyMetrics(self.registry)
+        self.copying = CopyMetrics(self.registry)
         self.openings = Counter(
             "comity_gateway_openings", "Sealed files that were opened for a caller", ["kind"], registry=self.registry
         )

@@ -9,17 +9,16 @@ from __future__ import annotations
 
 import asyncio
 from functools import partial
-from typing import TYPE_CHECKING
 
+from comity.api.gateway._queries import fetch_skew_hard_s
+from comity.api.gateway.access import Access
 from comity.api.gateway.upstream.channel import Callback
+from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.gateway.upstream.submit_results import Answer, Rejected
 from comity.api.problems import Problem
 from comity.contracts.catalogue import CONTRACT_NAMES, contract_of, kind_parts
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.statement import Statement, parse_statement
-
-if TYPE_CHECKING:
-    from comity.api.gateway.core import Gateway
 
 _UNKNOWN = {name: contract.unknown for name in CONTRACT_NAMES if (contract := contract_of(name)) is not None}
 _TELLING = frozenset((int(Outcome.SIDE_NOT_ALLOWED), *map(int, _UNKNOWN.values())))
@@ -28,13 +27,14 @@ _TELLING = frozenset((int(Outcome.SIDE_NOT_ALLOWED), *map(int, _UNKNOWN.values()
 class Refusals:
     """Hands statements on to the validators, and looks at what they refuse."""
 
-    def __init__(self, gateway: Gateway) -> None:
-        self._gateway = gateway
+    def __init__(self, pool: ValidatorPool, access: Access) -> None:
+        self._pool = pool
+        self._access = access
         self._looking: set[asyncio.Task[None]] = set()
 
     def submit(self, statement_id: bytes, raw: bytes, callback: Callback) -> None:
         """As `SubmitStreams.submit`: `callback` is called exactly once, from the event loop."""
-        self._gateway.pool.streams.submit(statement_id, raw, partial(self._answered, raw, callback))
+        self._pool.streams.submit(statement_id, raw, partial(self._answered, raw, callback))
 
     def _answered(self, raw: bytes, callback: Callback, answer: Answer) -> None:
         if not isinstance(answer, Rejected) or answer.code not in _TELLING:
@@ -59,7 +59,7 @@ class Refusals:
 
     async def _may_see(self, statement: Statement) -> bool:
         """The signature was checked before anything else was said of the statement."""
-        access = self._gateway.access
+        access = self._access
         principal = await access.principal(statement.iss, statement.kid)
         return principal is not None and await access.may_see_record(
             principal, kind_parts(statement.kind)[0], statement.sub
@@ -67,8 +67,8 @@ class Refusals:
 
     async def _as_if_absent(self, statement: Statement) -> Outcome:
         """What validators find first where there is no such record: the statement's age, and then that."""
-        age_s = self._gateway.access.now_s - statement.iat_s
-        skew_s = await self._gateway.attaching.skew_hard_s()
+        age_s = self._access.now_s - statement.iat_s
+        skew_s = await fetch_skew_hard_s(self._pool)
         if abs(age_s) > skew_s:
             return Outcome.IAT_TOO_OLD if age_s > 0 else Outcome.IAT_IN_FUTURE
         return _UNKNOWN[kind_parts(statement.kind)[0]]

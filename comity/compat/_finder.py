@@ -157,3 +157,4 @@ def install() -> None:
         sys.meta_path.insert(0, CompatFinder())
         _aliases.extend(sys.modules[__name__])
         _aliases.enable_calls("comity.compat._calls_0_2_nodes")
+        _aliases.enable_calls("comity.compat._calls_0_2_gateway")

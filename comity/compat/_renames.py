@@ -210,6 +210,9 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     "api.bridge.weighbridge": {
         "mass_in": "compat._removed:mass_in",
     },
+    "api.gateway.core": {
+        "STATEMENT_ID_BYTES": "api.gateway._queries:STATEMENT_ID_BYTES",
+    },
     "api.gateway.routes.formats": {
         "DESCRIBED": "compat._removed:DESCRIBED",
     },

@@ -23,7 +23,6 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import structlog
 
@@ -32,18 +31,21 @@ from comity.api.client.async_http import AsyncClient
 from comity.api.client.errors import ClientError, NotFound, ProblemError, UnexpectedAnswer
 from comity.api.client.exchange import Retry
 from comity.api.client.request_driver import TokenSigner
-from comity.api.gateway.config import CopySettings, CopySource
+from comity.api.gateway._binding import LedgerBinding
+from comity.api.gateway.access import Access
+from comity.api.gateway.config import CopySettings, CopySource, GatewayConfig
+from comity.api.gateway.files._copy_metrics import CopyMetrics
 from comity.api.gateway.files._copy_queue import CopyQueue, PartialFiles, WantedFile
-from comity.api.gateway.files.store import Deleted, QuotaExceeded
+from comity.api.gateway.files._references import FileReferences
+from comity.api.gateway.files.store import AttachmentStore, Deleted, QuotaExceeded
 from comity.api.gateway.supervisor import keep_running
 from comity.api.gateway.upstream.feed import PAGE_MAX_ENTRIES
+from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire
+from comity.ledger.algorithms import PublicKey
 from comity.ledger.errors import Malformed
 from comity.ledger.statement import parse_statement
-
-if TYPE_CHECKING:
-    from comity.api.gateway.core import Gateway
 
 COPIER_ROLE = "auditor"
 _WORKERS = 4
@@ -116,16 +118,33 @@ class _Source:
 class Copier:
     """See the module. `run` does the work until it is cancelled."""
 
-    def __init__(self, gateway: Gateway, settings: CopySettings, directory: Path) -> None:
-        self._gateway = gateway
+    def __init__(
+        self,
+        config: GatewayConfig,
+        settings: CopySettings,
+        directory: Path,
+        *,
+        pool: ValidatorPool,
+        access: Access,
+        binding: LedgerBinding,
+        store: AttachmentStore,
+        metrics: CopyMetrics,
+        request_enrolment: Callable[[str, PublicKey, tuple[str, ...], str, str], None],
+    ) -> None:
+        self._config = config
+        self._pool = pool
+        self._access = access
+        self._binding = binding
+        self._references = FileReferences(pool, store)
+        self._request_enrolment = request_enrolment
         self._settings = settings
-        self._store = gateway.attaching.store
+        self._store = store
         self._tls = [_tls_context(each) for each in settings.sources]  # an unreadable CA file stops the start
         self._queue = CopyQueue(directory / "copying.sqlite")
         self._partial = PartialFiles(directory / "copying")
         self._limiter = RateLimiter(settings.rate_bytes_per_s)
         self._part_bytes = min(_PART_BYTES, settings.rate_bytes_per_s)
-        self._metrics = gateway.metrics.copying
+        self._metrics = metrics
         self._sources: list[_Source] = []
         self._active: set[bytes] = set()
         self._choosing = asyncio.Lock()
@@ -136,7 +155,7 @@ class Copier:
         self._queue.close()
 
     async def run(self) -> None:
-        while self._gateway.pool.best_status() is None:  # noqa: ASYNC110 - the status says which ledger this is
+        while self._pool.best_status() is None:  # noqa: ASYNC110 - the status says which ledger this is
             await asyncio.sleep(_SCAN_PAUSE_S)
         self._sources = [self._connect(*each) for each in zip(self._settings.sources, self._tls, strict=True)]
         parts: list[Callable[[], Awaitable[None]]] = [self._scan, self._count, *[self._work] * _WORKERS]
@@ -163,7 +182,7 @@ class Copier:
     # ---- reading the log
 
     async def _scan(self) -> None:
-        pool = self._gateway.pool
+        pool = self._pool
         position = saved = await asyncio.to_thread(self._queue.position)
         while True:
             self._metrics.position.set(position)
@@ -183,7 +202,7 @@ class Copier:
             await asyncio.sleep(_SCAN_PAUSE_S)
 
     def _lags(self, position: int) -> bool:
-        return position < self._gateway.pool.finality.size
+        return position < self._pool.finality.size
 
     def _missing_in(self, entries: Sequence[wire.Entry]) -> list[WantedFile]:
         files = []
@@ -215,9 +234,9 @@ class Copier:
         signer = TokenSigner(
             self._settings.key,
             participant=self._settings.participant,
-            origin=self._gateway.config.origin,
+            origin=self._config.origin,
             authority=source.authority,
-            genesis_sha256=self._gateway.genesis_sha256(),
+            genesis_sha256=self._binding.genesis_sha256(),
         )
         client = AsyncClient(source.url, signer=signer, retry=Retry(attempts=1), verify=tls)
         self._metrics.source_up.labels(source.url).set(0)
@@ -264,12 +283,12 @@ class Copier:
 
     async def _check_identity(self) -> None:
         """Raise a Problem unless the copier's key is enrolled, and can do nothing but read."""
-        name, key, access = self._settings.participant, self._settings.key.public, self._gateway.access
+        name, key, access = self._settings.participant, self._settings.key.public, self._access
         if await access.key_of(name, key.kid) is None:
             now_s = time.monotonic()
             if self._enrolment_requested_s is None or now_s - self._enrolment_requested_s > _ENROLMENT_REQUEST_S:
-                purpose = f"{self._gateway.config.name}, to copy attachments"
-                await asyncio.to_thread(self._gateway.asking.ask, name, key, (COPIER_ROLE,), purpose, "gateway")
+                purpose = f"{self._config.name}, to copy attachments"
+                await asyncio.to_thread(self._request_enrolment, name, key, (COPIER_ROLE,), purpose, "gateway")
                 self._enrolment_requested_s = now_s
             raise Problem("key_unknown", f"the registrar has yet to enrol {name} with key {key.kid.hex()}")
         roles = await access.roles_of(name)
@@ -376,7 +395,7 @@ class Copier:
         return part, size_bytes
 
     async def _keep(self, file: WantedFile, data: bytes) -> None:
-        owner = await self._gateway.attaching.owner(file.sha256)
+        owner = await self._references.owner(file.sha256)
         # A copy is its first signer's, as the original is: to read, and to have erased.
         sender = file.issuer if file.issuer and owner == file.subject else await self._first_signer(file.sha256, owner)
         put = partial(self._store.put, file.sha256, KINDS[file.kind], sender, data, owner, is_copy=True)
@@ -385,7 +404,7 @@ class Copier:
                 self._metrics.files.labels(file.kind).inc()
 
     async def _first_signer(self, sha256: bytes, subject: str) -> str:
-        async for _, statement in self._gateway.attaching.statements_about(subject):
+        async for _, statement in self._references.statements_about(subject):
             if sha256 in references_of(statement.kind, statement.payload):
                 return statement.iss
         raise Problem("not_final")

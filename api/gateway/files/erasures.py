@@ -12,19 +12,22 @@ from __future__ import annotations
 
 import asyncio
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from comity.api.attachments.erasure import parse_erasure
-from comity.api.gateway.access import Principal
+from comity.api.gateway._binding import LedgerBinding
+from comity.api.gateway.access import Access, Principal
+from comity.api.gateway.config import GatewayConfig
+from comity.api.gateway.files._references import require_store
+from comity.api.gateway.files.legal_holds import Holding
 from comity.api.gateway.files.signed_records import Kept
 from comity.api.gateway.files.signed_requests import SignedRequests, signed_view
+from comity.api.gateway.files.store import AttachmentStore
+from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import Problem
 from comity.contracts.kernel.machine import OFFICER, REGISTRAR
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.statement import Statement
-
-if TYPE_CHECKING:
-    from comity.api.gateway.core import Gateway
 
 RECORDS = "erasures"  # the file's name, beside the attachments
 OPEN_MAX = 10_000
@@ -33,8 +36,21 @@ OPEN_MAX = 10_000
 class Erasing(SignedRequests):
     """See the module."""
 
-    def __init__(self, gateway: Gateway) -> None:
-        super().__init__(gateway, RECORDS)
+    def __init__(
+        self,
+        config: GatewayConfig,
+        *,
+        pool: ValidatorPool,
+        access: Access,
+        binding: LedgerBinding,
+        store: AttachmentStore | None,
+        holds: Holding,
+    ) -> None:
+        directory = None if config.attachments is None else config.attachments.directory
+        super().__init__(directory, RECORDS, pool=pool, access=access, binding=binding)
+        self._authority = config.authority
+        self._store = store
+        self._holds = holds
         self._open = 0
 
     def open_requests(self) -> int:
@@ -54,13 +70,13 @@ class Erasing(SignedRequests):
             await self.check_signer(principal, erasure.statement)
         except (Malformed, Untrue) as error:
             raise Problem("bad_erasure", str(error)) from error
-        statement, own = erasure.statement, self._gateway.config.authority
+        statement, own = erasure.statement, self._authority
         if erasure.authority != own:
             raise Problem("bad_erasure", f"authority: expected {own}, whose gateway this is, got {erasure.authority}")
         if erasure.answers and principal.authority != own:
             raise Problem("not_found")
         if erasure.erased is not None:
-            await self._gateway.holding.check_not_held(statement.sub)
+            await self._holds.check_not_held(statement.sub)
             await self._check_done(erasure.erased)
         elif erasure.refusal is not None:
             await asyncio.to_thread(self._check_asked, statement)
@@ -73,7 +89,7 @@ class Erasing(SignedRequests):
             raise Problem("bad_erasure", f"no request about {statement.sub} is open")
 
     async def _check_done(self, erased: tuple[bytes, ...]) -> None:
-        store = self._gateway.attaching.store
+        store = require_store(self._store)
         for sha256 in erased:
             if not await asyncio.to_thread(store.is_deleted, sha256):
                 raise Problem("not_erased", f"{sha256.hex()} is not deleted here")

@@ -15,13 +15,18 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Iterable, Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from comity.api.attachments.holds import MAX_HOLDS, Hold, parse_hold
 from comity.api.attachments.kinds import TELEMETRY, references_of
-from comity.api.gateway.access import RECORDS_AT_ONCE, Principal
+from comity.api.gateway._binding import LedgerBinding
+from comity.api.gateway.access import RECORDS_AT_ONCE, Access, Principal
+from comity.api.gateway.config import GatewayConfig
+from comity.api.gateway.files._references import FileReferences, require_store
 from comity.api.gateway.files.signed_records import Kept
 from comity.api.gateway.files.signed_requests import SignedRequests, signed_view
+from comity.api.gateway.files.store import AttachmentStore
+from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import Problem
 from comity.contracts.catalogue import read_record
 from comity.contracts.declaration.record import Declaration, declaration_key
@@ -31,9 +36,6 @@ from comity.contracts.registry.record import participant_key
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.statement import is_participant_id
 from comity.ledger.time_format import DAY, time_text
-
-if TYPE_CHECKING:
-    from comity.api.gateway.core import Gateway
 
 RECORDS = "holds"  # the file's name, beside the attachments; a hold is `open` until it is lifted
 
@@ -62,15 +64,27 @@ class _Named:
 class Holding(SignedRequests):
     """See the module."""
 
-    def __init__(self, gateway: Gateway) -> None:
-        super().__init__(gateway, RECORDS)
+    def __init__(
+        self,
+        config: GatewayConfig,
+        *,
+        pool: ValidatorPool,
+        access: Access,
+        binding: LedgerBinding,
+        store: AttachmentStore | None,
+    ) -> None:
+        directory = None if config.attachments is None else config.attachments.directory
+        super().__init__(directory, RECORDS, pool=pool, access=access, binding=binding)
+        self._authority = config.authority
+        self._store = store
+        self._references = FileReferences(pool, store)
         self._named: dict[str, _Named] = {}
         # Whoever deletes has this from the look at the holds until it is done; whoever places one waits.
         self.changing = asyncio.Lock()
 
     async def take(self, principal: Principal, raw: bytes) -> dict[str, Any]:
         """Place or lift a hold; it is on the disk when this returns."""
-        own = self._gateway.config.authority
+        own = self._authority
         if principal.authority != own or not principal.roles & {OFFICER, REGISTRAR}:
             raise Problem("not_found")
         records = self.records
@@ -103,9 +117,9 @@ class Holding(SignedRequests):
     async def _is_known(self, subject: str) -> bool:
         """Whether there is such a record, or a file of a declaration that never came to be one."""
         keys = [declaration_key(subject), movement_key(subject), participant_key(subject)]
-        if await self._gateway.pool.records(keys):
+        if await self._pool.records(keys):
             return True
-        return bool(await asyncio.to_thread(self._gateway.attaching.store.about, subject))
+        return bool(await asyncio.to_thread(require_store(self._store).about, subject))
 
     async def standing(self, subject: str = "") -> list[Kept]:
         """The holds that nobody has lifted; on one subject, or all."""
@@ -131,8 +145,8 @@ class Holding(SignedRequests):
         """The declarations that it lodged, and the movements that it drove."""
         after = b""
         while True:
-            reply = await self._gateway.pool.find("participant", participant, after, RECORDS_AT_ONCE)
-            raw = await self._gateway.pool.records([each.key for each in reply.found]) if reply.found else {}
+            reply = await self._pool.find("participant", participant, after, RECORDS_AT_ONCE)
+            raw = await self._pool.records([each.key for each in reply.found]) if reply.found else {}
             for key, value in raw.items():
                 name, _, subject = key.partition("/")
                 record = read_record(name, value)[1]
@@ -151,11 +165,11 @@ class Holding(SignedRequests):
 
     async def _read_on(self, subject: str) -> set[bytes]:
         """What statements about it refer to: only what is new on the log is read."""
-        attaching, named = self._gateway.attaching, self._named[subject]
-        async for index, statement in attaching.statements_about(subject, named.next):
+        named = self._named[subject]
+        async for index, statement in self._references.statements_about(subject, named.next):
             for sha256, kind in references_of(statement.kind, statement.payload).items():
                 # Anybody can sign the hash of another's track.
-                if kind is not TELEMETRY or await attaching.whose_batch(sha256) in (None, subject):
+                if kind is not TELEMETRY or await self._references.first_subject_if_indexed(sha256) in (None, subject):
                     named.hashes.add(sha256)
             named.next = index + 1
         return named.hashes
@@ -163,7 +177,7 @@ class Holding(SignedRequests):
     async def check_free(self, sha256: bytes) -> None:
         """Problem("held") if a hold covers an attachment; for whoever has `changing`."""
         held = await self.held()
-        about = await asyncio.to_thread(self._gateway.attaching.store.whose, sha256)
+        about = await asyncio.to_thread(require_store(self._store).whose, sha256)
         subject = held.by(sha256, about)
         if subject is not None:
             await self.check_not_held(subject)

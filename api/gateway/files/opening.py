@@ -16,9 +16,10 @@ import asyncio
 import time
 from collections.abc import AsyncIterator, Callable, Mapping
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import Any, TypeVar
 
 import structlog
+from prometheus_client import Counter
 
 from comity.api.attachments.documents import (
     MAX_HEAD_BYTES,
@@ -31,9 +32,12 @@ from comity.api.attachments.documents import (
 from comity.api.attachments.envelope import find_box, open_envelope, parse_envelope
 from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, Kind
 from comity.api.attachments.sealing import unseal_content, unseal_figures
-from comity.api.gateway.access import Principal
+from comity.api.gateway.access import Access, Principal
+from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.files._opening_log import LoggedOpening, OpeningLog
 from comity.api.gateway.files.notices import of_disk
+from comity.api.gateway.files.service import Attaching
+from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import Problem
 from comity.contracts.attachment_references import document_references
 from comity.contracts.catalogue import read_record
@@ -43,9 +47,6 @@ from comity.contracts.declaration.private_fields import ENVELOPE as ENVELOPE_HAS
 from comity.contracts.declaration.record import Declaration, content_of, declaration_key
 from comity.ledger.errors import LedgerError, Untrue
 from comity.ledger.statement import Statement, parse_statement
-
-if TYPE_CHECKING:
-    from comity.api.gateway.core import Gateway
 
 # What a route that opens something can answer, for its OpenAPI description.
 PROBLEMS = (
@@ -98,10 +99,16 @@ class ListedFile:
 class Opener:
     """Decrypts on behalf of entitled callers, and logs it. Every method raises one of `PROBLEMS`."""
 
-    def __init__(self, gateway: Gateway) -> None:
-        self._gateway = gateway
-        self._keys = gateway.config.envelope_keys
-        limits = gateway.config.attachments
+    def __init__(
+        self, config: GatewayConfig, *, pool: ValidatorPool, access: Access, attachments: Attaching, openings: Counter
+    ) -> None:
+        self._authority = config.authority
+        self._pool = pool
+        self._access = access
+        self._attachments = attachments
+        self._openings = openings
+        self._keys = config.envelope_keys
+        limits = config.attachments
         self._log = None if limits is None else OpeningLog(limits.directory / _LOG_FILE)
         self._decrypting = asyncio.Semaphore(_CONCURRENT_DECRYPTIONS)
 
@@ -160,7 +167,7 @@ class Opener:
     async def files(self, caller: Principal, ucr: str) -> tuple[Declaration, list[ListedFile]]:
         """List a declaration's envelope, goods list and documents, with names where the caller may have them opened."""
         record = await self._visible_record(caller, ucr)
-        if not caller.sees_all and not await self._gateway.access.acts_for(caller, record.declarant):
+        if not caller.sees_all and not await self._access.acts_for(caller, record.declarant):
             raise Problem("not_yours_to_open", "documents are for the two authorities and the declarant")
         may_open = bool(self._keys) and await self._is_entitled(caller, record)
         files = await self._files(record)
@@ -173,7 +180,7 @@ class Opener:
         self, caller: Principal, subject: str, after: int, limit: int
     ) -> list[tuple[int, LoggedOpening]]:
         """Return a page of the log, for customs and auditors of this gateway's authority."""
-        if not caller.sees_all or caller.authority != self._gateway.config.authority:
+        if not caller.sees_all or caller.authority != self._authority:
             raise Problem("not_found")
         if self._log is None:
             raise Problem("attachments_not_kept")
@@ -186,21 +193,21 @@ class Opener:
 
     async def _visible_record(self, caller: Principal, ucr: str) -> Declaration:
         key = declaration_key(ucr)
-        may_see = await self._gateway.access.may_see_declaration(caller, ucr)
-        raw = (await self._gateway.pool.records([key])).get(key) if may_see else None
+        may_see = await self._access.may_see_declaration(caller, ucr)
+        raw = (await self._pool.records([key])).get(key) if may_see else None
         if raw is None:
             raise Problem("not_found")
         record: Declaration = read_record("declaration", raw)[1]
         return record
 
     def _is_own_customs(self, caller: Principal) -> bool:
-        return caller.authority == self._gateway.config.authority and bool(caller.roles & _CUSTOMS_ROLES)
+        return caller.authority == self._authority and bool(caller.roles & _CUSTOMS_ROLES)
 
     def _own_customs(self) -> str:
-        return f"the officers of {self._gateway.config.authority}"
+        return f"the officers of {self._authority}"
 
     async def _is_entitled(self, caller: Principal, record: Declaration) -> bool:
-        return self._is_own_customs(caller) or await self._gateway.access.acts_for(caller, record.declarant)
+        return self._is_own_customs(caller) or await self._access.acts_for(caller, record.declarant)
 
     async def _check_may_open(self, caller: Principal, record: Declaration) -> None:
         if not await self._is_entitled(caller, record):
@@ -223,11 +230,11 @@ class Opener:
         # A record that only earlier versions of the contract have written does not name its content's statement.
         known = record.content_statement
         for statement_id in (known,) if known else dict.fromkeys((record.lodged_statement, record.since_statement)):
-            info = await self._gateway.pool.statement(statement_id)
+            info = await self._pool.statement(statement_id)
             statement = parse_statement(info.statement) if info.found else None
             if statement is not None and statement.sub == record.ucr and statement.kind.startswith("declaration."):
                 yield statement
-        async for _, statement in self._gateway.attaching.statements_about(record.ucr):
+        async for _, statement in self._attachments.statements_about(record.ucr):
             if statement.kind.startswith("declaration."):
                 yield statement
 
@@ -247,7 +254,7 @@ class Opener:
 
     def _inspect(self, file: ListedFile, ucr: str, may_open: bool) -> ListedFile:
         """Add a file's state at this gateway, and a document's description. Blocks on the disk."""
-        store = self._gateway.attaching.store
+        store = self._attachments.store
         entry = store.entry(file.sha256)
         if entry is None:
             return replace(file, state="deleted" if store.is_deleted(file.sha256) else "not_copied")
@@ -264,13 +271,13 @@ class Opener:
     # ---- opening
 
     async def _read(self, sha256: bytes, kind: Kind, ucr: str) -> bytes:
-        store = self._gateway.attaching.store
+        store = self._attachments.store
         data = await asyncio.to_thread(store.get, sha256)
         if data is not None:
             return data
         if await asyncio.to_thread(store.is_deleted, sha256):
             raise Problem("attachment_deleted", f"{kind.name} {sha256.hex()} was erased, or has expired")
-        raise await self._gateway.attaching.not_copied(sha256, kind, ucr)
+        raise await self._attachments.not_copied(sha256, kind, ucr)
 
     async def _open_envelope(
         self, caller: Principal, record: Declaration, sha256: bytes, purpose: str
@@ -302,7 +309,7 @@ class Opener:
         except OSError as error:
             log.error("opening_not_logged", error=str(error))
             raise of_disk(error) from error
-        self._gateway.metrics.openings.labels(kind).inc()
+        self._openings.labels(kind).inc()
 
 
 def _lacks_key(error: LedgerError) -> bool:

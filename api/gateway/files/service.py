@@ -20,32 +20,30 @@ import time
 from collections import Counter
 from collections.abc import AsyncIterator, Iterator
 from contextlib import AbstractContextManager, contextmanager, suppress
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from comity.api.attachments.documents import DECLARANT, parse_document_header
 from comity.api.attachments.envelope import Box, parse_envelope
-from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, TELEMETRY, Kind, references_of
-from comity.api.gateway.access import Principal
-from comity.api.gateway.config import AttachmentLimits
+from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, TELEMETRY, Kind, references_of
+from comity.api.gateway._queries import fetch_skew_hard_s, fetch_visible_statement
+from comity.api.gateway.access import Access, Principal
+from comity.api.gateway.files._references import FileReferences, require_store
+from comity.api.gateway.files.copying import Copier
+from comity.api.gateway.files.legal_holds import Holding
 from comity.api.gateway.files.notices import of_disk
 from comity.api.gateway.files.store import AttachmentStore, Deleted, Entry, QuotaExceeded
-from comity.api.gateway.upstream.feed import PAGE_MAX_ENTRIES
+from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.gateway.upstream.submission import Signed
 from comity.api.problems import Problem, of_rejection
 from comity.contracts.catalogue import read_record
 from comity.contracts.declaration.goods_list import unfold
 from comity.contracts.declaration.record import declaration_key
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.parameters import parameter_key, parameter_value
-from comity.contracts.queries.mentions import BATCH
 from comity.contracts.registry.envelope_keys import EnvelopeKeys, decode_envelope_keys, envelope_keys_key
 from comity.ledger.errors import LedgerError, Malformed, Untrue
 from comity.ledger.statement import Statement, parse_statement, verify_statement
 from comity.ledger.tlog.cosignature import cosignature_timestamp_s
 from comity.ledger.tlog.note import parse_note
-
-if TYPE_CHECKING:
-    from comity.api.gateway.core import Gateway
 
 # Bodies that are being received are in memory: so many at a time, so many of one participant.
 UPLOADS_MAX = 32
@@ -63,18 +61,30 @@ _FILE_SUBJECT_ROLES = frozenset({"truck", "eseal", "declarant"})
 class Attaching:
     """The attachments of one gateway."""
 
-    def __init__(self, gateway: Gateway, limits: AttachmentLimits | None) -> None:
-        self._gateway = gateway
-        self._store = AttachmentStore(limits, time.time) if limits is not None else None
+    def __init__(
+        self,
+        store: AttachmentStore | None,
+        *,
+        authority: str,
+        pool: ValidatorPool,
+        access: Access,
+        holds: Holding,
+        copier: Copier | None,
+    ) -> None:
+        self._store = store
+        self._authority = authority
+        self._pool = pool
+        self._access = access
+        self._holds = holds
+        self._copier = copier
+        self._references = FileReferences(pool, store)
         self._uploading: Counter[str] = Counter()
         self._downloading: Counter[str] = Counter()
         self._writing = asyncio.Semaphore(1)  # parsing a long batch takes a core
 
     @property
     def store(self) -> AttachmentStore:
-        if self._store is None:
-            raise Problem("attachments_not_kept")
-        return self._store
+        return require_store(self._store)
 
     @property
     def kept(self) -> AttachmentStore | None:
@@ -89,12 +99,12 @@ class Attaching:
 
         Where nothing is final nothing is deleted: it can wait. What a legal hold covers stays.
         """
-        agreed_s = _cosigned_at_s(self._gateway.pool.finality.checkpoint)
+        agreed_s = _cosigned_at_s(self._pool.finality.checkpoint)
         if self._store is None or agreed_s is None:
             return 0
-        store, holding = self._store, self._gateway.holding
-        async with holding.changing:
-            held = await holding.held()
+        store, holds = self._store, self._holds
+        async with holds.changing:
+            held = await holds.held()
             return await asyncio.to_thread(
                 store.sweep, agreed_s, lambda sha256: held.by(sha256, store.whose(sha256)) is not None
             )
@@ -107,7 +117,7 @@ class Attaching:
         self.admit(principal, kind)
         about, is_copy = None, False
         if statement_id is not None and principal.sees_all:
-            statement = parse_statement((await self._gateway.visible_statement(principal, statement_id)).statement)
+            statement = await self._visible_statement(principal, statement_id)
             if sha256 in references_of(statement.kind, statement.payload):
                 is_copy = statement.iss != principal.id
                 about = await self.whose_batch(sha256) or (None if kind is TELEMETRY else statement.sub)
@@ -173,17 +183,15 @@ class Attaching:
 
     async def skew_hard_s(self) -> int:
         """How old a statement may be when it is taken."""
-        name = "iat_skew_hard_s"
-        key = parameter_key(name)
-        return int(parameter_value((await self._gateway.pool.records([key])).get, name))
+        return await fetch_skew_hard_s(self._pool)
 
     async def envelope_keys(self) -> dict[str, EnvelopeKeys]:
         """What each authority has published, by its name; of one that has not, no keys."""
-        best = self._gateway.pool.best_status()
+        best = self._pool.best_status()
         if best is None:
             raise Problem("validators_unreachable", "no validator has said which authorities there are")
         names = sorted(authority.name for authority in best.authorities)
-        records = await self._gateway.pool.records([envelope_keys_key(name) for name in names])
+        records = await self._pool.records([envelope_keys_key(name) for name in names])
         found = {}
         for name in names:
             raw = records.get(envelope_keys_key(name))
@@ -214,7 +222,7 @@ class Attaching:
         if entry is not None and await self._may_read(principal, entry, statement_id):
             return entry
         if entry is None and statement_id is not None:
-            statement = parse_statement((await self._gateway.visible_statement(principal, statement_id)).statement)
+            statement = await self._visible_statement(principal, statement_id)
             kind = await self._awaited(principal, sha256, statement)
             if kind is not None:
                 raise await self.not_copied(sha256, kind, statement.sub)
@@ -223,10 +231,10 @@ class Attaching:
     async def not_copied(self, sha256: bytes, kind: Kind, subject: str) -> Problem:
         """Return the answer for a reader who is entitled to a file that has not arrived, and fetch that file next."""
         detail = f"{kind.name} {sha256.hex()} has not been copied to this gateway yet"
-        if self._gateway.copier is None:
+        if self._copier is None:
             detail += "; it copies nothing by itself (`[attachments.copy]` in gateway.toml)"
         else:
-            await self._gateway.copier.request(sha256, kind, subject)
+            await self._copier.request(sha256, kind, subject)
         return Problem("attachment_not_copied", detail, retry_after_ms=_NOT_COPIED_RETRY_MS)
 
     async def _awaited(self, principal: Principal, sha256: bytes, statement: Statement) -> Kind | None:
@@ -245,18 +253,15 @@ class Attaching:
 
     async def _is_declarant(self, principal: Principal, ucr: str) -> bool:
         key = declaration_key(ucr)
-        raw = (await self._gateway.pool.records([key])).get(key)
-        return raw is not None and await self._gateway.access.acts_for(
-            principal, read_record("declaration", raw)[1].declarant
-        )
+        raw = (await self._pool.records([key])).get(key)
+        return raw is not None and await self._access.acts_for(principal, read_record("declaration", raw)[1].declarant)
 
     async def _may_read(self, principal: Principal, entry: Entry, statement_id: bytes | None) -> bool:
         if principal.sees_all or (principal.id == entry.by and not principal.came_after(1000 * entry.stored_s)):
             return True
         if entry.kind is ENVELOPE or statement_id is None:
             return False
-        info = await self._gateway.visible_statement(principal, statement_id)
-        statement = parse_statement(info.statement)
+        statement = await self._visible_statement(principal, statement_id)
         if entry.sha256 not in references_of(statement.kind, statement.payload):
             return False
         if entry.kind is DOCUMENT:
@@ -276,38 +281,18 @@ class Attaching:
 
     async def whose_batch(self, sha256: bytes) -> str | None:
         """Return the subject whose statement first named a file; None if none did, or the validators cannot say."""
-        try:
-            return await self._first_named_by(sha256)
-        except Problem as problem:
-            if problem.code in ("bad_request", "index_incomplete"):  # an older validator, or one that is indexing
-                return None
-            raise
+        return await self._references.first_subject_if_indexed(sha256)
 
-    async def _first_named_by(self, sha256: bytes) -> str | None:
-        reply = await self._gateway.pool.find(BATCH, sha256.hex(), b"", 1, oldest_first=True)
-        return reply.found[0].key.partition("/")[2] if reply.found else None
-
-    async def owner(self, sha256: bytes) -> str:
-        """Return the one subject to which a file belongs that a final statement names.
-
-        That is the subject written inside the file, or else the first that named it: whoever signs the hash later has
-        read it somewhere. Raises Problem("index_incomplete") rather than guess, because erasure relies on the answer.
-        """
-        entry = self.store.entry(sha256)
-        if entry is not None and entry.kind in (ENVELOPE, GOODS, DOCUMENT):
-            for subject in await asyncio.to_thread(self.store.subjects, sha256):
-                return subject
-        first = await self._first_named_by(sha256)
-        if first is None:
-            raise Problem("index_incomplete", "the validators cannot say yet whose file this is", retry_after_ms=5_000)
-        return first
+    async def _visible_statement(self, principal: Principal, statement_id: bytes) -> Statement:
+        info = await fetch_visible_statement(self._pool, self._access, principal, statement_id)
+        return parse_statement(info.statement)
 
     async def _is_evidence_of_others(self, sha256: bytes, subject: str) -> bool:
         """Whether `subject` only uploaded a file, as a gate or an officer does, and it documents somebody else."""
         entry = self.store.entry(sha256)
-        if entry is None or entry.by != subject or await self._gateway.access.roles_of(subject) & _FILE_SUBJECT_ROLES:
+        if entry is None or entry.by != subject or await self._access.roles_of(subject) & _FILE_SUBJECT_ROLES:
             return False
-        return await self._first_named_by(sha256) is not None
+        return await self._references.first_subject(sha256) is not None
 
     async def about(self, principal: Principal, subject: str) -> list[dict[str, Any]]:
         """List what there is, or was, about a declaration, a movement or a participant: what `comity erase` deletes.
@@ -319,7 +304,7 @@ class Attaching:
             raise Problem("not_found")
         store = self.store
         referred = {sha256: kind.name async for sha256, kind in self._referred(subject)}
-        named = {sha256: kind for sha256, kind in referred.items() if await self.owner(sha256) == subject}
+        named = {sha256: kind for sha256, kind in referred.items() if await self._references.owner(sha256) == subject}
         stored = [
             sha256
             for sha256 in await asyncio.to_thread(store.about, subject)
@@ -352,33 +337,24 @@ class Attaching:
             for sha256, kind in references_of(statement.kind, statement.payload).items():
                 yield sha256, kind
 
-    async def statements_about(self, subject: str, first: int = 0) -> AsyncIterator[tuple[int, Statement]]:
-        """The final ones from this place of the log on, each with its own."""
-        while True:
-            reply = await self._gateway.pool.entries(first, PAGE_MAX_ENTRIES, subject)
-            for entry in reply.entries:
-                with suppress(Malformed):
-                    statement = parse_statement(entry.raw)
-                    if statement.sub == subject:
-                        yield entry.index, statement
-            if not reply.entries or reply.next <= first:
-                return
-            first = reply.next
+    def statements_about(self, subject: str, first: int = 0) -> AsyncIterator[tuple[int, Statement]]:
+        """Yield the final statements about a subject with their log indexes, starting at index `first`."""
+        return self._references.statements_about(subject, first)
 
     async def delete(self, principal: Principal, sha256: bytes, *, absent: bool = False) -> None:
         """For a registrar or an officer of the gateway's own authority. `absent`: also what is not here, so that it
         does not come.
         """
-        own = principal.authority == self._gateway.config.authority
+        own = principal.authority == self._authority
         if not own or not principal.roles & {"customs.registrar", "customs.officer"}:
             raise Problem("not_found")
-        store, holding = self.store, self._gateway.holding
-        async with holding.changing:
-            await holding.check_free(sha256)
+        store, holds = self.store, self._holds
+        async with holds.changing:
+            await holds.check_free(sha256)
             try:
                 was_here = await asyncio.to_thread(store.delete, sha256, absent=absent)
-                if self._gateway.copier is not None and (was_here or absent):
-                    await asyncio.to_thread(self._gateway.copier.forget, sha256)
+                if self._copier is not None and (was_here or absent):
+                    await asyncio.to_thread(self._copier.forget, sha256)
             except OSError as error:  # that it was deleted has to be on the disk first
                 raise of_disk(error) from error
             if not was_here and not absent:
@@ -402,7 +378,7 @@ class Attaching:
         if entry is not None and entry.kind is ENVELOPE:
             await self._check_subject(signed, wanted)
             return
-        if (await self._gateway.pool.statement(signed.id)).found:
+        if (await self._pool.statement(signed.id)).found:
             return
         # Deleted since, or its time is over: what stays committed must not stand in the way of a correction.
         if wanted in {sha256 async for sha256, _ in self._referred(parse_statement(signed.raw).sub)}:
@@ -415,7 +391,7 @@ class Attaching:
         for look in range(KEY_LOOKS):
             if look:
                 await asyncio.sleep(KEY_LOOK_S)
-            key = await self._gateway.access.key_of(statement.iss, statement.kid)
+            key = await self._access.key_of(statement.iss, statement.kid)
             if key is not None:
                 try:
                     verify_statement(statement, key)
@@ -432,7 +408,7 @@ class Attaching:
             return
         subject = parse_statement(signed.raw).sub
         missing = await asyncio.to_thread(lambda: [h for h in signed.documents if not self._has_document(h, subject)])
-        if not missing or (await self._gateway.pool.statement(signed.id)).found:
+        if not missing or (await self._pool.statement(signed.id)).found:
             return
         earlier = {sha256 async for sha256, kind in self._referred(subject) if kind is DOCUMENT}
         for sha256 in missing:
@@ -466,7 +442,7 @@ class Attaching:
             problem = Problem("goods_list_differs", f"goods list {signed.goods.hex()} is not what the statement says")
             if data is not None and not await self._may_know_of(signed.goods, statement):
                 problem = Problem("goods_list_missing", f"goods list {signed.goods.hex()} is not here")
-        if not (await self._gateway.pool.statement(signed.id)).found:
+        if not (await self._pool.statement(signed.id)).found:
             problem.statement_id = signed.id.hex()
             raise problem
 
@@ -477,7 +453,7 @@ class Attaching:
             raise Problem("envelope_missing", f"envelope {wanted.hex()} is not here", statement_id=signed.id.hex())
         statement = parse_statement(signed.raw)
         expected, got = statement.sub, parse_envelope(data).subject
-        if expected != got and not (await self._gateway.pool.statement(signed.id)).found:
+        if expected != got and not (await self._pool.statement(signed.id)).found:
             if not await self._may_know_of(wanted, statement):
                 raise Problem("envelope_missing", f"envelope {wanted.hex()} is not here", statement_id=signed.id.hex())
             # What else it is about, whoever names its hash need not know.
@@ -487,7 +463,7 @@ class Attaching:
     async def _may_know_of(self, sha256: bytes, statement: Statement) -> bool:
         """Whether the signer may learn that this is here: anybody can sign a hash that he has seen."""
         entry = self.store.entry(sha256)
-        signer = await self._gateway.access.principal(statement.iss, statement.kid)
+        signer = await self._access.principal(statement.iss, statement.kid)
         return entry is not None and signer is not None and (signer.sees_all or entry.by == signer.id)
 
 

@@ -11,29 +11,32 @@ from __future__ import annotations
 import asyncio
 import base64
 import time
-from typing import TYPE_CHECKING, Any
+from pathlib import Path
+from typing import Any
 
-from comity.api.gateway.access import Principal
+from comity.api.gateway._binding import LedgerBinding
+from comity.api.gateway.access import Access, Principal
 from comity.api.gateway.files.notices import of_disk
 from comity.api.gateway.files.signed_records import Kept, SignedRecords
+from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import Problem
 from comity.contracts.governance.v4.binding import REQUIRED_ROLES_KEYS, must_bind, required_roles
 from comity.ledger.binding import is_bound
 from comity.ledger.errors import Untrue
 from comity.ledger.statement import Statement, verify_statement
 
-if TYPE_CHECKING:
-    from comity.api.gateway.core import Gateway
-
 
 class SignedRequests:
     """See the module. They are in one file beside the attachments; a gateway without attachments takes none."""
 
-    def __init__(self, gateway: Gateway, file_name: str) -> None:
-        self._gateway = gateway
-        limits = gateway.config.attachments
-        # After the attachments, which make the folder and keep other gateways out of it.
-        self._records = None if limits is None else SignedRecords(limits.directory / file_name)
+    def __init__(
+        self, directory: Path | None, file_name: str, *, pool: ValidatorPool, access: Access, binding: LedgerBinding
+    ) -> None:
+        self._pool = pool
+        self._access = access
+        self._binding = binding
+        # The attachment store must be open already: it creates the directory and locks other gateways out.
+        self._records = None if directory is None else SignedRecords(directory / file_name)
 
     def close(self) -> None:
         if self._records is not None:
@@ -58,14 +61,14 @@ class SignedRequests:
         """Untrue unless it was signed by who brings it, with the key that its token proves to be in force."""
         if (statement.iss, statement.kid) != (principal.id, principal.kid):
             raise Untrue("signer_differs", f"expected the signature of {principal.id}, by the key of its token")
-        key = await self._gateway.access.key_of(statement.iss, statement.kid)
+        key = await self._access.key_of(statement.iss, statement.kid)
         if key is None:
             raise Untrue("key_unknown", "the key is not known any more")
         verify_statement(statement, key)
-        if self._gateway.is_for_other_ledger(statement):
-            raise self._gateway.other_ledger_problem(statement.id)
+        if self._binding.is_for_other_ledger(statement):
+            raise self._binding.other_ledger_problem(statement.id)
         if not is_bound(statement.cti):
-            records = await self._gateway.pool.records(REQUIRED_ROLES_KEYS)
+            records = await self._pool.records(REQUIRED_ROLES_KEYS)
             if must_bind(required_roles(records.get), principal.roles):
                 raise Problem("ledger_binding_required", f"requests of {principal.id} must be bound to this ledger")
 

@@ -17,7 +17,7 @@ from typing import Any
 import grpc.aio
 from fastapi import FastAPI
 
-from comity.api.gateway.access import Access, Principal
+from comity.api.gateway.access import Principal
 from comity.api.gateway.config import AttachmentLimits, GatewayConfig, ValidatorEndpoint
 from comity.api.gateway.core import Event, Gateway
 from comity.api.gateway.grpc_service import DeviceService
@@ -214,8 +214,7 @@ async def both_gateways(story: Story[RealLedger], directory: Path) -> AsyncItera
                 envelope_keys=(ENVELOPE_KEYS[authority],),
             )
             pool = ValidatorPool(config.validators, None)
-            gateway = UntilNow(config, pool)
-            gateway.access = Access(ORIGIN, pool.records, lambda: now_ms / 1000, authority=authority)
+            gateway = UntilNow(config, pool, wall_clock=lambda: now_ms / 1000)
             gateway.listing.tables = tables
             stack.push_async_callback(gateway.close)
             await pool.start()

@@ -94,8 +94,12 @@ async def test_a_held_movement_outlives_its_time_also_what_came_later_and_after_
         assert (await put(later, TRUCK, data, *filter(None, [media_type]))).status_code == 201
         name(later, MRN, data)
     age(later)
-    later.gateway.holding.close()
-    later.gateway.holding = Holding(later.gateway)  # as a new process reads it
+    gateway = later.gateway
+    gateway.holding.close()
+    # Read the holds from the disk again, as a new process would.
+    gateway.holding = gateway.attaching._holds = Holding(
+        gateway.config, pool=gateway.pool, access=gateway.access, binding=gateway.binding, store=gateway.attaching.store
+    )
     assert await later.gateway.attaching.sweep() == 1
     assert kept(later, BATCH, LATER_BATCH, PICTURE, OTHER_BATCH) == [True, True, True, False]
     assert await say(later, OFFICER, lifted(later, hold)) == (200, "")
