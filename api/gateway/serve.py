@@ -106,7 +106,7 @@ async def serve_gateway(
     )
     tracer = tracer_of(config.tracing, config.name, config.authority)
     if tracer is not None:
-        from comity.api.gateway.traces import StatementTraces
+        from comity.api.gateway.upstream.traces import StatementTraces
 
         pool.streams.traces = StatementTraces(tracer, pool.finality)
     gateway = Gateway(config, pool)

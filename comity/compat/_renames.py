@@ -42,6 +42,7 @@ MODULES: Final[dict[str, str]] = {
     "api.gateway.proof_questions": "api.gateway.upstream.proof_batcher",
     "api.gateway.streams": "api.gateway.upstream.streams",
     "api.gateway.submission": "api.gateway.upstream.submission",
+    "api.gateway.traces": "api.gateway.upstream.traces",
     "api.gateway.validators": "api.gateway.upstream.pool",
     "api.log_output": "api.runtime.log_output",
     "api.logs": "api.runtime.logs",

@@ -26,7 +26,7 @@ from comity.api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, A
 from comity.api.proto import validator_pb2 as wire
 
 if TYPE_CHECKING:
-    from comity.api.gateway.traces import StatementTraces
+    from comity.api.gateway.upstream.traces import StatementTraces
 
 BATCH_MAX_STATEMENTS = 256
 BATCH_MAX_BYTES = 512 * 1024
