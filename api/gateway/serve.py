@@ -96,6 +96,7 @@ async def serve_gateway(
     """
     stop = stop or asyncio.Event()
     limits = config.limits
+    tracer = tracer_of(config.tracing, config.name, config.authority)
     pool = ValidatorPool(
         config.validators,
         _validator_credentials(config.tls),
@@ -103,12 +104,8 @@ async def serve_gateway(
         in_flight_max_bytes=limits.in_flight_max_bytes,
         submit_timeout_s=limits.submit_timeout_ms / 1000,
         request_timeout_s=limits.request_timeout_ms / 1000,
+        tracer=tracer,
     )
-    tracer = tracer_of(config.tracing, config.name, config.authority)
-    if tracer is not None:
-        from comity.api.gateway.upstream.traces import StatementTraces
-
-        pool.streams.traces = StatementTraces(tracer, pool.finality)
     gateway = Gateway(config, pool)
     fronts = _http_fronts(config, gateway)
     try:

@@ -24,6 +24,8 @@ import grpc
 import grpc.aio
 import structlog
 
+from comity.api.gateway.upstream.traces import StatementTraces
+from typing import TYPE_CHECKING
 from comity.api.gateway.config import ValidatorEndpoint
 from comity.api.gateway.supervisor import keep_running, task_is_cancelled
 from comity.api.gateway.upstream.channel import HEALTH_MISSES_MAX, Backoff, Lane, channel_to
@@ -36,6 +38,9 @@ from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire
 from comity.api.runtime.connection_errors import Unreachable, detail_of
 from comity.contracts.documents.crossing_pass import parse_pass
+
+if TYPE_CHECKING:  # OpenTelemetry is loaded only when tracing is configured
+    from comity.api.runtime.spans import Tracer
 
 HEALTH_INTERVAL_S = 1.0
 HEALTH_TIMEOUT_S = 2.0
@@ -84,6 +89,7 @@ class ValidatorPool:
         in_flight_max_bytes: int = 64 * 1024 * 1024,
         submit_timeout_s: float = 10.0,
         request_timeout_s: float = 5.0,
+        tracer: Tracer | None = None,
     ) -> None:
         self.finality = Finality()
         self.unreachable = Unreachable(log)
@@ -98,6 +104,7 @@ class ValidatorPool:
             timeout_s=submit_timeout_s,
             missing_authorities=self.missing_authorities,
             opened=self._follow_again.set,
+            traces=None if tracer is None else StatementTraces(tracer, self.finality),
         )
         self._proof_questions = ProofQuestions(self._ask_for_proofs)
         # Entries that an answer called final, whose checkpoint may still be on the way.

@@ -20,13 +20,11 @@ from typing import TYPE_CHECKING, Any
 import grpc.aio
 import structlog
 
+from comity.api.gateway.upstream.traces import StatementTraces
 from comity.api.gateway.supervisor import task_is_cancelled
 from comity.api.gateway.upstream.channel import Backoff, Callback, InFlight, Lane
 from comity.api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, Answer, Unavailable, answer_of
 from comity.api.proto import validator_pb2 as wire
-
-if TYPE_CHECKING:
-    from comity.api.gateway.upstream.traces import StatementTraces
 
 BATCH_MAX_STATEMENTS = 256
 BATCH_MAX_BYTES = 512 * 1024
@@ -54,9 +52,9 @@ class SubmitStreams:
         timeout_s: float,
         missing_authorities: Callable[[], tuple[str, ...]],
         opened: Callable[[], None],
+        traces: StatementTraces | None = None,
     ) -> None:
-        # Set before the first statement, where statements are traced.
-        self.traces: StatementTraces | None = None
+        self.traces = traces
         self._lanes = lanes
         self._in_flight_max = in_flight_max
         self._in_flight_max_bytes = in_flight_max_bytes

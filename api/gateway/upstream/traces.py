@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import time
 from functools import partial
+from typing import TYPE_CHECKING
 
 from comity.api.gateway.upstream.finality import Finality
 from comity.api.gateway.upstream.submit_results import Accepted, Answer, Refused, Rejected
-from comity.api.runtime.spans import Facts, Tracer
+
+if TYPE_CHECKING:  # OpenTelemetry is loaded only when tracing is configured
+    from comity.api.runtime.spans import Facts, Tracer
 
 
 class StatementTraces:
