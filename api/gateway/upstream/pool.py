@@ -18,14 +18,12 @@ from collections.abc import Awaitable, Callable, Iterable, Sequence
 from contextlib import suppress
 from enum import Enum
 from functools import partial
-from typing import Any, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 import grpc
 import grpc.aio
 import structlog
 
-from comity.api.gateway.upstream.traces import StatementTraces
-from typing import TYPE_CHECKING
 from comity.api.gateway.config import ValidatorEndpoint
 from comity.api.gateway.supervisor import keep_running, task_is_cancelled
 from comity.api.gateway.upstream.channel import HEALTH_MISSES_MAX, Backoff, Lane, channel_to
@@ -33,6 +31,7 @@ from comity.api.gateway.upstream.finality import Finality
 from comity.api.gateway.upstream.proof_batcher import ProofQuestions
 from comity.api.gateway.upstream.streams import SubmitStreams
 from comity.api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, NOT_CONFIRMED
+from comity.api.gateway.upstream.traces import StatementTraces
 from comity.api.gateway.viewers import RECORDS_AT_ONCE
 from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire

@@ -15,15 +15,15 @@ from collections import deque
 from collections.abc import Callable, Coroutine, Iterator, Sequence
 from functools import partial
 from itertools import count
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import grpc.aio
 import structlog
 
-from comity.api.gateway.upstream.traces import StatementTraces
 from comity.api.gateway.supervisor import task_is_cancelled
 from comity.api.gateway.upstream.channel import Backoff, Callback, InFlight, Lane
 from comity.api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, Answer, Unavailable, answer_of
+from comity.api.gateway.upstream.traces import StatementTraces
 from comity.api.proto import validator_pb2 as wire
 
 BATCH_MAX_STATEMENTS = 256
