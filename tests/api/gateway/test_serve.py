@@ -199,7 +199,8 @@ async def test_only_a_proxy_on_this_machine_says_whose_request_it_is(
     async def application(scope: Any, receive: Any, send: Any) -> None:
         seen.append(scope["client"][0])
 
-    config = serve._http_server(application, None).config
+    gateway_config = GatewayConfig("kz-kgd-gateway-1", "kz-kgd", ORIGIN, ())
+    config = serve._http_server(application, None, gateway_config).config
     config.load()
     scope: Any = {"type": "http", "client": (peer, 5), "headers": [(b"x-forwarded-for", header.encode())]}
     await config.loaded_app(scope, None, None)  # type: ignore[arg-type]
