@@ -1,6 +1,5 @@
-"""Connects trucks, gates and seals that speak their makers' protocols: it signs what they report (`comity bridge`).
+"""The device bridge (`comity bridge`): signs the reports that trucks, gates and seals send in vendor protocols.
 
-Promises: a message is acknowledged only when its result is on the disk. Nothing is lost, and nothing is signed twice.
-
-Does not: decide anything that the file of the bridge does not say, or use a message that it cannot read.
+A message is acknowledged only after its result is on disk. Nothing is lost, and nothing is signed twice. The bridge
+acts only as its configuration file says, and never uses a message that it cannot parse.
 """

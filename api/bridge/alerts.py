@@ -1,6 +1,6 @@
-"""Asks for a person where a lane does not go on by itself.
+"""Alerts an officer when a gate lane cannot continue automatically.
 
-The console of the gate's authority shows what it is told here, for as long as it is repeated.
+The console of the gate's authority shows an alert for as long as the lane keeps repeating it.
 """
 
 from __future__ import annotations
@@ -16,14 +16,14 @@ from comity.api.client.exchange import ClientError, Unreachable
 from comity.ledger.keys.token import KeyUnavailable
 
 T = TypeVar("T")
-# Who does not answer within so long is away, also where the line was cut and nobody says so.
+# A gateway that does not respond in this time counts as unreachable. This also detects a silently dropped connection.
 ANSWER_S: Final = 10.0
 PERSON_TOLD_EVERY_S: Final = 30.0
 
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """What a person is told: why the lane does not go on by itself."""
+    """An alert for an officer: why a lane cannot continue automatically."""
 
     since_ms: int
     why: str
@@ -33,7 +33,7 @@ class Row:
     missing: tuple[str, ...] = ()
 
 
-# Why a lane does not go on by itself. The console has these in its four languages.
+# The reasons why a lane is blocked. The console has translations for the same keys.
 WHY: Final[Mapping[str, str]] = {
     "unknown_vehicle": "the vehicle is not known",
     "no_movement": "no movement of the vehicle is expected here",
@@ -52,59 +52,64 @@ WHY: Final[Mapping[str, str]] = {
 
 @dataclass(frozen=True, slots=True)
 class Halt:
-    """`why`: a key of WHY; `detail`: what it is about, as the ledger calls it."""
+    """The reason why a lane is blocked. `why` is a key of `HALT_REASONS`; `detail` is a state, outcome or error
+    text.
+    """
 
     why: str
     detail: str = ""
     missing: tuple[str, ...] = ()
 
 
-# Is given the name of a lane, and a row for a person, or None once nobody is needed there any more; it may fail.
+# Publishes an alert for the named lane, or clears it when given None. It may raise.
 Tell = Callable[[str, Row | None], Awaitable[None]]
 
 
 class Calling:
-    """Of one vehicle at a time: the one in the lane, once it has stood there for `patience_s`."""
+    """Raises and clears the alert for the vehicle in a lane, once it has waited for `patience_s`."""
 
     def __init__(self, lane: str, patience_s: float, say: Callable[[str], None], tell: Tell) -> None:
         self._lane = lane
         self._patience_ms = patience_s * 1000
-        self._say = say
-        self._tell = tell
-        # The vehicle that a person was told about, and when.
-        self._told_of: Passage | None = None
-        self._told_ms = 0
+        self._log = say
+        self._publish = tell
+        # The vehicle that the current alert is about, and when the alert was last sent.
+        self._alerted_passage: Passage | None = None
+        self._alerted_ms = 0
 
     async def halted(self, passage: Passage, halt: Halt, now_ms: int) -> None:
-        # A clock that was set back says nothing of how long: better a person too early than never.
+        # If the clock was set back, the waiting time is unknown: alert too early rather than never.
         if 0 <= now_ms - passage.began_ms < self._patience_ms:
             return
-        if 0 <= now_ms - self._told_ms < PERSON_TOLD_EVERY_S * 1000:
+        if 0 <= now_ms - self._alerted_ms < PERSON_TOLD_EVERY_S * 1000:
             return
-        if not self._told_ms:
-            said = [WHY[halt.why], *filter(None, (halt.detail, "; ".join(halt.missing)))]
-            self._say(f"a person is needed: {': '.join(said)}")
-        self._told_of, self._told_ms = passage, now_ms
+        if not self._alerted_ms:
+            parts = [WHY[halt.why], *filter(None, (halt.detail, "; ".join(halt.missing)))]
+            self._log(f"a person is needed: {': '.join(parts)}")
+        self._alerted_passage, self._alerted_ms = passage, now_ms
         since_ms = min(passage.began_ms, now_ms)
         there = tuple(passage.seen.there())
         await self.tell("", Row(since_ms, halt.why, halt.detail, passage.movement, there, halt.missing))
 
     async def only_for(self, passage: Passage | None) -> None:
-        """Nobody is needed for another vehicle than this one: it has left, or was let through."""
-        if self._told_of is not None and self._told_of is not passage:
-            self._told_of, self._told_ms = None, 0
+        """Clear the alert unless it is about `passage`: any other vehicle has left or was let through."""
+        if self._alerted_passage is not None and self._alerted_passage is not passage:
+            self._alerted_passage, self._alerted_ms = None, 0
             await self.tell("", None)
 
     async def tell(self, beside: str, row: Row | None) -> None:
-        """`beside`: the movement of a vehicle that has gone, whose row stands beside that of the lane."""
-        with suppress(ClientError, KeyUnavailable):  # told again later
-            await answered(self._tell(f"{self._lane}: {beside}" if beside else self._lane, row))
+        """Publish an alert, or clear it if `row` is None.
+
+        `beside` is empty for the lane's own alert, or the MRN of a departed vehicle that gets a separate alert.
+        """
+        with suppress(ClientError, KeyUnavailable):  # alerts are repeated later
+            await answered(self._publish(f"{self._lane}: {beside}" if beside else self._lane, row))
 
 
 async def answered(asking: Awaitable[T]) -> T:
-    """What the gateway answers. Raises Unreachable where it does not in time."""
+    """Await a gateway request, and raise Unreachable if it times out."""
     try:
         async with asyncio.timeout(ANSWER_S):
             return await asking
     except TimeoutError as error:
-        raise Unreachable(f"no answer within {ANSWER_S:g} s") from error
+        raise Unreachable(f"no response within {ANSWER_S:g} s") from error

@@ -1,4 +1,4 @@
-"""Opens a barrier: by an MQTT message, an HTTP request, or a variable of its controller. It does not decide when."""
+"""Barrier drivers: open a barrier by MQTT message, HTTP request or OPC UA variable. The lane decides when."""
 
 from __future__ import annotations
 
@@ -16,17 +16,17 @@ OPEN: Final = b"open"
 
 
 class BarrierFailed(Exception):
-    """Nobody has confirmed that it opens."""
+    """The command to open the barrier was not confirmed."""
 
 
 class Barrier(Protocol):
     async def open(self) -> None:
-        """Raises BarrierFailed."""
+        """Open the barrier. Raises BarrierFailed."""
 
 
 @dataclass(frozen=True, slots=True)
 class ByRequest:
-    """An HTTP POST; any answer of success confirms."""
+    """A barrier opened by an HTTP POST. Any successful response counts as confirmation."""
 
     url: str
 
@@ -40,7 +40,7 @@ class ByRequest:
 
 @dataclass(frozen=True, slots=True)
 class ByMessage:
-    """The text "open" on an MQTT topic; the broker confirms."""
+    """A barrier opened by publishing "open" on an MQTT topic. The broker's acknowledgement counts as confirmation."""
 
     broker: Broker
     topic: str
@@ -54,13 +54,13 @@ class ByMessage:
 
 @dataclass(frozen=True, slots=True)
 class ByVariable:
-    """True, written to a variable of an OPC UA server; who sets it back is the controller."""
+    """A barrier opened by writing True to an OPC UA variable. The controller resets the variable."""
 
     url: str
     node: str
 
     async def open(self) -> None:
-        from asyncua.client.client import Client as OpcUaClient  # takes a second, and fleets have none
+        from asyncua.client.client import Client as OpcUaClient  # slow to import, and fleets do not need it
 
         try:
             async with asyncio.timeout(ANSWER_S), OpcUaClient(self.url, timeout=ANSWER_S) as client:

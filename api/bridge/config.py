@@ -1,4 +1,4 @@
-"""The settings of a bridge, checked and ready to use. `nodes.bridge_config` reads them from the file."""
+"""The validated settings of a bridge. `nodes.bridge_config` reads them from the configuration file."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from comity.ledger.keys.loader import KeyPlace
 
 @dataclass(frozen=True, slots=True)
 class Ledger:
-    """The gateway to send to, and the names by which it is asked. `policy`: whom to believe that something is final."""
+    """The gateway's URL, with the authority and log names for requests. `policy` is the trust policy for finality."""
 
     gateway: str
     authority: str
@@ -29,7 +29,9 @@ class Ledger:
 
 @dataclass(frozen=True, slots=True)
 class FleetConfig:
-    """`keys`: where each truck's key is, by participant. `maps`: those of VDA 5050, by their ids."""
+    """Settings of a fleet bridge. `keys` locates each truck's key by participant; `maps` has the VDA 5050 maps by
+    id.
+    """
 
     path: Path
     ledger: Ledger
@@ -47,7 +49,7 @@ class FleetConfig:
 
 @dataclass(frozen=True, slots=True)
 class LaneConfig:
-    """`listen`: where devices post their readings; `topics`: the name of the device, by MQTT topic."""
+    """Settings of a gate lane. Devices post readings to `listen`; `topics` maps MQTT topics to device names."""
 
     path: Path
     ledger: Ledger

@@ -1,4 +1,4 @@
-"""Counts what a bridge has done, and the messages that it could not use, by reason."""
+"""Counts the work of a bridge, and its unusable messages by reason."""
 
 from __future__ import annotations
 
@@ -6,25 +6,25 @@ from collections import Counter
 from collections.abc import Callable
 from typing import Final
 
-# Strangers choose the texts of messages: no more different ones are told.
+# Log texts depend on untrusted messages, so the number of distinct texts is limited.
 TOLD_MAX: Final = 500
 
 
 class Counts:
-    """`say` is told each reason once. Numbers only rise; who wants a rate compares two of them."""
+    """Counters of a bridge, which only increase. Each distinct error text is passed to `say` once."""
 
     def __init__(self, say: Callable[[str], None]) -> None:
         self.numbers: Counter[str] = Counter()
-        self._say = say
-        self._told: set[str] = set()
+        self._log = say
+        self._logged: set[str] = set()
 
     def add(self, what: str, number: int = 1) -> None:
         self.numbers[what] += number
 
     def unusable(self, what: str, text: str) -> None:
-        """Count something that could not be used; the first time, say it."""
+        """Count an unusable message under `what`, and log `text` if it is new."""
         self.numbers[what] += 1
-        if text not in self._told and len(self._told) < TOLD_MAX:
-            self._told.add(text)
-            more = " (further reasons are counted only)" if len(self._told) == TOLD_MAX else ""
-            self._say(text + more)
+        if text not in self._logged and len(self._logged) < TOLD_MAX:
+            self._logged.add(text)
+            more = " (further reasons are counted only)" if len(self._logged) == TOLD_MAX else ""
+            self._log(text + more)

@@ -1,9 +1,8 @@
-"""Turns the messages of a fleet's trucks into the statements that each truck signs.
+"""Converts the messages of a fleet's trucks into statements, signed with each truck's key.
 
-Promises: when `take` returns, the result of the message is in the inbox on the disk. Everything in the inbox is signed
-once, with the key of its truck, and sent until it is final (`api.client.onboard`).
-
-Does not: wait or listen. `api.bridge.fleet_runner` does.
+When `Fleet.take` returns, the result of the message is in the inbox on disk. Everything in the inbox is signed once,
+and sent until it is final (`api.client.onboard`). The event loop and the broker connection are in
+`api.bridge.fleet_runner`.
 """
 
 from __future__ import annotations
@@ -29,22 +28,22 @@ from comity.ledger.errors import Misuse
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.statement import parse_statement
 
-# So many reports of a truck wait for the gateway: more than a day of them. After that only those with an incident.
+# Reports per truck that may wait for the gateway (more than a day's worth). Beyond this, only incidents are kept.
 HELD_MAX: Final = 100_000
 HELD_AT_ONCE: Final = 2_000
-# So often the gateway is asked whether a journey that was over goes on: its truck may be sent back.
+# How often to ask the gateway whether an ended journey has resumed, since its truck may be sent back.
 OVER_ASKED_MS: Final = 300_000
-# No truck keeps its reports for so long: its clock was never set.
+# No truck buffers reports this long, so an older timestamp means that its clock was never set.
 NEVER_SET_MS: Final = 30 * 86_400_000
-# What is counted as held for the gateway.
+# The counter for reports that wait for the gateway.
 HELD: Final = "kept for a movement"
-# The source whose devices are seals.
+# The name of the source whose devices are electronic seals.
 SEALS: Final = "navigation seal"
 
 
 @dataclass(frozen=True, slots=True)
 class Source:
-    """A protocol that the fleet speaks, and its topics. `read` raises Unreadable."""
+    """A protocol used by the fleet, with its MQTT topics and its parser. `read` raises Unreadable."""
 
     name: str
     topics: tuple[str, ...]
@@ -53,8 +52,11 @@ class Source:
 
 @dataclass(frozen=True, slots=True)
 class Truck:
-    """A truck as the file of the bridge names it. `devices`: what it is called, by protocol; `seals`: the number of
-    each of its electronic seals, by what the seal calls itself."""
+    """A truck as configured for the bridge.
+
+    `devices` has its device id for each protocol. `seals` maps the device id of each electronic seal to its seal
+    number.
+    """
 
     participant: str
     devices: Mapping[str, str]
@@ -62,7 +64,10 @@ class Truck:
 
 
 class Fleet:
-    """`told`: is called with each new fact, for who wants to see them; in the order of their messages."""
+    """Processes a fleet's messages and stores the results in the inbox.
+
+    `told` is called for each new position or pending statement, in message order.
+    """
 
     def __init__(
         self,
@@ -77,20 +82,20 @@ class Fleet:
         self._sources = tuple(sources)
         self._rules = rules
         self._inbox = inbox
-        self._told = told
+        self._on_result = told
         self._trucks = {(name, device): truck for truck in trucks for name, device in truck.devices.items()}
         self._trucks |= {(SEALS, device): truck for truck in trucks for device in truck.seals}
-        self._remembered = inbox.remembered()
+        self._states = inbox.remembered()
         self._lock = threading.Lock()
         self._by_name = {truck.participant: truck for truck in trucks}
         self._held = Counter(inbox.held())
-        # Trucks that have reported, and whose reports name no movement: the gateway is asked.
-        self._nameless = {name for name in self._held if name in self._by_name}
+        # Trucks whose reports name no movement, so that the gateway must be asked.
+        self._unassigned = {name for name in self._held if name in self._by_name}
 
     def nameless(self) -> set[str]:
-        """Trucks that reported since the last call, and whose reports name no movement."""
+        """Return the trucks that reported without naming a movement since the last call."""
         with self._lock:
-            found, self._nameless = self._nameless, set()
+            found, self._unassigned = self._unassigned, set()
             return found
 
     def assign(
@@ -102,16 +107,17 @@ class Fleet:
         *,
         asked_ms: int | None = None,
     ) -> None:
-        """The gateway, asked at `asked_ms` (now), has named the movement that a truck is on, or "" for none; and some
-        that it was on. What was held for that is taken now. Raises sqlite3.Error.
+        """Record a truck's current movement ("" for none) and `ended` journeys, and process its waiting reports.
+
+        `asked_ms` is when the gateway was queried (default: now). Raises sqlite3.Error.
         """
         asked_ms = time.time_ns() // 1_000_000 if asked_ms is None else asked_ms
         with self._lock:
-            before = self._remembered.get(truck, Remembered())
+            before = self._states.get(truck, Remembered())
             now = assign(before, movement, since_ms, asked_ms, ended)
             if replace(now, asked_ms=before.asked_ms) != before:
                 self._inbox.keep((), {truck: now})
-            self._remembered[truck] = now
+            self._states[truck] = now
             if self._held[truck]:
                 self._take_held(self._by_name[truck])
 
@@ -124,31 +130,31 @@ class Fleet:
             unusable: list[tuple[str, str]] = []
             taken = []
             for held, report, come_ms in rows:
-                found = self._reported(b"", truck, report, come_ms, changed, unusable)
+                found = self._process_report(b"", truck, report, come_ms, changed, unusable)
                 if not found.held:
                     group.append(found)
                     taken.append(held)
             self._inbox.keep(group, changed, taken)
             self._held[truck.participant] -= len(taken)
-            self._remembered.update(changed)
-            self._tell(group, [each for each in unusable if each[0] != HELD])
+            self._states.update(changed)
+            self._publish_results(group, [each for each in unusable if each[0] != HELD])
 
     def is_over(self, truck: str, movement: str) -> None:
-        """The ledger takes no more reports of this journey. Raises sqlite3.Error."""
-        self._remember(truck, lambda before: replace(before, over=movement))
+        """Record that the ledger accepts no more reports for this journey. Raises sqlite3.Error."""
+        self._update_state(truck, lambda before: replace(before, over=movement))
 
-    def _remember(self, truck: str, change: Callable[[Remembered], Remembered]) -> None:
+    def _update_state(self, truck: str, change: Callable[[Remembered], Remembered]) -> None:
         with self._lock:
-            before = self._remembered.get(truck, Remembered())
+            before = self._states.get(truck, Remembered())
             after = change(before)
             if after != before:
                 self._inbox.keep((), {truck: after})
-                self._remembered[truck] = after
+                self._states[truck] = after
 
-    # ---- what comes, in the thread of the line
+    # ---- incoming messages, in the listener's thread
 
     def take(self, messages: Sequence[Message]) -> None:
-        """Keep what messages come to. Raises sqlite3.Error; then nothing of them was kept."""
+        """Process messages and store the results atomically. Raises sqlite3.Error, in which case nothing is stored."""
         with self._lock:
             self._take(messages)
 
@@ -163,14 +169,14 @@ class Fleet:
                 unusable.append(("repeated", ""))
                 continue
             digests.add(digest)
-            group += self._understood(digest, message, changed, unusable)
+            group += self._process_message(digest, message, changed, unusable)
         self._inbox.keep(group, changed)
-        self._remembered.update(changed)
+        self._states.update(changed)
         self.counts.add("messages", len(messages))
         self._held.update(taken.truck for taken in group if taken.held)
-        self._tell(group, unusable)
+        self._publish_results(group, unusable)
 
-    def _tell(self, group: Sequence[Taken], unusable: Sequence[tuple[str, str]]) -> None:
+    def _publish_results(self, group: Sequence[Taken], unusable: Sequence[tuple[str, str]]) -> None:
         for what, text in unusable:
             if text:
                 self.counts.unusable(what, text)
@@ -178,33 +184,33 @@ class Fleet:
                 self.counts.add(what)
         for taken in group:
             if taken.track or taken.new:
-                self._told(taken.truck, taken)
+                self._on_result(taken.truck, taken)
 
-    def _understood(
+    def _process_message(
         self, digest: bytes, message: Message, changed: dict[str, Remembered], unusable: list[tuple[str, str]]
     ) -> list[Taken]:
-        """What a message comes to; at the least, that it was here."""
-        source = next((each for each in self._sources if _is_of(each, message.topic)), None)
+        """Parse and process one message. The result always has its digest, so that a redelivery is recognised."""
+        source = next((each for each in self._sources if _matches_topic(each, message.topic)), None)
         try:
             found = () if source is None else source.read(message.topic, message.payload)
         except Unreadable as error:
             unusable.append(("not understood", f"{message.topic[:200]}: {error}"))
             return [Taken(digest)]
-        except Exception as error:  # a fault in reading one message costs no other, and does not end the thread
+        except Exception as error:  # a parser bug must not affect other messages or end the thread
             unusable.append(("faults", f"{message.topic[:200]}: {type(error).__name__}: {error}"))
             return [Taken(digest)]
         taken = [Taken(digest)]
         reports = found if isinstance(found, tuple) else (found,)
-        for report in reports if message.retained else _dated(reports, message.come_ms):
+        for report in reports if message.retained else _correct_times(reports, message.come_ms):
             truck = self._trucks.get((source.name if source else "", report.device))
             if truck is None:
-                what = f"no truck of the file is {source.name if source else ''} {report.device!r}"
+                what = f"no truck is configured for {source.name if source else ''} device {report.device!r}"
                 unusable.append(("of no truck", f"{message.topic[:200]}: {what}"))
             else:
-                taken.append(self._reported(digest, truck, report, message.come_ms, changed, unusable))
+                taken.append(self._process_report(digest, truck, report, message.come_ms, changed, unusable))
         return taken
 
-    def _reported(
+    def _process_report(
         self,
         digest: bytes,
         truck: Truck,
@@ -216,12 +222,17 @@ class Fleet:
         who = truck.participant
         if report.remark:
             unusable.append(("in part", f"{who}: {report.remark}"))
-        before = changed.get(who) or self._remembered.get(who) or Remembered()
+        before = changed.get(who) or self._states.get(who) or Remembered()
         if waits_for_gateway(before, report, come_ms):
-            self._nameless.add(who)
+            self._unassigned.add(who)
             incident = next(iter((*report.incidents, *(report.lasting or ()))), None)
             if incident is None and self._held[who] >= HELD_MAX:
-                unusable.append(("without a movement", f"{who}: the gateway does not say which movement it is on"))
+                unusable.append(
+                    (
+                        "without a movement",
+                        f"{who}: report dropped: the gateway has not identified the truck's movement",
+                    )
+                )
                 return Taken(digest)
             text = f"{who}: {incident.why}: kept until the gateway says which movement it is on" if incident else ""
             unusable.append((HELD, text))
@@ -230,14 +241,14 @@ class Fleet:
         changed[who] = outcome.remembered
         over = before.over and before.over in (outcome.remembered.movement, before.assigned)
         if not outcome.remembered.movement or (over and come_ms - before.asked_ms > OVER_ASKED_MS):
-            self._nameless.add(who)
+            self._unassigned.add(who)
         if report.place is not None and not outcome.track and not over:
-            unusable.append(("without a movement", f"{who}: is on no movement: where it is concerns nobody"))
+            unusable.append(("without a movement", f"{who}: position ignored: the truck is on no movement"))
         return Taken(digest, who, report, come_ms, outcome.track, outcome.facts)
 
 
-def _dated(reports: tuple[Report, ...], come_ms: int) -> tuple[Report, ...]:
-    """By a clock that was set at some time. Of any other, the newest report is from when its message came."""
+def _correct_times(reports: tuple[Report, ...], come_ms: int) -> tuple[Report, ...]:
+    """Correct timestamps. If the device's clock was never set, date the newest report at the message's arrival."""
     reports = tuple(replace(each, at_ms=come_ms) if each.by_broker else each for each in reports)
     behind_ms = come_ms - max((report.at_ms for report in reports), default=come_ms)
     if behind_ms < NEVER_SET_MS:
@@ -245,12 +256,12 @@ def _dated(reports: tuple[Report, ...], come_ms: int) -> tuple[Report, ...]:
     return tuple(replace(report, at_ms=report.at_ms + behind_ms) for report in reports)
 
 
-def _is_of(source: Source, topic: str) -> bool:
+def _matches_topic(source: Source, topic: str) -> bool:
     return any(topic_matches_sub(each, topic) for each in source.topics)
 
 
 class Signing:
-    """Signs what the inbox has, with the devices of the trucks, and hands it on to them to be sent."""
+    """Signs the pending entries of the inbox with each truck's key, and moves them to the truck's outbox."""
 
     def __init__(self, inbox: Inbox, devices: Mapping[str, OnboardDevice], counts: Counts) -> None:
         self._inbox = inbox
@@ -258,15 +269,15 @@ class Signing:
         self._counts = counts
 
     def sign(self, tracks_of: Collection[str] = ()) -> set[str]:
-        """Sign what came, and the tracks so far of these trucks; returns who has something to send now.
+        """Sign all pending statements, and the tracks of `tracks_of`. Return the trucks that have new statements.
 
-        Raises OSError or sqlite3.Error: the rest is signed the next time.
+        Raises OSError or sqlite3.Error; the rest is then signed on the next call.
         """
         self._inbox.sign(self._devices, tracks_of, self._make)
         done, trucks = [], set()
         try:
             for number, truck, signed in self._inbox.signed():
-                if truck in self._devices:  # else it stands in the file no more; it may come back
+                if truck in self._devices:  # otherwise it was removed from the configuration, and may be added again
                     self._devices[truck].keep(parse_statement(signed.statement), signed.batch)
                     done.append(number)
                     trucks.add(truck)

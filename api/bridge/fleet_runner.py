@@ -1,6 +1,6 @@
-"""Runs the bridge of a fleet: one thread listens to the broker, one loop signs and sends.
+"""Runs a fleet bridge: one thread listens to the broker, and an event loop signs and sends.
 
-Promises: `run` ends when it is told to. Everything that was not sent is on the disk, and the next run continues there.
+When `Bridge.run` stops, everything unsent is on disk, and the next run resumes from there.
 """
 
 from __future__ import annotations
@@ -29,16 +29,16 @@ LOOK_S: Final = 0.25
 SENDERS: Final = 32
 PAUSE_FIRST_S: Final = 1.0
 PAUSE_MAX_S: Final = 60.0
-# So often the gateway is asked which movement a truck is on that does not say so itself.
+# How often to query the gateway for the movement of a truck whose reports name none.
 ASK_EVERY_S: Final = 30.0
-# A truck that was sent back reports its way home.
+# A truck that was sent back also reports during the return trip.
 _REPORTING: Final = (*UNDER_WAY, SENT_BACK)
-_NOT_NOW: Final = (OSError, sqlite3.Error)
+_STORAGE_ERRORS: Final = (OSError, sqlite3.Error)
 _JOURNEY_IS_OVER: Final = (Outcome.REPORT_AFTER_JOURNEY.fact, Outcome.REPORT_TOO_LATE.fact)
 
 
 class Sending:
-    """Sends what devices have signed: of each truck in order, of many trucks at once, later where nobody answers."""
+    """Sends signed statements to the gateway: in order for each truck, trucks in parallel, with retry and backoff."""
 
     def __init__(
         self,
@@ -47,7 +47,7 @@ class Sending:
         counts: Counts,
         is_over: Callable[[str, str], None] = lambda truck, movement: None,
     ) -> None:
-        """`is_over`: is told of the truck and the movement whose journey has ended, as the ledger says."""
+        """Create a sender. `is_over` is called with truck and movement when the ledger reports that a journey ended."""
         self._is_over = is_over
         self._devices = devices
         self._links = links
@@ -56,22 +56,21 @@ class Sending:
         self._pause_s: dict[str, float] = {}
         self._next_s: dict[str, float] = {}
         self._all_wait_until_s = 0.0
-        # Those that have something to send. Asking each device means looking at its folder.
+        # Trucks that have something to send. Cached, because asking a device reads its folder.
         self._with_work = {name for name, device in devices.items() if device.waiting}
 
     @property
     def waiting(self) -> int:
-        """Statements and batches that are signed and not final yet."""
+        """The number of signed statements and batches that are not yet final."""
         return sum(device.waiting for device in self._devices.values())
 
     def begin(self, signed: Collection[str] = ()) -> None:
-        """Start with every truck that has something to send, as far as there are senders. `signed`: those that have
-        more since the last call."""
+        """Start send tasks for trucks with work, up to the limit. `signed` has the trucks with new statements."""
         self._with_work.update(signed)
         now_s = time.monotonic()
         if now_s < self._all_wait_until_s:
             return
-        # The one that has waited longest first.
+        # Longest waiting first.
         for name in sorted(self._with_work, key=lambda each: self._next_s.get(each, 0.0)):
             if len(self._tasks) >= SENDERS or self._next_s.get(name, 0.0) > now_s:
                 return
@@ -82,7 +81,7 @@ class Sending:
     async def _send(self, name: str) -> None:
         try:
             sent = await self._devices[name].send_async(self._links[name])
-        except Exception as error:  # whatever is wrong with one truck's files holds up no other
+        except Exception as error:  # a problem with one truck's files must not block the others
             self._counts.unusable("faults", f"{name}: nothing is sent: {type(error).__name__}: {error}; trying again")
             sent = None
         finally:
@@ -105,10 +104,10 @@ class Sending:
         self._counts.add("refused", sent.refused)
         for refusal in sent.refusals:
             if refusal.statement is not None and getattr(refusal.error, "outcome", "") in _JOURNEY_IS_OVER:
-                with suppress(*_NOT_NOW):  # it is told so again with the next batch
+                with suppress(*_STORAGE_ERRORS):  # the ledger reports it again for the next batch
                     self._is_over(name, refusal.statement.sub)
             what = "a batch" if refusal.statement is None else f"{refusal.statement.kind} of {refusal.statement.sub}"
-            self._counts.unusable("refusals", f"{name}: {what} was refused for good: {refusal.error}")
+            self._counts.unusable("refusals", f"{name}: {what} was refused permanently: {refusal.error}")
         if sent.last_error is not None:
             self._counts.unusable("put off", f"not sent yet: {sent.last_error}")
 
@@ -120,7 +119,7 @@ class Sending:
 
 
 class Bridge:
-    """`batch_s`: so many seconds of a truck's track are one statement."""
+    """The main loop of a fleet bridge. Each truck's track is signed as one statement every `batch_s` seconds."""
 
     def __init__(
         self, fleet: Fleet, signing: Signing, sending: Sending, links: Mapping[str, AsyncClient], *, batch_s: float
@@ -130,24 +129,24 @@ class Bridge:
         self._sending = sending
         self._links = links
         self._batch_s = batch_s
-        # Spread over the time of a batch, so that not all trucks sign at once.
+        # Stagger the batches, so that the trucks do not all sign at once.
         now_s = time.monotonic()
         self._close_at_s = {
             name: now_s + batch_s * (number + 1) / len(links) for number, name in enumerate(sorted(links))
         }
         self._asked_s: dict[str, float] = {}
-        self._nameless: set[str] = set()
-        self._asking: asyncio.Task[None] | None = None
+        self._unassigned: set[str] = set()
+        self._lookup_task: asyncio.Task[None] | None = None
 
     async def run(self, stop: asyncio.Event, each_round: Callable[[], None] = lambda: None) -> None:
-        """Until told to stop: then what came is signed, and what is signed waits on the disk for the next time."""
+        """Sign and send until `stop` is set. Unsent statements stay on disk for the next run."""
         while not stop.is_set():
             self._round()
             each_round()
             with suppress(TimeoutError):
                 await asyncio.wait_for(stop.wait(), LOOK_S)
-        if self._asking is not None:
-            self._asking.cancel()
+        if self._lookup_task is not None:
+            self._lookup_task.cancel()
         await self._sending.end()
 
     def _round(self) -> None:
@@ -157,20 +156,20 @@ class Bridge:
         signed: set[str] = set()
         try:
             signed = self._signing.sign(due)
-        except _NOT_NOW as error:
+        except _STORAGE_ERRORS as error:
             self._fleet.counts.unusable("disk", f"nothing is signed: {error}; trying again")
         self._sending.begin(signed)
-        self._nameless |= self._fleet.nameless()
-        if self._nameless and (self._asking is None or self._asking.done()):
-            self._asking = asyncio.create_task(self._ask(now_s))
+        self._unassigned |= self._fleet.nameless()
+        if self._unassigned and (self._lookup_task is None or self._lookup_task.done()):
+            self._lookup_task = asyncio.create_task(self._look_up_movements(now_s))
 
-    async def _ask(self, now_s: float) -> None:
-        """Which movement a truck is on, where its reports do not say it."""
-        for name in sorted(self._nameless):
+    async def _look_up_movements(self, now_s: float) -> None:
+        """Query the gateway for the movements of the trucks whose reports name none."""
+        for name in sorted(self._unassigned):
             if now_s - self._asked_s.get(name, -ASK_EVERY_S) < ASK_EVERY_S:
                 continue
             self._asked_s[name] = now_s
-            self._nameless.discard(name)
+            self._unassigned.discard(name)
             asked_ms = time.time_ns() // 1_000_000
             try:
                 movements = [each async for each in self._links[name].trying_once().movements()]
@@ -180,21 +179,21 @@ class Bridge:
                     for each in movements
                     if (until_ms := _ended_ms(each, name))
                 )
-                # The newest: of those before it, nobody has entered that the truck arrived.
+                # Use the newest movement: for the older ones, nobody recorded the arrival.
                 now.sort(key=_planned_ms)
                 found, since_ms = (now[-1]["mrn"], _planned_ms(now[-1])) if now else ("", 0)
                 ended += tuple(
                     Journey(each["mrn"], _planned_ms(each), _planned_ms(after)) for each, after in pairwise(now)
                 )
-                # It may have kept much for this answer.
+                # In a thread, because many reports may be waiting for this response.
                 await asyncio.to_thread(self._fleet.assign, name, found, since_ms, ended, asked_ms=asked_ms)
             except (ClientError, KeyUnavailable) as error:
-                self._nameless.add(name)  # what is kept for the answer waits for it
-                self._fleet.counts.unusable("put off", f"which movement a truck is on is not known: {error}")
+                self._unassigned.add(name)  # its reports wait for the next attempt
+                self._fleet.counts.unusable("put off", f"cannot find out a truck's movement: {error}")
                 if isinstance(error, NOBODY_THERE):
                     return
-            except _NOT_NOW:
-                self._nameless.add(name)
+            except _STORAGE_ERRORS:
+                self._unassigned.add(name)
                 return
 
 

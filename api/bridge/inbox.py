@@ -1,12 +1,10 @@
-"""Keeps what the bridge has received and not yet handed on: one SQLite file for all trucks of a fleet.
+"""The durable inbox of a fleet bridge: one SQLite file with everything received and not yet moved to an outbox.
 
-Promises: when `keep` returns, the data survives a power cut, a whole group or nothing of it. If the broker sends a
-message again, it is recognised. A fact with the same name is signed once.
+`Inbox.keep` is atomic, and its data survives a power cut. A message that the broker delivers again is recognised.
+Pending statements with the same deduplication key are signed once.
 
-A signed statement is first stored here, and then in the truck's outbox (`api.client.onboard`). After a power cut
-between the two, the same bytes go to the outbox again, and the ledger takes them only once.
-
-Does not: send.
+A signed statement is stored here first, and then in the truck's outbox (`api.client.onboard`), which sends it. After a
+power cut between the two steps, the same bytes go to the outbox again, and the ledger accepts them only once.
 """
 
 from __future__ import annotations
@@ -27,13 +25,13 @@ from comity.contracts.escort.v1_2.payloads import MAX_BATCH_FIXES
 from comity.contracts.telemetry import Fix
 from comity.ledger import cbor
 
-# An MQTT broker can wait for as many acknowledgements at once (packet identifiers have 16 bits): it sends no more than
-# these again. Twice that, since other messages come in between.
+# MQTT packet identifiers have 16 bits, so a broker redelivers at most 65,535 messages. Keep twice as many digests,
+# since other messages arrive in between.
 REMEMBERED_MESSAGES: Final = 2 * 65_535
 FORGET_EVERY: Final = 4096
-# Facts that are signed are known by their names for so long: longer than a movement takes.
+# How long to keep the deduplication keys of signed statements: longer than any movement.
 REMEMBERED_FACTS_S: Final = 60 * 86_400
-# Fixes that are signed are known for so long before the newest one: a fleet that starts anew may tell them again.
+# How long before the newest fix to keep signed fixes, because a restarted fleet may send them again.
 REMEMBERED_FIXES_MS: Final = 600_000
 TRACK: Final = "escort.position"
 
@@ -53,7 +51,7 @@ CREATE TABLE IF NOT EXISTS fact (
 );
 CREATE INDEX IF NOT EXISTS open_facts ON fact (truck, number) WHERE done_s IS NULL;
 """
-# Of the places within a slot the first is kept, until it is signed; the same place at the same time also after that.
+# Keep only the first unsigned fix in each time slot. After signing, skip only exact duplicates.
 _ADD_FIX = """
 INSERT INTO fix (truck, movement, slot, at_ms, come_ms, latitude_udeg, longitude_udeg, speed_mm_s)
 SELECT :truck, :movement, :slot, :at_ms, :come_ms, :latitude_udeg, :longitude_udeg, :speed_mm_s
@@ -67,8 +65,10 @@ WHERE NOT EXISTS (
 
 @dataclass(slots=True)
 class Taken:
-    """What one message comes to. `track`: the movement to whose track the report's place belongs. `held`: the report is
-    kept until the gateway has said which movement the truck is on. `digest`: empty for what was held.
+    """The result of processing one message.
+
+    `track` is the movement that the report's position belongs to. `held` means that the report waits until the gateway
+    has identified the truck's movement. `digest` is empty when a held report is processed later.
     """
 
     digest: bytes
@@ -78,13 +78,13 @@ class Taken:
     track: str = ""
     facts: tuple[Fact, ...] = ()
     held: bool = False
-    # Filled in by `keep`: facts that were not known yet.
+    # Set by `keep`: the facts that were not duplicates.
     new: list[Fact] = field(default_factory=list)
 
 
 @dataclass(frozen=True, slots=True)
 class Unsigned:
-    """What is to be signed. `fixes`: those of a track, in the place of a payload."""
+    """A statement to be signed. A track has `fixes` instead of a payload."""
 
     truck: str
     kind: str
@@ -95,85 +95,86 @@ class Unsigned:
 
 @dataclass(frozen=True, slots=True)
 class Signed:
-    """A statement as it is sent, and the batch that it names."""
+    """An encoded signed statement, and the telemetry batch that it refers to."""
 
     statement: bytes
     batch: bytes = b""
 
 
 class PutOff(Exception):
-    """It cannot be signed now: it stays where it is, and holds up nobody else."""
+    """A statement cannot be signed now. It stays in the inbox, and does not block others."""
 
 
 def digest_of(topic: str, payload: bytes) -> bytes:
-    """By which a message is known again."""
+    """Return the digest by which a redelivered message is recognised."""
     return hashlib.sha256(len(topic).to_bytes(4, "big") + topic.encode(errors="replace") + payload).digest()[:16]
 
 
 class Inbox:
-    """See the module. Raises sqlite3.Error where the disk does not take or give something; then nothing was changed.
+    """Stores a fleet's received messages, truck states and pending statements in SQLite.
 
-    `path` None: in memory, for a dry run. `fix_every_ms`: of the places within so long, the first is kept.
+    Methods raise sqlite3.Error on storage errors, and then change nothing. With `path` None the inbox is in memory, for
+    a dry run. At most one fix is kept per `fix_every_ms`.
     """
 
     def __init__(self, path: Path | None, *, fix_every_ms: int = 500) -> None:
         self._fix_every_ms = fix_every_ms
         self._lock = threading.RLock()
-        self._base = sqlite3.connect(path or ":memory:", isolation_level=None, check_same_thread=False)
-        self._base.execute("PRAGMA journal_mode = WAL")
-        self._base.execute("PRAGMA synchronous = FULL")
-        self._base.executescript(_TABLES)
-        self._since_forgetting = 0
+        self._db = sqlite3.connect(path or ":memory:", isolation_level=None, check_same_thread=False)
+        self._db.execute("PRAGMA journal_mode = WAL")
+        self._db.execute("PRAGMA synchronous = FULL")
+        self._db.executescript(_TABLES)
+        self._since_pruning = 0
 
     def close(self) -> None:
         with self._lock:
-            self._base.close()
+            self._db.close()
 
     @contextmanager
-    def _whole(self) -> Iterator[sqlite3.Connection]:
-        """All of it, or nothing."""
+    def _transaction(self) -> Iterator[sqlite3.Connection]:
+        """Run the block in one transaction."""
         with self._lock:
-            self._base.execute("BEGIN IMMEDIATE")
+            self._db.execute("BEGIN IMMEDIATE")
             try:
-                yield self._base
-                self._base.execute("COMMIT")
+                yield self._db
+                self._db.execute("COMMIT")
             except BaseException:
-                if self._base.in_transaction:
-                    self._base.execute("ROLLBACK")
+                if self._db.in_transaction:
+                    self._db.execute("ROLLBACK")
                 raise
 
-    # ---- what comes
+    # ---- receiving
 
     def known(self, digest: bytes) -> bool:
-        """Whether the message was kept before."""
+        """Return whether a message with this digest is already stored."""
         with self._lock:
-            return self._base.execute("SELECT 1 FROM message WHERE digest = ?", (digest,)).fetchone() is not None
+            return self._db.execute("SELECT 1 FROM message WHERE digest = ?", (digest,)).fetchone() is not None
 
     def remembered(self) -> dict[str, Remembered]:
-        """Every truck as it was when the last message was kept."""
+        """Return the stored state of every truck."""
         with self._lock:
-            rows = self._base.execute("SELECT truck, state FROM remembered")
+            rows = self._db.execute("SELECT truck, state FROM remembered")
             return {truck: Remembered.decode(state) for truck, state in rows}
 
     def held_of(self, truck: str, after: int, limit: int) -> list[tuple[int, Report, int]]:
-        """Reports that wait for the gateway, in the order in which they came: number, report, and when it came."""
+        """Return a truck's reports that wait for the gateway, in arrival order: number, report and arrival time."""
         with self._lock:
-            rows = self._base.execute(
+            rows = self._db.execute(
                 "SELECT number, report, come_ms FROM held WHERE truck = ? AND number > ? ORDER BY number LIMIT ?",
                 (truck, after, limit),
             )
             return [(number, Report.decode(report), come_ms) for number, report, come_ms in rows]
 
     def held(self) -> dict[str, int]:
-        """How many reports wait for the gateway, by truck."""
+        """Return the number of reports that wait for the gateway, by truck."""
         with self._lock:
-            return dict(self._base.execute("SELECT truck, count(*) FROM held GROUP BY truck"))
+            return dict(self._db.execute("SELECT truck, count(*) FROM held GROUP BY truck"))
 
     def keep(
         self, group: Iterable[Taken], trucks: Mapping[str, Remembered], no_longer_held: Iterable[int] = ()
     ) -> None:
-        """Messages, what they come to, and what is remembered of their trucks from now on."""
-        with self._whole() as base:
+        """Atomically store processed messages and new truck states, and delete the held reports `no_longer_held`."""
+        with self._transaction() as base:
             base.executemany("DELETE FROM held WHERE number = ?", [(number,) for number in no_longer_held])
             for taken in group:
                 if taken.digest:
@@ -197,11 +198,11 @@ class Inbox:
                     }
                     base.execute(_ADD_FIX, values)
                 taken.new = [fact for fact in taken.facts if self._add(base, taken.truck, fact)]
-                self._since_forgetting += 1
+                self._since_pruning += 1
             rows = [(name, each.encode()) for name, each in trucks.items()]
             base.executemany("INSERT OR REPLACE INTO remembered VALUES (?, ?)", rows)
-            if self._since_forgetting >= FORGET_EVERY:
-                self._forget(base)
+            if self._since_pruning >= FORGET_EVERY:
+                self._prune(base)
 
     @staticmethod
     def _add(base: sqlite3.Connection, truck: str, fact: Fact) -> bool:
@@ -211,23 +212,23 @@ class Inbox:
         )
         return done.rowcount > 0
 
-    def _forget(self, base: sqlite3.Connection) -> None:
-        self._since_forgetting = 0
+    def _prune(self, base: sqlite3.Connection) -> None:
+        self._since_pruning = 0
         newest = base.execute("SELECT max(number) FROM message").fetchone()[0]
         base.execute("DELETE FROM message WHERE number <= ?", (newest - REMEMBERED_MESSAGES,))
         base.execute("DELETE FROM fact WHERE done_s < ?", (int(time.time()) - REMEMBERED_FACTS_S,))
 
-    # ---- what goes on to be signed
+    # ---- signing
 
     def sign(
         self, trucks: Container[str], tracks_of: Collection[str], make: Callable[[Unsigned], Signed | None]
     ) -> None:
-        """Have signed what is not yet: facts of these trucks, and the tracks so far of some. Each track is a batch.
+        """Sign the pending statements of `trucks`, and the unsigned fixes of `tracks_of` as one batch per movement.
 
-        `make` gives None for what can never be signed, and raises PutOff for what can be later. What else it raises
-        changes nothing.
+        `make` returns None for a statement that can never be signed, and raises SigningDeferred for one that can be
+        signed later. Any other exception leaves the inbox unchanged.
         """
-        with self._whole() as base:
+        with self._transaction() as base:
             facts = base.execute(
                 "SELECT number, truck, kind, movement, payload FROM fact WHERE done_s IS NULL AND statement IS NULL "
                 "ORDER BY number"
@@ -252,7 +253,7 @@ class Inbox:
     def _sign_track(
         self, base: sqlite3.Connection, truck: str, movement: str, make: Callable[[Unsigned], Signed | None]
     ) -> None:
-        # Nobody reports from the future: a clock that was ahead counts by when its reports came, and their order stays.
+        # If a device's clock was ahead, use the arrival time instead, and keep the order of its reports.
         rows = base.execute(
             "SELECT min(at_ms, come_ms) AS seen_ms, at_ms, latitude_udeg, longitude_udeg, speed_mm_s FROM fix "
             "WHERE truck = ? AND movement = ? AND open ORDER BY seen_ms, at_ms LIMIT ?",
@@ -260,7 +261,7 @@ class Inbox:
         ).fetchall()
         fixes: list[Fix] = []
         for seen_ms, _, latitude, longitude, speed in rows:
-            after_ms = fixes[-1].at_ms + 1 if fixes else 0  # the times of a track rise
+            after_ms = fixes[-1].at_ms + 1 if fixes else 0  # times in a track must increase
             fixes.append(Fix(max(seen_ms, after_ms), latitude, longitude, speed))
         made = make(Unsigned(truck, TRACK, movement, {}, tuple(fixes)))
         if made is not None:
@@ -277,20 +278,20 @@ class Inbox:
         base.execute("DELETE FROM fix WHERE truck = ? AND slot < ? AND NOT open", (truck, forgotten))
 
     def signed(self) -> list[tuple[int, str, Signed]]:
-        """What is signed and in no outbox yet, as far as we know: number, truck, bytes; in the order of signing."""
+        """Return the signed statements not yet marked as moved to an outbox, in order: number, truck and statement."""
         with self._lock:
-            rows = self._base.execute(
+            rows = self._db.execute(
                 "SELECT number, truck, statement, batch FROM fact WHERE done_s IS NULL AND statement IS NOT NULL "
                 "ORDER BY number"
             )
             return [(number, truck, Signed(statement, batch or b"")) for number, truck, statement, batch in rows]
 
     def handed_on(self, numbers: Iterable[int]) -> None:
-        """These are in the outboxes of their trucks."""
+        """Mark these statements as stored in their trucks' outboxes."""
         now_s = int(time.time())
-        with self._whole() as base:
+        with self._transaction() as base:
             for number in numbers:
-                # A fact is remembered by its name; a track has none.
+                # Keep the deduplication key of a fact. A track has none, so its row is deleted.
                 base.execute("DELETE FROM fact WHERE number = ? AND once IS NULL", (number,))
                 base.execute(
                     "UPDATE fact SET done_s = ?, statement = NULL, payload = NULL WHERE number = ?", (now_s, number)
@@ -300,5 +301,5 @@ class Inbox:
 def _payload(raw: bytes) -> dict[str, Any]:
     value = cbor.decode(raw)
     if not isinstance(value, dict):
-        raise sqlite3.DatabaseError("the inbox is damaged: a payload is no map")
+        raise sqlite3.DatabaseError("the inbox is damaged: a stored payload is not a map")
     return {str(name): each for name, each in value.items()}

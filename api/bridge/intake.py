@@ -1,7 +1,6 @@
 """Receives the readings of a lane's devices, over HTTP or MQTT.
 
-Promises: a device gets its answer when the reading is on the disk. If a reading cannot be used, the answer has the
-reason.
+A device gets its response only after the reading is on disk. If a reading is unusable, the response gives the reason.
 """
 
 from __future__ import annotations
@@ -27,14 +26,14 @@ NO_CONTENT, BAD_REQUEST, NOT_FOUND, TOO_LARGE, NOT_NOW = 204, 400, 404, 413, 503
 
 
 class Intake:
-    """`take` keeps a reading, in the thread of the loop. Raises OSError if the disk does not take it."""
+    """Parses device readings and passes them to `take`, which runs in the event loop and may raise OSError."""
 
     def __init__(self, readings: Sequence[Reading], take: Callable[[Read], None], counts: Counts) -> None:
         self._by_name = {reading.name: reading for reading in readings}
         self._take = take
         self._counts = counts
 
-    def _understood(self, reading: Reading, payload: bytes) -> Read | None:
+    def _try_read(self, reading: Reading, payload: bytes) -> Read | None:
         try:
             return self._read(reading, payload)
         except Unreadable as error:
@@ -50,10 +49,10 @@ class Intake:
     # ---- HTTP
 
     def app(self) -> Starlette:
-        """POST /NAME with what the device called NAME has read."""
-        return Starlette(routes=[Route("/{name}", self._posted, methods=["POST"])])
+        """Return the ASGI application, which accepts the readings of device NAME at POST /NAME."""
+        return Starlette(routes=[Route("/{name}", self._handle_post, methods=["POST"])])
 
-    async def _posted(self, request: Request) -> Response:
+    async def _handle_post(self, request: Request) -> Response:
         reading = self._by_name.get(request.path_params["name"])
         if reading is None:
             return PlainTextResponse(f"expected one of {', '.join(self._by_name)}\n", NOT_FOUND)
@@ -70,35 +69,35 @@ class Intake:
             self._counts.unusable("not understood", f"{reading.name}: {error}")
             return PlainTextResponse(f"{error}\n", BAD_REQUEST)
         except OSError as error:
-            return PlainTextResponse(f"not kept: {error.strerror}\n", NOT_NOW)
+            return PlainTextResponse(f"reading not stored: {error.strerror}\n", NOT_NOW)
         return Response(status_code=NO_CONTENT)
 
     # ---- MQTT
 
     def listener(self, topics: Mapping[str, str], loop: asyncio.AbstractEventLoop) -> Callable[[list[Message]], None]:
-        """What `api.bridge.mqtt.Listener` hands its messages to. `topics`: the name of the device, by topic."""
+        """Return the message callback for an MQTT listener. `topics` maps each topic to a device name."""
 
         def take(messages: list[Message]) -> None:
             for message in messages:
                 if message.retained:
-                    continue  # of a vehicle that may have left long ago
+                    continue  # it may be about a vehicle that left long ago
                 reading = self._by_name[topics[message.topic]]
                 self._counts.add("readings")
-                found = self._understood(reading, message.payload)
+                found = self._try_read(reading, message.payload)
                 if found is not None:
-                    asyncio.run_coroutine_threadsafe(self._taken(found), loop).result()
+                    asyncio.run_coroutine_threadsafe(self._take_in_loop(found), loop).result()
 
         return take
 
-    async def _taken(self, found: Read) -> None:
+    async def _take_in_loop(self, found: Read) -> None:
         self._take(found)
 
 
 class Server(uvicorn.Server):
-    """The HTTP side. Signals are the command's."""
+    """The HTTP server for device readings. It leaves signal handling to the command."""
 
     def __init__(self, app: Starlette, host: str, port: int) -> None:
-        """Raises OSError if the address cannot be had."""
+        """Bind the listening socket. Raises OSError if the address is unavailable."""
         super().__init__(
             uvicorn.Config(app, log_config=None, access_log=False, lifespan="off", timeout_graceful_shutdown=2)
         )
@@ -110,7 +109,7 @@ class Server(uvicorn.Server):
         yield
 
     async def run_until(self, stop: asyncio.Event) -> None:
-        """Serve until told to stop, and answer what has begun."""
+        """Serve until `stop` is set, then finish the requests in progress."""
         serving = asyncio.create_task(self.serve([self._socket]))
         await stop.wait()
         self.should_exit = True

@@ -1,11 +1,11 @@
-"""Follows what lasts for a while, as an alarm or a place outside the corridor, from reports in any order.
+"""Tracks lasting conditions, such as an alarm or being outside the corridor, from reports that arrive in any order.
 
-After an outage the newest report may come first, and what was kept follows, between others or at the end. So each
-report is put where its time belongs, and compared with those before and after it there.
+After an outage the newest report may arrive first, and buffered reports later. Each report is therefore inserted at its
+time, and compared with its neighbours.
 
-Promises: pure functions. In whatever order up to `STRETCHES_MAX` reports come, as many beginnings are found as there
-are in the order of their times. Of more reports, those that are closest together and say the same become one stretch:
-the holes of outages stay, where late reports belong.
+All functions are pure. For up to `MAX_INTERVALS` reports, the number of condition starts found does not depend on the
+arrival order. Beyond that, the closest reports with equal values merge into one interval, which preserves the gaps of
+outages, where late reports belong.
 """
 
 from __future__ import annotations
@@ -14,12 +14,12 @@ from itertools import pairwise
 from typing import Final, NamedTuple
 
 STRETCHES_MAX: Final = 20
-# What a report within a stretch, which says something else, leaves open before and after it.
+# The gap to leave on each side of a report that splits an interval with a different value.
 HOLE_MS: Final = 60_000
 
 
 class Stretch(NamedTuple):
-    """From one report to another, all said the same. `told`: a fact was made of it."""
+    """A period in which all reports had the same value (`said`). `told` marks that it has produced a statement."""
 
     from_ms: int
     to_ms: int
@@ -31,28 +31,28 @@ Stretches = tuple[Stretch, ...]
 
 
 def around(stretches: Stretches, at_ms: int) -> tuple[str, str]:
-    """What was said before a time, and after it; "" if nothing."""
+    """Return the values reported just before and just after a time; "" where there is none."""
     before = [each.said for each in stretches if each.from_ms <= at_ms]
     after = [each.said for each in stretches if each.to_ms > at_ms]
     return before[-1] if before else "", after[0] if after else ""
 
 
 def put(stretches: Stretches, at_ms: int, said: str) -> Stretches:
-    """With one more report."""
+    """Return the intervals with one more report inserted."""
     parts: list[Stretch] = []
     for each in stretches:
         if each.said != said and each.from_ms <= at_ms < each.to_ms:
-            # What was between its other reports is not known any more.
+            # The times of the interval's inner reports are no longer known.
             parts.append(each._replace(to_ms=max(each.from_ms, at_ms - HOLE_MS)))
             parts.append(each._replace(from_ms=min(each.to_ms, at_ms + HOLE_MS)))
         else:
             parts.append(each)
     place = sum(each.from_ms <= at_ms for each in parts)
     parts.insert(place, Stretch(at_ms, at_ms, said))
-    return _short(_joined(parts, 0))
+    return _limit_count(_merge(parts, 0))
 
 
-def _joined(parts: list[Stretch], hole_ms: int) -> list[Stretch]:
+def _merge(parts: list[Stretch], hole_ms: int) -> list[Stretch]:
     joined: list[Stretch] = []
     for each in parts:
         last = joined[-1] if joined else None
@@ -63,29 +63,30 @@ def _joined(parts: list[Stretch], hole_ms: int) -> list[Stretch]:
     return joined
 
 
-def _short(parts: list[Stretch]) -> Stretches:
+def _limit_count(parts: list[Stretch]) -> Stretches:
     while len(parts) > STRETCHES_MAX:
         alike = [
             (other.from_ms - one.to_ms, at) for at, (one, other) in enumerate(pairwise(parts)) if one[2] == other[2]
         ]
         if alike:
             hole_ms, at = min(alike)
-            parts[at : at + 2] = _joined(parts[at : at + 2], hole_ms)
+            parts[at : at + 2] = _merge(parts[at : at + 2], hole_ms)
         else:
             del parts[0]
     return tuple(parts)
 
 
 def lasted(stretches: Stretches, at_least_ms: int, silence_ms: int) -> tuple[Stretches, Stretch | None]:
-    """The first stretch of something that has lasted so long and is not told yet, and all with that noted.
+    """Find the first unreported condition that has lasted `at_least_ms`, and mark it as reported.
 
-    `silence_ms`: after so long without a report it is not known to last.
+    Return the updated intervals and the condition's interval, or None. A gap of more than `silence_ms` ends a
+    condition.
     """
-    for whole in _joined(list(stretches), silence_ms):
-        if whole.said and not whole.told and whole.to_ms - whole.from_ms >= at_least_ms:
+    for merged in _merge(list(stretches), silence_ms):
+        if merged.said and not merged.told and merged.to_ms - merged.from_ms >= at_least_ms:
             noted = (
-                each._replace(told=True) if whole.from_ms <= each.from_ms and each.to_ms <= whole.to_ms else each
+                each._replace(told=True) if merged.from_ms <= each.from_ms and each.to_ms <= merged.to_ms else each
                 for each in stretches
             )
-            return tuple(noted), whole
+            return tuple(noted), merged
     return stretches, None

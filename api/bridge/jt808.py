@@ -1,9 +1,9 @@
-"""Terminals of Chinese trucks: JT/T 808, as the JSON that the gateway of an MQTT broker makes of it.
+"""Parses JT/T 808 messages from the terminals of Chinese trucks, as converted to JSON by an MQTT broker's gateway.
 
-Sources: JT/T 808-2013 and 2019, messages 0x0200 (position) and 0x0704 (positions kept while there was no line), with
-the tables of alarm and status bits; for the JSON, "JT/T 808 Gateway Data Exchange Format" of EMQX: its keys are read.
+Sources: JT/T 808-2013 and 2019, messages 0x0200 (position) and 0x0704 (positions buffered while offline), with the
+tables of alarm and status bits. The JSON keys follow EMQX's "JT/T 808 Gateway Data Exchange Format".
 
-Places are in millionths of a degree, speeds in tenths of a kilometre an hour, times in GMT+8.
+Positions are in millionths of a degree, speeds in tenths of a kilometre per hour, times in GMT+8.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ _TENTHS_OF_KMH_A_MS: Final = 36
 
 
 def read(_: str, payload: bytes) -> tuple[Report, ...]:
-    """What a message says: nothing, but for positions. Raises Unreadable."""
+    """Return the position reports in a message; other message types give none. Raises Unreadable."""
     message = object_of(payload)
     header, body = message.get("header"), message.get("body")
     if not isinstance(header, dict) or not isinstance(body, dict):
@@ -56,7 +56,7 @@ def read(_: str, payload: bytes) -> tuple[Report, ...]:
 
 
 def _reports(device: str, locations: list[dict[str, Any]]) -> tuple[Report, ...]:
-    """What was kept during an outage is told once: a position that makes no sense takes no other with it."""
+    """Parse a batch of buffered positions. Skip invalid ones, because the terminal sends the batch only once."""
     found, faults = [], []
     for each in locations:
         try:
@@ -72,7 +72,7 @@ def _reports(device: str, locations: list[dict[str, Any]]) -> tuple[Report, ...]
 
 
 def phone_of(value: Any) -> str:
-    """The number by which a terminal is known, without the zeros that fill it up."""
+    """Return the phone number that identifies a terminal, without leading zeros."""
     text = str(value) if isinstance(value, int | str) and not isinstance(value, bool) else ""
     if not (text.isascii() and text.isdigit()):
         raise Unreadable("phone: expected digits")
@@ -86,7 +86,7 @@ def _report(device: str, body: dict[str, Any]) -> Report:
     if not status >> _POSITIONED & 1:
         return Report(device, at_ms, lasting=lasting)
     latitude, longitude = number_in(body, "latitude") / 1e6, number_in(body, "longitude") / 1e6
-    if not latitude and not longitude:  # a terminal that has not found its place yet, whatever its status says
+    if not latitude and not longitude:  # the terminal has no fix yet, whatever its status bit says
         return Report(device, at_ms, lasting=lasting)
     place = place_of(-latitude if status >> _SOUTH & 1 else latitude, -longitude if status >> _WEST & 1 else longitude)
     speed = speed_of(number_in(body, "speed") / _TENTHS_OF_KMH_A_MS) if "speed" in body else None
@@ -94,9 +94,9 @@ def _report(device: str, body: dict[str, Any]) -> Report:
 
 
 def _time(value: Any) -> str:
-    """YYMMDDhhmmss as ISO 8601."""
+    """Convert YYMMDDhhmmss to ISO 8601."""
     text = value if isinstance(value, str) else ""
     if len(text) != _TIME_DIGITS or not (text.isascii() and text.isdigit()):
-        raise Unreadable("time: expected 12 digits, as 261220051500")
+        raise Unreadable("time: expected 12 digits, such as 261220051500")
     year, month, day, hour, minute, second = (text[at : at + 2] for at in range(0, _TIME_DIGITS, 2))
     return f"20{year}-{month}-{day}T{hour}:{minute}:{second}"

@@ -1,13 +1,15 @@
-"""One lane of a gate: takes what its devices see, signs for the gate, and opens the barrier.
+"""Controls one lane of a gate: collects device readings, signs the gate's statements, and opens the barrier.
 
-Promises: the barrier opens when a proof, cosigned by both authorities, shows that the movement has passed this lane. If
-the ledger cannot be asked, the vehicle's crossing pass decides; the lane writes down which vehicles it let through,
-signs what it saw, and sends that later; if the ledger then refuses it, a person is told. If a reading is missing after
-`patience_s`, an officer sees the vehicle on the console, with everything that was read. If the lane is killed, it
-continues with the same vehicle; after a long time, once that was seen again. While the token with its key is away, it
-opens nothing; it signs as soon as the token is back.
+Guarantees:
 
-Does not: judge what was seen; the contracts do. `api.bridge.passage` knows what they need next.
+- The barrier opens when a proof, cosigned by both authorities, shows that the movement has passed this lane.
+- If the ledger is unreachable, the vehicle's crossing pass decides. The lane logs the vehicles that it let through,
+  signs its readings and sends them later. If the ledger then refuses them, an officer is alerted.
+- If a reading is still missing after `patience_s`, an officer sees the vehicle and all its readings on the console.
+- After a crash the lane resumes with the same vehicle. After a long outage, the vehicle must be seen again first.
+- While the hardware token with its key is unavailable, the lane opens nothing. It signs as soon as the token is back.
+
+The contracts, not the lane, validate the readings. `api.bridge.passage` determines what they need next.
 """
 
 from __future__ import annotations
@@ -53,36 +55,36 @@ from comity.ledger.tlog.proof_check import Verdict
 
 LOOK_S: Final = 0.25
 ASK_EVERY_S: Final = 1.0
-# So long the ledger may be away before the pass decides.
+# How long the ledger must be unreachable before the crossing pass decides.
 OFFLINE_AFTER_S: Final = 5.0
-# What one vehicle found out about that holds for the next one.
+# How long an outage detected for one vehicle also applies to the next.
 AWAY_HOLDS_S: Final = 120.0
 AGAIN_S: Final = 10.0
-# What the ledger has refused may have been put right by an officer: it is asked again after so long.
+# Retry a refused statement after this time, since an officer may have fixed the cause.
 REFUSED_S: Final = 60.0
-# After a power cut another vehicle may stand in the lane. If it was off for a shorter time, it is the same.
+# After a longer power cut, another vehicle may be in the lane.
 OFF_S: Final = 120.0
-# A reader may tell each new seal by itself: they are signed together once no other has come for so long.
+# A reader may report new seals one by one. Sign them together once no new one has arrived for this long.
 SEALS_SETTLE_S: Final = 3.0
-_AWAY: Final = (Unreachable, Unavailable, Overloaded)
+_UNAVAILABLE: Final = (Unreachable, Unavailable, Overloaded)
 
 
 @dataclass(frozen=True, slots=True)
 class LaneRules:
-    """`signs`: what this gate says, in the order in which a vehicle passes."""
+    """The settings of a lane. `signs` lists the events that it signs, in the order in which a vehicle passes."""
 
     name: str
     signs: tuple[str, ...]
     patience_s: float = 90.0
     seal_class: str = "H"
-    # After so long without its plate a vehicle has left.
+    # A vehicle has left if its plate was not read for this long.
     unseen_s: float = 600.0
-    # Whether it stands on the weighbridge until the barrier opens; else it goes on from there to the barrier.
+    # True if the vehicle stays on the weighbridge until the barrier opens; False if it drives on to the barrier.
     weighed_until_open: bool = True
 
 
 class Signer(Protocol):
-    """What of a device is needed: `api.client.onboard.OnboardDevice` has it."""
+    """The part of `api.client.onboard.OnboardDevice` that a lane needs to sign and send."""
 
     @property
     def waiting(self) -> int: ...
@@ -109,144 +111,145 @@ class Lane:
         self._link = link
         self._barrier = barrier
         self._policy = policy
-        self._say = say
+        self._log = say
         self._clock_ms = clock_ms
-        self._person = Calling(rules.name, rules.patience_s, say, tell)
+        self._alerter = Calling(rules.name, rules.patience_s, say, tell)
         self._file = folder / "passage.json"
         self._pictures = Pictures(folder / "photos", say, clock_ms)
         self._let_through = LetThrough(folder / "let-through.jsonl", clock_ms())
-        kept = self._kept()
-        self._here = Presence(kept, say, unseen_s=rules.unseen_s, weighed_until_open=rules.weighed_until_open)
-        # Until when the vehicle that was kept was seen, if that is long ago: it has to be seen again.
+        kept = self._load_passage()
+        self._presence = Presence(kept, say, unseen_s=rules.unseen_s, weighed_until_open=rules.weighed_until_open)
+        # If the restored vehicle was last seen long ago, that time: it must be seen again after it.
         self._seen_before_ms = -1
         if kept is not None and not 0 <= clock_ms() - kept.seen_ms < OFF_S * 1000:
             self._seen_before_ms = kept.seen_ms = min(kept.seen_ms, clock_ms())
         self._changed = asyncio.Event()
         self._seals_changed_ms = clock_ms()
-        # Since when the ledger is away, and when it last was: 0 if it has answered.
-        self._away_since_ms = self._away_ms = 0
-        self._told_of_gone_ms = 0
-        self._beside: asyncio.Task[None] | None = None
+        # When the ledger's outage began, and when it was last observed (0 after a response).
+        self._offline_since_ms = self._last_offline_ms = 0
+        self._departed_alerted_ms = 0
+        self._background: asyncio.Task[None] | None = None
 
-    def _kept(self) -> Passage | None:
+    def _load_passage(self) -> Passage | None:
         try:
             return Passage.decode(self._file.read_bytes())
         except FileNotFoundError:
             return None
         except (ValueError, KeyError, TypeError):
-            self._say(f"{self._file}: cannot be read; the lane begins anew")
+            self._log(f"{self._file}: cannot be read; starting with an empty lane")
             return None
 
-    def _keep(self) -> None:
-        if self._here.passage is None:
+    def _save_passage(self) -> None:
+        if self._presence.passage is None:
             self._file.unlink(missing_ok=True)
         else:
-            replace_file(self._file, self._here.passage.encode(), PRIVATE_FILE_MODE)
+            replace_file(self._file, self._presence.passage.encode(), PRIVATE_FILE_MODE)
 
-    # ---- what is seen
+    # ---- readings
 
     def take(self, read: Read) -> None:
-        """A reading; on the disk when this returns. Raises OSError."""
-        now_ms, before = self._clock_ms(), self._here.passage
+        """Add a device reading, and write it to disk before returning. Raises OSError."""
+        now_ms, before = self._clock_ms(), self._presence.passage
         seals_before = {} if before is None else before.seen.seals
-        if read.photo and read.seen.photo_sha256 is not None and not self._here.is_leaving(read.seen, now_ms):
+        if read.photo and read.seen.photo_sha256 is not None and not self._presence.is_leaving(read.seen, now_ms):
             self._pictures.keep(read.seen.photo_sha256, read.photo)
-        if not self._here.take(read, now_ms):
+        if not self._presence.take(read, now_ms):
             return
-        passage = self._here.passage
+        passage = self._presence.passage
         if passage is not None and passage.seen.seals != seals_before:
             self._seals_changed_ms = now_ms
-        self._keep()
+        self._save_passage()
         self._changed.set()
 
     def _sign(self, event: str, mrn: str, seen: Seen) -> None:
-        """Raises PayloadError, OSError, KeyUnavailable."""
+        """Sign one event from the readings. Raises PayloadError, OSError or KeyUnavailable."""
         if seen.photo_sha256 is not None:
             self._pictures.name(seen.photo_sha256)
         self._device.sign(f"escort.{event}", mrn, payload(event, seen, self._rules.seal_class))
 
     def weighed(self, mass_g: int) -> None:
-        """What the weighbridge shows, standing still; 0 if nothing is on it. Raises OSError."""
-        if self._here.weighed(mass_g, self._clock_ms()):
-            self._keep()
+        """Record a stable mass from the weighbridge; 0 means that it is empty. Raises OSError."""
+        if self._presence.weighed(mass_g, self._clock_ms()):
+            self._save_passage()
             self._changed.set()
 
     def unwatched(self) -> None:
-        """Nobody can say what stands on the weighbridge, until it is weighed."""
-        self._here.unwatched()
+        """Record that the weighbridge is disconnected, so that its load is unknown until the next weighing."""
+        self._presence.unwatched()
 
-    # ---- what comes of it
+    # ---- signing and opening
 
     async def run(self, stop: asyncio.Event) -> None:
-        """Until told to stop."""
+        """Process vehicles until `stop` is set."""
         while not stop.is_set():
             self._changed.clear()
             try:
                 pause_s = await self.step()
-            except OSError as error:  # a full disk: nothing is signed that could be forgotten
-                self._say(f"the lane waits for its disk: {error}")
+            except OSError as error:  # for example a full disk: never sign what cannot be stored
+                self._log(f"the lane waits for its disk: {error}")
                 pause_s = AGAIN_S
-            except KeyUnavailable as error:  # of what waits for the ledger: no vehicle is there
-                self._say(f"the lane waits for its key: {error}")
+            except KeyUnavailable as error:  # raised while sending the backlog, with no vehicle in the lane
+                self._log(f"the lane waits for its key: {error}")
                 pause_s = AGAIN_S
             with suppress(TimeoutError):
                 await asyncio.wait_for(self._changed.wait(), pause_s)
-        if self._beside is not None:
-            self._beside.cancel()
-            await asyncio.gather(self._beside, return_exceptions=True)
+        if self._background is not None:
+            self._background.cancel()
+            await asyncio.gather(self._background, return_exceptions=True)
 
     async def step(self) -> float:
-        """One step further with the vehicle in the lane; returns how long nothing else is to be expected."""
-        if self._here.look(self._clock_ms()):
-            self._keep()
-        passage = self._here.passage
-        await self._person.only_for(passage)
+        """Advance the vehicle in the lane by one step, and return the seconds to wait before the next."""
+        if self._presence.look(self._clock_ms()):
+            self._save_passage()
+        passage = self._presence.passage
+        await self._alerter.only_for(passage)
         halt = None
         if passage is not None and not passage.opened_ms:
             try:
                 is_seen = passage.seen_ms > self._seen_before_ms
-                halt = await self._go_on(passage) if is_seen else Halt("incomplete", missing=("vehicle",))
+                halt = await self._advance(passage) if is_seen else Halt("incomplete", missing=("vehicle",))
             except KeyUnavailable as error:
                 halt = Halt("no_key", str(error))
             except OSError:
                 raise
-            except Exception as error:  # whatever is odd about one vehicle, or an answer, does not end the lane
+            except Exception as error:  # one unusual vehicle or response must not stop the lane
                 halt = Halt("no_answer", f"{type(error).__name__}: {error}")
             if halt is not None:
-                await self._person.halted(passage, halt, self._clock_ms())
-        elif self._device.waiting:  # of a vehicle that was let through without a ledger
-            await self._send_later()
-        if self._beside is None or self._beside.done():
-            self._beside = asyncio.create_task(self._what_holds_up_no_vehicle())
+                await self._alerter.halted(passage, halt, self._clock_ms())
+        elif self._device.waiting:  # statements about vehicles that were let through offline
+            await self._send_backlog()
+        if self._background is None or self._background.done():
+            self._background = asyncio.create_task(self._run_background_work())
             await asyncio.sleep(0)
         return LOOK_S if halt is None else ASK_EVERY_S
 
-    async def _what_holds_up_no_vehicle(self) -> None:
-        """However slow the line is."""
+    async def _run_background_work(self) -> None:
+        """Upload photos and repeat alerts in the background, so that a slow connection delays no vehicle."""
         await self._pictures.send(self._link)
-        if not 0 <= self._clock_ms() - self._told_of_gone_ms < PERSON_TOLD_EVERY_S * 1000:
-            self._told_of_gone_ms = self._clock_ms()
-            await self._tell_of_gone()
+        if not 0 <= self._clock_ms() - self._departed_alerted_ms < PERSON_TOLD_EVERY_S * 1000:
+            self._departed_alerted_ms = self._clock_ms()
+            await self._alert_departed()
 
-    async def _tell_of_gone(self) -> None:
-        """Of vehicles that have passed, and whose movements the ledger still has before this lane."""
+    async def _alert_departed(self) -> None:
+        """Repeat or clear the alerts for vehicles that were let through offline and whose statements were refused."""
         for gone in list(self._let_through.refused.values()):
             try:
-                standing = await answered(self._standing_of(gone.movement))
+                standing = await answered(self._fetch_status(gone.movement))
                 is_settled = passed(self._rules.signs, standing) or phase_of(standing.state) == OVER
-            except (*_AWAY, KeyUnavailable):
+            except (*_UNAVAILABLE, KeyUnavailable):
                 return
-            except (ClientError, KeyError, TypeError):  # it is not shown to this gate any more, or in another way
+            # the gate may no longer read the movement, or its format has changed
+            except (ClientError, KeyError, TypeError):
                 is_settled = False
             if is_settled or self._clock_ms() - gone.at_ms > TOLD_FOR_MS:
                 del self._let_through.refused[gone.movement]
-                await self._person.tell(gone.movement, None)
+                await self._alerter.tell(gone.movement, None)
                 continue
             row = Row(gone.at_ms, "refused_later", gone.refused, gone.movement, gone.there)
-            await self._person.tell(gone.movement, row)
+            await self._alerter.tell(gone.movement, row)
 
-    async def _send_later(self) -> None:
-        """Until another vehicle is seen: it comes first."""
+    async def _send_backlog(self) -> None:
+        """Send the backlog until a new reading arrives, because a waiting vehicle has priority."""
         sending = asyncio.ensure_future(answered(self._device.send_async(self._link)))
         another = asyncio.ensure_future(self._changed.wait())
         await asyncio.wait((sending, another), return_when=asyncio.FIRST_COMPLETED)
@@ -262,25 +265,27 @@ class Lane:
             self._take_refusal(refusal, None)
 
     def _take_refusal(self, refusal: Refusal, passage: Passage | None) -> None:
-        """`passage`: the vehicle in the lane, which the refusal may be about."""
-        error, said = refusal.error, refusal.statement
-        self._say(f"{'' if said is None else said.sub}: refused: {error}")
+        """Handle a refused statement, which is about `passage` (the vehicle in the lane) or an earlier vehicle."""
+        error, statement = refusal.error, refusal.statement
+        self._log(f"{'' if statement is None else statement.sub}: refused: {error}")
         outcome = error.outcome if isinstance(error, RejectedStatement) else str(error)
-        if said is None:
+        if statement is None:
             return
-        if passage is not None and said.sub == passage.movement:
+        if passage is not None and statement.sub == passage.movement:
             passage.refused, passage.refused_ms = outcome, self._clock_ms()
-        elif not self._let_through.has(said.sub):
+        elif not self._let_through.has(statement.sub):
             return
-        elif said.kind == "escort.accept" and outcome in DIFFERENCES:
-            with suppress(PayloadError):  # the vehicle does not come back for it
-                self._device.sign(f"escort.{DIFFERS}", said.sub, {str(key): each for key, each in said.payload.items()})
+        elif statement.kind == "escort.accept" and outcome in DIFFERENCES:
+            with suppress(PayloadError):  # the vehicle has left, so reuse the readings
+                self._device.sign(
+                    f"escort.{DIFFERS}", statement.sub, {str(key): each for key, each in statement.payload.items()}
+                )
         else:
-            self._let_through.refuse(said.sub, outcome, self._clock_ms())
-            self._told_of_gone_ms = 0
+            self._let_through.refuse(statement.sub, outcome, self._clock_ms())
+            self._departed_alerted_ms = 0
 
-    async def _go_on(self, passage: Passage) -> Halt | None:
-        """One step further, or why there is none yet."""
+    async def _advance(self, passage: Passage) -> Halt | None:
+        """Take the next step for a vehicle, or return the reason why the lane is blocked."""
         if not passage.seen.vehicle:
             return Halt("unknown_vehicle", missing=("vehicle",))
         if "seal" in self._rules.signs and 0 <= self._clock_ms() - self._seals_changed_ms < SEALS_SETTLE_S * 1000:
@@ -290,24 +295,24 @@ class Lane:
         try:
             if waiting:
                 sent = await answered(self._device.send_async(self._link))
-                if isinstance(sent.last_error, _AWAY):
+                if isinstance(sent.last_error, _UNAVAILABLE):
                     raise sent.last_error
                 for refusal in sent.refusals:
                     self._take_refusal(refusal, passage)
                 unsent = sent.last_error
-            found = await answered(self._standing(passage))
-            self._away_ms = 0
-        except _AWAY as error:
+            found = await answered(self._movement_status(passage))
+            self._last_offline_ms = 0
+        except _UNAVAILABLE as error:
             if self._device.waiting < waiting:
-                return None  # it answers, and has much to take after an outage
-            if not 0 <= asked_ms - self._away_ms < AWAY_HOLDS_S * 1000:
-                self._away_since_ms = asked_ms
-            self._away_ms = self._clock_ms()
+                return None  # the gateway is responding, and is working through the backlog
+            if not 0 <= asked_ms - self._last_offline_ms < AWAY_HOLDS_S * 1000:
+                self._offline_since_ms = asked_ms
+            self._last_offline_ms = self._clock_ms()
             return await self._offline(passage, error)
         except ClientError as error:
             return Halt("no_answer", str(error))
-        if self._here.passage is not passage:
-            return None  # it has left while we asked
+        if self._presence.passage is not passage:
+            return None  # the vehicle left during the request
         if found is None:
             return Halt("no_movement", passage.seen.vehicle)
         if not passed(self._rules.signs, found):
@@ -316,15 +321,15 @@ class Lane:
             proof = await answered(self._link.status_proof("movements", found.mrn))
             proven = check_status_proof(proof, Context(self._policy, self._clock_ms() // 1000, present=True))
         except ClientError:
-            return None  # it is not final yet, or nobody answers: asked again at once
+            return None  # not final yet, or no response: retry on the next step
         if not proven.holds or proven.facts["key"] != f"escort/{found.mrn}":
-            return Halt("no_answer", "the proof of the movement does not hold")
+            return Halt("no_answer", "the proof of the movement is invalid")
         if proven.facts["record"] and passed(self._rules.signs, Standing.of_view(proven.facts["record"])):
             await self._open(passage)
         return None
 
     def _sign_next(self, passage: Passage, standing: Standing, unsent: ClientError | None) -> Halt | None:
-        """`unsent`: why something that was signed is not on the ledger."""
+        """Sign the next event, or return why that is impossible. `unsent` is the last error from sending."""
         event = next_event(self._rules.signs, standing)
         if event is None:
             waits = waits_for_truck(self._rules.signs, standing)
@@ -342,61 +347,61 @@ class Lane:
             self._sign(event, standing.mrn, passage.seen)
         except PayloadError as error:
             return Halt("refused", f"{event}: {error}")
-        self._changed.set()  # it is sent at once
+        self._changed.set()  # send it at once
         return None
 
-    async def _standing(self, passage: Passage) -> Standing | None:
-        """How the vehicle's movement stands, as the gateway says; final or not."""
+    async def _movement_status(self, passage: Passage) -> Standing | None:
+        """Return the status of the vehicle's movement according to the gateway, whether final or not."""
         if not passage.movement:
             passage.movement = await self._movement_of(passage.seen.vehicle)
             if not passage.movement:
                 return None
-            self._keep()
-        standing = await self._standing_of(passage.movement)
+            self._save_passage()
+        standing = await self._fetch_status(passage.movement)
         signs = self._rules.signs
         if not passed(signs, standing) and not next_event(signs, standing) and not waits_for_truck(signs, standing):
             another = await self._movement_of(passage.seen.vehicle)
-            if another not in ("", passage.movement):  # it was planned anew while it waits here
+            if another not in ("", passage.movement):  # a new movement was planned while the vehicle waited
                 passage.movement, passage.refused = another, ""
-                self._keep()
-                return await self._standing_of(another)
+                self._save_passage()
+                return await self._fetch_status(another)
         return standing
 
-    async def _standing_of(self, movement: str) -> Standing:
+    async def _fetch_status(self, movement: str) -> Standing:
         return Standing.of_view((await self._link.movement(movement))["record"])
 
     async def _movement_of(self, vehicle: str) -> str:
-        """The newest movement of a vehicle that waits for something that this lane says."""
+        """Return the MRN of the vehicle's newest movement that waits for an event of this lane, or ""."""
         states = {state for event in self._rules.signs for state in WAITED_FOR[event]} | {e.DISPUTED}
         async for found in self._link.find(vehicle, kind="vehicle"):
             if found["contract"] == "escort" and found["state"] in states:
                 record = (await self._link.movement(found["subject"]))["record"]
-                if record["vehicle"] == vehicle:  # and not one that its goods were on before
+                if record["vehicle"] == vehicle:  # the search also finds movements that have changed vehicle
                     return str(record["mrn"])
         return ""
 
     async def _open(self, passage: Passage) -> None:
-        if self._here.passage is not passage:
-            return  # it has left while we asked
-        self._here.opening = True
+        if self._presence.passage is not passage:
+            return  # the vehicle left during the request
+        self._presence.opening = True
         try:
             await self._barrier.open()
-            self._here.opened(passage, self._clock_ms())
+            self._presence.opened(passage, self._clock_ms())
         except BarrierFailed as error:
-            self._say(f"the barrier does not open: {error}")
+            self._log(f"the barrier does not open: {error}")
             return
         finally:
-            self._here.opening = False
-        self._keep()
+            self._presence.opening = False
+        self._save_passage()
         took_s = (passage.opened_ms - passage.began_ms) / 1000
-        self._say(f"{passage.seen.vehicle}: opened after {took_s:.1f} s; movement {passage.movement}")
-        await self._person.only_for(None)
+        self._log(f"{passage.seen.vehicle}: opened after {took_s:.1f} s; movement {passage.movement}")
+        await self._alerter.only_for(None)
 
-    # ---- without a ledger
+    # ---- offline operation
 
     async def _offline(self, passage: Passage, error: ClientError) -> Halt | None:
         now_ms = self._clock_ms()
-        if now_ms - self._away_since_ms < OFFLINE_AFTER_S * 1000 or self._here.passage is not passage:
+        if now_ms - self._offline_since_ms < OFFLINE_AFTER_S * 1000 or self._presence.passage is not passage:
             return None
         if not passage.crossing_pass:
             return Halt("no_pass", str(error), ("pass",))
@@ -420,7 +425,7 @@ class Lane:
             return Halt("other_state", standing.state)
         if self._let_through.has(standing.mrn, but=passage):
             return Halt("used_pass", standing.mrn)
-        if not self._let_through.has(standing.mrn):  # else the barrier did not open for it
+        if not self._let_through.has(standing.mrn):  # otherwise this is a retry after the barrier failed to open
             passage.movement = standing.mrn
             if not has_passed:
                 self._sign_offline(passage, standing)
@@ -429,7 +434,7 @@ class Lane:
         return None
 
     def _sign_offline(self, passage: Passage, standing: Standing) -> None:
-        """What the gate has seen, as far as it is complete; the ledger judges it when it is back."""
+        """Sign the events whose readings are complete. The ledger validates them when it is reachable again."""
         first = next_event(self._rules.signs, standing)
         for event in self._rules.signs[self._rules.signs.index(first or self._rules.signs[0]) :]:
             if self._device.waits(f"escort.{event}", standing.mrn):

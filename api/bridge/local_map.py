@@ -1,7 +1,7 @@
-"""Converts metres on a vehicle's own map to degrees. Two points must be known in both.
+"""Converts between metres on a vehicle's local map and geographic coordinates, using two reference points.
 
-Promises: a map that is turned or shifted gives the right place. Two points are refused if their distance on the map and
-on the ground differs.
+The map may be rotated or shifted. The reference points are refused if their distances on the map and on the ground
+differ.
 
 The ground is treated as flat around the first point. The error is below a metre within about ten kilometres.
 """
@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from comity.api.bridge.report import Place, place_of
 from comity.contracts.queries.route_deviation import EARTH_RADIUS_M
 
-# On the map and on the ground, the two points are as far from each other, but for so much.
+# The allowed relative difference between the points' distances on the map and on the ground.
 TOLERANCE = 0.05
 MIN_APART_M = 1.0
 
@@ -32,7 +32,7 @@ class ReferencePoint:
 
 
 class LocalMap:
-    """One map. x goes to the right and y up, as VDA 5050 has them. Raises PointsDoNotFit."""
+    """A vehicle's local map, with x to the right and y up, as in VDA 5050. Raises ReferencePointError."""
 
     def __init__(self, first: ReferencePoint, second: ReferencePoint) -> None:
         self._first = first
@@ -49,21 +49,21 @@ class LocalMap:
             raise PointsDoNotFit(
                 f"the two points are {abs(on_map):.0f} m apart on the map, and {abs(on_ground):.0f} m on the ground"
             )
-        self._turn = on_ground / on_map
+        self._rotation = on_ground / on_map
 
     def place(self, x: float, y: float) -> Place:
-        """Where a point of the map is. Raises Unreadable for what is not on the earth."""
-        ground = complex(x - self._first.x, y - self._first.y) * self._turn
+        """Convert map coordinates to latitude and longitude. Raises Unreadable if the result is out of range."""
+        ground = complex(x - self._first.x, y - self._first.y) * self._rotation
         return place_of(
             self._first.latitude + ground.imag / self._metres_north,
             self._first.longitude + ground.real / self._metres_east,
         )
 
     def metres(self, place: Place) -> tuple[float, float]:
-        """The other way round: where a place is on the map."""
+        """Convert latitude and longitude to map coordinates."""
         ground = complex(
             (place.longitude_udeg / 1e6 - self._first.longitude) * self._metres_east,
             (place.latitude_udeg / 1e6 - self._first.latitude) * self._metres_north,
         )
-        on_map = ground / self._turn
+        on_map = ground / self._rotation
         return self._first.x + on_map.real, self._first.y + on_map.imag

@@ -1,10 +1,10 @@
-"""Receives messages from an MQTT broker, and acknowledges each when it is on the disk.
+"""Receives messages from an MQTT broker, and acknowledges each after it is on disk.
 
-Promises: if the broker keeps the session, messages with QoS 1 that were published while nobody listened arrive later,
-and messages without an acknowledgement arrive again. If the broker cannot be reached, this module tries again until it
-can. If messages arrive faster than the disk can write them, they wait at the broker.
+If the broker keeps the session, QoS 1 messages published while the bridge was offline arrive later, and unacknowledged
+messages are redelivered. The listener reconnects indefinitely. If messages arrive faster than the disk can write them,
+they wait at the broker.
 
-Source: MQTT 3.1.1, which every broker speaks: 3.1.2.4 (sessions), 4.3.2 (QoS 1), 4.4 (delivery after a new connection).
+Source: MQTT 3.1.1, which every broker supports: 3.1.2.4 (sessions), 4.3.2 (QoS 1), 4.4 (redelivery after reconnecting).
 """
 
 from __future__ import annotations
@@ -29,15 +29,15 @@ CONNECT_TIMEOUT_S: Final = 5.0
 RECONNECT_MAX_S: Final = 30
 WAITING_MESSAGES: Final = 2000
 GROUP_MESSAGES: Final = 500
-# So long others may join a message on its way to the disk: each group is one sync.
+# How long to wait for more messages before writing a batch, since each batch costs one sync.
 GATHER_S: Final = 0.01
-# After a disk that took nothing.
+# The retry delay after a failed write.
 AGAIN_S: Final = 1.0
 
 
 @dataclass(frozen=True, slots=True)
 class Broker:
-    """Where it listens, and who we are to it. `ca_certificate`: with it, the line is TLS."""
+    """The address and credentials for an MQTT broker. The connection uses TLS if `ca_certificate` is set."""
 
     host: str
     port: int
@@ -53,11 +53,11 @@ class Message(NamedTuple):
     topic: str
     payload: bytes
     come_ms: int
-    # Published before we subscribed, and kept by the broker for everybody who does.
+    # Published before the subscription, and stored by the broker for every new subscriber.
     retained: bool = False
 
 
-class _Waiting(NamedTuple):
+class _QueuedMessage(NamedTuple):
     message: Message
     mid: int
     qos: int
@@ -65,11 +65,11 @@ class _Waiting(NamedTuple):
 
 
 class BrokerRefused(Exception):
-    """The broker cannot be reached, or does not let us in; the message says which, and not which broker."""
+    """The broker is unreachable or refused the request. The message gives the cause, but not the broker's address."""
 
 
 def client_for(broker: Broker, *, keep_session: bool, manual_ack: bool = False) -> Client:
-    """A client that is not connected yet. Raises OSError or ssl.SSLError for certificates that cannot be used."""
+    """Create an unconnected MQTT client. Raises OSError or ssl.SSLError for unusable certificates."""
     client = Client(
         CallbackAPIVersion.VERSION2,
         client_id=broker.client_id if keep_session else "",
@@ -89,10 +89,11 @@ def client_for(broker: Broker, *, keep_session: bool, manual_ack: bool = False) 
 
 
 class Listener:
-    """Hands groups of messages to `take`, in a thread of its own, and acknowledges those that it returned for.
+    """Subscribes to MQTT topics, passes batches of messages to `take` in a worker thread, and then acknowledges them.
 
-    `take` raising `not_now` means that nothing was kept: the same group is handed to it again. `say` is told, in words,
-    when the line comes and goes. `keep_session` False: what is heard is the broker's to give to others, too.
+    If `take` raises one of `not_now`, it has stored nothing, and the same batch is retried. `say` logs connection
+    changes. With `keep_session` False the listener uses a clean session, and leaves the bridge's persistent session
+    untouched.
     """
 
     def __init__(
@@ -106,19 +107,19 @@ class Listener:
         not_now: tuple[type[Exception], ...] = (OSError,),
     ) -> None:
         self.connected = False
-        self._kept = False
-        self._away = False
+        self._session_resumed = False
+        self._unreachable = False
         self._broker = broker
         self._topics = tuple(topics)
         self._take = take
-        self._say = say
-        self._not_now = not_now
-        # Which connection a message came over. An acknowledgement is for that one alone: afterwards, the number of a
-        # message may be that of another.
+        self._log = say
+        self._retry_on = not_now
+        # Numbers the connections. An acknowledgement is valid only on the connection that delivered the message,
+        # because packet identifiers are reused after reconnecting.
         self._connection = 0
         self._connection_lock = threading.Lock()
-        self._ending = threading.Event()
-        self._waiting: queue.Queue[_Waiting | None] = queue.Queue(WAITING_MESSAGES)
+        self._stopping = threading.Event()
+        self._waiting: queue.Queue[_QueuedMessage | None] = queue.Queue(WAITING_MESSAGES)
         self._client = client_for(broker, keep_session=keep_session, manual_ack=True)
         self._client.on_connect = self._on_connect
         self._client.on_connect_fail = self._on_connect_fail
@@ -133,70 +134,70 @@ class Listener:
         self._client.loop_start()
 
     def stop(self) -> None:
-        """Ends the line. What is not acknowledged comes again when the next one begins."""
-        self._ending.set()
+        """Disconnect and stop the worker. Unacknowledged messages are redelivered on the next connection."""
+        self._stopping.set()
         self._client.disconnect()
         self._client.loop_stop()
         with suppress(queue.Full):
             self._waiting.put_nowait(None)
         self._worker.join()
 
-    # ---- in the thread of the line
+    # ---- in the network thread
 
     def _on_connect(
         self, client: Client, _: Any, flags: ConnectFlags, reason: ReasonCode, properties: Properties | None
     ) -> None:
         where = f"broker {self._broker.host}:{self._broker.port}"
         if reason.is_failure:
-            self._say(f"{where} does not let us in: {reason}")
+            self._log(f"{where} refused the connection: {reason}")
             return
-        self._another_connection()
+        self._advance_connection_number()
         self.connected = True
-        self._away = False
-        self._kept = flags.session_present
+        self._unreachable = False
+        self._session_resumed = flags.session_present
         client.subscribe([(topic, 1) for topic in self._topics])
 
     def _on_subscribe(self, _: Client, __: Any, ___: int, reasons: list[ReasonCode], ____: Any) -> None:
         where = f"broker {self._broker.host}:{self._broker.port}"
         for topic, reason in zip(self._topics, reasons, strict=False):
             if reason.is_failure:
-                self._say(f"{where} does not let us hear {topic}")
-        self._say(f"{where}: connected{', with what it kept for us' if self._kept else ''}")
+                self._log(f"{where} refused the subscription to {topic}")
+        self._log(f"{where}: connected{', session resumed' if self._session_resumed else ''}")
 
-    def _another_connection(self) -> None:
+    def _advance_connection_number(self) -> None:
         with self._connection_lock:
             self._connection += 1
 
     def _on_connect_fail(self, *_: Any) -> None:
-        if not self._away:
-            self._away = True
-            self._say(f"broker {self._broker.host}:{self._broker.port} cannot be reached; trying again")
+        if not self._unreachable:
+            self._unreachable = True
+            self._log(f"broker {self._broker.host}:{self._broker.port} cannot be reached; trying again")
 
     def _on_disconnect(self, *_: Any) -> None:
-        self._another_connection()
-        if self.connected and not self._ending.is_set():
-            self._say(f"broker {self._broker.host}:{self._broker.port}: the line broke; trying again")
+        self._advance_connection_number()
+        if self.connected and not self._stopping.is_set():
+            self._log(f"broker {self._broker.host}:{self._broker.port}: connection lost; trying again")
         self.connected = False
 
     def _on_message(self, _: Client, __: Any, message: MQTTMessage) -> None:
-        come = Message(message.topic, bytes(message.payload), time.time_ns() // 1_000_000, message.retain)
-        waiting = _Waiting(come, message.mid, message.qos, self._connection)
-        while not self._ending.is_set():
+        received = Message(message.topic, bytes(message.payload), time.time_ns() // 1_000_000, message.retain)
+        waiting = _QueuedMessage(received, message.mid, message.qos, self._connection)
+        while not self._stopping.is_set():
             with suppress(queue.Full):
                 self._waiting.put(waiting, timeout=AGAIN_S)
                 return
 
-    # ---- in the thread of the disk
+    # ---- in the worker thread
 
     def _work(self) -> None:
-        while not self._ending.is_set():
+        while not self._stopping.is_set():
             group = self._group()
-            while group and not self._ending.is_set():
+            while group and not self._stopping.is_set():
                 try:
                     self._take([each.message for each in group])
-                except self._not_now as error:
-                    self._say(f"nothing is taken: {error}; trying again")
-                    self._ending.wait(AGAIN_S)
+                except self._retry_on as error:
+                    self._log(f"cannot store messages: {error}; trying again")
+                    self._stopping.wait(AGAIN_S)
                     continue
                 with self._connection_lock:
                     for each in group:
@@ -204,7 +205,7 @@ class Listener:
                             self._client.ack(each.mid, each.qos)
                 break
 
-    def _group(self) -> list[_Waiting]:
+    def _group(self) -> list[_QueuedMessage]:
         first = self._waiting.get()
         group = [] if first is None else [first]
         time.sleep(GATHER_S)
@@ -215,12 +216,12 @@ class Listener:
 
 
 def publish_once(broker: Broker, topic: str, payload: bytes, *, timeout_s: float) -> None:
-    """Until the broker confirms it. Raises BrokerRefused."""
+    """Publish one message, and wait for the broker's acknowledgement. Raises BrokerRefused."""
     answers: queue.Queue[str] = queue.Queue()
 
     def on_connect(client: Client, _: Any, __: Any, reason: ReasonCode, ___: Any) -> None:
         if reason.is_failure:
-            answers.put(f"does not let us in: {reason}")
+            answers.put(f"refused the connection: {reason}")
         else:
             client.publish(topic, payload, qos=1)
 
@@ -244,13 +245,13 @@ def publish_once(broker: Broker, topic: str, payload: bytes, *, timeout_s: float
 
 
 def try_broker(broker: Broker, topics: Sequence[str], *, timeout_s: float = 10.0) -> None:
-    """Connect and subscribe once, without touching the session that the bridge has. Raises BrokerRefused."""
+    """Test connecting and subscribing, without touching the bridge's session. Raises BrokerRefused."""
     answers: queue.Queue[str] = queue.Queue()
     client = client_for(broker, keep_session=False)
 
     def on_connect(_: Client, __: Any, ___: Any, reason: ReasonCode, ____: Any) -> None:
         if reason.is_failure:
-            answers.put(f"does not let us in: {reason}")
+            answers.put(f"refused the connection: {reason}")
         elif topics:
             client.subscribe([(topic, 1) for topic in topics])
         else:
@@ -258,7 +259,7 @@ def try_broker(broker: Broker, topics: Sequence[str], *, timeout_s: float = 10.0
 
     def on_subscribe(_: Client, __: Any, ___: int, reasons: list[ReasonCode], ____: Any) -> None:
         refused = [topic for topic, reason in zip(topics, reasons, strict=False) if reason.is_failure]
-        answers.put(f"does not let us hear {', '.join(refused)}" if refused else "")
+        answers.put(f"refused the subscription to {', '.join(refused)}" if refused else "")
 
     client.on_connect, client.on_subscribe = on_connect, on_subscribe
     try:

@@ -1,6 +1,6 @@
-"""The vehicles that a lane let through while the ledger was away, and which of them the ledger then refused.
+"""Logs the vehicles that a lane let through while the ledger was unreachable, and any later refusals.
 
-Promises: both survive a power cut. People read this file, and may save it: no line of it has to be as it was written.
+The log survives a power cut. People read the file and may save it from an editor, so parsing tolerates changed lines.
 """
 
 from __future__ import annotations
@@ -16,13 +16,13 @@ from typing import Any, Final
 from comity.api.bridge.presence import Passage
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 
-# A person is told of it for so long.
+# How long the alert about a refusal lasts.
 TOLD_FOR_MS: Final = 86_400_000
 
 
 @dataclass(frozen=True, slots=True)
 class Gone:
-    """A vehicle that has passed, and `refused`: how the ledger answered what the gate had signed about it."""
+    """A vehicle that was let through offline. `refused` is the outcome with which the ledger refused its statement."""
 
     movement: str
     at_ms: int
@@ -33,7 +33,7 @@ class Gone:
 class LetThrough:
     def __init__(self, file: Path, now_ms: int) -> None:
         self._file = file
-        # Those that a person has to know of, by movement.
+        # The refusals that need an alert, by movement.
         self.refused: dict[str, Gone] = {}
         for row in self._rows():
             with suppress(KeyError, TypeError):
@@ -58,12 +58,12 @@ class LetThrough:
         self.refused[gone.movement] = gone
 
     def has(self, mrn: str, but: Passage | None = None) -> bool:
-        """Whether the barrier was to open for this movement while the ledger was away; `but`: for another vehicle."""
+        """Return whether this movement was let through offline, ignoring the entry of the passage `but`."""
         own = None if but is None else f'"began_ms": {but.began_ms},'
         return any(mrn in line and (own is None or own not in line) for line in self._lines())
 
     def add(self, passage: Passage, now_ms: int) -> None:
-        """Raises OSError."""
+        """Log a vehicle that is let through offline. Raises OSError."""
         self._append(
             {
                 "at_ms": now_ms,
@@ -75,7 +75,7 @@ class LetThrough:
         )
 
     def refuse(self, mrn: str, outcome: str, now_ms: int) -> None:
-        """The ledger does not take what the gate has signed about it. Raises OSError."""
+        """Log that the ledger refused the gate's statement about a movement. Raises OSError."""
         known = [row for row in self._rows() if row.get("movement") == mrn]
         row = {"at_ms": now_ms, "movement": mrn, "there": [], **(known[-1] if known else {})}
         row |= {"refused": outcome, "refused_ms": now_ms}

@@ -1,8 +1,6 @@
-"""Finds out which statement a gate signs next for the vehicle in its lane, and which readings are still missing.
+"""Determines which statement a gate signs next for the vehicle in its lane, and which readings are still missing.
 
-Promises: pure functions of what was seen, and of the state of the movement.
-
-Does not: decide what is accepted. The contracts do.
+These are pure functions of the readings and the movement's state. The contracts decide what is accepted.
 """
 
 from __future__ import annotations
@@ -14,7 +12,7 @@ from typing import Any, Final
 from comity.contracts.escort import record as e
 
 INTACT: Final = "intact"
-# What a gate may sign, by the states in which the movement waits for it.
+# The events that a gate may sign, each with the states in which the movement expects it.
 WAITED_FOR: Final[Mapping[str, tuple[str, ...]]] = {
     "load": (e.PLANNED,),
     "seal": (e.LOADED,),
@@ -24,10 +22,10 @@ WAITED_FOR: Final[Mapping[str, tuple[str, ...]]] = {
     "arrive": (e.HANDED_OVER, e.OVERDUE),
 }
 DIFFERS: Final = "accept_with_differences"
-# After these answers to `accept`, what was read is a difference, and two officers decide.
+# If `accept` is rejected with one of these outcomes, the gate reports a difference, and two officers decide.
 DIFFERENCES: Final = ("seal_readings_differ", "seal_not_intact", "mass_out_of_tolerance")
 _ON_THE_WAY: Final = (e.SEALED, e.STARTED, e.AT_BORDER, e.OFFERED, e.HANDED_OVER)
-_BEHIND: Final[Mapping[str, tuple[str, ...]]] = {
+_STATES_AFTER: Final[Mapping[str, tuple[str, ...]]] = {
     "load": (e.LOADED, *_ON_THE_WAY),
     "seal": _ON_THE_WAY,
     "offer": (e.OFFERED, e.HANDED_OVER, e.DISCHARGED),
@@ -46,7 +44,7 @@ _NEEDS: Final[Mapping[str, tuple[str, ...]]] = {
 
 @dataclass(frozen=True, slots=True)
 class Seen:
-    """What the devices of a lane have seen. `seals`: the state of each, by its number."""
+    """The combined readings of a lane's devices. `seals` maps each seal number to its state."""
 
     vehicle: str = ""
     containers: tuple[str, ...] = ()
@@ -55,7 +53,7 @@ class Seen:
     photo_sha256: bytes | None = None
 
     def there(self) -> list[str]:
-        """In words, for a person."""
+        """Describe the readings in words, for an officer."""
         seals = [number if state == INTACT else f"{number} {state}" for number, state in self.seals.items()]
         return [
             *([f"vehicle {self.vehicle}"] if self.vehicle else []),
@@ -68,19 +66,19 @@ class Seen:
 
 @dataclass(frozen=True, slots=True)
 class Standing:
-    """How a movement stands: as the gateway says, or its pass."""
+    """The status of a movement, from the gateway or from a crossing pass."""
 
     mrn: str
     state: str
     seals: tuple[str, ...]
     containers: tuple[str, ...]
     gate_at_border: bool = False
-    # The state before it was late.
+    # The state before the movement became overdue.
     came_from: str = ""
 
     @classmethod
     def of_view(cls, view: Mapping[str, Any]) -> Standing:
-        """From a movement as a gateway shows it."""
+        """Build the status from the gateway's JSON view of a movement."""
         seals = tuple(each["id"] for each in view["seals"] if each["state"] == INTACT)
         at_border = view["at_border"]["gate_ms"] is not None
         came_from = view["came_from"] or ""
@@ -88,13 +86,13 @@ class Standing:
 
 
 def _waits_for(event: str, standing: Standing) -> bool:
-    """Whether the movement waits for this event. What is late was on its way to the border, or on from it."""
-    on_the_other_way = standing.state == e.OVERDUE and (standing.came_from == e.HANDED_OVER) != (event == "arrive")
-    return standing.state in WAITED_FOR[event] and not on_the_other_way
+    """Return whether the movement expects this event. For an overdue movement, that depends on which leg is late."""
+    on_other_leg = standing.state == e.OVERDUE and (standing.came_from == e.HANDED_OVER) != (event == "arrive")
+    return standing.state in WAITED_FOR[event] and not on_other_leg
 
 
 def next_event(signs: tuple[str, ...], standing: Standing) -> str | None:
-    """What this lane has to say now; None if the movement waits for nothing that it may say."""
+    """Return the event that this lane should sign now, or None if the movement expects none of its events."""
     for event in signs:
         if _waits_for(event, standing) and not (event == "reach_border" and standing.gate_at_border):
             return event
@@ -102,30 +100,30 @@ def next_event(signs: tuple[str, ...], standing: Standing) -> str | None:
 
 
 def waits_for_truck(signs: tuple[str, ...], standing: Standing) -> bool:
-    """The gate has reported the border, and its own next step comes once the truck has, too."""
+    """Return whether the gate has reported the border, and must wait for the truck's report before it can offer."""
     return "offer" in signs and _waits_for("reach_border", standing) and standing.gate_at_border
 
 
 def passed(signs: tuple[str, ...], standing: Standing) -> bool:
-    """Whether the movement has this lane behind it."""
+    """Return whether the movement has completed the last event of this lane."""
     if signs[-1] == "reach_border":
         return standing.gate_at_border
-    return standing.state in _BEHIND[signs[-1]]
+    return standing.state in _STATES_AFTER[signs[-1]]
 
 
 def reads_seals(signs: tuple[str, ...]) -> bool:
-    """Whether this lane signs anything for which it has to read seals."""
+    """Return whether any event of this lane requires seal readings."""
     return any("seals" in _NEEDS[event] for event in signs)
 
 
 def missing(event: str, seen: Seen, standing: Standing) -> list[str]:
-    """What the event needs and nobody has seen yet, in words."""
+    """Return descriptions of the readings that the event requires and that are still missing."""
     found = []
     for part in _NEEDS[event]:
         if part == "seals" and event != "seal":
             unread = [number for number in standing.seals if number not in seen.seals]
             found += [f"seal {number}" for number in unread]
-        elif part == "seals":  # new ones: each has to be closed
+        elif part == "seals":  # new seals must all be intact
             opened = [f"seal {number}" for number, state in sorted(seen.seals.items()) if state != INTACT]
             found += opened if seen.seals else ["seals"]
         elif part == "containers":
@@ -138,7 +136,7 @@ def missing(event: str, seen: Seen, standing: Standing) -> list[str]:
 
 
 def payload(event: str, seen: Seen, seal_class: str) -> dict[str, Any]:
-    """What is signed, of what was seen. Raises nothing: the contracts judge it."""
+    """Build an event's payload from the readings, without validating it."""
     photo = {} if seen.photo_sha256 is None else {"photo_sha256": seen.photo_sha256}
     mass = {} if seen.mass_g is None else {"mass_g": seen.mass_g}
     read = [{"id": number, "state": state} for number, state in sorted(seen.seals.items())]

@@ -1,7 +1,7 @@
-"""The pictures that a lane's camera takes: kept on the disk until the gateway has those that a statement names.
+"""Stores the photos of a lane's camera on disk, and uploads those that a statement refers to.
 
-Promises: a picture that a statement names stays until the gateway has it, also over a power cut. It goes, too, if the
-gateway had to delete the same one for ever. Of the others the newest `PICTURES_MAX` stay.
+A referenced photo is kept, also across a power cut, until the gateway has it or has permanently deleted an identical
+one. Of the other photos, the newest `PICTURES_MAX` are kept.
 """
 
 from __future__ import annotations
@@ -18,28 +18,28 @@ from comity.api.client.onboard import NOBODY_THERE
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file, sync
 from comity.ledger.keys.token import KeyUnavailable
 
-# A plate that was misread may want an older one.
+# After a misread plate, an older photo may be needed.
 PICTURES_MAX: Final = 50
 AGAIN_MS: Final = 10_000
-# How files end: of a picture that was seen, and of one that is to be sent.
-_SEEN, _NAMED = ".seen", ".jpg"
-# What the gateway was told to forget for ever: a camera that stands still takes the same picture of many vehicles.
+# File suffixes: for a received photo, and for one that must be uploaded.
+_SEEN, _REFERENCED = ".seen", ".jpg"
+# The gateway has permanently deleted this photo. A frozen camera sends the same photo for many vehicles.
 _DELETED = "attachment_deleted"
 
 
 class Pictures:
-    """`say` is told why pictures stay here."""
+    """The photo store and upload queue of a lane. `say` logs why uploads fail."""
 
     def __init__(self, folder: Path, say: Callable[[str], None], clock_ms: Callable[[], int]) -> None:
         folder.mkdir(exist_ok=True)
         self._folder = folder
-        self._say = say
+        self._log = say
         self._clock_ms = clock_ms
         self._after_ms = 0
-        self._said = ""
+        self._last_error = ""
 
     def keep(self, sha256: bytes, photo: bytes) -> None:
-        """Cameras repeat themselves, and most pictures are of no use to anybody. Raises OSError."""
+        """Store a photo, and delete the oldest unreferenced ones beyond the limit. Raises OSError."""
         path = self._folder / f"{sha256.hex()}{_SEEN}"
         replace_file(path, photo, PRIVATE_FILE_MODE)
         others = sorted(self._folder.glob(f"*{_SEEN}"), key=lambda each: (each == path, each.stat().st_mtime_ns))
@@ -47,31 +47,31 @@ class Pictures:
             old.unlink(missing_ok=True)
 
     def name(self, sha256: bytes) -> None:
-        """A statement is about to name it: from here on it is to be sent. Raises OSError."""
+        """Mark a photo for upload, because a statement is about to refer to it. Raises OSError."""
         path = self._folder / f"{sha256.hex()}{_SEEN}"
         with suppress(FileNotFoundError):
-            path.replace(path.with_suffix(_NAMED))
+            path.replace(path.with_suffix(_REFERENCED))
             sync(self._folder)
 
     async def send(self, link: AsyncClient) -> None:
-        """As far as the gateway takes them; what is left waits for `AGAIN_MS`."""
+        """Upload the marked photos. After a failure, wait `RETRY_DELAY_MS` before the next attempt."""
         if 0 < self._after_ms - self._clock_ms() <= AGAIN_MS:
             return
-        for path in sorted(self._folder.glob(f"*{_NAMED}")):
+        for path in sorted(self._folder.glob(f"*{_REFERENCED}")):
             try:
                 await link.trying_once().put_attachment(PHOTO.media_type, path.read_bytes())
                 path.unlink(missing_ok=True)
             except ProblemError as error:
                 if error.code != _DELETED:
-                    self._wait(error)
+                    self._back_off(error)
                     return
                 path.unlink(missing_ok=True)
             except (ClientError, OSError, KeyUnavailable) as error:
-                self._wait(error)
+                self._back_off(error)
                 return
 
-    def _wait(self, error: Exception) -> None:
+    def _back_off(self, error: Exception) -> None:
         self._after_ms = self._clock_ms() + AGAIN_MS
-        if not isinstance(error, NOBODY_THERE) and str(error) != self._said:
-            self._said = str(error)
-            self._say(f"photos wait here: {error}")
+        if not isinstance(error, NOBODY_THERE) and str(error) != self._last_error:
+            self._last_error = str(error)
+            self._log(f"cannot upload photos yet: {error}")

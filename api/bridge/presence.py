@@ -1,16 +1,16 @@
-"""Knows which vehicle stands in a lane, and which readings are about it.
+"""Tracks which vehicle is in a lane, and which readings belong to it.
 
-Promises: what was read or weighed of one vehicle is not taken for another one's. A vehicle that the barrier was not
-opened for has left the lane
+The readings and mass of one vehicle are never attributed to another. A vehicle for which the barrier did not open has
+left the lane
 
-- once the weighbridge that it stood on is empty, or shows another mass after nobody has watched it;
-- once another plate is read, unless its own is read again within `CLEARS_S`;
-- once its plate was not read for `unseen_s`, unless it stands on the weighbridge.
+- when its weighbridge is empty, or shows another mass after a disconnection;
+- when another plate is read, unless its own is read again within `CLEARANCE_S`;
+- when its plate was not read for `unseen_s`, unless it is on the weighbridge.
 
-If the barrier stands beyond the weighbridge, an empty weighbridge says nothing: a vehicle goes on from there to the
-barrier. What is weighed from then on is the next one's.
+If the barrier is beyond the weighbridge, an empty weighbridge only means that the vehicle has driven on to the barrier.
+Later weighings belong to the next vehicle.
 
-Does not: sign, open, or write anything to a disk. `api.bridge.lane` does.
+Signing, opening the barrier and storage are in `api.bridge.lane`.
 """
 
 from __future__ import annotations
@@ -25,29 +25,29 @@ from comity.api.bridge.passage import Seen
 from comity.api.bridge.readings import Read, together
 from comity.api.bridge.weighbridge import EMPTY_G
 
-# A vehicle that was let through may stand before the camera for so long.
+# How long a vehicle that was let through may remain in front of the camera.
 CLEARS_S: Final = 10.0
-# So often it is noted that a vehicle still stands on the weighbridge.
+# How often to record that a vehicle is still on the weighbridge.
 NOTED_MS: Final = 60_000
-# What cameras take for one another.
+# Characters that cameras confuse.
 _FOLDED: Final = str.maketrans("OQDILZSGB", "000112568")
 
 
 @dataclass(slots=True)
 class Passage:
-    """The vehicle in the lane, as far as it is known. Kept on the disk with each change."""
+    """Everything known about the vehicle in the lane. It is written to disk on each change."""
 
     began_ms: int
     seen: Seen = field(default_factory=Seen)
     crossing_pass: bytes = b""
     movement: str = ""
-    # The answer of the contracts, until something else is seen.
+    # The outcome of the last rejection; cleared when a reading changes.
     refused: str = ""
     refused_ms: int = 0
     opened_ms: int = 0
-    # When it was certainly there.
+    # When the vehicle was last known to be present.
     seen_ms: int = 0
-    # Whether it has gone on from the weighbridge to a barrier that stands beyond.
+    # Whether the vehicle has left the weighbridge for a barrier beyond it.
     went_on: bool = False
 
     def encode(self) -> bytes:
@@ -70,7 +70,7 @@ class Passage:
 
     @classmethod
     def decode(cls, data: bytes) -> Passage:
-        """Raises ValueError, KeyError or TypeError for what `encode` has not written."""
+        """Parse the output of `encode`. Raises ValueError, KeyError or TypeError for anything else."""
         document = json.loads(data)
         photo = document["photo_sha256"]
         seen = Seen(
@@ -92,43 +92,43 @@ class Passage:
 
 
 def alike(one: str, other: str) -> bool:
-    """Whether a camera may have read one plate as the other."""
+    """Return whether a camera may have misread one plate as the other."""
     return one.upper().translate(_FOLDED) == other.upper().translate(_FOLDED)
 
 
 class Presence:
-    """`passage`: the vehicle in the lane. `say` is told which vehicle has left without a barrier that opened."""
+    """Tracks the vehicle in a lane (`passage`). `say` logs vehicles that leave without the barrier opening."""
 
     def __init__(
         self, passage: Passage | None, say: Callable[[str], None], *, unseen_s: float, weighed_until_open: bool
     ) -> None:
         self.passage = passage
-        self._say = say
+        self._log = say
         self._unseen_ms = unseen_s * 1000
         self._weighed_until_open = weighed_until_open
-        # What stands on the weighbridge; None while nobody knows.
+        # The mass on the weighbridge; None while unknown.
         self._scale_g: int | None = None
-        # Of who stands on the weighbridge while the vehicle before it is still in the lane.
+        # The mass of the next vehicle, weighed while the previous one is still in the lane.
         self._next_mass_g: int | None = None
-        # Whether the vehicle that the barrier opened for last may still stand on the weighbridge.
+        # Whether the vehicle for which the barrier last opened may still be on the weighbridge.
         self._still_weighed = False
-        # What was known of who stands on the weighbridge, before another plate of it was read.
-        self._read_before: Passage | None = None
-        # While the barrier is told to open, a vehicle may leave.
+        # The passage as it was before another plate was read.
+        self._previous_passage: Passage | None = None
+        # True while the open command is in progress, during which the vehicle may drive off.
         self.opening = False
 
     def _weighed_now(self, passage: Passage) -> bool:
         return bool(self._scale_g) and passage.seen.mass_g is not None and not passage.went_on
 
     def is_leaving(self, seen: Seen, now_ms: int) -> bool:
-        """Whether this is about a vehicle on its way out, which the barrier has opened for."""
+        """Return whether a reading is of the departing vehicle for which the barrier has just opened."""
         passage = self.passage
         if passage is None or not passage.opened_ms or not 0 <= now_ms - passage.opened_ms < CLEARS_S * 1000:
             return False
         return not seen.vehicle or alike(seen.vehicle, passage.seen.vehicle)
 
     def take(self, read: Read, now_ms: int) -> bool:
-        """A reading; False if it changes nothing."""
+        """Apply a reading. Return False if it was ignored."""
         passage, seen = self.passage, read.seen
         if self.is_leaving(seen, now_ms):
             self._next_mass_g = seen.mass_g or self._next_mass_g
@@ -137,10 +137,10 @@ class Presence:
             passage = None
         elif passage is not None and passage.seen.vehicle and seen.vehicle not in ("", passage.seen.vehicle):
             if not self._weighed_now(passage):
-                passage = self._one_before(seen.vehicle, passage, now_ms)
+                passage = self._on_other_plate(seen.vehicle, passage, now_ms)
             elif not alike(seen.vehicle, passage.seen.vehicle):
-                passage = self._read_as(seen.vehicle, passage, now_ms)
-            elif passage.movement:  # so it was read rightly before
+                passage = self._on_second_plate(seen.vehicle, passage, now_ms)
+            elif passage.movement:  # the earlier plate matched a movement, so it was correct
                 seen = replace(seen, vehicle=passage.seen.vehicle)
         if passage is None:
             went_on = self._next_mass_g is not None and self._scale_g == 0
@@ -151,39 +151,40 @@ class Presence:
         before, passage.seen = passage.seen, together(passage.seen, seen)
         passage.crossing_pass = read.crossing_pass or passage.crossing_pass
         if replace(passage.seen, photo_sha256=None) != replace(before, photo_sha256=None):
-            passage.refused = ""  # devices repeat themselves, and each picture is another
+            passage.refused = ""  # only for a real change: devices repeat readings, and every photo differs
         self.passage = passage
         return True
 
-    def _one_before(self, vehicle: str, passage: Passage, now_ms: int) -> Passage | None:
-        """Another plate: the vehicle has left. If its own is read again at once, both are of one, as with a trailer.
+    def _on_other_plate(self, vehicle: str, passage: Passage, now_ms: int) -> Passage | None:
+        """Handle a different plate: return the earlier passage if it continues, or None for a new vehicle.
 
-        But not if each has a movement: then a camera sees the next one in the queue.
+        If the earlier plate is read again at once, both plates belong to one vehicle, as with a trailer. If each plate
+        has its own movement, however, the camera is seeing the next vehicle in the queue.
         """
-        before, self._read_before = self._read_before, passage
+        before, self._previous_passage = self._previous_passage, passage
         is_one = before is not None and before.seen.vehicle == vehicle and not (before.movement and passage.movement)
         if before is None or not is_one or not 0 <= now_ms - before.seen_ms < CLEARS_S * 1000:
-            self._say(f"{passage.seen.vehicle} has left the lane; the barrier was not opened for it here")
+            self._log(f"{passage.seen.vehicle} has left the lane; the barrier was not opened for it here")
             return None
         before.seen = together(before.seen, replace(passage.seen, vehicle=""))
         return before
 
-    def _read_as(self, vehicle: str, passage: Passage, now_ms: int) -> Passage:
-        """Who stands on the weighbridge has another plate, too: that of its trailer, or the right one."""
-        self._say(f"{passage.seen.vehicle}, on the weighbridge, is now read as {vehicle}")
-        before, self._read_before = self._read_before, passage
+    def _on_second_plate(self, vehicle: str, passage: Passage, now_ms: int) -> Passage:
+        """Handle a second plate for the vehicle on the weighbridge: its trailer's plate, or a corrected reading."""
+        self._log(f"{passage.seen.vehicle}, on the weighbridge, is now read as {vehicle}")
+        before, self._previous_passage = self._previous_passage, passage
         if before is not None and before.seen.vehicle == vehicle:
             before.seen = replace(before.seen, mass_g=passage.seen.mass_g)
             return before
         return Passage(now_ms, Seen(mass_g=passage.seen.mass_g))
 
     def weighed(self, mass_g: int, now_ms: int) -> bool:
-        """What the weighbridge shows, standing still; 0 if nothing is on it. False if it says nothing new."""
+        """Apply a stable mass from the weighbridge (0 if empty). Return False if nothing has changed."""
         watched, self._scale_g = self._scale_g is not None, mass_g
         passage = self.passage
         known_g = None if passage is None else passage.seen.mass_g
         if not mass_g:
-            self._still_weighed, self._read_before = False, None
+            self._still_weighed, self._previous_passage = False, None
             if self._weighed_until_open:
                 self._next_mass_g = None
             elif passage is not None and known_g is not None:
@@ -194,7 +195,7 @@ class Presence:
             pass
         elif passage.opened_ms:
             if self._still_weighed and not another:
-                return False  # it rocks, or has not gone yet: not the mass of the next one
+                return False  # the same vehicle is still on the weighbridge
         elif passage.went_on:
             self._next_mass_g = mass_g
             return False
@@ -205,16 +206,16 @@ class Presence:
         return self.take(Read(Seen(mass_g=mass_g)), now_ms)
 
     def unwatched(self) -> None:
-        """Nobody sees the weighbridge: another vehicle may come onto it."""
-        self._scale_g = self._read_before = None
+        """Record that the weighbridge is disconnected, so that another vehicle may drive onto it unnoticed."""
+        self._scale_g = self._previous_passage = None
 
     def opened(self, passage: Passage, now_ms: int) -> None:
-        """The barrier has opened for it."""
+        """Record that the barrier has opened for this vehicle."""
         passage.opened_ms = now_ms
         self._still_weighed = self._scale_g != 0 and not passage.went_on
 
     def look(self, now_ms: int) -> bool:
-        """Whether the vehicle has left, or something is to be kept about it."""
+        """Check whether the vehicle has left. Return True if the passage has changed and must be saved."""
         passage = self.passage
         if passage is None or passage.opened_ms or self.opening:
             return False
@@ -232,5 +233,5 @@ class Presence:
         return True
 
     def _leave(self, passage: Passage, how: str) -> None:
-        self._say(f"{passage.seen.vehicle or 'a vehicle'} {how}; the barrier was not opened for it here")
-        self.passage = self._read_before = None
+        self._log(f"{passage.seen.vehicle or 'a vehicle'} {how}; the barrier was not opened for it here")
+        self.passage = self._previous_passage = None

@@ -1,7 +1,7 @@
-"""Reads the identifiers in the messages of a lane's cameras, readers and scanners.
+"""Parses the identifiers in the messages of a lane's cameras, readers and scanners.
 
-Promises: an identifier may have any usual spelling (`contracts.identify`). Everything else is `Unreadable`. Of several,
-those that are none are left out: a reader of seals also hears the tag on a pallet.
+An identifier may have any usual spelling (`contracts.identify`); anything else raises `Unreadable`. Invalid entries in
+a list are skipped, because a seal reader also picks up the tags on pallets.
 """
 
 from __future__ import annotations
@@ -22,16 +22,17 @@ from comity.ledger.errors import Malformed
 from comity.ledger.parsing.codes import LOOK_ALIKES
 
 KINDS: Final = ("vehicle", "containers", "seals", "photo", "pass")
-# What cameras say when they have read nothing. Every plate has a digit; a fleet may name its vehicles without.
+# What cameras send when they could not read a plate. Every plate has a digit, but fleet vehicle names need not.
 _NOTHING_READ: Final = ("", "UNKNOWN", "NOPLATE", "NONE", "NULL", "NA")
 SEAL_STATES: Final = (INTACT, "broken", "missing")
 
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """A device and what it reads. `field`: where the value stands in its JSON, as "result.0.plate"; "" for all of it.
+    """The configuration of one device in a lane, and the kind of value that it reads.
 
-    `country`: of plates that are written without one.
+    `field` is the path of the value in its JSON, such as "result.0.plate", or "" for the whole message. `country` is
+    the default for plates without one.
     """
 
     name: str
@@ -42,7 +43,7 @@ class Reading:
 
 @dataclass(frozen=True, slots=True)
 class Read:
-    """One message of a device: what it adds to what was seen, and bytes that are kept. `remark`: what was left out."""
+    """A parsed device message: its readings, and any photo or crossing pass. `remark` describes skipped entries."""
 
     seen: Seen
     photo: bytes = b""
@@ -51,7 +52,7 @@ class Read:
 
 
 def read(reading: Reading, payload: bytes) -> Read:
-    """Raises Unreadable."""
+    """Parse a message from the given device. Raises Unreadable."""
     try:
         match reading.kind:
             case "photo":
@@ -77,7 +78,7 @@ def read(reading: Reading, payload: bytes) -> Read:
 
 
 def together(before: Seen, more: Seen) -> Seen:
-    """What was seen so far; the latest word on each thing counts."""
+    """Merge new readings into earlier ones. The newer value of each item wins."""
     return replace(
         before,
         vehicle=more.vehicle or before.vehicle,
@@ -89,14 +90,14 @@ def together(before: Seen, more: Seen) -> Seen:
 
 
 def value_at(value: Any, field: str) -> Any:
-    """What stands in a JSON value at a place as "result.0.plate". Raises Unreadable."""
+    """Return the JSON value at a dotted path such as "result.0.plate". Raises Unreadable."""
     for name in filter(None, field.split(".")):
         if isinstance(value, list) and name.isascii() and name.isdigit() and int(name) < len(value):
             value = value[int(name)]
         elif isinstance(value, dict) and name in value:
             value = value[name]
         else:
-            raise Unreadable(f"{field}: is not there")
+            raise Unreadable(f"{field}: field is missing")
     return value
 
 
@@ -116,12 +117,12 @@ def _vehicle(value: Any, country: str) -> str:
 def _texts(value: Any) -> list[str]:
     values = value if isinstance(value, list) else [value]
     if not all(isinstance(each, str) for each in values):
-        raise Unreadable("expected texts")
+        raise Unreadable("expected a string or a list of strings")
     return values
 
 
 def _seals(value: Any) -> Iterator[tuple[str, str]]:
-    """Numbers alone are of seals that answered, so they are intact; or {"id": …, "state": …}."""
+    """Yield number and state of each seal, given as {"id": …, "state": …} or as a bare number (intact)."""
     for each in value if isinstance(value, list) else [value]:
         number, state = (each.get("id"), each.get("state", INTACT)) if isinstance(each, dict) else (each, INTACT)
         if not isinstance(number, str) or state not in SEAL_STATES:
@@ -130,7 +131,9 @@ def _seals(value: Any) -> Iterator[tuple[str, str]]:
 
 
 def _identified(parse: Callable[[str], object], texts: Sequence[str]) -> tuple[dict[str, str], str]:
-    """What each text stands for, and what is odd about those that stand for nothing. IdentifierError if all do."""
+    """Return the canonical form of each valid text, and a remark on the rest. Raises IdentifierError if none is
+    valid.
+    """
     found, faults = {}, []
     for text in texts:
         try:
@@ -139,4 +142,4 @@ def _identified(parse: Callable[[str], object], texts: Sequence[str]) -> tuple[d
             faults.append((text, error))
     if faults and not found:
         raise faults[0][1]
-    return found, "; ".join(f"{text[:40]!r} is left out: {error}" for text, error in faults)
+    return found, "; ".join(f"skipped {text[:40]!r}: {error}" for text, error in faults)

@@ -1,9 +1,10 @@
-"""Records the messages of a fleet in a file, and plays them to a bridge at any speed.
+"""Generates recordings of a fleet's messages, and replays them to a broker at any speed.
 
-One line for each message, in order of time: {"after_ms": 1500, "topic": "uagv/v2/ACME/T-001/state", "message": {...}}.
+A recording has one line per message, in time order: {"after_ms": 1500, "topic": "uagv/v2/ACME/T-001/state", "message":
+{...}}.
 
-Promises: when a recording is played, its times are changed, as if it had ended just now. So no message is from the
-future, and a second playing does not repeat the first.
+Replay shifts the timestamps as if the recording had just ended. No message is therefore dated in the future, and a
+second replay does not duplicate the first.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ from comity.api.bridge.mqtt import KEEPALIVE_S, Broker, BrokerRefused, client_fo
 from comity.api.bridge.report import MAX_MESSAGE_BYTES
 from comity.api.bridge.synthetic import Vehicle
 
-# So many messages may wait for the broker's acknowledgement.
+# The most messages that may wait for the broker's acknowledgement.
 UNANSWERED: Final = 200
 ANSWER_S: Final = 30.0
 MAX_LENGTH_MS: Final = 366 * 86_400_000
@@ -32,7 +33,7 @@ Point = tuple[float, float]
 
 
 class NotARecording(ValueError):
-    """The line is none of a recording."""
+    """A line is not in the recording format."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,7 +47,7 @@ class Recorded:
 
 
 def read_line(line: str) -> Recorded:
-    """Raises NotARecording."""
+    """Parse one line of a recording. Raises InvalidRecording."""
     try:
         value = json.loads(line.removeprefix("\ufeff")) if len(line) <= MAX_MESSAGE_BYTES else None
     except (ValueError, RecursionError):
@@ -59,13 +60,13 @@ def read_line(line: str) -> Recorded:
     raise NotARecording("expected a line as `comity bridge made-up` writes it")
 
 
-# ---- made up
+# ---- generating
 
 
 def drive(
     vehicles: Mapping[Vehicle, str], way: Sequence[Point], *, minutes: float, every_s: float, border_node: str = ""
 ) -> Iterator[Recorded]:
-    """Vehicles on their orders, one behind the other along a way; half of it lies before the border."""
+    """Generate the messages of vehicles that follow each other along a path, and reach the border halfway."""
     steps = max(1, math.ceil(minutes * 60 / every_s))
     length = sum(math.dist(*leg) for leg in pairwise(way))
     speed = round(length / (minutes * 60), 3)
@@ -94,7 +95,7 @@ def _along(way: Sequence[Point], metres: float) -> Point:
     return way[-1]
 
 
-# ---- played
+# ---- replaying
 
 
 def play(
@@ -105,7 +106,10 @@ def play(
     speed: float,
     progress: Callable[[int], None] = lambda done: None,
 ) -> int:
-    """Publish with QoS 1; returns how many the broker has. Raises BrokerRefused, and OSError if there is none."""
+    """Publish a recording with QoS 1, and return the number of messages.
+
+    Raises BrokerRefused, or OSError if the broker is unreachable.
+    """
     client = client_for(broker, keep_session=False)
     client.max_queued_messages_set(0)
     client.connect(broker.host, broker.port, KEEPALIVE_S)
@@ -118,23 +122,23 @@ def play(
         for number, each in enumerate(messages, start=1):
             time.sleep(max(0.0, began_s + each.after_ms / 1000 / speed - time.monotonic()))
             moment = datetime.datetime.fromtimestamp((ends_ms - length_ms + each.after_ms) / 1000, datetime.UTC)
-            said = {**each.message, "timestamp": moment.isoformat(timespec="milliseconds").replace("+00:00", "Z")}
-            waiting.append(client.publish(each.topic, json.dumps(said).encode(), qos=1))
+            message = {**each.message, "timestamp": moment.isoformat(timespec="milliseconds").replace("+00:00", "Z")}
+            waiting.append(client.publish(each.topic, json.dumps(message).encode(), qos=1))
             if len(waiting) >= UNANSWERED:
-                _answered(waiting.pop(0))
+                _wait_for_ack(waiting.pop(0))
             progress(number)
         for info in waiting:
-            _answered(info)
+            _wait_for_ack(info)
     finally:
         client.disconnect()
         client.loop_stop()
     return number
 
 
-def _answered(info: MQTTMessageInfo) -> None:
+def _wait_for_ack(info: MQTTMessageInfo) -> None:
     try:
         info.wait_for_publish(ANSWER_S)
-    except RuntimeError as error:  # so the library says it
-        raise BrokerRefused("the line broke; play it again") from error
+    except RuntimeError as error:  # how paho reports a lost connection
+        raise BrokerRefused("connection lost; play the recording again") from error
     if not info.is_published():
-        raise BrokerRefused("takes no messages")
+        raise BrokerRefused("does not acknowledge messages")

@@ -1,6 +1,6 @@
-"""The content of one message from a device, in the same form for every protocol.
+"""The protocol-independent form of a device message, and helpers for parsing one.
 
-Promises: if a message cannot be used, the only error is `Unreadable`, with a reason that names the field.
+The helpers raise only `Unreadable`, with a reason that names the field.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ MAX_NAME_CHARS = 200
 
 
 class Unreadable(Exception):
-    """The message makes no sense: counted, told once, and left."""
+    """A device message cannot be parsed. The bridge counts it, logs it once and skips it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,7 +30,7 @@ class Place:
 
 @dataclass(frozen=True, slots=True)
 class Incident:
-    """An incident by its code of the ledger. `seal`: the device's name for the seal that it is about."""
+    """An incident with its ledger code. `seal` is the device id of the seal concerned."""
 
     code: str
     why: str
@@ -39,31 +39,31 @@ class Incident:
 
 @dataclass(frozen=True, slots=True)
 class Report:
-    """`device`: what the protocol calls who speaks. What a message does not say is None or empty."""
+    """A parsed device message. `device` is the sender's id in its protocol. Absent values are None or empty."""
 
     device: str
     at_ms: int
     place: Place | None = None
     speed_mm_s: int | None = None
-    # What the fleet calls the journey; the movement is found in it.
+    # The fleet's order id for the journey, which may contain the MRN.
     order: str = ""
-    # The last place by name that was reached.
+    # The last named node that the vehicle reached.
     reached: str = ""
     incidents: tuple[Incident, ...] = ()
-    # Those that are told again and again for as long as they last; None where a device does not tell them.
+    # Incidents that the device repeats while they last; None if the protocol has no such alarms.
     lasting: tuple[Incident, ...] | None = None
-    # The broker tells it, when it happens; the vehicle wrote the time when it connected.
+    # A last-will message: the broker sends it on disconnection, but its timestamp is from when the vehicle connected.
     by_broker: bool = False
-    # What of the message could not be used, though the rest can.
+    # Describes a part of the message that was unusable.
     remark: str = ""
 
     def encode(self) -> str:
-        """As it is kept until more is known."""
+        """Encode the report as JSON, for storage until its movement is known."""
         return json.dumps(asdict(self))
 
     @classmethod
     def decode(cls, text: str) -> Report:
-        """What `encode` has written."""
+        """Parse the output of `encode`."""
         parts = json.loads(text)
         for name in ("incidents", "lasting"):
             parts[name] = None if parts[name] is None else tuple(Incident(**each) for each in parts[name])
@@ -71,29 +71,29 @@ class Report:
 
 
 def object_of(payload: bytes) -> dict[str, Any]:
-    """The JSON object of a message."""
+    """Parse a message as a JSON object."""
     if len(payload) > MAX_MESSAGE_BYTES:
         raise Unreadable(f"is larger than {MAX_MESSAGE_BYTES} bytes")
     try:
         value = json.loads(payload)
     except (ValueError, RecursionError) as error:
-        raise Unreadable(_why_no_json(payload)) from error
+        raise Unreadable(_json_error_reason(payload)) from error
     if not isinstance(value, dict):
         raise Unreadable(f"expected a JSON object, got {type(value).__name__}")
     return value
 
 
-def _why_no_json(payload: bytes) -> str:
-    """Some devices write plates and names in their country's own encoding."""
+def _json_error_reason(payload: bytes) -> str:
+    """Explain a JSON parse failure. Some devices write plates and names in a national encoding."""
     try:
         json.loads(payload.decode("latin-1"))
     except (ValueError, RecursionError):
-        return "is no JSON"
+        return "is not valid JSON"
     return "is JSON, but not in UTF-8: set the device to UTF-8"
 
 
 def text_in(message: dict[str, Any], name: str) -> str:
-    """A text, or "" where there is none."""
+    """Return a string field, or "" if it is absent."""
     value = message.get(name, "")
     if not isinstance(value, str) or len(value) > MAX_NAME_CHARS:
         raise Unreadable(f"{name}: expected a text of at most {MAX_NAME_CHARS} characters")
@@ -101,11 +101,11 @@ def text_in(message: dict[str, Any], name: str) -> str:
 
 
 def number_in(message: dict[str, Any], name: str) -> float:
-    """A finite number that has to be there."""
+    """Return a required field as a finite number."""
     value = message.get(name)
     try:
         number = float(value) if isinstance(value, int | float) and not isinstance(value, bool) else math.nan
-    except OverflowError:  # a whole number may have any length
+    except OverflowError:  # JSON integers may be too large for a float
         number = math.inf
     if not math.isfinite(number):
         raise Unreadable(f"{name}: expected a number, got {str(value)[:40]!r}")
@@ -113,30 +113,30 @@ def number_in(message: dict[str, Any], name: str) -> float:
 
 
 def moment_ms(text: object, zone: datetime.tzinfo = datetime.UTC) -> int:
-    """A time of ISO 8601. `zone`: what holds where the text names none, as the protocol's document says."""
+    """Parse an ISO 8601 time to Unix milliseconds. `zone` is the protocol's default time zone."""
     if not isinstance(text, str) or len(text) > MAX_NAME_CHARS:
-        raise Unreadable("timestamp: expected a time, as 2026-12-19T21:04:05.123Z")
+        raise Unreadable("timestamp: expected a time such as 2026-12-19T21:04:05.123Z")
     try:
         moment = datetime.datetime.fromisoformat(text.strip())
         if moment.tzinfo is None:
             moment = moment.replace(tzinfo=zone)
         at_ms = round(moment.timestamp() * 1000)
     except (ValueError, OverflowError) as error:
-        raise Unreadable(f"timestamp: expected a time, as 2026-12-19T21:04:05.123Z, got {text[:40]!r}") from error
+        raise Unreadable(f"timestamp: expected a time such as 2026-12-19T21:04:05.123Z, got {text[:40]!r}") from error
     if not 0 < at_ms <= MAX_TIME_MS:
         raise Unreadable(f"timestamp: expected a time after 1970, got {text[:40]!r}")
     return at_ms
 
 
 def place_of(latitude: float, longitude: float) -> Place:
-    """A place in degrees. What was calculated may be no number any more."""
+    """Convert degrees to a position. Raises Unreadable for values that are out of range or NaN."""
     latitude_udeg, longitude_udeg = latitude * 1e6, longitude * 1e6
     if not (abs(latitude_udeg) <= MAX_LATITUDE_UDEG and abs(longitude_udeg) <= MAX_LONGITUDE_UDEG):
-        raise Unreadable(f"expected a place on the earth, got {latitude},{longitude}")
+        raise Unreadable(f"expected a valid latitude and longitude, got {latitude},{longitude}")
     return Place(round(latitude_udeg), round(longitude_udeg))
 
 
 def speed_of(metres_per_s: float) -> int | None:
-    """None for a speed that no vehicle has: the place may be right all the same."""
+    """Convert a speed to mm/s. Return None if it is implausible, since the position may still be valid."""
     speed_mm_s = abs(metres_per_s) * 1000
     return round(speed_mm_s) if speed_mm_s <= MAX_SPEED_MM_S else None

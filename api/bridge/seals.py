@@ -1,8 +1,8 @@
-"""Electronic navigation seals of the Eurasian Economic Union: their event codes are the ledger's incidents.
+"""Parses messages from electronic navigation seals of the Eurasian Economic Union into ledger incidents.
 
 Source: the table of codes 01 to 07 in the Eurasian Economic Commission's rules on information exchange about journeys
-with navigation seals (consultant.ru/document/cons_doc_LAW_457051). The operators' messages have no common JSON, so the
-file of the bridge says where device, code and time stand in it.
+with navigation seals (consultant.ru/document/cons_doc_LAW_457051). Seal operators have no common JSON format, so the
+bridge's configuration gives the paths of the device, code and time.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ CODES: Final = ("01", "02", "03", "04", "05", "06", "07")
 
 @dataclass(frozen=True, slots=True)
 class Fields:
-    """Where each value stands, as "event.code". `zone`: of times that name none."""
+    """The JSON paths of a seal message's values, such as "event.code". `zone` is the default time zone."""
 
     device: str
     code: str
@@ -28,13 +28,13 @@ class Fields:
 
 
 def read(_: str, payload: bytes, fields: Fields) -> Report:
-    """What a seal tells. A code that is none of these is no incident. Raises Unreadable."""
+    """Parse a seal's message. Codes other than 01 to 07 produce no incident. Raises Unreadable."""
     message = object_of(payload)
     device = _text(value_at(message, fields.device), fields.device)
     code = _text(value_at(message, fields.code), fields.code).zfill(2)
     at_ms = moment_ms(value_at(message, fields.time), fields.zone)
-    told = (Incident(code, f"seal {device} reports event {code}", device),) if code in CODES else ()
-    return Report(device, at_ms, incidents=told)
+    incidents = (Incident(code, f"seal {device} reports event {code}", device),) if code in CODES else ()
+    return Report(device, at_ms, incidents=incidents)
 
 
 def _text(value: Any, name: str) -> str:

@@ -1,6 +1,6 @@
-"""Makes up the messages of vehicles that do not exist, to try a bridge before a fleet is connected. VDA 5050.
+"""Generates synthetic VDA 5050 messages, to test a bridge before a fleet is connected.
 
-Promises: the messages are valid under the published schemas of their version (`api.bridge.vda5050` names them).
+The messages are valid under the published schemas of their version (see `api.bridge.vda5050`).
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ VERSION_3: Final = "3.0.0"
 
 @dataclass(slots=True, eq=False)
 class Vehicle:
-    """One vehicle; each method gives a message as (topic, payload)."""
+    """A simulated VDA 5050 vehicle. Each method returns a message as (topic, payload)."""
 
     manufacturer: str
     serial: str
@@ -51,7 +51,7 @@ class Vehicle:
     def state(
         self, at_ms: int, x: float, y: float, *, speed: float = 8.0, order: str = "", reached: str = ""
     ) -> tuple[str, bytes]:
-        """All that the schema asks for, on a straight way without errors."""
+        """Return a `state` message with all required fields and no errors."""
         if self._is_3:
             parts: dict[str, Any] = {
                 "instantActionStates": [],
@@ -78,11 +78,13 @@ class Vehicle:
         return self._message("state", at_ms, body | parts | self._where(x, y, speed))
 
     def visualization(self, at_ms: int, x: float, y: float, *, speed: float = 8.0) -> tuple[str, bytes]:
-        """Where it is, and nothing else."""
+        """Return a `visualization` message, which has only position and velocity."""
         reference = {"referenceStateHeaderId": max(0, self._sent["state"] - 1)} if self._is_3 else {}
         return self._message("visualization", at_ms, reference | self._where(x, y, speed))
 
     def connection(self, at_ms: int, *, broken: bool = False) -> tuple[str, bytes]:
-        """That it is there; or its last will, by which the broker says that it is not."""
+        """Return a `connection` message: online, or with `broken` the last will that the broker sends on
+        disconnection.
+        """
         lost = "CONNECTION_BROKEN" if self._is_3 else "CONNECTIONBROKEN"
         return self._message("connection", at_ms, {"connectionState": lost if broken else "ONLINE"})

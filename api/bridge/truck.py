@@ -1,9 +1,9 @@
-"""Turns the reports of one truck into positions of its track, and into facts that are signed one by one.
+"""Converts the reports of one truck into track positions and pending statements.
 
-Promises: a pure function of the rules, of what is remembered about the truck, and of the report. Each fact has a name,
-and is signed once, even if its report comes again, late or out of order.
+The result is a pure function of the rules, the truck's state and the report. Each pending statement has a deduplication
+key, and is signed once even if its report is repeated, late or out of order.
 
-Does not: use a clock. If a truck had no connection for hours, the times in its reports count.
+The module never reads a clock. If a truck was offline for hours, the times in its reports count.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity.contracts.queries.route_deviation import Position, distance_m
 
 LEFT_CORRIDOR = "03"
-# After so long without a report nobody knows where it was: what it was doing before counts no more.
+# After this long without a report, the truck's earlier condition is no longer assumed to last.
 SILENCE_MS = 300_000
-# The gateway is asked every half a minute. For so long its answer holds.
+# How long the gateway's response stays valid. It is queried every 30 seconds.
 ANSWER_HOLDS_MS = 120_000
-# The clock of a truck may be so far behind.
+# How far a truck's clock may be behind.
 CLOCK_OFF_MS = 3_600_000
-# Of so many journeys before this one late reports are told apart.
+# The number of earlier journeys kept for assigning late reports.
 EARLIER_JOURNEYS = 8
 
 _find_mrns = re.compile(r"(?<![A-Z0-9])[0-9]{2}[A-Z]{2}[A-Z0-9]{13}[0-9](?![A-Z0-9])").findall
@@ -35,7 +35,7 @@ _find_mrns = re.compile(r"(?<![A-Z0-9])[0-9]{2}[A-Z]{2}[A-Z0-9]{13}[0-9](?![A-Z0
 
 @dataclass(frozen=True, slots=True)
 class Rules:
-    """What the file of the bridge says of all trucks."""
+    """The configured border nodes and route corridor, which apply to all trucks of a fleet."""
 
     border_nodes: frozenset[str] = frozenset()
     route: tuple[Position, ...] = ()
@@ -44,7 +44,7 @@ class Rules:
 
 
 class Journey(NamedTuple):
-    """A movement that a truck was on, from and until when."""
+    """A movement that a truck was on, with its start and end times."""
 
     movement: str
     since_ms: int
@@ -53,23 +53,23 @@ class Journey(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Remembered:
-    """What is remembered of a truck between two reports."""
+    """The state of a truck that the bridge keeps between reports."""
 
     movement: str = ""
-    # The movement that the gateway names, for trucks whose reports name none; since when, and which were before.
+    # For trucks whose reports name no movement: the one from the gateway, its start time, and the earlier journeys.
     assigned: str = ""
     assigned_ms: int = 0
     earlier: tuple[Journey, ...] = ()
-    # When the gateway was asked last.
+    # When the gateway was last queried.
     asked_ms: int = 0
-    # The time of the newest report, and when it came.
+    # The timestamp and the arrival time of the newest report.
     newest_ms: int = 0
     come_ms: int = 0
-    # The codes of the alarms that its terminal reported, with a blank between them.
+    # Intervals of the terminal's alarm codes, separated by spaces.
     alarms: Stretches = ()
-    # The movement on which it was outside the corridor; "" while inside.
+    # Intervals whose value is the movement while outside the corridor, and "" while inside.
     outside: Stretches = ()
-    # The movement whose journey is over: a vehicle names its last order until it gets another.
+    # The movement whose journey has ended. A vehicle keeps naming its last order until it gets another.
     over: str = ""
 
     def encode(self) -> str:
@@ -77,7 +77,7 @@ class Remembered:
 
     @classmethod
     def decode(cls, text: str) -> Remembered:
-        """What `encode` has written."""
+        """Parse the output of `encode`."""
         parts = json.loads(text)
         stretches = {name: tuple(Stretch(*each) for each in parts[name]) for name in ("alarms", "outside")}
         return cls(**{**parts, **stretches, "earlier": tuple(Journey(*each) for each in parts["earlier"])})
@@ -85,7 +85,7 @@ class Remembered:
 
 @dataclass(frozen=True, slots=True)
 class Fact:
-    """A statement to be signed. `once`: its name; of one name only the first is signed."""
+    """A statement waiting to be signed. `once` is its deduplication key: only the first with each key is signed."""
 
     kind: str
     movement: str
@@ -96,7 +96,7 @@ class Fact:
 
 @dataclass(frozen=True, slots=True)
 class Outcome:
-    """`track`: the movement to whose track the report's place belongs, if any."""
+    """The result of processing a report. `track` is the movement that its position belongs to, if any."""
 
     remembered: Remembered
     track: str = ""
@@ -105,7 +105,7 @@ class Outcome:
 
 @lru_cache(4096)
 def movement_in(order: str) -> str:
-    """The MRN that stands in the name of an order; "" if there is none, or more than one."""
+    """Return the MRN contained in an order id, or "" unless there is exactly one."""
     found = set()
     for text in _find_mrns(order.upper()):
         try:
@@ -117,14 +117,14 @@ def movement_in(order: str) -> str:
 
 
 def named_by_truck(before: Remembered, report: Report) -> str:
-    """The movement that the truck itself names, now or with its last order; "" if it names none."""
+    """Return the movement that the truck names in this report or in its last order, or ""."""
     if report.order:
         return movement_in(report.order)
     return "" if before.movement == before.over else before.movement
 
 
 def named_by_gateway(before: Remembered, seen_ms: int) -> str:
-    """The movement that the truck was on at this time, as the gateway says; "" if on none."""
+    """Return the movement that the truck was on at this time according to the gateway, or ""."""
     for journey in before.earlier:
         if journey.since_ms <= seen_ms <= journey.until_ms:
             return journey.movement
@@ -133,7 +133,7 @@ def named_by_gateway(before: Remembered, seen_ms: int) -> str:
 
 
 def waits_for_gateway(before: Remembered, report: Report, come_ms: int) -> bool:
-    """Whether only the gateway knows whom a report concerns, and has to be asked first."""
+    """Return whether the gateway must be queried before the report can be assigned to a movement."""
     if named_by_truck(before, report) or (report.place is None and not report.incidents and report.lasting is None):
         return False
     found = named_by_gateway(before, min(report.at_ms, come_ms))
@@ -143,19 +143,21 @@ def waits_for_gateway(before: Remembered, report: Report, come_ms: int) -> bool:
 def assign(
     before: Remembered, movement: str, since_ms: int, asked_ms: int, ended: tuple[Journey, ...] = ()
 ) -> Remembered:
-    """The gateway, asked at `asked_ms`, names the movement that the truck is on, or "" for none; and some that it was
-    on. `since_ms`: the journey has not begun before. One that was over goes on if the gateway names it again.
+    """Return the truck's state updated with the gateway's response to a query made at `asked_ms`.
+
+    `movement` is the current movement ("" for none), which began no earlier than `since_ms`. `ended` has earlier
+    journeys. An ended journey resumes if the gateway names it again.
     """
     journeys = {each.movement: each for each in (*before.earlier, *ended)}
     if before.assigned not in ("", movement):
-        # If nobody says when that ended: by now, or before the next one began.
+        # If its end is unknown, assume that it ended by now, or before the next one began.
         until_ms = before.asked_ms if movement else asked_ms
         if before.assigned in journeys:
             until_ms = journeys[before.assigned].until_ms
         journeys[before.assigned] = Journey(before.assigned, before.assigned_ms, until_ms)
     journeys.pop(movement, None)
     earlier = tuple(sorted(journeys.values(), key=lambda each: each.until_ms)[-EARLIER_JOURNEYS:])
-    # When it was asked the time before, the truck was not on it.
+    # At the previous query, the truck was not yet on this movement.
     began_ms = before.assigned_ms if movement == before.assigned else max(since_ms, before.asked_ms)
     over = "" if movement == before.over else before.over
     return replace(before, assigned=movement, assigned_ms=began_ms, earlier=earlier, asked_ms=asked_ms, over=over)
@@ -164,13 +166,13 @@ def assign(
 def take(
     rules: Rules, before: Remembered, report: Report, come_ms: int, seals: Mapping[str, str] | None = None
 ) -> Outcome:
-    """What a report that came at `come_ms` comes to. `seals`: the numbers of the truck's seals, by their devices."""
-    # No report is from the future: such a clock is ahead.
+    """Process a report that arrived at `come_ms`. `seals` maps the device ids of the truck's seals to their numbers."""
+    # A timestamp after the arrival time means that the truck's clock is ahead.
     seen_ms = min(report.at_ms, come_ms)
     named = movement_in(report.order) if report.order else before.movement
     movement = named_by_truck(before, report) or named_by_gateway(before, seen_ms)
     now = before
-    # What a truck has kept comes late, and says nothing of now; unless its clock was set back.
+    # A buffered report must not change the current movement, unless the truck's clock was set back.
     is_newest = seen_ms >= before.newest_ms or come_ms - before.come_ms > SILENCE_MS
     if is_newest and (report.order or report.place is not None):
         now = replace(now, movement=named, newest_ms=seen_ms, come_ms=come_ms)
@@ -201,7 +203,11 @@ def take(
 
 
 def _new_alarms(alarms: Stretches, seen_ms: int, lasting: tuple[Incident, ...]) -> list[Incident]:
-    """Alarms that have not lasted before or after this time; and those that did both, but not now: they are two."""
+    """Return the alarms that are new incidents.
+
+    These are the alarms active in neither neighbouring report, and those active in both but not in this one, which
+    therefore occurred twice.
+    """
     before, after = (said.split() for said in around(alarms, seen_ms))
     now = [each.code for each in lasting]
     found = {each.code: each for each in lasting if each.code not in before and each.code not in after}

@@ -1,10 +1,10 @@
-"""Messages of unmanned vehicles, by VDA 5050: versions 2.0 to 2.1, and 3.0.
+"""Parses VDA 5050 messages from unmanned vehicles: versions 2.0, 2.1 and 3.0.
 
-Source: the JSON Schemas `state`, `visualization` and `connection`, and the chapters on topics and on the connection,
-of github.com/VDA5050/VDA5050. What 3.0 calls `mobileRobotPosition` with `localized`, 2.x calls `agvPosition` with
+Source: the JSON Schemas `state`, `visualization` and `connection`, and the chapters on topics and on the connection, of
+github.com/VDA5050/VDA5050. What 3.0 calls `mobileRobotPosition` with `localized`, 2.x calls `agvPosition` with
 `positionInitialized`; and CONNECTION_BROKEN was CONNECTIONBROKEN.
 
-Times are UTC; a text without a time zone is taken for that. Fields that are not needed are not looked at.
+Times without a time zone are read as UTC. Fields that the bridge does not need are ignored.
 """
 
 from __future__ import annotations
@@ -32,20 +32,20 @@ _LEVELS = 5
 _POSITIONS = (("agvPosition", "positionInitialized"), ("mobileRobotPosition", "localized"))
 _BROKEN = ("CONNECTIONBROKEN", "CONNECTION_BROKEN")
 _CONNECTION_STATES = ("ONLINE", "OFFLINE", "HIBERNATING", *_BROKEN)
-# Of the codes that navigation seals have: "two reports missed".
+# The navigation seal code for "two reports missed".
 MISSED = "06"
 
 
 def topics(interface: str) -> tuple[str, ...]:
-    """What to subscribe to: every version, manufacturer and vehicle below an interface name."""
+    """Return the topic filters for every version, manufacturer and vehicle under an interface name."""
     return tuple(f"{interface}/+/+/+/{topic}" for topic in TOPICS)
 
 
 def read(topic: str, payload: bytes, maps: Mapping[str, LocalMap]) -> Report:
-    """What a message says. Raises Unreadable."""
+    """Parse a VDA 5050 message. Raises Unreadable."""
     levels = topic.rsplit("/", _LEVELS - 1)
     if len(levels) != _LEVELS or levels[-1] not in TOPICS:
-        raise Unreadable("expected a topic as uagv/v2/MANUFACTURER/SERIAL/state")
+        raise Unreadable("expected a topic such as uagv/v2/MANUFACTURER/SERIAL/state")
     message = object_of(payload)
     device = f"{levels[2]}/{levels[3]}"
     at_ms = moment_ms(message.get("timestamp"))
@@ -58,10 +58,10 @@ def read(topic: str, payload: bytes, maps: Mapping[str, LocalMap]) -> Report:
 
 
 def _reached(message: dict[str, Any]) -> str:
-    """The last node that was reached on this order.
+    """Return the last node reached on the current order, or "".
 
-    A vehicle goes on to name the last node of the order before. An order begins at its node 0, where the vehicle stands
-    already, and what is still ahead is in `nodeStates`.
+    A vehicle keeps naming the last node of its previous order. An order begins at node 0, where the vehicle already is,
+    and the nodes still ahead are in `nodeStates`.
     """
     node = text_in(message, "lastNodeId")
     if not node or not number_in(message, "lastNodeSequenceId"):
@@ -80,7 +80,7 @@ def _lost(message: dict[str, Any]) -> tuple[Incident, ...]:
 
 
 def _place(message: dict[str, Any], maps: Mapping[str, LocalMap]) -> tuple[Place | None, str]:
-    """None where the vehicle says nothing of its place, or that it does not know it; and what is missing for it."""
+    """Return the vehicle's position (None if absent or unknown), and a remark if its map is not configured."""
     for name, known in _POSITIONS:
         if name not in message:
             continue
@@ -91,7 +91,7 @@ def _place(message: dict[str, Any], maps: Mapping[str, LocalMap]) -> tuple[Place
             return None, ""
         map_id = text_in(position, "mapId")
         if map_id not in maps:
-            return None, f"mapId: {map_id!r} has no reference points in the file of the bridge"
+            return None, f"mapId: {map_id!r} has no reference points in the bridge's configuration"
         return maps[map_id].place(number_in(position, "x"), number_in(position, "y")), ""
     return None, ""
 

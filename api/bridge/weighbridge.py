@@ -1,8 +1,8 @@
-"""Reads weighbridges: by OPC UA (the companion specification for weighing), or as lines over TCP.
+"""Reads weighbridges, by OPC UA (the companion specification for weighing) or as text lines over TCP.
 
-Promises: it hands on a mass only when the scale is stable, and only if the mass is new or the scale has moved since. It
-takes one of the masses that a weighbridge tells, gross or net, and never the tare. If the weighbridge cannot be
-reached, it tries again until it can. If it cannot be understood, or falls silent, it says so.
+A mass is reported only when the scale is stable, and only if the mass is new or the scale has moved since. The reader
+uses the gross or the net mass, never the tare. It reconnects indefinitely, and logs when the weighbridge sends unknown
+data or falls silent.
 
 Sources: OPC 40200 (OPC UA for Weighing Technology) 1.01 and 2.00, WeightItemType: the variable CurrentWeight with the
 properties Gross, Net, WeightStable, Overload, Underload and EngineeringUnits, whose unit is the number of its code in
@@ -24,18 +24,18 @@ from typing import Any, Final, cast
 LOOK_S: Final = 0.5
 AGAIN_S: Final = 2.0
 ANSWER_S: Final = 10.0
-# An indicator that repeats its lines, and says nothing for so long, is switched off.
+# An indicator that normally repeats its lines counts as switched off after this much silence.
 SILENCE_S: Final = 10.0
-# When the system asks a silent line whether the other end is still there, where it lets us say so.
-_PROBES: Final = (("TCP_KEEPIDLE", 10), ("TCP_KEEPINTVL", 5), ("TCP_KEEPCNT", 3))
+# TCP keepalive settings, applied where the platform supports them.
+_KEEPALIVE_OPTIONS: Final = (("TCP_KEEPIDLE", 10), ("TCP_KEEPINTVL", 5), ("TCP_KEEPCNT", 3))
 MAX_LINE_BYTES: Final = 200
 GRAMS: Final = {"g": 1, "kg": 1000, "t": 1_000_000}
 # UNECE codes GRM, KGM and TNE, as EUInformation has them: the letters as one number.
 _UNITS: Final = {int.from_bytes(code, "big"): unit for code, unit in ((b"GRM", "g"), (b"KGM", "kg"), (b"TNE", "t"))}
-# Less than this stands on an empty weighbridge: rain, or somebody who walks over it.
+# A smaller mass, such as rain or a pedestrian, counts as an empty weighbridge.
 EMPTY_G: Final = 500_000
 
-# After so many lines in a row, none of them with the mass that is wanted, it will not come.
+# After this many consecutive lines without the configured mass, assume that the indicator does not send it.
 WITHOUT_MASS: Final = 20
 _LETTERS: Final = {"Gross": "GS", "Net": "NT"}
 
@@ -52,7 +52,7 @@ _plain = re.compile(r"\d+(?:[.,]\d+)?").fullmatch
 
 @dataclass(frozen=True, slots=True)
 class OpcUa:
-    """`node`: the variable CurrentWeight. `value`: "Gross" or "Net"."""
+    """The address of an OPC UA weighbridge. `node` is the variable CurrentWeight; `value` is "Gross" or "Net"."""
 
     url: str
     node: str
@@ -61,7 +61,10 @@ class OpcUa:
 
 @dataclass(frozen=True, slots=True)
 class Lines:
-    """`value`: as for OPC UA; a line that names none of both says the one that is shown."""
+    """The address of a weighbridge that sends text lines over TCP.
+
+    `value` is "Gross" or "Net". A line that names neither is taken as the configured value.
+    """
 
     host: str
     port: int
@@ -70,14 +73,14 @@ class Lines:
 
 @dataclass(frozen=True, slots=True)
 class Line:
-    """`which`: GS, NT or TR; "" if the line does not say it. `mass_g`: None while something on it moves."""
+    """A parsed weighbridge line. `which` is GS, NT, TR or "" if not given; `mass_g` is None while unstable."""
 
     which: str
     mass_g: int | None
 
 
 def read_line(line: bytes) -> Line | None:
-    """What a line says; None if it is not understood."""
+    """Parse a weighbridge line. Return None if its format is unknown."""
     found = _match_line(line.decode("ascii", "replace")) if len(line) <= MAX_LINE_BYTES else None
     if found is None:
         return None
@@ -91,15 +94,17 @@ def read_line(line: bytes) -> Line | None:
 
 
 def _number(digits: str, *, in_tonnes: bool) -> Decimal | None:
-    """A comma before three digits stands between thousands, unless it is of tonnes: nothing weighs 33 400 of them."""
+    """Parse a number. A comma before three digits separates thousands, except in tonnes, where it is decimal."""
     if _in_thousands(digits) and not (in_tonnes and "," in digits):
         return Decimal(digits.replace(",", "").replace(" ", ""))
     return Decimal(digits.replace(",", ".")) if _plain(digits) else None
 
 
 class Weighbridge:
-    """`weighed` is told each new mass that stands still, and 0 when nothing is on it; `say`, when the line comes and
-    goes; `unwatched`, when it goes.
+    """Reads a weighbridge continuously.
+
+    `weighed` is called with each new stable mass, or 0 when the scale is empty. `say` logs connection changes, and
+    `unwatched` is called when the connection is lost.
     """
 
     def __init__(
@@ -111,18 +116,18 @@ class Weighbridge:
     ) -> None:
         self._source = source
         self._weighed = weighed
-        self._say = say
+        self._log = say
         self._unwatched = unwatched
         self._last_g: int | None = None
-        self._last_said = ""
-        # Whether what it says is understood, once that is known.
+        self._last_status = ""
+        # Set once it is known whether the weighbridge's data can be parsed (`understood`).
         self.judged = asyncio.Event()
         self.understood = False
         self._without_mass = 0
-        self._told_of_lines: set[str] = set()
+        self._logged_line_errors: set[str] = set()
 
     async def run(self) -> None:
-        """Until it is cancelled."""
+        """Read and reconnect until cancelled."""
         read = self._read_lines if isinstance(self._source, Lines) else self._read_opcua
         while True:
             try:
@@ -130,17 +135,17 @@ class Weighbridge:
             except asyncio.CancelledError:
                 raise
             except Exception as error:  # asyncua raises errors of many kinds
-                self._told(f"{str(error) or type(error).__name__}; trying again")
+                self._log_status(f"{str(error) or type(error).__name__}; trying again")
             self._last_g = None
             self._unwatched()
             await asyncio.sleep(AGAIN_S)
 
-    def _told(self, what: str) -> None:
-        """Each change once, and not each attempt."""
-        if what != self._last_said:
-            self._last_said = what
+    def _log_status(self, what: str) -> None:
+        """Log a status if it differs from the last one, so that retries do not repeat it."""
+        if what != self._last_status:
+            self._last_status = what
             where = f"{self._source.host}:{self._source.port}" if isinstance(self._source, Lines) else self._source.url
-            self._say(f"weighbridge {where}: {what}")
+            self._log(f"weighbridge {where}: {what}")
 
     def _take(self, mass_g: int | None) -> None:
         if mass_g is not None and mass_g < EMPTY_G:
@@ -148,30 +153,30 @@ class Weighbridge:
         if mass_g == self._last_g:
             return
         self._last_g = mass_g
-        if mass_g is not None:  # what stands still after it moved may be another vehicle of the same mass
+        if mass_g is not None:  # after movement, an equal mass may be another vehicle
             self._weighed(mass_g)
 
     async def _read_lines(self) -> None:
         source = cast(Lines, self._source)
         reader, writer = await asyncio.wait_for(asyncio.open_connection(source.host, source.port), ANSWER_S)
-        _probe(writer)
-        self._told("connected")
+        _enable_keepalive(writer)
+        self._log_status("connected")
         try:
             before, repeats, silent = b"", False, False
             async for line in _lines(reader):
                 if not line:
                     if repeats and not silent:
                         silent = True
-                        self._told("sends nothing any more")
+                        self._log_status("has stopped sending")
                         self._last_g = None
                         self._unwatched()
                     continue
                 if silent:
                     silent = False
-                    self._told("sends again")
-                self._take_line(line, source.value, whole=bool(before))  # we may have come in the middle of the first
+                    self._log_status("is sending again")
+                self._take_line(line, source.value, whole=bool(before))  # the first line may be incomplete
                 repeats, before = repeats or line == before, line
-            raise ConnectionError("the line ended")
+            raise ConnectionError("connection closed")
         finally:
             writer.close()
 
@@ -179,58 +184,58 @@ class Weighbridge:
         found = read_line(line)
         if found is not None and found.which in ("", _LETTERS[value]):
             self._without_mass = 0
-            self._judge(understood=True)
+            self._set_understood(understood=True)
             self._take(found.mass_g)
             return
         self._without_mass += 1
         shown = repr(line[:40]).removeprefix("b")
         if found is None and whole:
             what = f"sends {shown}, which is not understood: expected ST,GS,+0012340kg or S S 12340 kg"
-            self._tell_of_lines("odd", what)
+            self._log_line_error("odd", what)
         elif found is not None and self._without_mass >= WITHOUT_MASS:
             what = f"sends no {value.lower()} mass ({_LETTERS[value]}), but {shown}: see `value` in the lane's file"
-            self._tell_of_lines("other", what)
+            self._log_line_error("other", what)
         if self._without_mass >= WITHOUT_MASS:
-            self._judge(understood=False)
+            self._set_understood(understood=False)
 
-    def _judge(self, *, understood: bool) -> None:
+    def _set_understood(self, *, understood: bool) -> None:
         self.understood = understood
         self.judged.set()
 
-    def _tell_of_lines(self, kind: str, what: str) -> None:
-        if kind not in self._told_of_lines:
-            self._told_of_lines.add(kind)
-            self._told(what)
+    def _log_line_error(self, kind: str, what: str) -> None:
+        if kind not in self._logged_line_errors:
+            self._logged_line_errors.add(kind)
+            self._log_status(what)
 
     async def _read_opcua(self) -> None:
-        from asyncua.client.client import Client  # takes a second, and fleets have none
+        from asyncua.client.client import Client  # slow to import, and fleets do not need it
 
         source = cast(OpcUa, self._source)
         async with Client(source.url, timeout=ANSWER_S) as client:
             weight = client.get_node(source.node)
-            await weight.read_value()  # or a node that is not there would have no properties, and never a mass
+            await weight.read_value()  # fail now if the node does not exist
             parts = {str((await each.read_browse_name()).Name): each for each in await weight.get_properties()}
             unit = await _unit(parts)
-            if source.value not in parts:  # it then stands in the structure alone
+            if source.value not in parts:  # the mass is then only a field of the structured value
                 await client.load_data_type_definitions()
-            self._told("connected")
+            self._log_status("connected")
             while True:
                 self._take(await _stable(client, weight, parts, source.value, unit))
-                self._judge(understood=True)
+                self._set_understood(understood=True)
                 await asyncio.sleep(LOOK_S)
 
 
-def _probe(writer: asyncio.StreamWriter) -> None:
-    """We only listen: without this, a line whose other end lost its power would stay open for ever."""
+def _enable_keepalive(writer: asyncio.StreamWriter) -> None:
+    """Enable TCP keepalive. The bridge never writes, so it would not otherwise notice that the peer lost power."""
     line = writer.get_extra_info("socket")
     line.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
-    for name, value in _PROBES:
+    for name, value in _KEEPALIVE_OPTIONS:
         if hasattr(socket, name):
             line.setsockopt(socket.IPPROTO_TCP, getattr(socket, name), value)
 
 
 async def _lines(reader: asyncio.StreamReader) -> AsyncIterator[bytes]:
-    """Each line without its end, which is CR, LF or both; or STX and ETX around it. Empty after each `SILENCE_S`."""
+    """Yield lines delimited by CR, LF, STX or ETX. Yield an empty line after each `SILENCE_S` without data."""
     rest = b""
     while True:
         try:
@@ -238,7 +243,7 @@ async def _lines(reader: asyncio.StreamReader) -> AsyncIterator[bytes]:
                 data = await reader.read(4096)
         except TimeoutError:
             if not silence.expired():
-                raise  # the other end is not there any more
+                raise  # keepalive found the peer dead
             yield b""
             continue
         if not data:
@@ -246,7 +251,7 @@ async def _lines(reader: asyncio.StreamReader) -> AsyncIterator[bytes]:
         *lines, rest = _split(rest + data)
         for line in filter(None, lines):
             yield line
-        if len(rest) > MAX_LINE_BYTES:  # no line: its end makes the rest of it none either
+        if len(rest) > MAX_LINE_BYTES:  # too long: the marker makes the rest of this line invalid too
             yield rest
             rest = b"?"
 
@@ -256,31 +261,31 @@ async def _unit(parts: dict[str, Any]) -> str:
         return "kg"
     unit_id = (await parts["EngineeringUnits"].read_value()).UnitId
     if unit_id not in _UNITS:
-        raise ValueError(f"its unit is {unit_id}: expected g, kg or t")
+        raise ValueError(f"unsupported unit {unit_id}: expected g, kg or t")
     return _UNITS[unit_id]
 
 
 async def _stable(client: Any, weight: Any, parts: dict[str, Any], value: str, unit: str) -> int | None:
-    """All in one request, and whether it stands still before and after the mass: that may change in between."""
-    doubts = [parts[name] for name in ("Overload", "Underload") if name in parts]
+    """Read the stable mass in grams, or None. One request reads the stability flag before and after the mass."""
+    range_flags = [parts[name] for name in ("Overload", "Underload") if name in parts]
     still = [parts["WeightStable"]] if "WeightStable" in parts else []
-    answers = await client.read_attributes([*doubts, *still, parts.get(value, weight), *still])
+    answers = await client.read_attributes([*range_flags, *still, parts.get(value, weight), *still])
     for each in answers:
         each.StatusCode.check()
     said = [None if each.Value is None else each.Value.Value for each in answers]
-    if any(each is not False for each in said[: len(doubts)]):
+    if any(each is not False for each in said[: len(range_flags)]):
         return None
-    mass = said[len(doubts) + len(still)]
+    mass = said[len(range_flags) + len(still)]
     mass = mass if value in parts else getattr(mass, value)
     if not isinstance(mass, int | float) or not math.isfinite(mass):
-        raise ValueError(f"says {mass} for its {value.lower()} mass")
+        raise ValueError(f"reports {mass} as its {value.lower()} mass: expected a number")
     mass_g = round(mass * GRAMS[unit])
-    stands_still = all(said[at] is True for at in (len(doubts), -1)) if still else True
+    stands_still = all(said[at] is True for at in (len(range_flags), -1)) if still else True
     return mass_g if stands_still or mass_g < EMPTY_G else None
 
 
 async def try_weighbridge(source: OpcUa | Lines) -> str:
-    """What keeps a weighbridge from being read; "" if it answers as one, and is understood."""
+    """Test a weighbridge. Return a description of the problem, or "" if it can be read."""
     answered = asyncio.Event()
     said: list[str] = []
 
@@ -304,4 +309,4 @@ async def try_weighbridge(source: OpcUa | Lines) -> str:
         reading.cancel()
     if weighbridge.understood:
         return ""
-    return next((each for each in said if each != "connected"), "is connected, and says no mass")
+    return next((each for each in said if each != "connected"), "is connected, but sends no mass")

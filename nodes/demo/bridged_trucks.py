@@ -38,7 +38,7 @@ PATIENCE_S: Final = 60.0
 LOOK_S: Final = 0.05
 # How the bridge begins to say that the ledger did not take a statement now, and what it says where it never will.
 _PUT_OFF: Final = "not sent yet: "
-_REFUSED: Final = "was refused for good"
+_REFUSED: Final = "was refused permanently"
 # Two points of the trucks' own map, a kilometre apart, near the line.
 POINTS: Final = (ReferencePoint(0, 0, 46.68, 82.70), ReferencePoint(1000, 0, 46.68, 82.713109))
 

@@ -1,4 +1,4 @@
-"""From messages to signed statements, with the power cut at every step: nothing lost, nothing twice."""
+"""From messages to signed statements, with a power cut at every step: nothing is lost or duplicated."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ def expected(messages: list[Message], seconds: int) -> tuple[list[int], list[str
     return fixes, sorted(["escort.incident 06"] * lost + ["escort.reach_border"])
 
 
-def test_a_journey_becomes_a_track_and_its_facts(tmp_path: Path) -> None:
+def test_a_journey_becomes_a_track_and_incident_statements(tmp_path: Path) -> None:
     parts, gateway, messages = Parts(tmp_path), Gateway(), journey(60)
     parts.fleet.take(messages)
     parts.signing.sign([TRUCK])
@@ -68,7 +68,7 @@ def test_a_journey_becomes_a_track_and_its_facts(tmp_path: Path) -> None:
     parts.close()
 
 
-def test_what_comes_again_late_or_in_disorder_is_there_once(tmp_path: Path) -> None:
+def test_repeated_late_and_reordered_messages_are_recorded_once(tmp_path: Path) -> None:
     parts, gateway, messages = Parts(tmp_path), Gateway(), journey(60)
     rng = random.Random(5)
     mixed = messages + rng.sample(messages, 40)
@@ -88,7 +88,7 @@ def test_what_comes_again_late_or_in_disorder_is_there_once(tmp_path: Path) -> N
 
 @settings(max_examples=12, deadline=None)
 @given(cuts=st.lists(st.integers(1, 12) | st.none(), min_size=4, max_size=4), seed=st.integers(0, 999))
-def test_the_power_may_go_at_any_moment(
+def test_a_power_cut_at_any_moment_loses_nothing(
     cuts: list[int | None], seed: int, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
     """SQLite syncs by itself; the cuts are at the syncs of the outbox. What was not acknowledged comes again."""
@@ -115,7 +115,7 @@ def test_the_power_may_go_at_any_moment(
     parts.close()
 
 
-def test_a_statement_that_is_final_before_its_note_is_written_is_not_signed_again(
+def test_a_statement_final_before_it_is_marked_as_sent_is_not_signed_again(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     parts, gateway, messages = Parts(tmp_path), Gateway(), journey(5)
@@ -140,7 +140,7 @@ def test_a_statement_that_is_final_before_its_note_is_written_is_not_signed_agai
     parts.close()
 
 
-def test_a_disk_that_takes_nothing_leaves_messages_untaken(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_failed_disk_write_leaves_messages_unacknowledged(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     parts, gateway, messages = Parts(tmp_path), Gateway(), journey(5)
 
     def full(*_: object) -> None:
@@ -148,7 +148,7 @@ def test_a_disk_that_takes_nothing_leaves_messages_untaken(tmp_path: Path, monke
 
     with monkeypatch.context() as patched:
         patched.setattr(parts.inbox, "_add", full)
-        patched.setattr(parts.inbox, "_forget", full)
+        patched.setattr(parts.inbox, "_prune", full)
         patched.setattr("comity.api.bridge.inbox.FORGET_EVERY", 1)
         with pytest.raises(sqlite3.OperationalError):
             parts.fleet.take(messages)
@@ -171,7 +171,7 @@ def test_a_clock_an_hour_ahead_loses_no_fix_and_reports_none_from_the_future(tmp
     parts.close()
 
 
-def test_a_clock_that_is_set_right_on_the_way_turns_no_track_round(tmp_path: Path) -> None:
+def test_a_clock_corrected_during_the_journey_keeps_the_track_in_order(tmp_path: Path) -> None:
     """It is an hour ahead for the first ten seconds. The batch in between is cut there, too."""
     for cut in (30, 12, 5):
         parts, gateway, truck = Parts(tmp_path / str(cut)), Gateway(), vehicle(0)
@@ -189,7 +189,7 @@ def test_a_clock_that_is_set_right_on_the_way_turns_no_track_round(tmp_path: Pat
         parts.close()
 
 
-def test_what_cannot_be_used_is_counted_told_once_and_stops_nothing(tmp_path: Path) -> None:
+def test_unusable_messages_are_counted_logged_once_and_skipped(tmp_path: Path) -> None:
     parts, gateway = Parts(tmp_path), Gateway()
     stranger = vehicle(9).state(START_MS, 0, 0, order=MRN)
     nonsense = [Message("uagv/v2/ACME/T-000/state", os.urandom(9), START_MS) for _ in range(50)]
@@ -197,8 +197,8 @@ def test_what_cannot_be_used_is_counted_told_once_and_stops_nothing(tmp_path: Pa
     assert parts.counts.numbers["not understood"] == 50
     assert parts.counts.numbers["repeated"] == 50
     assert parts.told == [
-        "uagv/v2/ACME/T-000/state: is no JSON",
-        "uagv/v2/ACME/T-009/state: no truck of the file is VDA 5050 'ACME/T-009'",
+        "uagv/v2/ACME/T-000/state: is not valid JSON",
+        "uagv/v2/ACME/T-009/state: no truck is configured for VDA 5050 device 'ACME/T-009'",
     ]
     parts.signing.sign([TRUCK])
     parts.send(gateway)
@@ -206,7 +206,7 @@ def test_what_cannot_be_used_is_counted_told_once_and_stops_nothing(tmp_path: Pa
     parts.close()
 
 
-def test_a_fault_in_reading_one_message_costs_no_other(tmp_path: Path) -> None:
+def test_a_parser_bug_on_one_message_does_not_affect_others(tmp_path: Path) -> None:
     def read(topic: str, payload: bytes) -> Report:
         if payload == b"odd":
             raise ZeroDivisionError("division by zero")
@@ -222,7 +222,7 @@ def test_a_fault_in_reading_one_message_costs_no_other(tmp_path: Path) -> None:
     inbox.close()
 
 
-def test_a_key_that_is_away_holds_up_nothing_but_its_own_truck(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_unavailable_key_blocks_only_its_own_truck(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """As a key in hardware may be (`ledger.keys.token`)."""
     parts, gateway = Parts(tmp_path, trucks=2), Gateway()
     parts.fleet.take([*journey(5), Message(*vehicle(1).state(START_MS, 0, 0, order=MRN), START_MS)])
@@ -247,7 +247,7 @@ def movement_of(truck: str) -> dict[str, Any]:
     return {"mrn": MRN, "state": "started", "truck": truck, "planned": planned, "journey_ended_ms": None}
 
 
-async def test_a_truck_whose_key_is_away_does_not_keep_another_from_learning_its_movement(tmp_path: Path) -> None:
+async def test_an_unavailable_key_does_not_block_the_movement_lookup_of_another_truck(tmp_path: Path) -> None:
     parts = Parts(tmp_path, trucks=2)
     other = "kz/truck/t-001"
 
@@ -265,14 +265,14 @@ async def test_a_truck_whose_key_is_away_does_not_keep_another_from_learning_its
 
     links: Any = {name: Link(name) for name in (TRUCK, other)}
     bridge = Bridge(parts.fleet, parts.signing, Sending(parts.devices, links, parts.counts), links, batch_s=60)
-    bridge._nameless = {TRUCK, other}
-    await bridge._ask(1000.0)
-    assert parts.fleet._remembered[other].assigned == MRN
+    bridge._unassigned = {TRUCK, other}
+    await bridge._look_up_movements(1000.0)
+    assert parts.fleet._states[other].assigned == MRN
     assert "the token does not answer" in parts.told[0]
     parts.close()
 
 
-async def test_a_vehicle_that_names_its_last_order_for_ever_is_left_alone_once_the_journey_is_over(
+async def test_a_stale_order_id_is_ignored_once_the_journey_has_ended(
     tmp_path: Path,
 ) -> None:
     """VDA 5050 keeps an orderId until there is another: without this, each batch would be refused."""
@@ -306,7 +306,7 @@ async def test_a_vehicle_that_names_its_last_order_for_ever_is_left_alone_once_t
     parts.close()
 
 
-def test_a_journey_that_goes_on_after_all_is_followed_again(tmp_path: Path) -> None:
+def test_an_ended_journey_that_resumes_is_tracked_again(tmp_path: Path) -> None:
     """Its truck was sent back, or an officer has taken back a wrong decision. The order is the same all the time."""
     parts, gateway = Parts(tmp_path), Gateway()
     states = [each for each in journey(400, gate_at=999) if each.topic.endswith("/state")]

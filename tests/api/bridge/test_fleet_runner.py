@@ -1,4 +1,4 @@
-"""The command, with a real broker and a real gateway in front of it, killed and cut off in between."""
+"""The fleet command with a real broker and gateway, through crashes and disconnections."""
 
 from __future__ import annotations
 
@@ -114,9 +114,7 @@ async def until(condition: Callable[[], bool], what: str) -> None:
         await asyncio.sleep(0.05)
 
 
-async def test_killed_bridges_and_a_restarted_broker_lose_nothing_and_say_nothing_twice(
-    running: Running, tmp_path: Path
-) -> None:
+async def test_bridge_crashes_and_a_broker_restart_lose_and_duplicate_nothing(running: Running, tmp_path: Path) -> None:
     with mosquitto(tmp_path) as broker:
         file = written(tmp_path, running, broker)
         log = (tmp_path / "log").open("wb")
@@ -162,7 +160,7 @@ async def checked(*words: object) -> tuple[int, str]:
     return done.exit_code, done.output
 
 
-async def test_check_says_what_is_missing_before_anything_is_sent(running: Running, tmp_path: Path) -> None:
+async def test_check_reports_what_is_missing_before_anything_is_sent(running: Running, tmp_path: Path) -> None:
     with mosquitto(tmp_path) as broker:
         file = written(tmp_path, running, broker)
         code, out = await checked(file)
@@ -183,7 +181,7 @@ async def test_check_says_what_is_missing_before_anything_is_sent(running: Runni
     assert (code, "batches_s: is not a known key" in out) == (2, True)
 
 
-async def test_a_dry_run_says_what_would_be_signed_and_takes_nothing(running: Running, tmp_path: Path) -> None:
+async def test_a_dry_run_prints_what_would_be_signed_and_consumes_nothing(running: Running, tmp_path: Path) -> None:
     with mosquitto(tmp_path) as broker:
         file = written(tmp_path, running, broker)
         dry = asyncio.create_task(run("fleet", file, "--dry-run", "--for", 3, "--json"))
@@ -203,7 +201,7 @@ async def test_a_dry_run_says_what_would_be_signed_and_takes_nothing(running: Ru
     assert not (tmp_path / "bridge").exists()
 
 
-def test_hundreds_of_trucks_leave_low_numbers_to_the_line(tmp_path: Path) -> None:
+def test_hundreds_of_trucks_leave_a_low_file_descriptor_for_the_broker_connection(tmp_path: Path) -> None:
     """select(), by which the MQTT library waits, knows no file above 1023."""
     before = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(4096, before[1]), before[1]))
@@ -218,11 +216,11 @@ def test_hundreds_of_trucks_leave_low_numbers_to_the_line(tmp_path: Path) -> Non
 
 
 @pytest.mark.parametrize("stream", ["stderr", "stdout"])
-def test_a_bridge_outlives_a_full_disk_under_its_log(monkeypatch: pytest.MonkeyPatch, stream: str) -> None:
+def test_a_bridge_survives_a_full_log_disk(monkeypatch: pytest.MonkeyPatch, stream: str) -> None:
     full = Path("/dev/full").open("w")  # noqa: SIM115
     monkeypatch.setattr(sys, stream, full)
     said = _Said(as_json=False)
-    said.trouble("the line broke")
+    said.trouble("connection lost")
     said.result("12 final", final=12)
     with contextlib.suppress(OSError):
         full.close()

@@ -1,4 +1,4 @@
-"""Reports of trucks that do not say which movement they are on: kept until the gateway has said it."""
+"""Reports that name no movement are held until the gateway identifies it."""
 
 from __future__ import annotations
 
@@ -56,11 +56,11 @@ class Bridged:
         self.start()
 
     def facts(self) -> list[tuple[str, str]]:
-        rows = self.inbox._base.execute("SELECT movement, once FROM fact ORDER BY number")
+        rows = self.inbox._db.execute("SELECT movement, once FROM fact ORDER BY number")
         return [(movement, once.split("/")[-3]) for movement, once in rows]
 
     def track(self) -> list[tuple[str, int]]:
-        rows = self.inbox._base.execute("SELECT movement, at_ms FROM fix ORDER BY at_ms")
+        rows = self.inbox._db.execute("SELECT movement, at_ms FROM fix ORDER BY at_ms")
         return [(movement, at_ms - NOW_MS) for movement, at_ms in rows]
 
 
@@ -91,7 +91,7 @@ def test_a_seal_that_breaks_before_the_movement_is_known_is_an_incident_once_it_
     assert bridged.inbox.held() == {}
 
 
-def test_the_next_day_the_gateway_is_asked_anew(tmp_path: Path) -> None:
+def test_the_gateway_is_queried_again_the_next_day(tmp_path: Path) -> None:
     bridged = Bridged(tmp_path)
     bridged.fleet.assign(TRUCK, A, asked_ms=NOW_MS)
     bridged.fleet.take([broken(NOW_MS + DAY_MS)])
@@ -100,7 +100,7 @@ def test_the_next_day_the_gateway_is_asked_anew(tmp_path: Path) -> None:
     assert bridged.facts() == [(B, "01")]
 
 
-def test_what_is_reported_once_a_journey_is_over_waits_for_the_next_one(tmp_path: Path) -> None:
+def test_reports_after_a_journey_has_ended_wait_for_the_next_journey(tmp_path: Path) -> None:
     bridged = Bridged(tmp_path)
     bridged.fleet.assign(TRUCK, A, asked_ms=NOW_MS)
     bridged.fleet.is_over(TRUCK, A)
@@ -110,7 +110,7 @@ def test_what_is_reported_once_a_journey_is_over_waits_for_the_next_one(tmp_path
     assert bridged.facts() == [(B, "01")]
 
 
-def test_between_two_journeys_nothing_concerns_anybody(tmp_path: Path) -> None:
+def test_reports_between_two_journeys_are_ignored(tmp_path: Path) -> None:
     bridged = Bridged(tmp_path, jt808="1")
     bridged.fleet.take([position(NOW_MS), broken(NOW_MS)])
     bridged.fleet.assign(TRUCK, "", asked_ms=NOW_MS + 1000)
@@ -118,7 +118,7 @@ def test_between_two_journeys_nothing_concerns_anybody(tmp_path: Path) -> None:
     assert bridged.counts.numbers["without a movement"] == 1
 
 
-def test_positions_wait_while_the_gateway_is_away(tmp_path: Path) -> None:
+def test_positions_wait_while_the_gateway_is_unreachable(tmp_path: Path) -> None:
     bridged = Bridged(tmp_path, jt808="1")
     bridged.fleet.take([position(NOW_MS + second * 1000) for second in range(5)])
     assert bridged.track() == []
@@ -126,7 +126,7 @@ def test_positions_wait_while_the_gateway_is_away(tmp_path: Path) -> None:
     assert bridged.track() == [(A, second * 1000) for second in range(5)]
 
 
-def test_positions_that_a_truck_has_kept_belong_to_the_journey_of_their_time(tmp_path: Path) -> None:
+def test_buffered_positions_are_assigned_to_the_journey_of_their_time(tmp_path: Path) -> None:
     bridged = Bridged(tmp_path, jt808="1")
     bridged.fleet.assign(TRUCK, A, NOW_MS - DAY_MS, asked_ms=NOW_MS - DAY_MS)
     bridged.fleet.assign(TRUCK, "", asked_ms=NOW_MS - DAY_MS // 2)
@@ -136,7 +136,7 @@ def test_positions_that_a_truck_has_kept_belong_to_the_journey_of_their_time(tmp
     assert bridged.track() == [(A, 5000 - DAY_MS), (B, 0)]
 
 
-def test_a_bridge_that_was_off_learns_of_the_journey_before(tmp_path: Path) -> None:
+def test_a_bridge_that_was_offline_learns_of_the_previous_journey(tmp_path: Path) -> None:
     bridged = Bridged(tmp_path, jt808="1")
     before = Journey(A, NOW_MS - DAY_MS, NOW_MS - DAY_MS // 2)
     bridged.fleet.assign(TRUCK, B, NOW_MS - DAY_MS // 4, (before,), asked_ms=NOW_MS)
@@ -144,7 +144,7 @@ def test_a_bridge_that_was_off_learns_of_the_journey_before(tmp_path: Path) -> N
     assert bridged.track() == [(A, -DAY_MS), (B, 0)]
 
 
-def test_of_a_truck_that_the_gateway_never_names_no_more_than_a_day_is_kept_and_each_incident(
+def test_an_unassigned_truck_keeps_one_day_of_reports_and_all_incidents(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(fleet_module, "HELD_MAX", 3)
@@ -156,7 +156,7 @@ def test_of_a_truck_that_the_gateway_never_names_no_more_than_a_day_is_kept_and_
     assert bridged.counts.numbers["without a movement"] == 3
 
 
-async def test_the_gateway_is_asked_again_until_it_answers(tmp_path: Path) -> None:
+async def test_the_gateway_query_is_retried_until_it_succeeds(tmp_path: Path) -> None:
     bridged = Bridged(tmp_path)
 
     class Link:
@@ -176,15 +176,15 @@ async def test_the_gateway_is_asked_again_until_it_answers(tmp_path: Path) -> No
     signing = Signing(bridged.inbox, {}, bridged.counts)
     bridge = Bridge(bridged.fleet, signing, Sending({}, {}, bridged.counts), {TRUCK: link}, batch_s=60)
     bridged.fleet.take([broken(NOW_MS)])
-    bridge._nameless = bridged.fleet.nameless()
-    await bridge._ask(1000.0)
+    bridge._unassigned = bridged.fleet.nameless()
+    await bridge._look_up_movements(1000.0)
     assert bridged.facts() == []
     link.answers = True
-    await bridge._ask(1100.0)
+    await bridge._look_up_movements(1100.0)
     assert bridged.facts() == [(B, "01")]
 
 
-async def test_a_journey_that_nobody_ended_takes_nothing_from_the_next_one(tmp_path: Path) -> None:
+async def test_an_unfinished_journey_takes_no_reports_from_the_next_one(tmp_path: Path) -> None:
     """A gate has not entered that the truck arrived: the ledger has it on two movements."""
     bridged = Bridged(tmp_path, jt808="1")
 
@@ -201,12 +201,12 @@ async def test_a_journey_that_nobody_ended_takes_nothing_from_the_next_one(tmp_p
     sending = Sending({}, {}, bridged.counts)
     bridge = Bridge(bridged.fleet, Signing(bridged.inbox, {}, bridged.counts), sending, {TRUCK: link}, batch_s=60)
     bridged.fleet.take([position(NOW_MS - DAY_MS // 2, NOW_MS), position(NOW_MS), broken(NOW_MS)])
-    bridge._nameless = bridged.fleet.nameless()
-    await bridge._ask(1000.0)
+    bridge._unassigned = bridged.fleet.nameless()
+    await bridge._look_up_movements(1000.0)
     assert (bridged.facts(), bridged.track()) == ([(B, "01")], [(A, -DAY_MS // 2), (B, 0)])
 
 
-def test_a_clock_that_was_never_set_counts_from_when_its_message_came(tmp_path: Path) -> None:
+def test_reports_from_an_unset_clock_are_dated_by_arrival_time(tmp_path: Path) -> None:
     """Receivers begin in 1980 after a flat battery, and old ones are 1024 weeks behind."""
     bridged = Bridged(tmp_path, jt808="1")
     bridged.fleet.assign(TRUCK, A, NOW_MS - DAY_MS, asked_ms=NOW_MS)
@@ -218,7 +218,7 @@ def test_a_clock_that_was_never_set_counts_from_when_its_message_came(tmp_path: 
     assert len(bridged.track()) == 3
 
 
-def test_a_connection_that_breaks_is_of_the_journey_of_now(tmp_path: Path) -> None:
+def test_a_lost_connection_is_attributed_to_the_current_journey(tmp_path: Path) -> None:
     """The broker says it, with the time that the vehicle wrote when it connected: perhaps on the journey before."""
     bridged = Bridged(tmp_path, vda="1")
     bridged.fleet.assign(TRUCK, B, NOW_MS - 5000, (Journey(A, NOW_MS - DAY_MS, NOW_MS - 10_000),), asked_ms=NOW_MS)
@@ -250,14 +250,14 @@ async def test_a_truck_that_is_sent_back_reports_its_way_home(tmp_path: Path) ->
         batch_s=60,
     )
     bridged.fleet.take([position(NOW_MS + 5000)])
-    bridge._nameless = bridged.fleet.nameless()
-    await bridge._ask(1000.0)
+    bridge._unassigned = bridged.fleet.nameless()
+    await bridge._look_up_movements(1000.0)
     later_ms = time.time_ns() // 1_000_000 + 1000  # than the answer
     bridged.fleet.take([position(later_ms)])
     assert [movement for movement, _ in bridged.track()] == [A, A]
 
 
-def test_a_report_is_kept_whole() -> None:
+def test_a_held_report_is_stored_completely() -> None:
     incident = Incident("01", "broken", "42")
     for report in (
         Report("T", 1),

@@ -1,4 +1,4 @@
-"""How devices of a lane are answered."""
+"""The responses that a lane's devices get for their readings."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ READINGS = (Reading("plates", "vehicle", "plate"), Reading("photo", "photo"))
     ("path", "body", "status", "says"),
     [
         ("/plates", b'{"plate": "KZ/123ABC02"}', 204, ""),
-        ("/plates", b'{"number": 7}', 400, "plate: is not there"),
+        ("/plates", b'{"number": 7}', 400, "plate: field is missing"),
         ("/photo", b"\xff\xd8\xff" + bytes(5 * 1024 * 1024), 413, "at most 4194304 bytes"),
         ("/scanner", b"{}", 404, "expected one of plates, photo"),
     ],
 )
-async def test_a_device_is_told_what_became_of_its_reading(path: str, body: bytes, status: int, says: str) -> None:
+async def test_the_response_reports_the_result_of_a_reading(path: str, body: bytes, status: int, says: str) -> None:
     taken: list[Read] = []
     app = Intake(READINGS, taken.append, Counts(lambda _: None)).app()
     async with httpx.AsyncClient(transport=httpx.ASGITransport(app), base_url="http://lane") as device:
@@ -40,7 +40,7 @@ async def test_a_device_is_told_what_became_of_its_reading(path: str, body: byte
         ("containers", ["MSKU9070323", "MSKU9070328"], {"containers": ("MSKU9070323",)}),
     ],
 )
-async def test_the_tag_of_a_pallet_hides_no_seal(kind: str, texts: list[str], seen: dict[str, object]) -> None:
+async def test_a_pallet_tag_does_not_hide_seal_readings(kind: str, texts: list[str], seen: dict[str, object]) -> None:
     taken: list[Read] = []
     told: list[str] = []
     app = Intake([Reading("reader", kind, "tags")], taken.append, Counts(told.append)).app()
@@ -49,23 +49,23 @@ async def test_the_tag_of_a_pallet_hides_no_seal(kind: str, texts: list[str], se
             assert (await device.post("/reader", json={"tags": texts})).status_code == 204
     assert taken[0].seen == Seen(**seen)
     assert len(told) == 1
-    assert "is left out" in told[0]
+    assert "skipped" in told[0]
 
 
-async def test_a_reading_that_the_disk_does_not_take_is_asked_for_again() -> None:
+async def test_a_reading_that_cannot_be_stored_gets_a_retryable_error() -> None:
     def full(_: Read) -> None:
         raise OSError(errno.ENOSPC, "No space left on device")
 
     app = Intake(READINGS, full, Counts(lambda _: None)).app()
     async with httpx.AsyncClient(transport=httpx.ASGITransport(app), base_url="http://lane") as device:
         answer = await device.post("/plates", content=b'{"plate": "KZ/123ABC02"}')
-    assert (answer.status_code, answer.text) == (503, "not kept: No space left on device\n")
+    assert (answer.status_code, answer.text) == (503, "reading not stored: No space left on device\n")
 
 
 @pytest.mark.parametrize("encoding", ["gbk", "cp1251"])
-def test_a_device_that_does_not_write_utf8_is_told_what_to_set(encoding: str) -> None:
+def test_the_error_for_non_utf8_json_names_the_required_encoding(encoding: str) -> None:
     plate = {"gbk": "京A12345", "cp1251": "А123ВС"}[encoding]
     with pytest.raises(Unreadable, match="is JSON, but not in UTF-8: set the device to UTF-8"):
         read(Reading("plates", "vehicle", "plate", "CN"), f'{{"plate": "{plate}"}}'.encode(encoding))
-    with pytest.raises(Unreadable, match="is no JSON"):
+    with pytest.raises(Unreadable, match="is not valid JSON"):
         read(Reading("plates", "vehicle", "plate", "CN"), b"\xff\xd8\xff\xe0")

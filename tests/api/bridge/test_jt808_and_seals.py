@@ -49,7 +49,7 @@ def message(msg_id: int, body: dict[str, Any]) -> bytes:
     return json.dumps({"header": header, "body": body}).encode()
 
 
-def test_a_position_is_in_millionths_and_in_the_time_of_china() -> None:
+def test_a_position_is_in_microdegrees_and_china_standard_time() -> None:
     (report,) = jt808.read(TOPIC, message(0x0200, located()))
     assert report == Report("13900000001", AT_MS, Place(46_683_000, 82_706_000), 10_000, lasting=())
     (south,) = jt808.read(TOPIC, message(0x0200, located(status=0b1110)))
@@ -58,23 +58,25 @@ def test_a_position_is_in_millionths_and_in_the_time_of_china() -> None:
     assert nowhere.place is None
 
 
-def test_positions_kept_without_a_line_come_together() -> None:
+def test_buffered_positions_arrive_in_one_message() -> None:
     reports = jt808.read(TOPIC, message(0x0704, {"type": 1, "length": 3, "location": [located(n) for n in range(3)]}))
     assert [report.at_ms for report in reports] == [AT_MS, AT_MS + 1000, AT_MS + 2000]
     assert jt808.read(TOPIC, message(0x0002, {})) == ()
 
 
-def test_one_position_that_makes_no_sense_takes_no_other_of_an_outage_with_it() -> None:
+def test_one_invalid_position_does_not_discard_the_rest_of_a_batch() -> None:
     """A terminal that has just been switched on knows neither its place nor the time."""
     kept = [located(0), {**located(1), "time": "000000000000"}, {**located(2), "latitude": 1e12}, located(3)]
     reports = jt808.read(TOPIC, message(0x0704, {"type": 1, "length": 4, "location": kept}))
     assert [report.at_ms for report in reports] == [AT_MS, AT_MS + 3000]
-    assert reports[0].remark.startswith("2 of 4 positions cannot be read: timestamp: expected a time, as 2026-12-19T21")
+    assert reports[0].remark.startswith(
+        "2 of 4 positions cannot be read: timestamp: expected a time such as 2026-12-19T21"
+    )
     with pytest.raises(Unreadable, match="timestamp"):
         jt808.read(TOPIC, message(0x0704, {"location": kept[1:2]}))
 
 
-def test_a_place_of_zeros_is_none() -> None:
+def test_a_position_of_zeros_is_no_position() -> None:
     (report,) = jt808.read(TOPIC, message(0x0200, {**located(), "latitude": 0, "longitude": 0}))
     assert (report.at_ms, report.place) == (AT_MS, None)
 
@@ -84,7 +86,7 @@ def published(body: dict[str, Any], msg_id: int, phone: str, **header: int) -> b
     return json.dumps({"header": named, "body": body}).encode()
 
 
-def test_what_a_broker_makes_of_terminals_messages_is_read() -> None:
+def test_the_json_of_the_emqx_gateway_is_parsed() -> None:
     """Values of the frames that EMQX tests its gateway with, and its JSON for them: github.com/emqx/emqx,
     apps/emqx_gateway_jt808/test/emqx_jt808_parser_SUITE.erl, by JT/T 808-2013 and 2019."""
     extra = {"mileage": 16306, "rssi": 31, "io_status": {"sleep": 0}, "signal": {"abs": 0}}
@@ -117,22 +119,22 @@ def test_what_a_broker_makes_of_terminals_messages_is_read() -> None:
         message(0x0704, {"location": 7}),
     ],
 )
-def test_what_makes_no_sense_is_refused(payload: bytes) -> None:
+def test_invalid_messages_are_refused(payload: bytes) -> None:
     with pytest.raises(Unreadable):
         jt808.read(TOPIC, payload)
 
 
-def test_a_seal_tells_its_code_where_the_file_says() -> None:
+def test_a_seal_code_is_read_from_the_configured_path() -> None:
     told = {"seal": {"id": 42}, "event": 1, "time": "2026-12-20T02:15:00"}
     assert seals.read("", json.dumps(told).encode(), FIELDS) == Report(
         "42", AT_MS, incidents=(Incident("01", "seal 42 reports event 01", "42"),)
     )
     assert seals.read("", json.dumps({**told, "event": "30"}).encode(), FIELDS).incidents == ()
-    with pytest.raises(Unreadable, match=r"seal\.id: is not there"):
+    with pytest.raises(Unreadable, match=r"seal\.id: field is missing"):
         seals.read("", b'{"seal": {}, "event": 1, "time": "2026-12-20T02:15:00"}', FIELDS)
 
 
-def test_a_truck_signs_its_track_an_alarm_once_and_what_its_seal_tells(tmp_path: Path) -> None:
+def test_a_truck_signs_its_track_each_alarm_once_and_its_seal_events(tmp_path: Path) -> None:
     named = Truck(TRUCK, {"JT/T 808": "13900000001"}, {"42": "KZE0000001"})
     sources = [
         Source("JT/T 808", ("jt808/+/+/up",), jt808.read),
@@ -164,7 +166,7 @@ def test_a_truck_signs_its_track_an_alarm_once_and_what_its_seal_tells(tmp_path:
     assert told == []
 
 
-def test_the_file_names_terminals_and_seals(tmp_path: Path) -> None:
+def test_the_configuration_names_terminals_and_seals(tmp_path: Path) -> None:
     file = tmp_path / "fleet.toml"
     file.write_text(FILE)
     config = load_fleet_config(file)

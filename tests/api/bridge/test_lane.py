@@ -1,4 +1,4 @@
-"""A lane of a gate, before contracts that really decide: from what its devices see to a barrier that opens."""
+"""A gate lane against the real contracts: from device readings to the open barrier."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ async def test_a_vehicle_is_offered_and_the_barrier_opens_once_it_is_final(tmp_p
     assert gate.rows == []
 
 
-async def test_a_gateway_alone_opens_nothing(tmp_path: Path) -> None:
+async def test_a_gateway_response_without_proof_does_not_open_the_barrier(tmp_path: Path) -> None:
     gate = Gate(tmp_path, Link(c.at("at_border", 3), signers=("kz-kgd-1",)), ("offer",))
     gate.see_all()
     gate.now_ms += 91_000
@@ -62,7 +62,7 @@ async def test_the_gate_reports_the_border_and_waits_for_the_truck_to_do_so(tmp_
     assert (link.said, gate.barrier.opened) == (["reach_border", "offer"], 1)
 
 
-async def test_the_other_side_takes_it_over_and_a_difference_is_for_two_officers(tmp_path: Path) -> None:
+async def test_the_destination_accepts_and_a_difference_becomes_a_dispute(tmp_path: Path) -> None:
     for folder, mass_g, said, opened in (
         ("same", c.MASS, ["accept"], 1),
         ("less", c.MASS // 2, ["accept_with_differences"], 0),
@@ -79,7 +79,7 @@ async def test_the_other_side_takes_it_over_and_a_difference_is_for_two_officers
     assert gate.barrier.opened == 1
 
 
-async def test_what_is_incomplete_after_its_time_is_a_persons_with_what_is_there_and_missing(tmp_path: Path) -> None:
+async def test_incomplete_readings_raise_an_alert_listing_what_is_present_and_missing(tmp_path: Path) -> None:
     link = Link(c.at("at_border", 3))
     gate = Gate(tmp_path, link, ("offer",))
     gate.see((PLATE, {"plate": VEHICLE}), (SEALS, {"tags": [c.SEAL]}), (PHOTO, JPEG))
@@ -99,7 +99,7 @@ async def test_what_is_incomplete_after_its_time_is_a_persons_with_what_is_there
     assert (link.said, gate.barrier.opened, gate.rows[-1]) == (["offer"], 1, None)
 
 
-async def test_a_vehicle_that_nobody_expects_opens_nothing(tmp_path: Path) -> None:
+async def test_an_unexpected_vehicle_does_not_open_the_barrier(tmp_path: Path) -> None:
     gate = Gate(tmp_path, Link(c.at("planned", 3)), ("offer",))
     gate.see_all()
     gate.now_ms += 91_000
@@ -110,7 +110,7 @@ async def test_a_vehicle_that_nobody_expects_opens_nothing(tmp_path: Path) -> No
     assert gate.barrier.opened == 0
 
 
-async def test_a_lane_that_is_killed_at_any_step_goes_on_and_says_nothing_twice(tmp_path: Path) -> None:
+async def test_a_lane_killed_at_any_step_resumes_without_duplicates(tmp_path: Path) -> None:
     link = Link(c.at("started", 3))
     link.ledger.must("escort.reach_border", "kz/truck/t-001", c.MRN)
     gate = Gate(tmp_path, link, ("reach_border", "offer"))
@@ -140,7 +140,7 @@ async def test_a_barrier_that_is_stuck_is_tried_again(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("without", [Unreachable("no answer"), error_of({"type": "about:blank", "status": 502})])
-async def test_without_a_ledger_the_pass_decides_and_what_was_seen_is_signed_and_sent_later(
+async def test_offline_the_pass_decides_and_readings_are_signed_and_sent_later(
     tmp_path: Path, without: ClientError
 ) -> None:
     ledger = c.at("at_border", 3)
@@ -174,7 +174,7 @@ async def test_without_a_ledger_the_pass_decides_and_what_was_seen_is_signed_and
 
 
 @pytest.mark.parametrize("signs", ["questions", "statements"])
-async def test_while_its_key_is_away_the_lane_stays_shut_and_then_goes_on_by_itself(
+async def test_the_lane_stays_shut_while_its_key_is_unavailable_and_then_resumes(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, signs: str
 ) -> None:
     """The key signs statements, and also the tokens with which the gateway is asked."""
@@ -192,7 +192,7 @@ async def test_while_its_key_is_away_the_lane_stays_shut_and_then_goes_on_by_its
         without_key.setattr(link, "put_attachment", away)
         if signs == "questions":
             without_key.setattr(link, "movement", away)
-            without_key.setattr(gate.lane._person, "_tell", away)
+            without_key.setattr(gate.lane._alerter, "_publish", away)
         gate.see_all()
         gate.now_ms += 91_000
         await gate.go()
@@ -203,7 +203,7 @@ async def test_while_its_key_is_away_the_lane_stays_shut_and_then_goes_on_by_its
     assert (link.said, gate.barrier.opened) == (["offer"], 1)
 
 
-async def test_what_waits_for_the_ledger_waits_for_the_key_too(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_the_backlog_also_waits_for_an_unavailable_key(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     async def away(*_: object, **__: object) -> None:
         raise KeyUnavailable("the token is not there")
 
@@ -216,16 +216,14 @@ async def test_what_waits_for_the_ledger_waits_for_the_key_too(tmp_path: Path, m
         stop.set()
         gate.lane._changed.set()
 
-    monkeypatch.setattr(gate.lane, "_say", say)
+    monkeypatch.setattr(gate.lane, "_log", say)
     monkeypatch.setattr(gate.device, "send_async", away)
     await gate.lane.run(stop)
     assert gate.told == ["the lane waits for its key: the token is not there"]
     assert gate.device.waiting == 1
 
 
-async def test_a_line_that_is_cut_without_a_word_holds_up_no_vehicle(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_a_silently_dropped_connection_delays_no_vehicle(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(alerts, "ANSWER_S", 0.02)
     ledger = c.at("at_border", 3)
     link = Link(ledger, cut=True)
@@ -249,7 +247,7 @@ async def test_a_line_that_is_cut_without_a_word_holds_up_no_vehicle(
         await sending
 
 
-async def test_who_stands_on_the_weighbridge_while_the_one_before_leaves_is_weighed(tmp_path: Path) -> None:
+async def test_the_next_vehicle_is_weighed_while_the_previous_one_leaves(tmp_path: Path) -> None:
     """A weighbridge tells a mass once: what it says before the next plate is read is of the next vehicle."""
     for empty_again, said in ((False, ["offer"]), (True, [])):
         folder = tmp_path / str(empty_again)
@@ -257,7 +255,7 @@ async def test_who_stands_on_the_weighbridge_while_the_one_before_leaves_is_weig
         link = Link(c.at("at_border", 3))
         gate = Gate(folder, link, ("offer",))
         gate.see((PLATE, {"plate": "fleet/BKT-0009"}))
-        passage = gate.lane._here.passage
+        passage = gate.lane._presence.passage
         assert passage is not None
         passage.opened_ms = gate.now_ms  # for the vehicle before
         gate.lane.weighed(0)
@@ -270,7 +268,7 @@ async def test_who_stands_on_the_weighbridge_while_the_one_before_leaves_is_weig
         assert link.said == said
 
 
-async def test_a_gateway_that_has_much_to_take_after_an_outage_is_not_away(
+async def test_a_gateway_working_through_a_backlog_does_not_count_as_offline(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(alerts, "ANSWER_S", 0.02)
@@ -307,7 +305,7 @@ async def test_a_vehicle_on_its_way_out_is_not_weighed_for_the_next_one(tmp_path
     bridge = Weighbridge(Lines("127.0.0.1", 1), gate.lane.weighed, lambda _: None)
     gate.see((PLATE, {"plate": "fleet/BKT-0009"}))
     bridge._take(c.MASS + 10_000)
-    passage = gate.lane._here.passage
+    passage = gate.lane._presence.passage
     assert passage is not None
     await gate.lane._open(passage)
     gate.now_ms += lingers_ms
@@ -323,12 +321,12 @@ async def test_a_vehicle_on_its_way_out_is_not_weighed_for_the_next_one(tmp_path
     assert (link.said, offer.mass_g) == (["offer"], c.MASS + 20_000)
 
 
-def test_a_vehicle_that_rocks_on_the_weighbridge_says_nothing_new(tmp_path: Path) -> None:
+def test_a_vehicle_rocking_on_the_weighbridge_changes_nothing(tmp_path: Path) -> None:
     gate = Gate(tmp_path, Link(c.at("at_border", 3)), ("offer",))
     bridge = Weighbridge(Lines("127.0.0.1", 1), gate.lane.weighed, lambda _: None)
     gate.see((PLATE, {"plate": VEHICLE}))
     bridge._take(c.MASS)
-    passage = gate.lane._here.passage
+    passage = gate.lane._presence.passage
     assert passage is not None
     passage.refused = "seal_unknown"
     for mass_g in (None, c.MASS):
@@ -336,7 +334,7 @@ def test_a_vehicle_that_rocks_on_the_weighbridge_says_nothing_new(tmp_path: Path
     assert (passage.seen.mass_g, passage.refused) == (c.MASS, "seal_unknown")
 
 
-async def test_run_keeps_the_cycle(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_run_repeats_the_steps(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comity.api.bridge.lane.LOOK_S", 0.01)
     gate = Gate(tmp_path, Link(c.at("at_border", 3)), ("offer",))
     stop = asyncio.Event()
@@ -349,7 +347,7 @@ async def test_run_keeps_the_cycle(tmp_path: Path, monkeypatch: pytest.MonkeyPat
     await running
 
 
-def test_devices_may_write_identifiers_as_they_like() -> None:
+def test_devices_may_use_any_usual_spelling_of_identifiers() -> None:
     kz = Reading("lpr", "vehicle", "result.0.plate", "KZ")
     assert read(kz, b'{"result": [{"plate": "123 abc 02", "score": 0.97}]}').seen.vehicle == "KZ/123ABC02"
     seals = read(Reading("r", "seals", "t"), b'{"t": ["hs0000184", {"id": "HS2", "state": "broken"}]}').seen.seals
@@ -375,7 +373,7 @@ def test_a_plate_may_be_written_as_it_is_printed(country: str, plate: str, vehic
 
 @pytest.mark.parametrize("country", ["KZ", "CN", "fleet"])
 @pytest.mark.parametrize("plate", ["", "unknown", "No Plate", "无车牌", "N-A", "-"])
-def test_a_camera_that_has_read_nothing_has_read_no_plate(country: str, plate: str) -> None:
+def test_a_cameras_no_read_placeholder_is_not_a_plate(country: str, plate: str) -> None:
     with pytest.raises(Unreadable):
         read(Reading("lpr", "vehicle", "plate", country), json.dumps({"plate": plate}).encode())
 
@@ -392,7 +390,7 @@ def test_a_camera_that_has_read_nothing_has_read_no_plate(country: str, plate: s
         (Reading("qr", "pass"), b"no pass"),
     ],
 )
-def test_what_makes_no_sense_is_refused(reading: Reading, payload: bytes) -> None:
+def test_invalid_readings_are_refused(reading: Reading, payload: bytes) -> None:
     with pytest.raises(Unreadable):
         read(reading, payload)
 

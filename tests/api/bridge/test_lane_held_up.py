@@ -1,4 +1,4 @@
-"""What goes wrong at a gate at night: lines that break halfway, barriers that stick, clocks that are set back."""
+"""Lane failures: dropped connections, stuck barriers and clocks that are set back."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ async def without_ledger(gate: Gate, link: Link, crossing_pass: bytes = b"") -> 
     await gate.go(2)
 
 
-async def test_a_barrier_that_sticks_without_a_ledger_is_tried_again_for_the_same_vehicle(tmp_path: Path) -> None:
+async def test_a_stuck_barrier_is_retried_offline_for_the_same_vehicle(tmp_path: Path) -> None:
     link = Link(c.at("at_border", 3))
     gate = Gate(tmp_path, link, ("offer",))
     gate.barrier.stuck = True
@@ -60,7 +60,7 @@ async def test_a_barrier_that_sticks_without_a_ledger_is_tried_again_for_the_sam
     assert len(rows.splitlines()) == 1
 
 
-async def test_whoever_passed_without_a_ledger_that_refuses_it_then_is_a_persons(tmp_path: Path) -> None:
+async def test_an_offline_passage_that_the_ledger_later_refuses_raises_an_alert(tmp_path: Path) -> None:
     """Customs stop a truck while its gate has no connection: it is let through, and nobody would know."""
     link = Link(c.at("at_border", 3))
     gate = Gate(tmp_path, link, ("offer",))
@@ -92,7 +92,7 @@ async def test_whoever_passed_without_a_ledger_that_refuses_it_then_is_a_persons
 
 
 @pytest.mark.parametrize("pass_is", ["older", "newer"])
-async def test_what_was_signed_before_the_line_broke_is_not_signed_again(
+async def test_a_statement_signed_before_the_connection_dropped_is_not_signed_again(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, pass_is: str
 ) -> None:
     link = Link(c.at("at_border", 3))
@@ -112,7 +112,7 @@ async def test_what_was_signed_before_the_line_broke_is_not_signed_again(
     assert (gate.barrier.opened, link.said, gate.device.waiting) == (1, ["offer"], 1)
 
 
-async def test_a_plate_that_is_read_again_asks_no_question_again(tmp_path: Path) -> None:
+async def test_a_repeated_plate_reading_causes_no_new_request(tmp_path: Path) -> None:
     """Cameras repeat the plate for as long as a vehicle stands there."""
     link = Link(c.at("at_border", 3))
     gate = Gate(tmp_path, link, ("offer",))
@@ -128,7 +128,7 @@ async def test_a_plate_that_is_read_again_asks_no_question_again(tmp_path: Path)
     assert refusals(tmp_path) == ["seal_readings_differ"] * 2
 
 
-async def test_a_clock_that_is_set_back_keeps_nobody_waiting(tmp_path: Path) -> None:
+async def test_a_clock_that_is_set_back_delays_no_vehicle(tmp_path: Path) -> None:
     link = Link(c.at("at_border", 3))
     gate = Gate(tmp_path, link, ("offer",))
     gate.see((PLATE, {"plate": VEHICLE}))
@@ -146,11 +146,11 @@ async def test_a_clock_that_is_set_back_keeps_nobody_waiting(tmp_path: Path) -> 
     await gate.go()
     gate.now_ms += 11_000
     gate.see((SEALS, {"tags": ["HS99999999"]}))
-    assert gate.lane._here.passage is not None
-    assert gate.lane._here.passage.seen.seals == {"HS99999999": "intact"}
+    assert gate.lane._presence.passage is not None
+    assert gate.lane._presence.passage.seen.seals == {"HS99999999": "intact"}
 
 
-async def test_a_difference_that_the_ledger_finds_after_an_outage_is_for_two_officers(tmp_path: Path) -> None:
+async def test_a_difference_found_after_an_outage_becomes_a_dispute(tmp_path: Path) -> None:
     link = Link(c.at("offered", 3))
     gate = Gate(tmp_path, link, ("accept",), FAR_GATE)
     gate.see_all(c.MASS // 2)
@@ -169,7 +169,7 @@ async def test_a_gate_without_a_seal_reader_lets_through_by_pass(tmp_path: Path)
     assert gate.barrier.opened == 1
 
 
-async def test_a_movement_that_is_planned_anew_while_its_vehicle_waits_is_found(
+async def test_a_movement_replanned_while_its_vehicle_waits_is_found(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     link = Link(c.at("loaded", 3))
@@ -177,7 +177,7 @@ async def test_a_movement_that_is_planned_anew_while_its_vehicle_waits_is_found(
     gate.see((PLATE, {"plate": VEHICLE}))
     gate.now_ms += 3_000
     await gate.go()
-    passage: Any = gate.lane._here.passage
+    passage: Any = gate.lane._presence.passage
     assert passage.movement == c.MRN
     anew = c.make_mrn(2)
     view = (await link.movement(c.MRN))["record"]
@@ -194,7 +194,7 @@ async def test_a_movement_that_is_planned_anew_while_its_vehicle_waits_is_found(
     assert passage.movement == anew
 
 
-async def test_what_the_gateway_does_not_take_yet_is_signed_once(
+async def test_a_statement_that_the_gateway_defers_is_signed_once(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """As for a gate whose key is suspended: it may ask, and nothing that it signs is taken."""
@@ -215,7 +215,9 @@ async def test_what_the_gateway_does_not_take_yet_is_signed_once(
 
 
 @pytest.mark.parametrize("stands_there", ["nobody", "its plate", "its mass", "another mass"])
-async def test_after_a_power_cut_the_barrier_opens_for_who_is_seen_again(tmp_path: Path, stands_there: str) -> None:
+async def test_after_a_power_cut_the_barrier_opens_only_once_the_vehicle_is_seen_again(
+    tmp_path: Path, stands_there: str
+) -> None:
     """What it had signed is final; people may have let vehicles through by hand meanwhile."""
     link = Link(c.at("at_border", 3), final=False)
     gate = Gate(tmp_path, link, ("offer",))
@@ -236,7 +238,7 @@ async def test_after_a_power_cut_the_barrier_opens_for_who_is_seen_again(tmp_pat
     assert gate.barrier.opened == (stands_there in ("its plate", "its mass"))
 
 
-async def test_of_a_camera_that_repeats_itself_only_what_is_signed_is_sent(tmp_path: Path) -> None:
+async def test_only_photos_referenced_by_a_statement_are_uploaded(tmp_path: Path) -> None:
     """Else a truck that waits fills the disk of its gate, and its room at the gateway."""
     link = Link(c.at("at_border", 3))
     gate = Gate(tmp_path, link, ("offer",))
@@ -251,7 +253,7 @@ async def test_of_a_camera_that_repeats_itself_only_what_is_signed_is_sent(tmp_p
     assert (link.said, link.photos) == (["offer"], [JPEG + bytes([59])])
 
 
-async def test_why_photos_stay_at_the_gate_is_said_once(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_photo_upload_failure_is_logged_once(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     async def not_kept(*_: object) -> bool:
         raise error_of({"type": "urn:comity:problem:attachments-not-kept", "status": 501, "detail": "it keeps none"})
 
@@ -262,10 +264,12 @@ async def test_why_photos_stay_at_the_gate_is_said_once(tmp_path: Path, monkeypa
     for _ in range(3):
         await gate.go()
         gate.now_ms += 11_000
-    assert [each for each in gate.told if "photo" in each] == ["photos wait here: attachments_not_kept: it keeps none"]
+    assert [each for each in gate.told if "photo" in each] == [
+        "cannot upload photos yet: attachments_not_kept: it keeps none"
+    ]
 
 
-async def test_one_answer_that_did_not_come_does_not_let_the_pass_decide_hours_later(tmp_path: Path) -> None:
+async def test_one_old_timeout_does_not_enable_offline_mode_hours_later(tmp_path: Path) -> None:
     link = Link(c.at("at_border", 3), away=True)
     gate = Gate(tmp_path, link, ("offer",))
     gate.see((PLATE, {"plate": "fleet/BKT-0009"}))
@@ -281,7 +285,7 @@ async def test_one_answer_that_did_not_come_does_not_let_the_pass_decide_hours_l
     assert (link.said, gate.barrier.opened) == (["offer"], 1)
 
 
-async def test_an_answer_that_nobody_expects_is_for_a_person_and_does_not_end_the_lane(
+async def test_an_unexpected_response_raises_an_alert_and_does_not_stop_the_lane(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """As from a gateway of another release, or a proxy that answers in its place."""
@@ -301,7 +305,7 @@ async def test_an_answer_that_nobody_expects_is_for_a_person_and_does_not_end_th
     assert gate.barrier.opened == 1
 
 
-async def test_a_trailer_with_a_plate_of_its_own_hides_nothing_where_nothing_is_weighed(tmp_path: Path) -> None:
+async def test_a_trailer_plate_keeps_the_readings_in_a_lane_without_weighbridge(tmp_path: Path) -> None:
     """One camera reads the front, another the rear, again and again; seals and photo are told once."""
     link = Link(c.at("loaded", 3))
     gate = Gate(tmp_path, link, ("seal",))

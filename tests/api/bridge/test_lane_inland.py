@@ -1,4 +1,4 @@
-"""Lanes away from the line: where a vehicle is loaded and sealed, and where it arrives."""
+"""Inland lanes: loading and sealing at departure, and arrival at the destination."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ async def test_a_vehicle_is_loaded_and_sealed_in_one_lane(tmp_path: Path, versio
     assert (gate.barrier.opened, link.photos, gate.rows) == (1, [JPEG], [])
 
 
-async def test_a_seal_that_is_not_closed_is_put_on_nothing(tmp_path: Path) -> None:
+async def test_an_open_seal_is_not_recorded_as_applied(tmp_path: Path) -> None:
     link = Link(c.at("loaded", 3))
     gate = Gate(tmp_path, link, ("seal",))
     broken = {"id": c.ESEAL_ID, "state": "broken"}
@@ -61,7 +61,7 @@ async def test_a_seal_that_is_not_closed_is_put_on_nothing(tmp_path: Path) -> No
     assert (link.said, gate.barrier.opened) == (["seal"], 1)
 
 
-async def test_what_is_loaded_is_not_what_was_planned(tmp_path: Path) -> None:
+async def test_a_load_that_differs_from_the_plan_is_not_accepted(tmp_path: Path) -> None:
     link = Link(c.at("planned", 3))
     gate = Gate(tmp_path, link, ("load",))
     gate.see((PLATE, {"plate": VEHICLE}), (BOXES, {"numbers": [c.BOX, c.make_container(2)]}))
@@ -87,7 +87,7 @@ async def test_a_vehicle_arrives_however_late(tmp_path: Path, late: bool) -> Non
 
 
 @pytest.mark.parametrize("late", [False, True])
-async def test_a_gate_that_has_not_seen_it_before_takes_a_late_vehicle_too(
+async def test_a_new_gate_also_accepts_an_overdue_vehicle(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, late: bool
 ) -> None:
     monkeypatch.setitem(c.KEYS, INLAND_GATE, c.key_of(INLAND_GATE))
@@ -103,7 +103,7 @@ async def test_a_gate_that_has_not_seen_it_before_takes_a_late_vehicle_too(
     assert (link.said, gate.barrier.opened) == (["arrive"], 1)
 
 
-async def test_who_is_late_on_the_way_to_the_border_has_not_arrived(tmp_path: Path) -> None:
+async def test_a_vehicle_overdue_before_the_border_cannot_arrive(tmp_path: Path) -> None:
     link = Link(c.at("started", 3))
     link.ledger.pass_time(c.plan()["limit_to_border_s"] + 1)
     gate = Gate(tmp_path, link, ("arrive",))
@@ -115,7 +115,7 @@ async def test_who_is_late_on_the_way_to_the_border_has_not_arrived(tmp_path: Pa
     assert (gate.rows[-1].why, gate.rows[-1].detail) == ("other_state", "overdue")
 
 
-async def test_a_loading_lane_that_is_killed_at_any_step_says_nothing_twice(tmp_path: Path) -> None:
+async def test_a_loading_lane_killed_at_any_step_signs_nothing_twice(tmp_path: Path) -> None:
     link = Link(c.at("planned", 3))
     gate = Gate(tmp_path, link, ("load", "seal"))
     gate.see((PLATE, {"plate": VEHICLE}), (BOXES, {"numbers": [c.BOX]}), (SEALS, {"tags": [c.SEAL]}), (PHOTO, JPEG))

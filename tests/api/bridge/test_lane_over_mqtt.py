@@ -1,4 +1,4 @@
-"""A lane whose cameras, readers and barrier speak MQTT: the command's own parts before a real broker."""
+"""A lane whose cameras, readers and barrier use MQTT, against a real broker."""
 
 from __future__ import annotations
 
@@ -130,7 +130,7 @@ async def lane(file: Path, link: Link, monkeypatch: pytest.MonkeyPatch) -> Async
         await asyncio.wait_for(running, 30)
 
 
-async def test_readings_come_and_the_barrier_opens_over_a_broker_that_restarts(
+async def test_readings_arrive_and_the_barrier_opens_across_a_broker_restart(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def weigh(_: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -155,12 +155,10 @@ async def test_readings_come_and_the_barrier_opens_over_a_broker_that_restarts(
             assert (link.said, heard.qsize()) == (["offer"], 0)
             await until(lambda: link.photos == [JPEG], said)
     indicator.close()
-    assert any("not understood" in text or "is no JSON" in text for text in said.troubles)
+    assert any("not understood" in text or "is not valid JSON" in text for text in said.troubles)
 
 
-async def test_what_was_published_before_the_lane_listened_is_of_another_vehicle(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_retained_messages_are_ignored(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A broker hands retained messages to everybody who subscribes, hours later."""
     with mosquitto(tmp_path) as broker, device(broker) as (client, _):
         publish(client, PLATE, retain=True)
@@ -172,20 +170,20 @@ async def test_what_was_published_before_the_lane_listened_is_of_another_vehicle
     assert (found["vehicle"], sorted(found["seals"])) == ("", [c.SEAL, c.ESEAL_ID])
 
 
-async def test_a_broker_that_lets_nobody_in_keeps_the_barrier_shut_and_says_why(tmp_path: Path) -> None:
+async def test_a_broker_that_refuses_the_connection_keeps_the_barrier_shut_and_gives_the_reason(tmp_path: Path) -> None:
     with mosquitto(tmp_path) as broker:
         broker.stop()
         settings = tmp_path / "mosquitto.conf"
         settings.write_text(settings.read_text().replace("allow_anonymous true", "allow_anonymous false"))
         broker.start()
-        with pytest.raises(BarrierFailed, match="does not let us in: Not authorized"):
+        with pytest.raises(BarrierFailed, match="refused the connection: Not authorized"):
             await ByMessage(broker.broker, BARRIER).open()
         broker.stop()
         with pytest.raises(BarrierFailed, match="refused"):
             await ByMessage(broker.broker, BARRIER).open()
 
 
-async def test_check_asks_a_broker_that_only_the_barrier_needs(tmp_path: Path) -> None:
+async def test_check_tests_a_broker_that_only_the_barrier_uses(tmp_path: Path) -> None:
     with mosquitto(tmp_path) as broker, held_port() as nobody:
         file = written(tmp_path, broker, f"http://127.0.0.1:{nobody.getsockname()[1]}")
         over_http = re.sub('topic = "gate/2/(plate|seals|photo)"', "", file.read_text())

@@ -1,4 +1,4 @@
-"""The line to a real broker: what is acknowledged, and when."""
+"""The MQTT listener against a real broker: what is acknowledged, and when."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ class Bridge:
         return [self.heard.get(timeout=PATIENCE_S) for _ in range(number)]
 
 
-def test_what_never_came_to_the_disk_comes_again(tmp_path: Path) -> None:
+def test_a_message_that_was_not_stored_is_redelivered(tmp_path: Path) -> None:
     with mosquitto(tmp_path) as broker:
         dying = Bridge(broker, full=True)
         publish(broker, [("trucks/1", b"one"), ("trucks/1", b"two")])

@@ -1,4 +1,4 @@
-"""What a lane has let through is read as it was written, whatever the machine takes for the usual encoding."""
+"""The offline passage log reads back correctly, whatever the machine's default encoding."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The pictures of a lane: one that the gateway must not have holds up no other."""
+"""Photo uploads of a lane: a refused photo does not block the others."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ class Gateway:
         return True
 
 
-async def test_a_picture_that_was_deleted_for_ever_holds_up_no_other(tmp_path: Path) -> None:
+async def test_a_permanently_deleted_picture_does_not_block_others(tmp_path: Path) -> None:
     photos = sorted((b"one", b"two"), key=lambda photo: sha256(photo).digest())
     said: list[str] = []
     pictures = Pictures(tmp_path / "photos", said.append, lambda: 1_790_000_000_000)
@@ -41,11 +41,11 @@ async def test_a_picture_that_was_deleted_for_ever_holds_up_no_other(tmp_path: P
     assert (list((tmp_path / "photos").iterdir()), said) == ([], [])
 
 
-async def test_a_picture_for_which_there_is_no_room_waits(tmp_path: Path) -> None:
+async def test_a_picture_waits_while_the_gateway_is_full(tmp_path: Path) -> None:
     said: list[str] = []
     pictures = Pictures(tmp_path / "photos", said.append, lambda: 1_790_000_000_000)
     pictures.keep(sha256(b"one").digest(), b"one")
     pictures.name(sha256(b"one").digest())
     await pictures.send(cast(AsyncClient, cast(Any, Gateway({b"one": "attachments_full"}))))
     assert len(list((tmp_path / "photos").iterdir())) == 1
-    assert said == ["photos wait here: attachments_full: attachments_full"]
+    assert said == ["cannot upload photos yet: attachments_full: attachments_full"]

@@ -1,4 +1,4 @@
-"""Which vehicle stands in a lane: what was read or weighed of one is never signed for another."""
+"""Tracking the vehicle in a lane: one vehicle's readings are never signed for another."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def truck_reports(link: Link) -> None:
 
 
 @pytest.mark.parametrize("next_g", [None, c.MASS + 60_000, c.MASS])
-async def test_who_has_left_the_weighbridge_is_neither_signed_for_nor_let_through(
+async def test_a_vehicle_that_left_the_weighbridge_is_neither_signed_for_nor_let_through(
     tmp_path: Path, next_g: int | None
 ) -> None:
     link = Link(c.at("started", 3))
@@ -52,7 +52,7 @@ async def test_who_has_left_the_weighbridge_is_neither_signed_for_nor_let_throug
 
 
 @pytest.mark.parametrize("how", ["restart", "line"])
-async def test_another_vehicle_may_have_come_while_nobody_watched_the_weighbridge(tmp_path: Path, how: str) -> None:
+async def test_the_vehicle_may_have_changed_while_the_weighbridge_was_disconnected(tmp_path: Path, how: str) -> None:
     link = Link(c.at("started", 3))
     gate = Gate(tmp_path, link, ("reach_border", "offer"))
     gate.see_all()
@@ -82,7 +82,7 @@ async def test_a_vehicle_may_wait_on_the_weighbridge_for_as_long_as_it_takes(tmp
 
 
 @pytest.mark.parametrize(("read_again", "opened"), [(False, 0), (True, 1)])
-async def test_where_nothing_is_weighed_a_vehicle_is_there_as_long_as_its_plate_is_read(
+async def test_without_a_weighbridge_a_vehicle_is_present_while_its_plate_is_read(
     tmp_path: Path, read_again: bool, opened: int
 ) -> None:
     link = Link(c.at("offered", 3))
@@ -115,7 +115,7 @@ async def test_a_plate_that_is_corrected_keeps_the_mass(tmp_path: Path, first: s
 
 
 @pytest.mark.parametrize("other", ["fleet/BKT-000I", "KZ/45AB02"])
-async def test_another_plate_of_who_stands_on_the_weighbridge_loses_nothing(tmp_path: Path, other: str) -> None:
+async def test_a_second_plate_on_the_weighbridge_loses_no_readings(tmp_path: Path, other: str) -> None:
     """A camera reads the trailer, or reads worse than before."""
     link = Link(c.at("at_border", 3))
     gate = Gate(tmp_path, link, ("offer",))
@@ -130,7 +130,7 @@ async def test_another_plate_of_who_stands_on_the_weighbridge_loses_nothing(tmp_
     assert (offer.mass_g, gate.barrier.opened) == (c.MASS, 1)
 
 
-async def test_a_plate_that_is_read_before_the_weighbridge_is_empty_gets_no_mass_of_who_leaves(tmp_path: Path) -> None:
+async def test_a_plate_read_before_the_weighbridge_is_empty_does_not_get_the_previous_mass(tmp_path: Path) -> None:
     link = Link(c.at("at_border", 3))
     gate = Gate(tmp_path, link, ("offer",))
     gate.see((PLATE, {"plate": "KZ/45AB02"}))
@@ -143,7 +143,7 @@ async def test_a_plate_that_is_read_before_the_weighbridge_is_empty_gets_no_mass
     assert (link.said, gate.barrier.opened) == ([], 0)
 
 
-async def test_a_barrier_beyond_the_weighbridge_opens_for_who_has_gone_on_to_it(tmp_path: Path) -> None:
+async def test_a_barrier_beyond_the_weighbridge_opens_for_the_vehicle_that_drove_on(tmp_path: Path) -> None:
     link = Link(c.at("started", 3))
     gate = Gate(tmp_path, link, ("reach_border", "offer"), weighed_until_open=False)
     gate.lane.weighed(c.MASS)
@@ -159,12 +159,12 @@ async def test_a_barrier_beyond_the_weighbridge_opens_for_who_has_gone_on_to_it(
     assert offer is not None
     assert (offer.mass_g, gate.barrier.opened) == (c.MASS, 1)
     gate.see((PLATE, {"plate": "fleet/BKT-0009"}))
-    passage = gate.lane._here.passage
+    passage = gate.lane._presence.passage
     assert passage is not None
     assert (passage.seen.vehicle, passage.seen.mass_g) == ("fleet/BKT-0009", c.MASS + 60_000)
 
 
-async def test_who_leaves_while_the_ledger_is_asked_is_not_signed_for(
+async def test_a_vehicle_that_leaves_during_a_request_is_not_signed_for(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     link = Link(c.at("at_border", 3))
@@ -182,7 +182,7 @@ async def test_who_leaves_while_the_ledger_is_asked_is_not_signed_for(
 
 
 @pytest.mark.parametrize("stuck", [False, True])
-async def test_who_leaves_while_the_barrier_opens_was_let_through(
+async def test_a_vehicle_that_leaves_while_the_barrier_opens_counts_as_let_through(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, stuck: bool
 ) -> None:
     link = Link(c.at("at_border", 3))
@@ -203,9 +203,7 @@ async def test_who_leaves_while_the_barrier_opens_was_let_through(
     assert any("has left the weighbridge" in text for text in gate.told) is stuck
 
 
-async def test_a_photo_that_the_disk_does_not_take_is_not_signed(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_a_photo_that_cannot_be_stored_is_not_signed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def full(*_: object) -> None:
         raise OSError("no space left on device")
 
@@ -220,14 +218,14 @@ async def test_a_photo_that_the_disk_does_not_take_is_not_signed(
     assert gate.link.said == []
 
 
-def test_plates_are_alike_that_a_camera_takes_for_one_another() -> None:
+def test_plates_that_a_camera_confuses_are_similar() -> None:
     assert alike("fleet/BKT-000I", "fleet/BKT-0001")
     assert alike("KZ/123ABC02", "KZ/I23A8CO2")
     assert not alike("fleet/BKT-0002", "fleet/BKT-0001")
 
 
 @pytest.mark.parametrize(("other_has_movement", "seals"), [(False, {"HS1": "intact"}), (True, {})])
-def test_the_seals_of_the_next_one_in_the_queue_are_not_taken_over(
+def test_the_seals_of_the_next_vehicle_in_the_queue_are_not_attributed_to_this_one(
     other_has_movement: bool, seals: dict[str, str]
 ) -> None:
     here = Presence(None, lambda _: None, unseen_s=600, weighed_until_open=True)

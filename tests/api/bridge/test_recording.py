@@ -1,4 +1,4 @@
-"""Recordings of a fleet: made up, read again, and played as if they ended now."""
+"""Fleet recordings: generating, parsing and replaying them."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from paho.mqtt.client import Client, MQTTMessageInfo
 from paho.mqtt.enums import CallbackAPIVersion, MQTTErrorCode
 
 from comity.api.bridge.mqtt import BrokerRefused
-from comity.api.bridge.recording import NotARecording, Recorded, _answered, drive, play, read_line
+from comity.api.bridge.recording import NotARecording, Recorded, _wait_for_ack, drive, play, read_line
 from comity.api.bridge.report import moment_ms
 from comity.api.bridge.synthetic import Vehicle
 from comity.nodes.cli import comity
@@ -26,7 +26,7 @@ def an_hour(every_s: float = 60) -> list[Recorded]:
     return list(drive(vehicles, [(0, 0), (3000, 0), (3000, 4000)], minutes=60, every_s=every_s, border_node="GATE"))
 
 
-def test_made_up_vehicles_drive_along_the_way_and_pass_the_border_once() -> None:
+def test_synthetic_vehicles_follow_the_path_and_pass_the_border_once() -> None:
     states = [each.message for each in an_hour() if each.topic.endswith("/1/state")]
     assert (states[0]["agvPosition"]["x"], states[-1]["agvPosition"]["y"]) == (0, 4000)
     reached = [state["lastNodeId"] for state in states]
@@ -43,7 +43,7 @@ def test_a_recording_is_read_as_it_was_written() -> None:
             read_line(line)
 
 
-def test_it_is_played_in_order_as_if_it_ended_now(tmp_path: Path) -> None:
+def test_a_recording_is_replayed_in_order_with_shifted_times(tmp_path: Path) -> None:
     heard: queue.Queue[bytes] = queue.Queue()
     recorded = an_hour(every_s=600)
     with mosquitto(tmp_path) as broker:
@@ -65,7 +65,7 @@ def test_it_is_played_in_order_as_if_it_ended_now(tmp_path: Path) -> None:
     assert max(times) - min(times) == pytest.approx(3_600_000, abs=10)
 
 
-def test_what_is_no_recording_is_refused_by_its_line_before_anything_is_played(tmp_path: Path) -> None:
+def test_an_invalid_recording_is_refused_with_its_line_before_replay(tmp_path: Path) -> None:
     (tmp_path / "fleet.toml").write_text(FILE)
     recording = tmp_path / "hour.jsonl"
     recording.write_text(an_hour()[0].line() + "\nnonsense\n")
@@ -75,13 +75,13 @@ def test_what_is_no_recording_is_refused_by_its_line_before_anything_is_played(t
     assert (done.exit_code, "expected a map below vda5050" in done.output) == (2, True)
 
 
-def test_a_broker_that_goes_away_while_a_recording_is_played_is_named_as_that() -> None:
+def test_a_connection_lost_during_replay_is_reported_as_such() -> None:
     info = MQTTMessageInfo(1)
     info.rc = MQTTErrorCode.MQTT_ERR_NO_CONN
-    with pytest.raises(BrokerRefused, match="the line broke"):
-        _answered(info)
+    with pytest.raises(BrokerRefused, match="connection lost"):
+        _wait_for_ack(info)
 
 
-def test_a_recording_of_years_is_none() -> None:
+def test_a_recording_that_spans_years_is_invalid() -> None:
     with pytest.raises(NotARecording):
         read_line(json.dumps({"after_ms": 10**20, "topic": "t", "message": {}}))

@@ -1,4 +1,4 @@
-"""What a truck's reports come to."""
+"""Converting a truck's reports into positions and pending statements."""
 
 from __future__ import annotations
 
@@ -48,17 +48,17 @@ def test_outside_the_corridor_for_a_minute_is_an_incident_once() -> None:
     assert facts[0].payload["fix"]["at_ms"] == START_MS + 60_000
 
 
-def test_who_comes_back_within_the_minute_has_not_left() -> None:
+def test_returning_to_the_corridor_within_a_minute_is_no_incident() -> None:
     reports = [(second, IN_THE_FIELD if second % 60 < 50 else ON_THE_ROAD) for second in range(0, 600, 10)]
     assert drive(reports)[1] == []
 
 
-def test_who_leaves_again_has_left_twice() -> None:
+def test_leaving_the_corridor_again_is_a_second_incident() -> None:
     reports = [(second, ON_THE_ROAD if 200 <= second < 300 else IN_THE_FIELD) for second in range(0, 500, 10)]
     assert [fact.payload["code"] for fact in drive(reports)[1]] == ["03", "03"]
 
 
-def test_a_silence_or_another_movement_begins_the_minute_anew() -> None:
+def test_a_gap_or_another_movement_restarts_the_minute() -> None:
     assert drive([(0, IN_THE_FIELD), (400, IN_THE_FIELD)])[1] == []
     now, _ = drive([(0, IN_THE_FIELD), (50, IN_THE_FIELD)])
     assert drive([(70, IN_THE_FIELD)], now, order=OTHER)[1] == []
@@ -71,7 +71,7 @@ def test_a_report_that_comes_late_changes_nothing_but_its_own_track() -> None:
     assert late.track == MRN
 
 
-def test_a_clock_that_is_an_hour_ahead_and_is_set_right_holds_up_nothing() -> None:
+def test_a_clock_an_hour_ahead_that_is_corrected_blocks_nothing() -> None:
     hour_ms, now = 3_600_000, Remembered()
     for second, ahead_ms in ((0, hour_ms), (10, hour_ms), (20, 0)):
         came_ms = START_MS + second * 1000
@@ -105,7 +105,7 @@ def test_an_alarm_of_an_outage_is_reported_though_the_newest_report_came_first()
     assert alarms_of([(0, ""), (150, "07"), (60, "07"), (90, ""), (180, "07")]) == [(150, "07"), (90, "07")]
 
 
-def test_kept_reports_between_new_ones_make_no_incident_of_their_own() -> None:
+def test_buffered_reports_between_new_ones_create_no_extra_incident() -> None:
     mixed = [each for k in range(20) for each in ((7200 + k * 30, "03"), (k * 30, ""))]
     assert alarms_of(mixed) == [(7200, "03")]
     places = [each for k in range(20) for each in ((7200 + k * 30, IN_THE_FIELD), (k * 30, ON_THE_ROAD))]
@@ -114,7 +114,7 @@ def test_kept_reports_between_new_ones_make_no_incident_of_their_own() -> None:
 
 
 @given(st.lists(st.sampled_from(["", "03", "07", "03 07"]), min_size=1, max_size=20), st.randoms())
-def test_alarms_are_as_many_in_any_order(said: list[str], rng: random.Random) -> None:
+def test_the_number_of_alarms_does_not_depend_on_arrival_order(said: list[str], rng: random.Random) -> None:
     reports = [(second * 30, codes) for second, codes in enumerate(said)]
     expected = Counter(code for _, code in alarms_of(reports))
     began = Counter(code for before, now in pairwise(["", *said]) for code in now.split() if code not in before)
@@ -131,7 +131,7 @@ def test_the_border_is_reached_once_for_each_movement() -> None:
     assert at_gate(OTHER, 3) == [f"escort.reach_border {OTHER}/reach_border"]
 
 
-def test_no_fact_is_from_the_future() -> None:
+def test_no_statement_is_dated_in_the_future() -> None:
     left = (Incident("03", "left"),)
     report = Report("T", START_MS + 3_600_000, IN_THE_FIELD, order=MRN, reached="GATE", incidents=left)
     facts = take(RULES, Remembered(), report, START_MS).facts
@@ -141,7 +141,7 @@ def test_no_fact_is_from_the_future() -> None:
     ]
 
 
-def test_without_a_movement_nothing_concerns_anybody() -> None:
+def test_reports_without_a_movement_produce_nothing() -> None:
     report = Report("T", START_MS, IN_THE_FIELD, reached="GATE", incidents=(Incident("06", "lost"),))
     outcome = take(RULES, Remembered(), report, START_MS)
     assert (outcome.track, outcome.facts) == ("", ())

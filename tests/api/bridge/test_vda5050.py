@@ -28,7 +28,7 @@ def changed(payload: bytes, change: Callable[[dict[str, Any]], Any]) -> bytes:
 
 
 @pytest.mark.parametrize("version", [VERSION_2, VERSION_3])
-def test_a_state_says_where_how_fast_on_which_order_and_what_was_reached(version: str) -> None:
+def test_a_state_message_gives_position_speed_order_and_last_node(version: str) -> None:
     vehicle = Vehicle("ACME", "T-17", "yard", version=version)
     topic, payload = vehicle.state(NOW_MS, 0.0, -500.0, speed=8.25, order="26KZ000000000001J9", reached="GATE")
     assert topic == f"uagv/v{version[0]}/ACME/T-17/state"
@@ -46,7 +46,7 @@ def test_a_broken_connection_is_two_missed_reports(version: str) -> None:
     assert lost.incidents == (Incident("06", "the vehicle's connection broke"),)
 
 
-def test_a_node_of_the_order_before_is_not_reached_again() -> None:
+def test_a_node_of_the_previous_order_is_not_reached_again() -> None:
     topic, payload = Vehicle("ACME", "T-17", "yard").state(NOW_MS, 0, 0, order="new", reached="GATE")
     assert vda5050.read(topic, payload, MAPS).reached == "GATE"
     ahead = {"nodeId": "GATE", "sequenceId": 6, "released": True}
@@ -57,7 +57,7 @@ def test_a_node_of_the_order_before_is_not_reached_again() -> None:
         assert vda5050.read(topic, changed(payload, change), MAPS).reached == ""
 
 
-def test_made_up_vehicles_speak_as_the_published_schemas_say() -> None:
+def test_synthetic_messages_are_valid_under_the_published_schemas() -> None:
     vehicle = Vehicle("ACME", "T-17", "yard")
     messages = {
         "state": vehicle.state(NOW_MS, 1, 2, order="o", reached="n"),
@@ -85,14 +85,14 @@ def test_a_vehicle_that_does_not_know_where_it_is_has_no_place() -> None:
     assert (report.place, report.reached, report.remark) == (None, "GATE", "")
 
 
-def test_on_a_map_that_is_not_in_the_file_the_rest_of_a_state_still_counts() -> None:
+def test_a_state_on_an_unconfigured_map_is_used_without_its_position() -> None:
     topic, payload = Vehicle("ACME", "T-17", "hall 3").state(NOW_MS, 0, 0, reached="GATE")
     report = vda5050.read(topic, payload, MAPS)
     assert (report.place, report.reached) == (None, "GATE")
     assert "'hall 3' has no reference points" in report.remark
 
 
-def test_fields_that_nobody_knows_are_let_be() -> None:
+def test_unknown_fields_are_ignored() -> None:
     topic, payload = Vehicle("ACME", "T-17", "yard").state(NOW_MS, 0, 0)
     more = changed(payload, lambda message: message.update(vendorSpecific={"x": [1]}, maps="?"))
     assert vda5050.read(topic, more, MAPS) == vda5050.read(topic, payload, MAPS)
@@ -107,19 +107,19 @@ def test_fields_that_nobody_knows_are_let_be() -> None:
         (lambda message: message.update(agvPosition=[1, 2]), "agvPosition"),
         (lambda message: message["agvPosition"].update(x="far"), "x"),
         (lambda message: message["agvPosition"].update(x=True), "x"),
-        (lambda message: message["agvPosition"].update(x=1e12), "place on the earth"),
-        (lambda message: message["agvPosition"].update(x=1e308, y=-1e308), "place on the earth"),
+        (lambda message: message["agvPosition"].update(x=1e12), "valid latitude and longitude"),
+        (lambda message: message["agvPosition"].update(x=1e308, y=-1e308), "valid latitude and longitude"),
         (lambda message: message["agvPosition"].update(x=10**400), "x: expected a number"),
     ],
 )
-def test_what_makes_no_sense_is_named(change: Callable[[dict[str, Any]], Any], reason: str) -> None:
+def test_the_error_names_the_invalid_field(change: Callable[[dict[str, Any]], Any], reason: str) -> None:
     topic, payload = Vehicle("ACME", "T-17", "yard").state(NOW_MS, 0, 0)
     with pytest.raises(Unreadable, match=reason):
         vda5050.read(topic, changed(payload, change), MAPS)
 
 
 @pytest.mark.parametrize("speed", [1e6, 1e306, 1.7e308])
-def test_a_speed_that_no_vehicle_has_takes_nothing_from_its_place(speed: float) -> None:
+def test_an_implausible_speed_does_not_discard_the_position(speed: float) -> None:
     topic, payload = Vehicle("ACME", "T-17", "yard").state(NOW_MS, 0, 0)
     report = vda5050.read(topic, changed(payload, lambda message: message.update(velocity={"vx": speed})), MAPS)
     assert (report.place is not None, report.speed_mm_s) == (True, None)
@@ -130,7 +130,7 @@ def test_a_speed_that_no_vehicle_has_takes_nothing_from_its_place(speed: float) 
     payload=st.binary(max_size=40)
     | st.recursive(st.none() | st.text() | st.floats(), st.lists).map(json.dumps).map(str.encode)
 )
-def test_anything_else_is_unreadable_and_nothing_worse(payload: bytes) -> None:
+def test_arbitrary_input_raises_only_unreadable(payload: bytes) -> None:
     for topic in ("uagv/v2/ACME/T-17/state", "uagv/v2/ACME/T-17/connection", "state"):
         with pytest.raises(Unreadable):
             vda5050.read(topic, payload, MAPS)

@@ -72,7 +72,7 @@ def sooner(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(weighbridge, "AGAIN_S", 0.05)
 
 
-async def test_a_real_server_gives_masses_that_stand_still_and_opens_a_barrier() -> None:
+async def test_a_real_server_gives_stable_masses_and_opens_a_barrier() -> None:
     async with scale() as server:
         masses: list[int] = []
         source = OpcUa(server.url, server.node)
@@ -104,7 +104,7 @@ async def test_a_real_server_gives_masses_that_stand_still_and_opens_a_barrier()
         ("Overload", [(12_000.0, False), (38_000.0, True)], 38_000_000),
     ],
 )
-async def test_a_mass_that_was_read_while_it_moved_is_none(
+async def test_a_mass_read_while_unstable_is_ignored(
     moves_at: str, shows: list[tuple[float, bool]], mass_g: int | None
 ) -> None:
     """A server answers the parts of one request one after the other; the vehicle moves after one of them."""
@@ -130,7 +130,7 @@ async def test_a_barrier_that_does_not_answer_is_not_open() -> None:
             await barrier.open()
 
 
-async def test_a_barrier_of_this_machine_is_not_asked_through_a_proxy(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_loopback_barrier_is_not_contacted_through_a_proxy(monkeypatch: pytest.MonkeyPatch) -> None:
     async def controller(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.readuntil(b"\r\n\r\nopen")
         writer.write(b"HTTP/1.1 204 opened\r\n\r\n")
@@ -169,11 +169,11 @@ async def test_a_barrier_of_this_machine_is_not_asked_through_a_proxy(monkeypatc
         (b"ST,GS,+0038420lb\r\n", None),
     ],
 )
-def test_lines_say_a_mass_that_stands_still(line: bytes, mass_g: int | None) -> None:
+def test_lines_give_a_stable_mass(line: bytes, mass_g: int | None) -> None:
     assert mass_in(line) == mass_g
 
 
-def test_the_file_of_a_lane_says_which_mass_counts() -> None:
+def test_the_lane_configuration_selects_gross_or_net_mass() -> None:
     assert mass_in(b"ST,NT,+0018400kg", "Net") == 18_400_000
     assert mass_in(b"ST,GS,+0033400kg", "Net") is None
     assert mass_in(b"S S 33400 kg", "Net") == 33_400_000
@@ -197,7 +197,7 @@ async def indicator_of(data: bytes) -> AsyncIterator[Lines]:
         server.close()
 
 
-async def test_a_tare_or_a_net_mass_between_the_gross_ones_is_not_told() -> None:
+async def test_tare_and_net_lines_between_gross_ones_are_ignored() -> None:
     masses: list[int] = []
     async with indicator_of(b"ST,GS,+0033400kg\r\nST,NT,+0018400kg\r\nST,TR,+0015000kg\r\n") as source:
         bridge = Weighbridge(source, masses.append, lambda _: None)
@@ -209,7 +209,7 @@ async def test_a_tare_or_a_net_mass_between_the_gross_ones_is_not_told() -> None
 
 
 @pytest.mark.parametrize("end", [b"\r", b"\n", b"\r\n", b"\x03"])
-async def test_lines_may_end_as_they_like(end: bytes) -> None:
+async def test_any_line_ending_is_accepted(end: bytes) -> None:
     async with indicator_of(b"\x02ST,GS,+0033400kg" + end) as source:
         assert await try_weighbridge(source) == ""
 
@@ -222,25 +222,23 @@ async def test_lines_may_end_as_they_like(end: bytes) -> None:
         (b"\x1b+0334000\x1b" * 50, "which is not understood"),
     ],
 )
-async def test_a_weighbridge_that_is_not_understood_is_found_out_before_a_truck_comes(
-    data: bytes, trouble: str
-) -> None:
+async def test_check_detects_a_weighbridge_with_an_unknown_format(data: bytes, trouble: str) -> None:
     async with indicator_of(data) as source:
         assert trouble in await try_weighbridge(source)
 
 
-async def test_a_weighbridge_that_says_nothing_is_found_out_too(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_check_detects_a_silent_weighbridge(monkeypatch: pytest.MonkeyPatch) -> None:
     async def silent(_: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         monkeypatch.setattr(weighbridge, "ANSWER_S", 0.05)  # from here on: nobody waits longer
         await asyncio.sleep(60)
 
     server = await asyncio.start_server(silent, "127.0.0.1", 0)
     port = server.sockets[0].getsockname()[1]
-    assert await try_weighbridge(Lines("127.0.0.1", port)) == "is connected, and says no mass"
+    assert await try_weighbridge(Lines("127.0.0.1", port)) == "is connected, but sends no mass"
     server.close()
 
 
-async def test_what_is_not_understood_is_said_once() -> None:
+async def test_an_unknown_format_is_logged_once() -> None:
     masses: list[int] = []
     said: list[str] = []
     async with indicator_of(b"ST,GS,+0033400kg\r\nTICKET 17\r\nUS,GS,+0000100kg\r\n") as source:
@@ -252,7 +250,7 @@ async def test_what_is_not_understood_is_said_once() -> None:
 
 
 @pytest.mark.parametrize(("lines", "is_watched"), [(3, False), (1, True)])
-async def test_an_indicator_that_repeated_itself_and_falls_silent_weighs_nobody(
+async def test_an_indicator_that_falls_silent_counts_as_disconnected(
     monkeypatch: pytest.MonkeyPatch, lines: int, is_watched: bool
 ) -> None:
     """It was switched off: who stands there now is another vehicle. One that speaks only of changes may be silent."""
@@ -275,11 +273,11 @@ async def test_an_indicator_that_repeated_itself_and_falls_silent_weighs_nobody(
     server.close()
     assert told == [33_400_000, *([] if is_watched else ["unwatched", 33_400_000]), 44_000_000]
     assert [each.partition(": ")[2] for each in said] == (
-        ["connected"] if is_watched else ["connected", "sends nothing any more", "sends again"]
+        ["connected"] if is_watched else ["connected", "has stopped sending", "is sending again"]
     )
 
 
-async def test_a_line_to_an_indicator_without_power_is_found_dead(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_connection_to_an_indicator_without_power_is_detected_as_dead(monkeypatch: pytest.MonkeyPatch) -> None:
     """It says nothing, not even that it has gone; and we only listen."""
     connect, writers = asyncio.open_connection, []
 
@@ -294,7 +292,7 @@ async def test_a_line_to_an_indicator_without_power_is_found_dead(monkeypatch: p
     assert writers[0].get_extra_info("socket").getsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE)
 
 
-async def test_a_line_that_breaks_is_taken_up_again() -> None:
+async def test_a_dropped_connection_is_reopened() -> None:
     masses: list[int] = []
     said: list[str] = []
     kilograms = iter(range(38_000, 39_000))
@@ -313,5 +311,5 @@ async def test_a_line_that_breaks_is_taken_up_again() -> None:
     assert masses[:4] == [0, 38_000_000, 0, 38_001_000]
     assert said[:2] == [
         f"weighbridge 127.0.0.1:{port}: connected",
-        f"weighbridge 127.0.0.1:{port}: the line ended; trying again",
+        f"weighbridge 127.0.0.1:{port}: connection closed; trying again",
     ]
