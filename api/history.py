@@ -1,9 +1,8 @@
-"""Collects the entries about one subject, with their block times, for documents about it.
+"""Collects the ledger entries about one subject, with their block times, for exporting documents.
 
-They come from a gateway, or offline from an archive. Promises for an archive: its checkpoint is final under the policy,
-and the entries belong to it; otherwise an error says what does not hold.
-
-Does not: check signatures and execution. `comity audit` does.
+The entries come from a gateway, or offline from an archive. For an archive, this module verifies that the checkpoint is
+final under the policy and that the entries match it. It does not check statement signatures or execution; `comity
+audit` does.
 """
 
 from __future__ import annotations
@@ -27,7 +26,7 @@ MAX_HISTORY_ENTRIES = 100_000
 
 @dataclass(frozen=True, slots=True)
 class Recorded:
-    """One accepted statement as it stands on the log."""
+    """An accepted statement, with its log index and block time."""
 
     index: int
     block_time_ms: int
@@ -36,7 +35,7 @@ class Recorded:
 
 @dataclass(frozen=True, slots=True)
 class Authority:
-    """An authority of the network, as its genesis names it."""
+    """An authority of the network, as named in the genesis record."""
 
     name: str
     country: str
@@ -44,7 +43,7 @@ class Authority:
 
 @dataclass(frozen=True, slots=True)
 class History:
-    """All that a log of `size` entries has about one subject, in order; `time_ms` is that of its last block."""
+    """All entries about one subject in a log of `size` entries, in order. `time_ms` is the time of its last block."""
 
     origin: str
     size: int
@@ -53,7 +52,7 @@ class History:
     entries: tuple[Recorded, ...]
 
     def authority_of(self, participant_id: str) -> str:
-        """Who enrols under a participant's namespace, which is an authority's name or country; empty if nobody."""
+        """Return the authority that owns a participant's namespace (its name or country), or "" if none does."""
         namespace = participant_id.partition("/")[0]
         for authority in self.authorities:
             if namespace in (authority.name, authority.country.lower()):
@@ -71,7 +70,7 @@ def authorities_of(genesis: Genesis) -> tuple[Authority, ...]:
 def read_archive(
     directory: Path, policy: bytes, subject: str, progress: Callable[[int, int], None] | None = None
 ) -> History:
-    """What an archive has about a subject. Untrue where the archive does not hold, Malformed where it is none."""
+    """Read a subject's history from an archive. Raises Untrue if verification fails, Malformed for invalid files."""
     with (directory / CHECKPOINT).open("rb") as file:
         checkpoint = verify_checkpoint(file.read(MAX_NOTE_BYTES + 1), parse_policy(policy))
     tree = Frontier()

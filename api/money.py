@@ -1,8 +1,8 @@
-"""The smallest units of currencies, in which the ledger has every amount of money."""
+"""The minor units of currencies. The ledger stores every amount of money in its currency's minor unit."""
 
 from __future__ import annotations
 
-# Digits after the point where they are not two: ISO 4217, the minor units of each currency.
+# Decimal digits of each currency (ISO 4217). Only the exceptions to two digits are listed.
 USUAL_MINOR_UNIT_DIGITS = 2
 _WITHOUT = "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF"
 _WITH_THREE = "BHD IQD JOD KWD LYD OMR TND"

@@ -1,19 +1,19 @@
 """Bearer tokens: short-lived JWTs that a participant signs with its enrolled key.
 
-The header names the key by its thumbprint (`kid`, hex). The claims are `iss` (participant id), `aud` (one text, or an
-array of one: RFC 7519 section 4.1.3), `iat` and `exp`, at most five minutes apart, with a fraction or without. Ed25519
-keys sign as EdDSA, or as Ed25519 (RFC 9864); P-256 keys sign as ES256. No other algorithm is accepted, and the
-algorithm must be that of the enrolled key, whatever the token says.
+The header names the key by its thumbprint (`kid`, hex). The claims are `iss` (participant id), `aud` (one string, or an
+array of one: RFC 7519 section 4.1.3), and `iat` and `exp`, which are at most five minutes apart and may have a
+fraction. Ed25519 keys sign as EdDSA, or as Ed25519 (RFC 9864); P-256 keys sign as ES256. No other algorithm is
+accepted, and the algorithm must be that of the enrolled key, whatever the token says.
 
-The audience is `<origin>#<authority>`: the log, and the authority whose gateways may take the token. So a token that
-one side's gateway has seen is useless at the other side. Tokens of older clients name only the origin; a gateway takes
-them as long as its operator allows it (`unbound_tokens`).
+The audience is `<origin>#<authority>`: the log, and the authority whose gateways may accept the token. One side's
+gateway therefore cannot replay a token at the other side. Tokens of older clients name only the origin; a gateway
+accepts them as long as its operator allows it (`unbound_tokens`).
 
 The claim `genesis_sha256` (hex) binds a token to one ledger: a rehearsal may have the same origin, but never the same
 genesis record. Gateways of older releases ignore it.
 
-Does not: know who is enrolled; the caller supplies the key. Know whose gateway it is: a client that was not told
-believes the gateway.
+This module does not look up enrolments; the caller supplies the key. A client that is not configured with the gateway's
+authority trusts the name that the gateway reports.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ TOKEN_LIFETIME_MAX_S = 300
 CLOCK_LEEWAY_S = 10
 TIME_MAX_S = 1 << 53
 JOSE_NAMES = {EDDSA: "EdDSA", ES256: "ES256"}
-# What a key's algorithm is called in tokens that are taken.
+# The accepted `alg` header values for each key algorithm.
 TAKEN_NAMES = {EDDSA: ["EdDSA", "Ed25519"], ES256: ["ES256"]}
 
 _KID = re.compile(r"[0-9a-f]{64}", re.ASCII)
@@ -51,7 +51,7 @@ _CLAIMS = ("iss", "aud", "iat", "exp")
 
 @dataclass(frozen=True, slots=True)
 class UnverifiedToken:
-    """Who a token says it is from. Nothing of it holds until `verify_token` has passed."""
+    """The claimed sender of a token. Trust none of it until `verify_token` has passed."""
 
     text: str
     kid: bytes
@@ -60,7 +60,7 @@ class UnverifiedToken:
 
 
 def audience_of(origin: str, authority: str | None) -> str:
-    """Whom a token is for: the gateways of one authority, or, as before there was that, those of all."""
+    """Return a token's audience: the gateways of one authority, or (for None, the legacy form) those of all."""
     return origin if authority is None else f"{origin}#{authority}"
 
 
@@ -74,13 +74,14 @@ def sign_token(
     authority: str | None = None,
     genesis_sha256: bytes | None = None,
 ) -> str:
-    """A token for `issuer`, good from now for `lifetime_s`, at the gateways of `authority` on one ledger."""
+    """Sign a token for `issuer`, valid for `lifetime_s` from now at the gateways of `authority` on one ledger."""
     claims = {"iss": issuer, "aud": audience_of(origin, authority), "iat": now_s, "exp": now_s + lifetime_s}
     if genesis_sha256 is not None:
         check_genesis_sha256(genesis_sha256)
         claims["genesis_sha256"] = genesis_sha256.hex()
     header = {"alg": JOSE_NAMES[key.public.alg], "kid": key.public.kid.hex(), "typ": "JWT"}
-    # By hand: PyJWT wants the private key itself, and ours may be in hardware. Our signatures are those of JOSE.
+    # Encoded by hand, because PyJWT needs the raw private key and ours may be in hardware. Our signatures already have
+    # the JOSE format.
     signed = ".".join(_base64url(json.dumps(part, separators=(",", ":")).encode()) for part in (header, claims))
     return f"{signed}.{_base64url(key.sign(signed.encode()))}"
 
@@ -90,7 +91,7 @@ def _base64url(data: bytes) -> str:
 
 
 def parse_token(text: str) -> UnverifiedToken:
-    """Reads who a token says it is from."""
+    """Parse a token's key id and issuer, without verifying it."""
     if len(text) > TOKEN_MAX_BYTES:
         raise Problem("token_malformed", f"token is too long: at most {TOKEN_MAX_BYTES} bytes, got {len(text)}")
     if not _COMPACT.fullmatch(text):
@@ -113,15 +114,13 @@ def parse_token(text: str) -> UnverifiedToken:
 
 
 def verify_token(token: UnverifiedToken, key: PublicKey, *, audiences: Sequence[str], now_s: float) -> tuple[int, str]:
-    """Checks signature, audience and times; returns when the token ends, in seconds since the epoch, and its audience,
-    which is one of those given.
-    """
+    """Verify a token's signature, audience and times. Return its expiry in Unix seconds, and its audience."""
     try:
-        # Times are checked below: the clock is an argument, and a token without a limit of its own is not taken.
+        # Times are checked below, because the clock is an argument and the lifetime must be limited.
         claims: dict[str, Any] = jwt.decode(
             token.text,
             _jose_key(key),
-            algorithms=_taken_names(key.alg),
+            algorithms=_accepted_names(key.alg),
             audience=audiences,
             options={"require": list(_CLAIMS), "verify_exp": False, "verify_iat": False, "verify_nbf": False},
         )
@@ -133,7 +132,7 @@ def verify_token(token: UnverifiedToken, key: PublicKey, *, audiences: Sequence[
         raise Problem("token_malformed", str(error)[:200]) from error
     named = claims["aud"] if isinstance(claims["aud"], list) else [claims["aud"]]
     if len(named) != 1:
-        # Whom else it is for could show it here.
+        # Any other audience could replay the token here.
         raise Problem("token_malformed", f"aud: expected one audience, got {len(named)}")
     iat_s, exp_s, nbf_s = claims["iat"], claims["exp"], claims.get("nbf", claims["iat"])
     for value in (iat_s, exp_s, nbf_s):
@@ -150,10 +149,10 @@ def verify_token(token: UnverifiedToken, key: PublicKey, *, audiences: Sequence[
 
 
 @cache
-def _taken_names(alg: int) -> list[str]:
-    """The names of an algorithm, of which PyJWT may know only the older one."""
+def _accepted_names(alg: int) -> list[str]:
+    """Return the accepted names of an algorithm, and register Ed25519 if PyJWT knows only EdDSA."""
     if alg == EDDSA and "Ed25519" not in get_default_algorithms():
-        with suppress(ValueError):  # somebody has registered it
+        with suppress(ValueError):  # already registered
             jwt.register_algorithm("Ed25519", OKPAlgorithm())
     return TAKEN_NAMES[alg]
 

@@ -1,7 +1,5 @@
-"""GS1 EPCIS 2.0: the events of a movement in the format of supply chains.
+"""Exports a movement as GS1 EPCIS 2.0 events, the standard format for supply chains.
 
-Promises: the same movement always gives the same document, with event ids that anybody can compute again. It needs only
-the light install.
-
-Does not: read EPCIS documents of others.
+The same movement always gives the same document, with event ids that anybody can recompute. The package needs only the
+light install. It does not import EPCIS documents.
 """

@@ -1,7 +1,7 @@
-"""Follows the entries of a movement: its state, who has custody, and which containers and seals are on it.
+"""Replays the entries of a movement to track its plan, vehicle, containers, seals in force, custody and liability.
 
-Does not: judge anything again; the contracts accepted these statements. It follows only what the events need: the plan,
-the vehicle, the containers, the seals in force, custody and liability.
+Nothing is validated again, since the contracts have accepted these statements. Only what the EPCIS events need is
+tracked.
 """
 
 from __future__ import annotations
@@ -13,8 +13,8 @@ from comity.api.history import History, Recorded
 from comity.contracts.escort.incidents import INCIDENTS
 
 HANDED_OVER, RETURNED = "handed_over", "returned"
-# Told beside the way: no decision that could be taken back.
-_TOLD = ("position", "control", "seen")
+# Reports, which are not decisions and cannot be undone.
+_REPORTS = ("position", "control", "seen")
 
 
 def _not_intact(payload: dict[str, Any]) -> frozenset[str]:
@@ -22,7 +22,7 @@ def _not_intact(payload: dict[str, Any]) -> frozenset[str]:
 
 
 class Crossing:
-    """The state of one movement as far as its entries have been told."""
+    """The state of one movement after the entries applied so far."""
 
     def __init__(self, history: History) -> None:
         self._history = history
@@ -34,24 +34,24 @@ class Crossing:
         self.departure = ""
         self.vehicle = ""
         self.containers: tuple[str, ...] = ()
-        self.seals: dict[str, str] = {}  # in force: number to the container that it closes, empty for the hold
+        self.seals: dict[str, str] = {}  # in force: seal number to container, empty for the load compartment
         self.custody = ""
         self.liable = ""
-        self.declarations: tuple[str, ...] = ()  # whose goods are on it
-        self._found: dict[bytes, dict[str, Any]] = {}  # by each statement that may be taken back
+        self.declarations: tuple[str, ...] = ()  # the declarations whose goods are on the movement
+        self._snapshots: dict[bytes, dict[str, Any]] = {}  # the state before each statement that can be undone
 
     def authority_of(self, recorded: Recorded) -> str:
         return self._history.authority_of(recorded.statement.iss)
 
     def take(self, event: str, recorded: Recorded, payload: dict[str, Any]) -> None:
-        """Follow one entry; afterwards everything is as it is after it."""
+        """Apply one entry to the state."""
         if event == "undo":
-            # The contracts took it, so it is about the last decision; what was reported since is none.
-            for name, value in self._found.get(payload["statement"], {}).items():
+            # The contract accepted the undo, so it refers to the last decision. Reports since then are not decisions.
+            for name, value in self._snapshots.get(payload["statement"], {}).items():
                 setattr(self, name, value)
             return
-        if event not in _TOLD:
-            self._found[recorded.statement.id] = self._as_it_stands()
+        if event not in _REPORTS:
+            self._snapshots[recorded.statement.id] = self._snapshot()
         if event == "plan":
             self.plan = payload
             self.departure = self.custody = self.authority_of(recorded)
@@ -74,27 +74,27 @@ class Crossing:
             self._opened = _not_intact(payload)
             self._decisions.clear()
         elif event == "resolve":
-            if "seals" in payload or "unsealed" in payload:  # put on in the place of those, or why there are none
+            if "seals" in payload or "unsealed" in payload:  # the opened seals are replaced or removed
                 self._take_off(self._opened)
             self._decide(self.authority_of(recorded), payload["decision"])
         elif event == "incident":
             self._report(payload)
         elif event == "resume":
             closed = "seals" in payload or "unsealed" in payload
-            self._go_on_with(payload.get("vehicle") or self._reported or self.vehicle, closed)
+            self._resume_on(payload.get("vehicle") or self._reported or self.vehicle, closed)
             self.containers = tuple(payload.get("containers", self.containers))
-            if "containers" in payload:  # what closes others stayed behind with them
+            if "containers" in payload:  # drop the seals of containers that stayed behind
                 self.seals = {seal: on for seal, on in self.seals.items() if not on or on in self.containers}
             self.declarations = self._without(payload.get("taken_off", ()))
         elif event == "unload":
             self.seals.clear()
             self.declarations = self._without(payload.get("declarations", ())) or self.declarations
         for seal in (*payload.get("seals", ()), *payload.get("new_seals", ())):
-            if "class" in seal:  # a new one; elsewhere they are readings
+            if "class" in seal:  # a new seal, not a reading
                 self.seals[seal["id"]] = seal.get("container", "")
 
-    def _as_it_stands(self) -> dict[str, Any]:
-        """What a decision can change, and its being taken back restores: never custody that has passed."""
+    def _snapshot(self) -> dict[str, Any]:
+        """Return a snapshot of the state that an undo restores. A transfer of custody is never undone."""
         kept = ("plan", "vehicle", "containers", "declarations", "_opened", "_reported", "_vehicle_changed")
         copied = {"seals": dict(self.seals), "_decisions": dict(self._decisions)}
         return {**{name: getattr(self, name) for name in kept}, **copied}
@@ -114,8 +114,8 @@ class Crossing:
         self._reported = payload.get("vehicle", "")
         self._vehicle_changed |= rule is not None and rule.changes_vehicle
 
-    def _go_on_with(self, vehicle: str, closed: bool) -> None:
-        """Where new seals are put on a new vehicle, what closed the old one closes nothing now."""
+    def _resume_on(self, vehicle: str, closed: bool) -> None:
+        """Resume on `vehicle`. If a new vehicle is sealed anew, the old seals are no longer in force."""
         if closed and (self._vehicle_changed or vehicle != self.vehicle):
             self.seals.clear()
         self._vehicle_changed = False

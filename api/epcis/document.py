@@ -1,12 +1,11 @@
-"""Writes a movement as an EPCIS 2.0 document in JSON-LD: one or several events for each of its entries.
+"""Writes a movement as an EPCIS 2.0 document in JSON-LD, with one or more events for each ledger entry.
 
-Promises: the document is valid under GS1's JSON Schema. Each event has the hash id of the Core Business Vocabulary, and
-names its entry and statement in an extension. It has the time by its signer's clock (`eventTime`), and the block time
-(`recordTime`). The document depends only on the ledger up to a size, so everybody who has the ledger writes the same
+The document is valid under GS1's JSON Schema. Each event has the hash id of the Core Business Vocabulary, and names its
+entry and statement in an extension. It has the time by its signer's clock (`eventTime`), and the block time
+(`recordTime`). The document depends only on the ledger up to a given size, so every copy of the ledger gives the same
 bytes.
 
-Does not: have events for things that are not entries, such as a deadline that has passed. The state shows those, and so
-does the officer's decision about them.
+An expired deadline is not an entry, and has no event. It shows in the movement's state and in the officer's decision.
 """
 
 from __future__ import annotations
@@ -47,7 +46,7 @@ Event = dict[str, Any]
 
 
 def movement_events(mrn: str, history: History) -> list[Event]:
-    """The events of a movement, in the order of the log."""
+    """Return the EPCIS events of a movement, in log order."""
     crossing = Crossing(history)
     events: list[Event] = []
     for recorded in history.entries:
@@ -58,13 +57,13 @@ def movement_events(mrn: str, history: History) -> list[Event]:
         before = (crossing.custody, crossing.liable, crossing.vehicle, crossing.containers)
         seals = dict(crossing.seals)
         crossing.take(name, recorded, payload)
-        teller = _Teller(mrn, crossing, recorded, payload)
-        events += [_finished(event) for event in teller.events(name, before, seals)]
+        builder = _EventBuilder(mrn, crossing, recorded, payload)
+        events += [_with_id(event) for event in builder.events(name, before, seals)]
     return events
 
 
 def movement_document(mrn: str, history: History) -> bytes:
-    """The whole document, as it stands in a file or an answer."""
+    """Return the complete EPCIS document of a movement, as UTF-8 JSON."""
     document = {
         "@context": [CONTEXT, {names.PREFIX: names.NAMESPACE}],
         "id": names.urn("movement", f"{mrn}/{history.size}"),
@@ -76,17 +75,17 @@ def movement_document(mrn: str, history: History) -> bytes:
     return (json.dumps(document, ensure_ascii=False, indent=2) + "\n").encode()
 
 
-def _finished(event: Event) -> Event:
-    """With its id, and the fields in the order in which EPCIS lists them."""
+def _with_id(event: Event) -> Event:
+    """Add the event's id, and sort its fields into the EPCIS order."""
     first = ("type", "eventID", "eventTime", "recordTime")
-    whole = {**event, "eventID": event_hash_id(event, NAMESPACES)}
+    complete = {**event, "eventID": event_hash_id(event, NAMESPACES)}
     ordered = [*first, *(name for name in ORDER if name not in first)]
-    known = {name: whole[name] for name in ordered if name in whole}
-    return {**known, **{name: value for name, value in whole.items() if name not in known}}
+    known = {name: complete[name] for name in ordered if name in complete}
+    return {**known, **{name: value for name, value in complete.items() if name not in known}}
 
 
-class _Teller:
-    """Tells one entry."""
+class _EventBuilder:
+    """Builds the EPCIS events for one ledger entry."""
 
     def __init__(self, mrn: str, crossing: Crossing, recorded: Recorded, payload: Mapping[str, Any]) -> None:
         self._mrn = mrn
@@ -97,24 +96,24 @@ class _Teller:
     def events(
         self, name: str, before: tuple[str, str, str, tuple[str, ...]], seals: Mapping[str, str]
     ) -> Iterable[Event]:
-        """`before` and `seals`: custody, liability, vehicle, containers and seals before this entry."""
+        """Yield the events. `before` is custody, liability, vehicle and containers before this entry, as is `seals`."""
         row = ROWS.get(name, OTHER)
         custody, liable, vehicle, containers = before
         step, disposition = self._step(name, row)
         event = self._common(row, step, disposition)
         if row.event_type == TRANSACTION:
-            yield {**event, "epcList": self._things()}
-        elif name == "unload" and self._drives_on():  # with its containers
-            yield {**event, "type": OBJECT, "action": OBSERVE, "epcList": self._things()}
+            yield {**event, "epcList": self._epc_list()}
+        elif name == "unload" and self._is_partial_unloading():  # the containers stay on the vehicle
+            yield {**event, "type": OBJECT, "action": OBSERVE, "epcList": self._epc_list()}
         elif row.event_type == AGGREGATION:
             yield from self._aggregated(event, row, containers or self._crossing.containers)
-        elif row.event_type == ASSOCIATION and not self._new_seals():  # a load that nobody can seal
-            yield {**event, "type": OBJECT, "action": OBSERVE, "epcList": self._things()}
+        elif row.event_type == ASSOCIATION and not self._new_seals():  # a load that cannot be sealed
+            yield {**event, "type": OBJECT, "action": OBSERVE, "epcList": self._epc_list()}
         elif row.event_type == ASSOCIATION:
             yield from self._sealed(event, self._new_seals(), row.action)
         else:
             passed = custody and (custody, liable) != (self._crossing.custody, self._crossing.liable)
-            yield {**event, "epcList": self._things(), **(self._possession(liable) if passed else {})}
+            yield {**event, "epcList": self._epc_list(), **(self._possession(liable) if passed else {})}
         if name == "unload" and seals:
             yield from self._sealed(self._common(row, "removing", "container_open"), seals, DELETE)
         if name in ("unload", "send_back") and self._new_seals():
@@ -122,13 +121,13 @@ class _Teller:
         if name == "resume":
             yield from self._changed(row, vehicle, containers)
 
-    def _drives_on(self) -> bool:
-        """Whether an unloading was of some of its declarations."""
+    def _is_partial_unloading(self) -> bool:
+        """Return whether only some of the movement's declarations were unloaded."""
         unloaded = self._payload.get("declarations", self._crossing.declarations)
         return not set(unloaded) >= set(self._crossing.declarations)
 
     def _changed(self, row: Row, vehicle: str, containers: tuple[str, ...]) -> Iterable[Event]:
-        """Another vehicle or other containers, and new seals: told as what was taken off and what was put on."""
+        """Yield unloading, loading and sealing events for a change of vehicle, containers or seals."""
         crossing = self._crossing
         if (vehicle, containers) != (crossing.vehicle, crossing.containers):
             yield from self._aggregated(self._common(row, "unloading", "in_progress"), _OFF, containers, vehicle)
@@ -137,7 +136,7 @@ class _Teller:
             yield from self._sealed(self._common(row, "installing", "container_closed"), self._new_seals(), _ON.action)
 
     def _step(self, name: str, row: Row) -> tuple[str, str]:
-        """Of some events the payload says what it came to."""
+        """Return the business step and disposition, which for some events depend on the payload."""
         payload = self._payload
         if name == "unload" and not payload["as_declared"]:
             return row.step, "non_conformant"
@@ -211,7 +210,7 @@ class _Teller:
         return names.place(text) if text else ""
 
     def _reports(self) -> list[dict[str, Any]]:
-        """What was measured, and by which device: mass, speed, or the hash of a batch of fixes."""
+        """Return the sensor elements: the device, and its mass, speed or batch of fixes."""
         payload = self._payload
         device = {"deviceID": names.urn("participant", self._recorded.statement.iss)}
         reports: list[dict[str, Any]] = []
@@ -226,12 +225,12 @@ class _Teller:
             device["rawData"] = names.urn("telemetry", batch["sha256"].hex())
         return [{"sensorMetadata": device, "sensorReport": reports}] if reports else []
 
-    def _things(self) -> list[str]:
+    def _epc_list(self) -> list[str]:
         vehicle = [names.urn("vehicle", self._crossing.vehicle)] if self._crossing.vehicle else []
         return vehicle + [names.container(number) for number in self._crossing.containers]
 
     def _aggregated(self, event: Event, row: Row, containers: tuple[str, ...], vehicle: str = "") -> Iterable[Event]:
-        """Containers on a vehicle. Goods in bulk have none: then the vehicle itself is observed."""
+        """Yield the aggregation of containers on a vehicle. For bulk goods, yield an observation of the vehicle."""
         parent = names.urn("vehicle", vehicle or self._crossing.vehicle)
         if containers:
             children = [names.container(number) for number in containers]
@@ -245,7 +244,7 @@ class _Teller:
         return {seal["id"]: seal.get("container", "") for seal in new}
 
     def _sealed(self, event: Event, seals: Mapping[str, str], action: str) -> Iterable[Event]:
-        """The seals of each container, and those of the vehicle's own hold."""
+        """Yield one association event for the seals of each container, and of the vehicle's load compartment."""
         for closed in sorted(set(seals.values())):
             parent = names.container(closed) if closed else names.urn("vehicle", self._crossing.vehicle)
             children = [names.urn("seal", number) for number, container in sorted(seals.items()) if container == closed]

@@ -1,12 +1,12 @@
-"""The hash id of an EPCIS event: Core Business Vocabulary 2.0, section 8.9.
+"""Computes the hash id of an EPCIS event: Core Business Vocabulary 2.0, section 8.9.
 
-A pre-hash string of the event's fields in one order, whatever order and notation the document has them in, then
-`ni:///sha-256;<hex>?ver=CBV2.0` (RFC 6920). What a repository adds (`recordTime`, the id itself, an error declaration)
-is no part of it.
+The event's fields are written in canonical order and notation as a pre-hash string, whose hash gives
+`ni:///sha-256;<hex>?ver=CBV2.0` (RFC 6920). Fields that a repository adds (`recordTime`, the id itself, an error
+declaration) are excluded.
 
-Promises: the ids that the authors of that section publish with their examples for CBV 2.0: a type stands before its
-value, and the list of sensor elements has no name of its own. Does not: convert keys of GS1 into canonical Digital Link
-URIs, or place extensions within standard fields, as no event here has such: one that has is refused.
+The ids match those that the section's authors publish with their CBV 2.0 examples: a type precedes its value, and the
+list of sensor elements has no name of its own. GS1 keys that would need conversion to Digital Link URIs, and extensions
+inside standard fields, are refused. Comity's events have neither.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ Event = Mapping[str, Any]
 _CBV = "https://ref.gs1.org/cbv/"
 _GS1 = "https://ref.gs1.org/voc/"
 _PREFIXES = {"gs1": _GS1, "cbv": _CBV}
-# What a bare word of a field stands for.
+# The URI prefix that expands a bare word in each field.
 _VOCABULARY = {
     "bizStep": f"{_CBV}BizStep-",
     "disposition": f"{_CBV}Disp-",
@@ -35,7 +35,7 @@ _TYPES = {
     "destinationList": f"{_CBV}SDT-",
     "sensorReport": _GS1,
 }
-# Keys of GS1, but for those that are to be spelled as they are: a container's code is of ISO 6346.
+# GS1 keys, which would need conversion. ISO 6346 container codes are the exception, and are hashed as they are.
 _GS1_KEYS = ("urn:epc:id:", "urn:epc:class:", "urn:epc:idpat:")
 _CONTAINER = "urn:epc:id:bic:"
 
@@ -110,17 +110,17 @@ ORDER = [
 
 
 class NotHashable(ValueError):
-    """An event that is given no id here: which field, what was expected, what was got."""
+    """An event cannot be given a hash id. The message names the field and the reason."""
 
 
 def event_hash_id(event: Event, namespaces: Mapping[str, str]) -> str:
-    """The id of an event whose extensions are under `namespaces`, from prefix to URI."""
+    """Return the hash id of an event. `namespaces` maps the prefixes of its extensions to URIs."""
     digest = hashlib.sha256(pre_hash_string(event, namespaces).encode()).hexdigest()
     return f"ni:///sha-256;{digest}?ver=CBV2.0"
 
 
 def pre_hash_string(event: Event, namespaces: Mapping[str, str]) -> str:
-    """The fields of an event in their one order and notation."""
+    """Return an event's fields in canonical order and notation."""
     parts = [f"eventType={event['type']}"]
     parts += [_field(name, event[name]) for name in ORDER if name in event]
     others = {name: value for name, value in event.items() if name not in ORDER and name not in _LEFT_OUT}
@@ -161,7 +161,7 @@ def _members(names: Sequence[str], members: Mapping[str, Any], types: str = "") 
 
 
 def _extensions(members: Mapping[str, Any], namespaces: Mapping[str, str]) -> list[str]:
-    """Fields of other namespaces: their names in full, sorted."""
+    """Return the extension fields with expanded names, sorted."""
     parts = []
     for name, value in members.items():
         prefix, colon, local = name.partition(":")
@@ -187,7 +187,7 @@ def _value(name: str, value: Any, types: str = "") -> str:
     if name in _TIMES:
         return _time(text)
     if text.startswith(_GS1_KEYS) and not text.startswith(_CONTAINER):
-        raise NotHashable(f"field {name!r}: expected no key of GS1 but as a Digital Link, got {text!r:.80}")
+        raise NotHashable(f"field {name!r}: expected a GS1 key as a Digital Link URI, got {text!r:.80}")
     prefix, colon, rest = text.partition(":")
     if colon:
         return _PREFIXES[prefix] + rest if prefix in _PREFIXES else text
@@ -195,13 +195,13 @@ def _value(name: str, value: Any, types: str = "") -> str:
 
 
 def _number(value: int | Decimal) -> str:
-    """Without zeros that say nothing."""
+    """Format a number without trailing zeros."""
     text = f"{value:f}"
     return text.rstrip("0").rstrip(".") if "." in text else text
 
 
 def _time(text: str) -> str:
-    """In UTC, to the millisecond."""
+    """Normalise a time to UTC with millisecond precision."""
     try:
         moment = datetime.datetime.fromisoformat(text)
     except ValueError as error:

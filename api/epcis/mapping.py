@@ -1,7 +1,7 @@
-"""Which EPCIS event each event of an escort is: the table that the export follows and docs/epcis.md shows.
+"""The mapping from escort events to EPCIS events, used by the export and shown in docs/epcis.md.
 
-Business steps and dispositions are those of the Core Business Vocabulary 2.0. An event that no row names is observed
-under `other`, so that nothing of a movement is left out when its contract grows.
+Business steps and dispositions are those of the Core Business Vocabulary 2.0. An event without a row is exported with
+the step `other`, so that events of later contract versions are not omitted.
 """
 
 from __future__ import annotations
@@ -15,13 +15,13 @@ OBJECT, AGGREGATION, ASSOCIATION, TRANSACTION = (
     "AssociationEvent",
     "TransactionEvent",
 )
-# Where: the post that the movement leaves by, the one it enters by, a fix in the statement, or not said.
+# The source of an event's location: the exit post, the entry post, the statement's fix, or none.
 EXIT, ENTRY, FIX, NOWHERE = "exit post", "entry post", "the fix, if there is one", ""
 
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """How one event of the contract is told."""
+    """The EPCIS type, action, business step and disposition for one escort event."""
 
     event_type: str
     action: str
@@ -37,36 +37,50 @@ ROWS: dict[str, Row] = {
     ),
     "load": Row(AGGREGATION, ADD, "loading", "in_progress", NOWHERE, "containers onto the vehicle; its mass"),
     "seal": Row(
-        ASSOCIATION, ADD, "installing", "container_closed", NOWHERE, "one for each container or hold: its seals"
+        ASSOCIATION,
+        ADD,
+        "installing",
+        "container_closed",
+        NOWHERE,
+        "the seals, in one event for each container or load compartment",
     ),
     "start": Row(OBJECT, OBSERVE, "departing", "in_transit"),
-    "refuse_start": Row(TRANSACTION, DELETE, "void_shipping", "available", NOWHERE, "the plan is given up"),
-    "position": Row(OBJECT, OBSERVE, "transporting", "in_transit", FIX, "speed; of a batch its hash and times"),
-    "reach_border": Row(OBJECT, OBSERVE, "arriving", "in_transit", EXIT, "one of the truck, one of the gate"),
+    "refuse_start": Row(TRANSACTION, DELETE, "void_shipping", "available", NOWHERE, "the plan is cancelled"),
+    "position": Row(OBJECT, OBSERVE, "transporting", "in_transit", FIX, "speed; for a batch, its hash and times"),
+    "reach_border": Row(OBJECT, OBSERVE, "arriving", "in_transit", EXIT, "one from the truck, one from the gate"),
     "offer": Row(OBJECT, OBSERVE, "consigning", "in_transit", EXIT, "mass and seals as the departure side read them"),
     "accept": Row(OBJECT, OBSERVE, "accepting", "in_transit", ENTRY, "possession passes; mass and seals as read"),
     "accept_with_differences": Row(OBJECT, OBSERVE, "inspecting", "non_conformant", ENTRY, "mass and seals as read"),
     "refuse_handover": Row(OBJECT, OBSERVE, "inspecting", "non_conformant", ENTRY),
     "turn_back": Row(OBJECT, OBSERVE, "void_shipping", "returned", EXIT),
-    "resolve": Row(OBJECT, OBSERVE, "inspecting", "in_progress", NOWHERE, "possession passes when both decided so"),
+    "resolve": Row(
+        OBJECT, OBSERVE, "inspecting", "in_progress", NOWHERE, "possession passes when both sides agree to the handover"
+    ),
     "arrive": Row(OBJECT, OBSERVE, "arriving", "in_progress", FIX),
     "unload": Row(AGGREGATION, DELETE, "unloading", "available", NOWHERE, "non_conformant unless as declared"),
     "discrepancy": Row(OBJECT, OBSERVE, "inspecting", "non_conformant"),
     "recover": Row(OBJECT, OBSERVE, "holding", "unavailable"),
-    "discharge": Row(TRANSACTION, DELETE, "other", "available", NOWHERE, "the guarantee is free"),
+    "discharge": Row(TRANSACTION, DELETE, "other", "available", NOWHERE, "the guarantee is released"),
     "incident": Row(
-        OBJECT, OBSERVE, "holding", "in_progress", FIX, "sensor_reporting if it goes on, destroyed if lost"
+        OBJECT,
+        OBSERVE,
+        "holding",
+        "in_progress",
+        FIX,
+        "sensor_reporting if the movement continues, destroyed if the goods are lost",
     ),
     "resume": Row(OBJECT, OBSERVE, "departing", "in_transit", NOWHERE, "and the seals and containers that changed"),
     "abort": Row(OBJECT, OBSERVE, "void_shipping", "unavailable"),
-    "resolve_overdue": Row(OBJECT, OBSERVE, "inspecting", "in_transit", NOWHERE, "unavailable unless it goes on"),
-    "forward": Row(OBJECT, OBSERVE, "departing", "in_transit", NOWHERE, "on to a third country, closed as it came"),
+    "resolve_overdue": Row(
+        OBJECT, OBSERVE, "inspecting", "in_transit", NOWHERE, "unavailable unless the movement continues"
+    ),
+    "forward": Row(OBJECT, OBSERVE, "departing", "in_transit", NOWHERE, "continues to a third country, still sealed"),
     "send_back": Row(OBJECT, OBSERVE, "departing", "returned", NOWHERE, "on its way back; possession has not passed"),
     "take_back": Row(OBJECT, OBSERVE, "accepting", "returned", EXIT, "possession passes back; mass and seals as read"),
-    "reroute": Row(OBJECT, OBSERVE, "inspecting", "in_transit", NOWHERE, "over other posts from now"),
+    "reroute": Row(OBJECT, OBSERVE, "inspecting", "in_transit", NOWHERE, "the border posts change"),
     "control": Row(OBJECT, OBSERVE, "inspecting", "in_progress", NOWHERE, "non_conformant with findings"),
     "seen": Row(OBJECT, OBSERVE, "inspecting", "in_progress", FIX, "what a gate or an officer saw"),
-    "undo": Row(OBJECT, OBSERVE, "other", "in_progress", NOWHERE, "the decision before is taken back"),
-    "give_up": Row(OBJECT, OBSERVE, "void_shipping", "unavailable", NOWHERE, "after a long silence"),
+    "undo": Row(OBJECT, OBSERVE, "other", "in_progress", NOWHERE, "the previous decision is undone"),
+    "give_up": Row(OBJECT, OBSERVE, "void_shipping", "unavailable", NOWHERE, "after long inactivity"),
 }
 OTHER = Row(OBJECT, OBSERVE, "other", "in_progress")

@@ -1,4 +1,4 @@
-"""The names of things in EPCIS: URIs, and times and places as the standards write them."""
+"""Formats identifiers, positions and times as the URIs and strings that EPCIS requires."""
 
 from __future__ import annotations
 
@@ -14,22 +14,22 @@ _UNRESERVED = "/-._~:"
 
 
 def urn(kind: str, name: str) -> str:
-    """`urn:comity:<kind>:<name>`; what a URN cannot have (a Chinese character of a plate) is percent-encoded."""
+    """Return `urn:comity:<kind>:<name>`, percent-encoding characters such as the Chinese ones in a plate."""
     return f"urn:comity:{kind}:{quote(name, safe=_UNRESERVED)}"
 
 
 def container(number: str) -> str:
-    """A container by its ISO 6346 code (GS1 EPC Tag Data Standard, BIC)."""
+    """Return the URI of a container's ISO 6346 code (GS1 EPC Tag Data Standard, BIC)."""
     return f"urn:epc:id:bic:{number}"
 
 
 def position(latitude_udeg: int, longitude_udeg: int) -> str:
-    """A `geo` URI (RFC 5870), exactly."""
+    """Return a position as a `geo` URI (RFC 5870), without rounding."""
     return f"geo:{_degrees(latitude_udeg)},{_degrees(longitude_udeg)}"
 
 
 def place(text: str) -> str:
-    """A post with a position by that, one with a UN/LOCODE by name."""
+    """Return the URI of a place: a `geo` URI if it has coordinates, else a URN with its UN/LOCODE."""
     parsed = parse_place(text)
     if parsed.latitude_udeg is not None and parsed.longitude_udeg is not None:
         return position(parsed.latitude_udeg, parsed.longitude_udeg)
@@ -37,7 +37,7 @@ def place(text: str) -> str:
 
 
 def time(unix_ms: int) -> str:
-    """RFC 3339 in UTC, to the millisecond."""
+    """Format Unix milliseconds as RFC 3339 in UTC."""
     moment = datetime.datetime.fromtimestamp(unix_ms // 1000, datetime.UTC)
     return f"{moment:%Y-%m-%dT%H:%M:%S}.{unix_ms % 1000:03}Z"
 

@@ -1,1 +1,1 @@
-"""What long-running processes share: logging, tracing, signals, proxies and garbage collection."""
+"""Shared support for long-running processes: logging, tracing, signals, proxies and garbage collection."""

@@ -1,20 +1,22 @@
-"""Garbage collection in a process that runs for long and must not stand still."""
+"""Tunes garbage collection for long-running processes that must not pause."""
 
 from __future__ import annotations
 
 import gc
 
-# So many more objects made than freed, and the collector looks at the new ones: with Python's 700 that is in the middle
-# of every few statements, when all of them are still in use. With 20,000 a pass keeps everything waiting for 30 ms.
+# The threshold for a young collection. Python's default of 700 triggers every few statements, while the new objects are
+# still in use. With 20,000, one collection pauses the process for 30 ms.
 YOUNG_OBJECTS = 4_000
-# What survives is looked at once more in the next pass, while it is little. So many of these, and a full pass may come.
+# Survivors are examined once more in the next collection, while they are few. A full collection may follow after this
+# many.
 PASSES_BEFORE_FULL = 250
 
 
 def leave_out_what_is_loaded() -> None:
-    """Let the collector pass over what is there by now: modules and configuration, which stay until the process ends.
+    """Exclude all existing objects from garbage collection, and set the thresholds. Call after startup.
 
-    A full pass goes through every object while everything else waits. Most of a node's are these.
+    A full collection pauses the process while it visits every object. Most of a node's objects are modules and
+    configuration, which live until the process exits.
     """
     gc.collect()
     gc.freeze()

@@ -1,10 +1,10 @@
-"""Writes log lines from a queue with a limit, in a thread of its own.
+"""Writes log lines from a bounded queue, in a background thread.
 
-Promises: a process never waits for the reader of its log, and gets no error from it. If nobody takes the lines, because
-a disk is full, a pipe hangs or a terminal is closed, they are dropped and counted. The next line that gets through
-comes after one that says how many are missing.
+A process never blocks on the reader of its log, and gets no error from it. If lines cannot be written, because a disk
+is full, a pipe hangs or a terminal is closed, they are dropped and counted. When writing works again, a line first
+reports how many were dropped.
 
-Does not: keep lines for later. Everything that matters is on the ledger.
+Dropped lines are not kept for later: everything essential is on the ledger.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from queue import SimpleQueue
 from typing import Final
 
 MAX_WAITING_LINES: Final = 8192
-# How long the end of a process waits for a reader.
+# How long an exiting process waits for its last lines to be written.
 LAST_LINES_S: Final = 1.0
 
 
@@ -32,21 +32,21 @@ class LogOutput:
         # Reentrant: a destructor may log while its thread is counting.
         self._counting = threading.RLock()
         self.dropped = 0
-        self._told = 0
-        # A part of a line was written: what comes next has to begin a line of its own.
+        self._dropped_reported = 0
+        # A line was only partly written, so the next write must start a new line.
         self._torn = False
-        # Not waited for when the process ends: it may hang in a write for ever.
+        # A daemon thread, because a write may block for ever.
         threading.Thread(target=self._run, name="log", daemon=True).start()
 
     def put(self, line: str) -> None:
-        """Hand one line over, without its end."""
+        """Queue one line, given without its newline. Drop it if the queue is full."""
         if self._waiting.qsize() >= self._max_waiting_lines:
             self._drop()
         else:
             self._waiting.put(line.encode("utf-8", "backslashreplace") + b"\n")
 
     def flush(self, timeout_s: float = LAST_LINES_S) -> bool:
-        """Wait until what was handed over is written or dropped. False if that takes too long."""
+        """Wait until all queued lines are written or dropped. Return False on timeout."""
         done = threading.Event()
         self._waiting.put(done)
         return done.wait(timeout_s)
@@ -60,32 +60,37 @@ class LogOutput:
             each = self._waiting.get()
             if isinstance(each, threading.Event):
                 each.set()
-            elif not (self._tell() and self._write(each)):
+            elif not (self._report_dropped() and self._write(each)):
                 self._drop()
 
-    def _tell(self) -> bool:
-        """Say how many lines are missing, if any are. False if not even that is taken."""
+    def _report_dropped(self) -> bool:
+        """Write the number of dropped lines, if there are any. Return False if that write fails too."""
         dropped = self.dropped
-        if dropped == self._told:
+        if dropped == self._dropped_reported:
             return True
         now = datetime.now(UTC).isoformat().replace("+00:00", "Z")
-        event = {"event": "log_lines_dropped", "lines": dropped - self._told, "level": "warning", "timestamp": now}
+        event = {
+            "event": "log_lines_dropped",
+            "lines": dropped - self._dropped_reported,
+            "level": "warning",
+            "timestamp": now,
+        }
         if not self._write(json.dumps(event).encode() + b"\n"):
             return False
-        self._told = dropped
+        self._dropped_reported = dropped
         return True
 
     def _write(self, line: bytes) -> bool:
         left = memoryview(b"\n" + line if self._torn else line)
-        whole = len(left)
+        total = len(left)
         while left:
             try:
                 left = left[os.write(self._descriptor, left) :]
             except BlockingIOError:
-                # Somebody else has made it so, who has the same terminal or pipe.
+                # Another process that shares the terminal or pipe has made it non-blocking.
                 select.select([], [self._descriptor], [])
             except OSError:
-                self._torn = self._torn if len(left) == whole else True
+                self._torn = self._torn if len(left) == total else True
                 return False
         self._torn = False
         return True

@@ -1,6 +1,6 @@
-"""Structured logs: one JSON object a line on standard error, so that standard output stays the program's own.
+"""Structured logging: one JSON object per line on standard error, which leaves standard output to the program.
 
-Promises: logging never raises, and never waits for whoever reads (`api.runtime.log_output`).
+Logging never raises, and never blocks on the reader (`api.runtime.log_output`).
 """
 
 from __future__ import annotations
@@ -25,31 +25,32 @@ STANDARD_ERROR = 2
 
 @cache
 def _output() -> LogOutput:
-    """The one of this process."""
+    """Return the log writer of this process."""
     output = LogOutput(STANDARD_ERROR)
     atexit.register(output.flush)
     return output
 
 
 def dropped_lines() -> int:
-    """How many lines of this process's log nobody has taken."""
+    """Return the number of log lines that this process has dropped."""
     return _output().dropped
 
 
 def flush_logs() -> None:
-    """Before the process ends or exchanges its image. Does not wait for a reader that hangs."""
+    """Flush the log before exit or exec, with a timeout in case the reader hangs."""
     _output().flush()
 
 
 def silence_grpc() -> None:
-    """The gRPC core writes lines of its own to standard error, which are not JSON; what matters of them reaches us as
-    status codes. To be called before gRPC is imported: that is when it looks.
+    """Stop the gRPC core from writing non-JSON lines to standard error. Call before importing gRPC.
+
+    The errors that matter also arrive as status codes.
     """
     os.environ.setdefault("GRPC_VERBOSITY", "NONE")
 
 
 class _Logger:
-    """What structlog hands its lines to."""
+    """The structlog sink, which queues rendered lines."""
 
     def msg(self, message: str) -> None:
         _output().put(message)
@@ -61,15 +62,15 @@ _as_json = structlog.processors.JSONRenderer()
 
 
 def _render(logger: Any, name: str, event: MutableMapping[str, Any]) -> str:
-    """As JSON; an event that holds what cannot be shown costs its details, not whoever logged it."""
+    """Render an event as JSON. If that fails, drop its details instead of raising."""
     try:
         return str(_as_json(logger, name, event))
     except Exception as error:
         return json.dumps({"event": str(event.get("event")), "level": name, "not_shown": type(error).__name__})
 
 
-class _FromLogging(logging.Handler):
-    """What Python and libraries log, as lines of ours."""
+class _StructlogHandler(logging.Handler):
+    """Forwards records of the standard `logging` module to structlog."""
 
     def emit(self, record: logging.LogRecord) -> None:
         with suppress(Exception):
@@ -78,7 +79,9 @@ class _FromLogging(logging.Handler):
 
 
 def configure_logs(level: str, **always: str) -> None:
-    """Set structlog up for this process: `level` is debug, info, warning or error; `always` stands in every line."""
+    """Configure structlog for this process. `level` is debug, info, warning or error; `always` is added to each
+    line.
+    """
 
     def add_always(_: Any, __: str, event: MutableMapping[str, Any]) -> MutableMapping[str, Any]:
         return {**always, **event}
@@ -99,9 +102,9 @@ def configure_logs(level: str, **always: str) -> None:
 
 @contextmanager
 def everything_logged() -> Iterator[None]:
-    """Also what Python says by itself, of warnings and of exceptions that nobody caught: it would print, and wait."""
+    """Route warnings, uncaught thread errors and standard logging to the JSON log, since printing them could block."""
     before = sys.unraisablehook, threading.excepthook
-    root, handler = logging.getLogger(), _FromLogging(logging.WARNING)
+    root, handler = logging.getLogger(), _StructlogHandler(logging.WARNING)
     log = structlog.get_logger()
 
     def unraisable(what: Any) -> None:

@@ -11,13 +11,13 @@ import urllib.request
 from typing import Any, Final
 from urllib.parse import urlsplit
 
-# An option of a gRPC channel, which by itself would go by `http_proxy` even to 127.0.0.1.
+# A gRPC channel option. By default gRPC uses `http_proxy` even for 127.0.0.1.
 WITHOUT_PROXY: Final = (("grpc.enable_http_proxy", 0),)
 _DIRECT: Final = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def is_loopback(address: str) -> bool:
-    """Whether a URL, or a host and port, is of this machine."""
+    """Return whether a URL, or a host and port, refers to this machine."""
     try:
         host = urlsplit(address if "://" in address else f"//{address}").hostname or ""
         return host == "localhost" or host.endswith(".localhost") or ipaddress.ip_address(host).is_loopback
@@ -26,12 +26,12 @@ def is_loopback(address: str) -> bool:
 
 
 def httpx_mounts(url: str) -> dict[str, None]:
-    """For a client of httpx that asks one server: in place of the proxies that it would take from the environment."""
+    """Return the httpx `mounts` that bypass the environment's proxies if `url` is on this machine."""
     return {"http://": None, "https://": None, "all://": None} if is_loopback(url) else {}
 
 
 def open_url(request: urllib.request.Request, timeout_s: float) -> Any:
-    """As `urllib.request.urlopen`."""
+    """Open a URL like `urllib.request.urlopen`, but without a proxy if it is on this machine."""
     if is_loopback(request.full_url):
         return _DIRECT.open(request, timeout=timeout_s)
     return urllib.request.urlopen(request, timeout=timeout_s)

@@ -1,19 +1,18 @@
-"""Sends traces of single statements to a collector that speaks OpenTelemetry (OTLP over HTTP).
+"""Sends traces of sampled statements to an OpenTelemetry collector (OTLP over HTTP).
 
-The id of a trace is the first half of the statement's id, and the id of its first span comes from the other half. So
-gateways and validators make spans of the same trace without telling each other, and you find the trace by the
-statement's id.
+The trace id is the first half of the statement's id, and the id of the root span comes from the second half. Gateways
+and validators therefore add spans to the same trace without coordination, and the trace can be found by the statement's
+id.
 
-Promises: if the collector is slow or away, only spans are lost.
-
-Does not: send what a statement says. A span has ids, places on the log and times.
+If the collector is slow or unavailable, only spans are lost. A span contains ids, log positions and times, never the
+content of a statement.
 """
 
 from __future__ import annotations
 
 import logging
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import requests
 from opentelemetry import trace
@@ -24,19 +23,18 @@ from opentelemetry.sdk.trace import ReadableSpan, TracerProvider
 from opentelemetry.sdk.trace.export import BatchSpanProcessor, SpanExporter, SpanExportResult
 from opentelemetry.sdk.trace.id_generator import RandomIdGenerator
 
-if TYPE_CHECKING:
-    from comity.api.runtime.tracing import TracingTarget
+from comity.api.runtime._tracing_target import TracingTarget
 
 EXPORT_TIMEOUT_S: Final = 5
 Facts = Mapping[str, str | int]
 
 
 class Tracer:
-    """Makes spans of the statements that are traced. Every node of an authority picks the same ones."""
+    """Creates spans for sampled statements. Every node of an authority samples the same statements."""
 
     def __init__(self, target: TracingTarget, node: str, authority: str, exporter: SpanExporter | None = None) -> None:
         self._one_in = target.one_in
-        self._ids = _GivenIds()
+        self._ids = _PresetIdGenerator()
         resource = Resource({"service.name": "comity", "service.instance.id": node, "comity.authority": authority})
         self._provider = TracerProvider(resource=resource, id_generator=self._ids, shutdown_on_exit=False)
         self._provider.add_span_processor(BatchSpanProcessor(exporter or _exporter(target.endpoint)))
@@ -46,12 +44,12 @@ class Tracer:
         return int.from_bytes(statement_id[24:]) % self._one_in == 0
 
     def whole(self, statement_id: bytes, name: str, began_ns: int, ended_ns: int, facts: Facts) -> None:
-        """The span that holds the others: made by the node that took the statement in from outside."""
+        """Record the root span of a statement. The node that received it from a client does this."""
         self._ids.given = _trace_id(statement_id), _first_span_id(statement_id)
         self._span(Context(), name, began_ns, ended_ns, {"comity.statement": statement_id.hex(), **facts})
 
     def part(self, statement_id: bytes, name: str, began_ns: int, ended_ns: int, facts: Facts) -> None:
-        """A span within the whole one, whichever node makes that."""
+        """Record a child of the statement's root span, which may be on another node."""
         sampled = trace.TraceFlags(trace.TraceFlags.SAMPLED)
         above = trace.SpanContext(_trace_id(statement_id), _first_span_id(statement_id), True, sampled)
         context = trace.set_span_in_context(trace.NonRecordingSpan(above), Context())
@@ -62,7 +60,7 @@ class Tracer:
         span.end(end_time=max(began_ns, ended_ns))
 
     def close(self) -> None:
-        """Send what is left, as far as the collector takes it."""
+        """Export the remaining spans if the collector accepts them, and shut down."""
         self._provider.shutdown()
 
 
@@ -74,8 +72,8 @@ def _first_span_id(statement_id: bytes) -> int:
     return int.from_bytes(statement_id[16:24])
 
 
-class _GivenIds(RandomIdGenerator):
-    """Random ids, but for a span whose ids were given just before."""
+class _PresetIdGenerator(RandomIdGenerator):
+    """Generates random ids, except for one span whose ids were set in `given`."""
 
     given: tuple[int, int] | None = None
 
@@ -88,7 +86,7 @@ class _GivenIds(RandomIdGenerator):
 
 
 class _Exporter(trace_exporter.OTLPSpanExporter):
-    """Says once that the collector does not take spans, and not again until it has taken some."""
+    """An exporter that logs a failure once, and not again until an export has succeeded."""
 
     def export(self, spans: Sequence[ReadableSpan]) -> SpanExportResult:
         result = super().export(spans)
@@ -97,7 +95,7 @@ class _Exporter(trace_exporter.OTLPSpanExporter):
         return result
 
 
-class _Once(logging.Filter):
+class _LogOnceFilter(logging.Filter):
     said = False
 
     def filter(self, record: logging.LogRecord) -> bool:
@@ -107,12 +105,12 @@ class _Once(logging.Filter):
         return first
 
 
-_ONCE: Final = _Once()
+_ONCE: Final = _LogOnceFilter()
 logging.getLogger(trace_exporter.__name__).addFilter(_ONCE)
 
 
 def _exporter(endpoint: str) -> SpanExporter:
-    # A proxy that the environment names is for the way out of the house.
+    # The environment's proxy is for external traffic, and the collector is internal.
     session = requests.Session()
     session.trust_env = False
     return _Exporter(endpoint=endpoint, timeout=EXPORT_TIMEOUT_S, session=session)

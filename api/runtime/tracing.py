@@ -1,24 +1,16 @@
-"""Whether a node traces statements, and where the traces go.
-
-Promises: without `[tracing]` in the configuration nothing of OpenTelemetry is loaded.
-"""
+"""Creates a node's tracer if tracing is configured. Without `[tracing]`, OpenTelemetry is never imported."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from importlib.util import find_spec
 from typing import TYPE_CHECKING
+
+from comity.api.runtime._tracing_target import TracingTarget
 
 if TYPE_CHECKING:
     from comity.api.runtime.spans import Tracer
 
-
-@dataclass(frozen=True, slots=True)
-class TracingTarget:
-    """The collector's address, and of how many statements one is traced."""
-
-    endpoint: str
-    one_in: int = 100
+__all__ = ["TracingTarget", "tracer_of", "tracing_is_installed"]
 
 
 def tracing_is_installed() -> bool:

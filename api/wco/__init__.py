@@ -1,7 +1,6 @@
-"""WCO Data Model XML: imports declarations, exports notifications.
+"""WCO Data Model XML: imports declarations, and exports notifications.
 
-Promises: says of every element of a document what became of it. It needs only the light install; `api.wco.schemas`,
-which checks documents against an operator's XML Schemas, needs lxml (extra `wco`).
-
-Does not: sign what it has read; the declarant does.
+The import reports what happened to every element of a document. It produces a payload, which the declarant then signs.
+The package needs only the light install, except that `api.wco.schemas`, which validates documents against an operator's
+XML Schemas, needs lxml (extra `wco`).
 """

@@ -1,6 +1,6 @@
 """Reads the content of a declaration from the elements of its WCO document.
 
-Promises: masses and amounts are exact. If the document has several values for a field that can have only one, none is
+Masses and amounts are exact. Conflicting values for a single-valued field are reported as a problem, and none is
 chosen.
 """
 
@@ -24,11 +24,11 @@ from comity.ledger.parsing.text import NotUnderstood
 
 TARIFF_TYPES = ("", "TSP", "SRZ", "HS")
 HS_DIGITS = 6
-# With the subdivisions that the countries of the corridor and their neighbours have: a digit more or less is an error.
+# The code lengths used in the corridor's countries and their neighbours. Any other length is an error.
 TARIFF_DIGITS = (HS_DIGITS, 8, 10, 13)
 
 _COUNTRY = re.compile("[A-Z]{2}")
-# By the codes of UN/EDIFACT 1001, with and without the category that some services put before them.
+# Certificate kinds by UN/EDIFACT 1001 code, with and without the category prefix that some services add.
 _CERTIFICATES = {
     f"{category}{code}": certificate
     for code, certificate in (("851", "phytosanitary"), ("852", "health"), ("853", "veterinary"), ("861", "origin"))
@@ -39,7 +39,7 @@ Payload = dict[str, Any]
 
 
 def identified(leaves: Leaves, element: Element | None, text: str, parse: Callable[[str], object], to: str) -> str:
-    """The text, if it is an identifier of its kind; else nothing, and a problem that says which character is wrong."""
+    """Return the text if it is a valid identifier. Otherwise record a problem and return ""."""
     try:
         return exactly(parse, text)
     except IdentifierError as error:
@@ -48,7 +48,7 @@ def identified(leaves: Leaves, element: Element | None, text: str, parse: Callab
 
 
 class ContentReader:
-    """Reads the content of one declaration; what it finds wrong goes to the leaves."""
+    """Reads the content of one declaration, and records problems in the import report."""
 
     def __init__(
         self, leaves: Leaves, root: Element, declaration: Element, files: Mapping[str, bytes], contract_version: int = 2
@@ -60,7 +60,7 @@ class ContentReader:
         self._declaration = declaration
         self._files = files
         self._items = 0
-        # The names of given files that a declared document has.
+        # The names of the supplied files that match a declared document.
         self.used_files: set[str] = set()
         self.escort: dict[str, Any] = {}
         self.notes: list[str] = []
@@ -70,7 +70,7 @@ class ContentReader:
         declaration, leaves = self._declaration, self._leaves
         shipment = leaves.one(declaration, "GoodsShipment")
         if shipment is None:
-            leaves.fault(declaration, "content", "expected a GoodsShipment: the whole content is sent, got none")
+            leaves.fault(declaration, "content", "expected a GoodsShipment with the complete content, got none")
             return {}
         items = shipment.named("GovernmentAgencyGoodsItem")
         self._items = len(items)
@@ -101,10 +101,10 @@ class ContentReader:
         self._transport(shipment)
         return {name: value for name, value in content.items() if value not in ("", None)}
 
-    def _said(
+    def _ranked_value(
         self, name: str, ranks: field_locations.Ranks, read: Callable[[Element, int], str]
     ) -> tuple[str, Element | None]:
-        """What the document says, of the first rank that says anything: all of it the same, or it is a problem."""
+        """Return a field's value and element from the highest rank that has one. Conflicting values are a problem."""
         to = f"content.{name}"
         for rank, paths in enumerate(ranks):
             said = [(text, at) for path in paths for at in self._at(path) if (text := read(at, rank))]
@@ -116,7 +116,9 @@ class ContentReader:
                     self._leaves.fault(other, to, f"expected one {name}, got {first} and {text}")
                     return "", at
             if field_locations.ITEM in at.pattern and len(said) < self._items:
-                self.notes.append(f"{to} is {first}: {len(said)} of {self._items} items say it, and the others nothing")
+                self.notes.append(
+                    f"{to} is {first}: {len(said)} of {self._items} items give this value, and the others none"
+                )
             return first, at
         return "", None
 
@@ -124,14 +126,14 @@ class ContentReader:
         return self._leaves.at(self._declaration, path)
 
     def _party(self, name: str, ranks: field_locations.Ranks) -> str:
-        """The name of a party, else its identifier."""
+        """Return the name of a party, or its identifier if it has no name."""
         leaves, to = self._leaves, f"content.{name}"
 
         def read(party: Element, _: int) -> str:
             texts = (leaves.take(leaves.one(party, child), Fate.COMMERCIAL, to) for child in ("Name", "ID"))
             return next(filter(None, texts), "")
 
-        text, party = self._said(name, ranks, read)
+        text, party = self._ranked_value(name, ranks, read)
         if party is None:
             leaves.fault(None, to, f"expected a {name}, got none")
         elif text and party.name == "Importer":
@@ -139,13 +141,15 @@ class ContentReader:
         return text
 
     def _country(self, name: str, ranks: field_locations.Ranks, second: str) -> tuple[str, Element | None]:
-        """The country that the document names; one of the second rank only stands in for it, which is noted."""
+        """Return a country and its element. A lower-ranked element is reported as a fallback, with the text
+        `second`.
+        """
         leaves, to = self._leaves, f"content.{name}"
 
         def read(element: Element, rank: int) -> str:
             return leaves.take(element, Fate.CHECK if rank else Fate.FIELD, f"{to}{second}" if rank else to)
 
-        text, element = self._said(name, ranks, read)
+        text, element = self._ranked_value(name, ranks, read)
         return (identified(leaves, element, text, parse_country, to) if text else ""), element
 
     def _origin(self) -> str:
@@ -154,20 +158,20 @@ class ContentReader:
         if element is not None:
             return text
         element = leaves.one(self._root, "ResponsibleCountryCode")
-        text = leaves.take(element, Fate.CHECK, f"{to}, as no ExportCountry says it")
+        text = leaves.take(element, Fate.CHECK, f"{to}, because there is no ExportCountry")
         if text:
-            self.notes.append(f"{to} is {text}, the responsible country: no ExportCountry says otherwise")
+            self.notes.append(f"{to} is {text}, the responsible country, because there is no ExportCountry")
             return identified(leaves, element, text, parse_country, to)
         leaves.fault(None, to, "expected a country of export, got none")
         return ""
 
     def _destination(self) -> str:
-        text, element = self._country("destination", field_locations.DESTINATION, ", as no Destination says it")
+        text, element = self._country("destination", field_locations.DESTINATION, ", because there is no Destination")
         if element is None:
             self._leaves.fault(None, "content.destination", "expected a country of destination, got none")
         elif text and "Address" in element.pattern:
             party = "importer" if "Importer" in element.pattern else "consignee"
-            self.notes.append(f"content.destination is {text}, the {party}'s country: no Destination says otherwise")
+            self.notes.append(f"content.destination is {text}, the {party}'s country, because there is no Destination")
         return text
 
     def _mass_g(self, element: Element | None, to: str) -> int | None:
@@ -235,7 +239,7 @@ class ContentReader:
         return goods
 
     def _dangerous(self, commodity: Element | None, to: str) -> Payload | None:
-        """The UN number of the goods; a document writes it without the zeros before it, and may do so twice."""
+        """Return the UN number of dangerous goods. Documents may omit its leading zeros, and may repeat it."""
         leaves, numbers = self._leaves, list[str]()
         for goods in [] if commodity is None else commodity.named("DangerousGoods"):
             element = leaves.one(goods, "UNDGID")
@@ -252,7 +256,7 @@ class ContentReader:
         return {"un": numbers[0]} if numbers else None
 
     def _tariff_code(self, item: Element, commodity: Element | None, to: str) -> str:
-        """Return the longest tariff code of an item. A national addition of another type is passed over."""
+        """Return the longest tariff code of an item. National additional codes of other types are skipped."""
         leaves, codes = self._leaves, []
         for classification in [] if commodity is None else commodity.named("Classification"):
             type_code, identifier = (
@@ -284,7 +288,9 @@ class ContentReader:
         return longest if identified(leaves, codes[0], longest[:HS_DIGITS], parse_hs, f"{to}.hs") else ""
 
     def _kept_digits(self, element: Element, to: str) -> str:
-        """Return the digits of a tariff code that the contract has room for; empty, and a problem, if it is none."""
+        """Return the digits of a tariff code that the contract can store. If invalid, record a problem and return
+        "".
+        """
         leaf = self._leaves.leaf(element)
         if leaf is None:
             return ""
@@ -303,12 +309,12 @@ class ContentReader:
         total = None
         for index, packaging in enumerate(item.named("Packaging")):
             self._sequence(packaging, index)
-            number = self._counted(self._leaves.one(packaging, "QuantityQuantity"), Fate.FIELD, f"{to}.packages")
+            number = self._count(self._leaves.one(packaging, "QuantityQuantity"), Fate.FIELD, f"{to}.packages")
             total = total if number is None else (total or 0) + number
         return total
 
     def _containers(self, shipment: Element) -> list[str]:
-        """Of the shipment and of its items, each once."""
+        """Return the containers of the shipment and of its items, without duplicates."""
         leaves = self._leaves
         containers: dict[str, int] = {}  # number -> its place in the list
         seals: dict[str, list[str]] = {}
@@ -322,7 +328,7 @@ class ContentReader:
                     mark = leaves.take(identifier, Fate.ESCORT, "seals")
                     if mark and mark not in seals.setdefault(container, []):
                         seals[container].append(mark)
-                        self._noted(mark, parse_seal, identifier)
+                        self._note_if_invalid(mark, parse_seal, identifier)
         code = leaves.one(leaves.one(shipment, "Consignment"), "ContainerCode")
         declared = leaves.take(code, Fate.CHECK, "1: there are containers, 0: there are none")
         if declared == "0" and containers:
@@ -334,7 +340,7 @@ class ContentReader:
         return list(containers)
 
     def _container(self, element: Element | None, containers: dict[str, int]) -> str:
-        """The number of a container, put among the others if it is new. Its check digit allows for blanks between."""
+        """Parse a container number, which may contain spaces, and add it to `containers` if it is new."""
         to = f"content.containers[{len(containers)}]"
         text = self._leaves.take(element, Fate.FIELD, to)
         if element is None or not text:
@@ -381,9 +387,7 @@ class ContentReader:
                 of_file.setdefault(file, []).append(name)
         for file, names in of_file.items():
             if len(names) > 1:
-                what = (
-                    f"one file is given for {file}, which {' and '.join(names)} are: give one for each, by these names"
-                )
+                what = f"the file given for {file} matches {' and '.join(names)}: give one for each, by these names"
                 leaves.fault(None, "content.documents", what)
         self.used_files = set(of_file)
         return list(documents.values())
@@ -396,7 +400,7 @@ class ContentReader:
         why = f"no file was given; add --document {number:.64}=FILE" if number else "it has no number"
         self.warnings[f"document dropped: {what}: {why}"] = None
 
-    # What is compared, and what is handed over.
+    # Consistency checks, and data for the escort plan.
 
     def _check_counts(self, goods: list[Payload]) -> None:
         leaves = self._leaves
@@ -406,7 +410,7 @@ class ContentReader:
             ("TotalPackageQuantity", "content.goods", packages),
         ):
             element = leaves.one(self._declaration, name)
-            declared = self._counted(element, Fate.CHECK, f"compared with {field_name}")
+            declared = self._count(element, Fate.CHECK, f"compared with {field_name}")
             if declared is not None and declared != got and name == "GoodsItemQuantity":
                 leaves.fault(
                     element, field_name, f"expected as many goods items as are declared, {declared}, got {got}"
@@ -415,7 +419,7 @@ class ContentReader:
                 self.notes.append(f"{name} says {declared}, and the goods items have {got}")
 
     def _value(self, to: str, *elements: Element | None) -> Payload | None:
-        """The first amount of money that is given, exactly; the others are not needed."""
+        """Return the exact amount of the first element that has one, and ignore the others."""
         leaves = self._leaves
         for element in elements:
             text = leaves.take(element, Fate.COMMERCIAL, to)
@@ -445,18 +449,20 @@ class ContentReader:
         location = leaves.one(consignment, "GoodsLocation")
         place = leaves.take(leaves.one(location, "Name"), Fate.ESCORT, "goods_location")
         leaves.take(leaves.one(location, "Address", "TypeCode"), Fate.CHECK, "U: the place begins with a UN/LOCODE")
-        country = leaves.take(leaves.one(location, "Address", "CountryCode"), Fate.CHECK, "of the goods' place")
+        country = leaves.take(
+            leaves.one(location, "Address", "CountryCode"), Fate.CHECK, "country of the goods' location"
+        )
         countries = []
         for index, itinerary in enumerate([] if whole is None else whole.named("Itinerary")):
             self._sequence(itinerary, index)
             code = leaves.take(leaves.one(itinerary, "RoutingCountryCode"), Fate.ESCORT, "routing_countries")
             countries += [code] if code else []
-        handed_over = {
+        escort_fields = {
             "exit_office": office,
             "goods_location": f"{country}{place}" if place and len(place) != 5 else place,
             "routing_countries": countries,
         }
-        self.escort.update({name: value for name, value in handed_over.items() if value})
+        self.escort.update({name: value for name, value in escort_fields.items() if value})
 
     def _sequence(self, element: Element, index: int) -> None:
         number = self._leaves.one(element, "SequenceNumeric")
@@ -464,7 +470,7 @@ class ContentReader:
         if number is not None and text and text.lstrip("0") != str(index + 1):
             self.notes.append(f"{number.path}, line {number.line}: counts {text}, expected {index + 1}")
 
-    def _counted(self, element: Element | None, fate: Fate, to: str) -> int | None:
+    def _count(self, element: Element | None, fate: Fate, to: str) -> int | None:
         text = self._leaves.take(element, fate, to)
         if element is None or not text:
             return None
@@ -474,7 +480,7 @@ class ContentReader:
             self._leaves.fault(element, to if fate is Fate.FIELD else "", str(error))
             return None
 
-    def _noted(self, text: str, parse: Callable[[str], object], element: Element | None) -> None:
+    def _note_if_invalid(self, text: str, parse: Callable[[str], object], element: Element | None) -> None:
         try:
             parse(text)
         except IdentifierError as error:

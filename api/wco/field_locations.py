@@ -1,7 +1,7 @@
-"""The places in a WCO document where each field may be: at the shipment, at its items, or at both.
+"""The ranked paths at which each field may appear in a WCO document: in the shipment, in its items, or both.
 
-All places of the same rank must have the same value. A lower rank counts only if the higher ones have no value. A list
-is made from all its places, each value once.
+All paths of the same rank must have the same value. A lower rank is used only if the higher ones have no value. A list
+collects the values of all its paths, without duplicates.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ UCR: Ranks = (
 CONTAINERS = (f"{CONSIGNMENT}/TransportEquipment", f"{ITEM}/Commodity/TransportEquipment")
 DOCUMENTS = ("AdditionalDocument", "GoodsShipment/AdditionalDocument", f"{ITEM}/AdditionalDocument")
 
-# Of these there may be several beside each other; of anything else on these ways, several are a fault.
+# These elements may repeat. Any other element on these paths may appear only once.
 SEVERAL = frozenset(
     ("GovernmentAgencyGoodsItem", "ConsignmentItem", "TransportEquipment", "AdditionalDocument", "PreviousDocument")
 )

@@ -1,7 +1,7 @@
-"""The report of an import: every element and attribute that has a value, and what became of it.
+"""The report of a WCO import: every element and attribute that has a value, and what the import did with it.
 
-Promises: each is there once, in the order of the document. Its fate is one that the table of the mapping allows, or
-FAULT, or NOWHERE. If the payload has no place for a value, the report gives the reason.
+Each value appears once, in document order. Its disposition is one that the mapping table allows, or FAULT, or NOWHERE.
+If the payload has no field for a value, the report gives the reason.
 """
 
 from __future__ import annotations
@@ -19,10 +19,10 @@ MAX_SHOWN_CHARS = 120
 
 @dataclass(frozen=True, slots=True)
 class Problem:
-    """Something for which the document cannot be signed as it is; `path` and `line` where an element is to blame."""
+    """An error that prevents signing the document. `path` and `line` locate the element, if there is one."""
 
     message: str
-    field: str  # of the payload, or `subject`
+    field: str  # a payload field, or `subject`
     path: str = ""
     line: int = 0
 
@@ -52,22 +52,22 @@ class Leaf:
 
 
 def one_line(text: str) -> str:
-    """Text without line breaks and doubled blanks: XML editors indent what stands between tags."""
+    """Collapse whitespace, because XML editors indent the text between tags."""
     return " ".join(text.split())
 
 
 class Leaves:
-    """The leaves of one document, and what is wrong with it."""
+    """Tracks every value (leaf element or attribute) of one document, and the problems found in it."""
 
     def __init__(self, root: Element) -> None:
         self.all: list[Leaf] = []
         self.problems: list[Problem] = []
-        self._told: set[Problem] = set()
+        self._seen_problems: set[Problem] = set()
         self._by_place: dict[tuple[int, str], Leaf] = {}
         for element in root.walk():
-            self._keep(element)
+            self._add_leaves(element)
 
-    def _keep(self, element: Element) -> None:
+    def _add_leaves(self, element: Element) -> None:
         if element.children and not element.attributes:
             return
         path, pattern = element.path, element.pattern
@@ -87,12 +87,12 @@ class Leaves:
         return self._by_place.get((id(element), attribute))
 
     def value(self, element: Element | None) -> str:
-        """The value of a leaf, as often as it is asked for; empty where there is none."""
+        """Return a leaf's value without marking it as used, or "" if there is none."""
         leaf = None if element is None else self.leaf(element)
         return "" if leaf is None else leaf.value
 
     def take(self, element: Element | None, fate: Fate, to: str, attribute: str = "") -> str:
-        """The value of a leaf, from now on accounted for; empty where there is none."""
+        """Return a leaf's value and record its use, or return "" if there is none."""
         leaf = None if element is None else self.leaf(element, attribute)
         if leaf is None or not leaf.value:
             return ""
@@ -100,13 +100,13 @@ class Leaves:
         return leaf.value
 
     def pass_over(self, element: Element | None, why: str) -> None:
-        """Say better than the mapping why a leaf is kept nowhere."""
+        """Mark a leaf as dropped, with a more specific reason than the mapping table's."""
         leaf = None if element is None else self.leaf(element)
         if leaf is not None and leaf.value:
             leaf.fate, leaf.to, leaf.why = Fate.NOWHERE, "", why
 
     def fault(self, element: Element | None, field: str, message: str, attribute: str = "") -> None:
-        """Something is wrong: with a leaf, with an element, or (None) with what is not there."""
+        """Record a problem with a leaf or an element, or (with None) with something that is missing."""
         leaf = None if element is None else self.leaf(element, attribute)
         if leaf is not None:
             leaf.fate, leaf.to, leaf.why = Fate.FAULT, field, message
@@ -115,13 +115,13 @@ class Leaves:
             problem = Problem(message, field, element.path, element.line)
         else:
             problem = Problem(message, field)
-        # What is looked for on two ways is found wrong twice.
-        if problem not in self._told:
-            self._told.add(problem)
+        # An element that is reached by two paths would be reported twice.
+        if problem not in self._seen_problems:
+            self._seen_problems.add(problem)
             self.problems.append(problem)
 
     def one(self, parent: Element | None, *names: str) -> Element | None:
-        """The one element at the end of a path; a problem where there are several to choose from."""
+        """Return the single element at a path, or None. If there are several, record a problem and use the first."""
         element = parent
         for name in names:
             if element is None:
@@ -133,7 +133,7 @@ class Leaves:
         return element
 
     def at(self, parent: Element, path: str) -> list[Element]:
-        """All elements at the end of a path, in the document's order."""
+        """Return all elements at a path, in document order."""
         found = [parent]
         for name in path.split("/"):
             if name in SEVERAL:
@@ -143,12 +143,12 @@ class Leaves:
         return found
 
     def given_instead(self, fields: list[str]) -> None:
-        """The declarant gives these fields: what the document says of them counts no longer."""
+        """Mark these fields as overridden by the user, and discard the document's values and problems for them."""
 
         given = set(fields)
 
         def replaced(field: str) -> bool:
-            """Whether it, or something around it, is given."""
+            """Return whether the field, or one that contains it, is overridden."""
             while field and field not in given:
                 field = field[: max(field.rfind("."), field.rfind("["), 0)]
             return bool(field)
@@ -156,7 +156,7 @@ class Leaves:
         self.problems = [problem for problem in self.problems if not replaced(problem.field)]
         for leaf in self.all:
             if leaf.fate in (Fate.FIELD, Fate.COMMERCIAL, Fate.FAULT, Fate.SUBJECT) and replaced(leaf.to):
-                leaf.fate, leaf.to, leaf.why = Fate.NOWHERE, "", "given otherwise by who imports"
+                leaf.fate, leaf.to, leaf.why = Fate.NOWHERE, "", "overridden by the user"
 
     def counts(self) -> dict[str, int]:
         counted = Counter(leaf.fate for leaf in self.all)

@@ -1,12 +1,12 @@
-"""Makes a payload to sign from a WCO Data Model declaration (version 3.6, DEC-DMS:2), and a report of its values.
+"""Converts a WCO Data Model declaration (version 3.6, DEC-DMS:2) into a payload to sign and an import report.
 
 Function code 9 lodges a declaration; 4 and 5 amend one; 13 asks to invalidate it (type INV) or to amend it (type COR).
 
-Promises: if the document is ready, the contract's schema accepts the payload. Masses are exact. The report names every
-value of the document (`api.wco.import_report`). Each problem has its element and line, and a document with a problem is
-not ready to sign. The user may supply fields that are missing or wrong; the report marks them.
+If the result is ready, the contract's schema accepts the payload. Masses are exact. The report lists every value of the
+document (`api.wco.import_report`). Each problem has its element and line, and a document with a problem is not ready to
+sign. The user may override fields that are missing or wrong; the report marks them.
 
-Does not: sign, send, or know whether places, tariff codes or participants exist.
+The import does not sign or send, and does not check that places, tariff codes or participants exist.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ VERSION = "3.6"
 DOCUMENT_TYPE = "DEC"
 UCR_TYPE = "DCR"  # declaration unique consignment reference
 REASON_TYPE = "AES"
-ITEM_SECTION = "68A"  # what pointers call a GovernmentAgencyGoodsItem
+ITEM_SECTION = "68A"  # the pointer code for a GovernmentAgencyGoodsItem
 
 LODGE = "declaration.lodge"
 AMEND = "declaration.request_amendment"
@@ -47,12 +47,12 @@ DEFAULT_CONTRACT_VERSION = 2
 
 @dataclass(frozen=True, slots=True)
 class Given:
-    """What a document cannot say, and what who imports gives instead of what it says.
+    """Values that the user supplies for a WCO import, because the document lacks them or has them wrong.
 
-    `fields` is laid over the payload: maps member by member, anything else as a whole; of `content.goods` single items
-    are meant by a map from their number (from 1). `documents` maps a document's number, or kind and number as N380/1,
-    to the SHA-256 of its file. `with_others`: other declarations are imported with the same files, so some may be
-    theirs.
+    `fields` overrides the payload: maps are merged key by key, and anything else is replaced. To change single items of
+    `content.goods`, give a map keyed by item number (from 1). `documents` maps a document's number, or kind and number
+    such as N380/1, to the SHA-256 of its file. `with_others` means that other declarations are imported with the same
+    files, so unused files are not an error.
     """
 
     home: str = ""
@@ -62,27 +62,28 @@ class Given:
     fields: Mapping[str, Any] = field(default_factory=dict)
     documents: Mapping[str, bytes] = field(default_factory=dict)
     with_others: bool = False
-    # Of the contract `declaration`. From 3 on, every digit of a tariff code is kept, and documents without a file.
+    # The version of the `declaration` contract. Version 3 keeps all digits of tariff codes, and documents without a
+    # file.
     contract_version: int = DEFAULT_CONTRACT_VERSION
 
 
 @dataclass(frozen=True, slots=True)
 class Imported:
-    """What a document says: a statement to sign, if it is `ready`, and what became of every leaf."""
+    """The result of a WCO import: a statement to sign if it is `ready`, and a report on every value."""
 
     kind: str
     subject: str
-    number: str  # under which the declaration is known already, where the document names one
+    number: str  # the declaration's existing number, if the document names one
     payload: Payload
-    commercial: tuple[str, ...]  # names of the fields that may be committed to instead of open
+    commercial: tuple[str, ...]  # names of the fields that may be sealed
     escort: Mapping[str, Any]
     leaves: tuple[Leaf, ...]
     counts: Mapping[str, int]
     problems: tuple[Problem, ...]
     notes: tuple[str, ...]
-    # Whether a statement has room for the payload as it is; if not, it may have once fields are committed to instead.
+    # Whether the payload fits into a statement. If not, it may fit once fields are sealed.
     fits: bool = True
-    # Those of the given files that it declares.
+    # The supplied files that the document declares.
     used_files: frozenset[str] = frozenset()
     # What the user must see first, although the document can be signed.
     warnings: tuple[str, ...] = ()
@@ -108,7 +109,7 @@ class Imported:
 
 
 def as_json(value: Any) -> Any:
-    """As JSON has it, bytes as `comity sign` reads them."""
+    """Convert a payload to JSON values, with bytes in the form that `comity sign` reads."""
     if isinstance(value, bytes):
         return {"hex": value.hex()}
     if isinstance(value, dict):
@@ -119,7 +120,7 @@ def as_json(value: Any) -> Any:
 
 
 def undeclared(files: Collection[str], used: Collection[str]) -> list[Problem]:
-    """The files that no declaration uses."""
+    """Return a problem for each supplied file that no declaration uses."""
     return [
         Problem(f"a file is given for document {name}, which is not declared", "content.documents")
         for name in sorted(set(files) - set(used))
@@ -127,7 +128,7 @@ def undeclared(files: Collection[str], used: Collection[str]) -> list[Problem]:
 
 
 def import_declaration(raw: bytes, given: Given) -> Imported:
-    """Read one document; XmlRefused where it is none of this kind, problems where it is one and cannot be signed."""
+    """Import one document. Raises XmlRefused if it is not a WCO declaration; other errors are returned as problems."""
     root = read_document(raw)
     if (root.namespace, root.name) != (METADATA_NAMESPACE, "MetaData"):
         raise XmlRefused("not_wco", f"expected MetaData of WCO DMS:2, got {root.name[:40]}", root.line, root.column)
@@ -138,7 +139,7 @@ def import_declaration(raw: bytes, given: Given) -> Imported:
 
 
 class _Import:
-    """One document on its way to a payload."""
+    """The state of importing one document."""
 
     def __init__(self, root: Element, declaration: Element, given: Given) -> None:
         self._root = root
@@ -152,7 +153,7 @@ class _Import:
 
     def run(self) -> Imported:
         leaves = self._leaves
-        self._check_wrapping()
+        self._check_metadata()
         kind = self._kind()
         subject = self._subject(kind)
         payload: Payload = {}
@@ -172,10 +173,10 @@ class _Import:
                 for problem in undeclared(self._given.documents, self._used_files):
                     leaves.fault(None, problem.field, problem.message)
         if kind == AMEND:
-            self._check_whole()
+            self._check_complete()
         if kind in (AMEND, INVALIDATE):
             payload["reason"] = self._reason()
-        self._lay_over(payload)
+        self._apply_overrides(payload)
         folded = payload
         if kind and not leaves.problems:
             folded = self._folded(subject, payload)
@@ -197,8 +198,8 @@ class _Import:
             tuple(self._warnings),
         )
 
-    def _check_whole(self) -> None:
-        """An amendment that has only the items that it changes would take the others away."""
+    def _check_complete(self) -> None:
+        """Check that an amendment lists all items. It replaces the whole content, so omitted items would be deleted."""
         leaves = self._leaves
         items = leaves.at(self._declaration, field_locations.ITEM)
         numbers = [leaves.value(leaves.one(item, "SequenceNumeric")).lstrip("0") for item in items]
@@ -216,20 +217,21 @@ class _Import:
             leaves.fault(
                 None,
                 "content.goods",
-                f"the amendment points at item {pointed[0]}, and does not say how many items there are: expected a "
-                "GoodsItemQuantity, and as many items: an amendment takes the place of all that was declared",
+                f"the amendment points at item {pointed[0]}, and does not say how many items there are: "
+                "expected a GoodsItemQuantity, and as many items: an amendment replaces everything that was "
+                "declared",
             )
         if items and (gap is not None or missing):
             leaves.fault(
                 items[0],
                 "content.goods",
-                f"expected the whole content, got item {', '.join(there)} without item {gap or missing[0]}: an "
-                "amendment takes the place of all that was declared; send the whole content, with every item",
+                f"expected the whole content, got item {', '.join(there)} without item {gap or missing[0]}: "
+                "an amendment replaces everything that was declared; send the whole content, with every item",
             )
 
-    # What it is, and about what.
+    # The document's type and subject.
 
-    def _check_wrapping(self) -> None:
+    def _check_metadata(self) -> None:
         for name, expected in (("WCODataModelVersionCode", VERSION), ("WCOTypeName", DOCUMENT_TYPE)):
             element = self._leaves.one(self._root, name)
             if (got := self._leaves.take(element, Fate.CHECK, f"must be {expected}")) != expected:
@@ -238,9 +240,9 @@ class _Import:
     def _kind(self) -> str:
         leaves = self._leaves
         function, type_code = (leaves.one(self._declaration, name) for name in ("FunctionCode", "TypeCode"))
-        code = leaves.take(function, Fate.CHECK, "says what is asked for")
+        code = leaves.take(function, Fate.CHECK, "selects the kind of request")
         if code == REQUEST_FUNCTION:
-            request = leaves.take(type_code, Fate.CHECK, "says what is asked for")
+            request = leaves.take(type_code, Fate.CHECK, "selects the kind of request")
             kind = _KIND_OF_REQUEST.get(request, "")
             if not kind:
                 leaves.fault(
@@ -261,10 +263,12 @@ class _Import:
         )
         self._number = number
         if number:
-            self._notes.append(f"it is about the declaration of number {number}; the ledger knows it by its UCR")
+            self._notes.append(
+                f"the document refers to declaration number {number}; the ledger identifies declarations by UCR"
+            )
         if self._given.ucr:
             for element in found:
-                leaves.pass_over(element, "the UCR was given by who imports")
+                leaves.pass_over(element, "the UCR was given by the user")
             return identified(leaves, None, self._given.ucr, parse_ucr, "subject")
         values = [leaves.take(element, Fate.SUBJECT, "subject") for element in found]
         if len(set(values)) > 1:
@@ -278,7 +282,7 @@ class _Import:
         return identified(leaves, found[0], values[0], parse_ucr, "subject")
 
     def _ucr_elements(self) -> list[Element]:
-        """Where the UCR stands: at the shipment, else at its items."""
+        """Return the elements that have the UCR: those of the shipment, or else those of its items."""
         leaves = self._leaves
         found: list[Element] = []
         for paths in field_locations.UCR:
@@ -293,7 +297,7 @@ class _Import:
         return found
 
     def _is_ucr(self, element: Element) -> bool:
-        """Whether an element holds a UCR: of documents that came before, those of one type do."""
+        """Return whether an element contains a UCR. In a PreviousDocument, only type DCR does."""
         leaves, previous = self._leaves, element.parent
         if previous is None or previous.name != "PreviousDocument":
             return bool(element.text.strip())
@@ -302,7 +306,7 @@ class _Import:
             leaves.take(type_code, Fate.CHECK, f"{UCR_TYPE}: the ID is the UCR")
             return True
         for each in (element, type_code):
-            leaves.pass_over(each, "what came before this declaration is the home authority's to know")
+            leaves.pass_over(each, "previous documents concern only the home authority")
         return False
 
     def _sides(self) -> Payload:
@@ -310,7 +314,7 @@ class _Import:
         for name, value in sides.items():
             if not value and name not in self._given.fields:
                 self._leaves.fault(
-                    None, name, "expected the name of an authority, got none: a document does not say it"
+                    None, name, "expected the name of an authority, got none: WCO documents do not contain it"
                 )
         if self._given.carrier:
             sides["carrier"] = self._given.carrier
@@ -334,19 +338,19 @@ class _Import:
         leaves.fault(None, "reason", "expected a reason, got none")
         return ""
 
-    # What who imports gives.
+    # User overrides and final checks.
 
-    def _lay_over(self, payload: Payload) -> None:
+    def _apply_overrides(self, payload: Payload) -> None:
         fields: list[str] = []
         try:
             lay_over(payload, self._given.fields, "", fields)
         except LookupError as error:
             self._leaves.fault(None, "", str(error.args[0]))
         self._leaves.given_instead(fields)
-        self._notes += [f"{name}: given by who imports" for name in fields]
+        self._notes += [f"{name}: given by the user" for name in fields]
 
     def _folded(self, subject: str, payload: Payload) -> Payload:
-        """The payload that will be signed: of a large declaration, with the hash of a goods list for the items."""
+        """Return the payload to be signed. In a large declaration, the hash of a goods list replaces the items."""
         content = payload.get("content")
         if not isinstance(content, dict) or not isinstance(content.get("goods"), list):
             return payload
@@ -354,59 +358,61 @@ class _Import:
         try:
             for position, item in enumerate(content["goods"]):
                 item_schema.check(f"content.goods[{position}]", item)
-            # Whoever signs makes the list, with a salt of his own: none of it is in the report.
+            # The signer builds the real list with a fresh salt; nothing of this trial list goes into the report.
             folded, goods = fold_if_large(subject or "?", content, bytes)
         except PayloadError as error:
-            self._blame(error.path, str(error).removeprefix(f"{error.path}: "))
+            self._add_problem(error.path, str(error).removeprefix(f"{error.path}: "))
             return payload
         except LedgerError as error:
-            self._blame("content.goods", str(error))
+            self._add_problem("content.goods", str(error))
             return payload
         if goods is None:
             return payload
         self._notes.append(
-            f"{len(goods.items)} goods items do not fit into a statement: they go beside it, in a goods list"
+            f"{len(goods.items)} goods items do not fit into a statement: they go into a separate goods list"
         )
         return {**payload, "content": folded}
 
     def _check_payload(self, kind: str, payload: Payload, content: Payload | None) -> None:
-        """What the contract would say of it, said before anyone signs."""
+        """Run the contract's stateless checks before anything is signed."""
         if self._leaves.problems:
             return
         try:
             SCHEMAS[kind].check("", payload)
         except PayloadError as error:
-            self._blame(error.path, str(error).removeprefix(f"{error.path}: "))
+            self._add_problem(error.path, str(error).removeprefix(f"{error.path}: "))
             return
         if kind == LODGE:
             self._check_sides(payload["home"], payload["partner"])
         if content is not None:
             refusal = private_fields_refusal(content)
             if refusal is not None:
-                self._blame("content", refusal.fact)
+                self._add_problem("content", refusal.fact)
             net_g = sum(each.get("mass_g", 0) for each in content["goods"])
             if net_g > content["gross_mass_g"]:
                 message = f"expected at least the goods' net mass, {net_g} g, got {content['gross_mass_g']} g"
-                self._blame("content.gross_mass_g", message)
+                self._add_problem("content.gross_mass_g", message)
 
     def _check_sides(self, home: str, partner: str) -> None:
-        """What no network can have: the ledger would refuse it, and keep what it says for a time."""
+        """Check for authority names that no network can have. The ledger would reject them, but store the statement for
+        a time.
+        """
         for side, name in (("home", home), ("partner", partner)):
             if "/" in name or not is_participant_id(name):
-                message = f"expected the name of an authority, of a-z, 0-9, hyphens and points, got {name!r:.80}"
-                self._blame(side, message)
+                message = f"expected the name of an authority, using a-z, 0-9, hyphens and dots, got {name!r:.80}"
+                self._add_problem(side, message)
         if home == partner:
-            self._blame("partner", f"expected another authority than home, got {home} twice")
+            self._add_problem("partner", f"expected another authority than home, got {home} twice")
 
     def _check_size(self, kind: str, subject: str, payload: Payload) -> bool:
         try:
             validate_size(kind, subject, payload)
             return True
         except PayloadError as error:
-            self._blame("content", f"{error}; declare the goods in several declarations")
+            self._add_problem("content", f"{error}; declare the goods in several declarations")
             return False
 
-    def _blame(self, field_name: str, message: str) -> None:
+    def _add_problem(self, field_name: str, message: str) -> None:
         leaf = next(
             (each for each in self._leaves.all if each.fate in (Fate.FIELD, Fate.COMMERCIAL) and each.to == field_name),
             None,
@@ -419,7 +425,7 @@ class _Import:
 
 
 def lay_over(under: Any, over: Mapping[str, Any], path: str, fields: list[str]) -> None:
-    """Lay what is given over what is there, noting which fields; LookupError for an item that is not there."""
+    """Apply overrides in place, and append their paths to `fields`. Raises LookupError for a missing item."""
     for name, value in over.items():
         if isinstance(under, list):
             position = int(name) - 1 if name.isascii() and name.isdigit() and len(name) <= 4 else -1

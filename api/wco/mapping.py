@@ -1,9 +1,9 @@
-"""What becomes of each element and attribute of a WCO declaration: a table that the import follows.
+"""The mapping table of the WCO import: what happens to each element and attribute of a declaration.
 
-The page docs/wco.md is made from this table. A pattern is the names below `Declaration`, with `@` before an attribute.
-A pattern that begins with `/` counts from the root. One that ends in `/…` stands for everything below it.
+The page docs/wco.md is generated from this table. A pattern is the path below `Declaration`, with `@` before an
+attribute. A pattern that begins with `/` starts at the root. One that ends in `/…` matches everything below it.
 
-Does not: keep what no row names. The report says so of each such value.
+Values without a row are dropped, and the report lists each of them.
 """
 
 from __future__ import annotations
@@ -17,20 +17,20 @@ from comity.api.wco.field_locations import CONSIGNMENT, ITEM, Ranks
 
 
 class Fate(StrEnum):
-    """What becomes of a value. Every leaf element and attribute has exactly one."""
+    """What the import does with a value. Every leaf element and attribute has exactly one disposition."""
 
-    FIELD = "field"  # stands in the payload
-    SUBJECT = "subject"  # says which declaration the statement is about
-    COMMERCIAL = "commercial"  # stands in the payload, where it may be committed to instead of open
-    CHECK = "check"  # compared with something, and then not needed
-    ESCORT = "escort"  # handed over for the plan of the escort, in the report
-    NOWHERE = "nowhere"  # not kept; the report says why
-    FAULT = "fault"  # should have been kept, and is not what it must be
+    FIELD = "field"  # stored in the payload
+    SUBJECT = "subject"  # identifies the declaration that the statement is about
+    COMMERCIAL = "commercial"  # stored in the payload, and may be sealed
+    CHECK = "check"  # used only for a check
+    ESCORT = "escort"  # returned in the report, for planning the escort
+    NOWHERE = "nowhere"  # dropped; the report gives the reason
+    FAULT = "fault"  # required, but invalid
 
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """What is made of the values of one pattern: where they go, or why nowhere."""
+    """The mapping for one path pattern: the target field, or the reason for dropping its values."""
 
     pattern: str
     fate: Fate
@@ -39,13 +39,13 @@ class Row:
 
 _SEQUENCE = "counts from 1 (an omitted or other number is only noted)"
 _ADDRESS = "the ledger names parties, not their addresses"
-_ELSE = ", where nothing above says it"
+_ELSE = ", if no element above gives it"
 _DCR = "UCR, of type DCR (declaration unique consignment reference)"
 _NATIONAL = "a national code without meaning to the other side"
 
 
-def _said(to: str, ranks: Ranks, fate: Fate) -> Iterator[Row]:
-    """The rows of what is said once: in places of the first rank, else of the next."""
+def _ranked_rows(to: str, ranks: Ranks, fate: Fate) -> Iterator[Row]:
+    """Yield the rows of a single-valued field: first its highest-ranked paths, then the fallbacks."""
     before = ""
     for paths in ranks:
         for path in paths:
@@ -78,45 +78,43 @@ def _containers() -> Iterator[Row]:
 
 
 ROWS: tuple[Row, ...] = (
-    # The wrapping.
+    # Metadata.
     Row("/MetaData/WCODataModelVersionCode", Fate.CHECK, "must be 3.6"),
     Row("/MetaData/WCOTypeName", Fate.CHECK, "must be DEC"),
-    Row(
-        "/MetaData/ResponsibleCountryCode", Fate.CHECK, "country of the home authority, where no ExportCountry says it"
-    ),
-    Row("/MetaData/ResponsibleAgencyName", Fate.NOWHERE, "the home authority is named by who imports"),
+    Row("/MetaData/ResponsibleCountryCode", Fate.CHECK, "country of the home authority, if there is no ExportCountry"),
+    Row("/MetaData/ResponsibleAgencyName", Fate.NOWHERE, "the user names the home authority"),
     Row("/MetaData/AgencyAssignedCustomizationCode", Fate.NOWHERE, "the version of a national profile"),
     Row("/MetaData/AgencyAssignedCustomizationVersionCode", Fate.NOWHERE, "the version of a national profile"),
     Row("/MetaData@schemaLocation", Fate.NOWHERE, "a hint for validators; nothing is fetched"),
     Row("@schemaLocation", Fate.NOWHERE, "a hint for validators; nothing is fetched"),
-    # What is asked for.
+    # The kind of request.
     Row("FunctionCode", Fate.CHECK, "9 lodges; 4 and 5 amend; 13 with type INV or COR asks to invalidate or amend"),
     Row("TypeCode", Fate.CHECK, "with function 13: INV or COR"),
-    Row("FunctionalReferenceID", Fate.NOWHERE, "a trader's own reference: the UCR is what the ledger goes by"),
-    Row("ID", Fate.CHECK, "the number under which the declaration is known; its UCR is given by who imports"),
+    Row("FunctionalReferenceID", Fate.NOWHERE, "a trader's own reference: the ledger uses the UCR"),
+    Row("ID", Fate.CHECK, "the declaration's existing number; the user gives its UCR"),
     Row("AdditionalInformation/StatementDescription", Fate.FIELD, "reason, of type AES"),
     Row("AdditionalInformation/StatementTypeCode", Fate.CHECK, "AES: a reason in words"),
     Row("AdditionalInformation/StatementCode", Fate.NOWHERE, _NATIONAL),
-    Row("AdditionalInformation/Pointer/…", Fate.NOWHERE, "what an amendment points at: the whole content is sent anew"),
+    Row("AdditionalInformation/Pointer/…", Fate.NOWHERE, "the target of an amendment: the whole content is sent again"),
     Row("Amendment/ChangeReasonCode", Fate.FIELD, "reason, where no words are given"),
-    Row("Amendment/Pointer/…", Fate.NOWHERE, "what an amendment points at: the whole content is sent anew"),
+    Row("Amendment/Pointer/…", Fate.NOWHERE, "the target of an amendment: the whole content is sent again"),
     Row("AcceptanceDateTime/DateTimeString", Fate.NOWHERE, "the ledger dates each acceptance itself"),
     Row("AcceptanceDateTime/DateTimeString@formatCode", Fate.NOWHERE, "the ledger dates each acceptance itself"),
     Row("IssueDateTime/DateTimeString", Fate.NOWHERE, "the statement has the time at which it is signed"),
     Row("IssueDateTime/DateTimeString@formatCode", Fate.NOWHERE, "the statement has the time at which it is signed"),
     # Parties. The signer of the statement is the declarant.
-    Row("Declarant/ID", Fate.NOWHERE, "the declarant is who signs the statement"),
-    Row("Declarant/Name", Fate.NOWHERE, "the declarant is who signs the statement"),
+    Row("Declarant/ID", Fate.NOWHERE, "the signer of the statement is the declarant"),
+    Row("Declarant/Name", Fate.NOWHERE, "the signer of the statement is the declarant"),
     Row("Declarant/Address/…", Fate.NOWHERE, _ADDRESS),
-    Row("Submitter/ID", Fate.NOWHERE, "the submitter is who signs the statement"),
+    Row("Submitter/ID", Fate.NOWHERE, "the signer of the statement is the submitter"),
     Row("Agent/ID", Fate.NOWHERE, "an agent signs as the declarant"),
     Row("Agent/FunctionCode", Fate.NOWHERE, "an agent signs as the declarant"),
     Row("Agent/Name", Fate.NOWHERE, "an agent signs as the declarant"),
     *_party("content.consignor", field_locations.CONSIGNOR),
     *_party("content.consignee", field_locations.CONSIGNEE),
-    Row("Consignment/Carrier/…", Fate.NOWHERE, "a carrier is an enrolled participant, named by who imports"),
-    Row("AuthorisationHolder/…", Fate.NOWHERE, "authorisations are the home authority's to know"),
-    # Which declaration.
+    Row("Consignment/Carrier/…", Fate.NOWHERE, "the user names the carrier, which must be an enrolled participant"),
+    Row("AuthorisationHolder/…", Fate.NOWHERE, "authorisations concern only the home authority"),
+    # The subject.
     Row("GoodsShipment/UCR/ID", Fate.SUBJECT, "UCR"),
     Row("GoodsShipment/UCR/TraderAssignedReferenceID", Fate.SUBJECT, f"UCR{_ELSE}"),
     Row(f"{ITEM}/UCR/ID", Fate.SUBJECT, "UCR, where the shipment has none"),
@@ -131,15 +129,15 @@ ROWS: tuple[Row, ...] = (
         Fate.NOWHERE,
         "the ledger refers to declarations, not to their lines",
     ),
-    # Where from, where to.
-    *_said("content.origin", field_locations.ORIGIN, Fate.FIELD),
-    *_said("content.destination", field_locations.DESTINATION, Fate.FIELD),
+    # Origin and destination.
+    *_ranked_rows("content.origin", field_locations.ORIGIN, Fate.FIELD),
+    *_ranked_rows("content.destination", field_locations.DESTINATION, Fate.FIELD),
     Row("ExitOffice/ID", Fate.ESCORT, "exit_office"),
     Row("SupervisingOffice/ID", Fate.NOWHERE, "the home authority knows its offices"),
     Row(f"{CONSIGNMENT}/GoodsLocation/Name", Fate.ESCORT, "goods_location, a UN/LOCODE where it is one"),
     Row(f"{CONSIGNMENT}/GoodsLocation/TypeCode", Fate.NOWHERE, _NATIONAL),
     Row(f"{CONSIGNMENT}/GoodsLocation/Address/TypeCode", Fate.CHECK, "U: the place begins with a UN/LOCODE"),
-    Row(f"{CONSIGNMENT}/GoodsLocation/Address/CountryCode", Fate.CHECK, "of the goods' place"),
+    Row(f"{CONSIGNMENT}/GoodsLocation/Address/CountryCode", Fate.CHECK, "country of the goods' location"),
     Row("Consignment/Itinerary/RoutingCountryCode", Fate.ESCORT, "routing_countries"),
     Row("Consignment/Itinerary/SequenceNumeric", Fate.CHECK, _SEQUENCE),
     # Transport.
@@ -154,7 +152,7 @@ ROWS: tuple[Row, ...] = (
     Row("BorderTransportMeans/IdentificationTypeCode", Fate.ESCORT, "border_transport"),
     Row("BorderTransportMeans/RegistrationNationalityCode", Fate.ESCORT, "border_transport"),
     Row("BorderTransportMeans/ModeCode", Fate.ESCORT, "border_transport"),
-    Row("Consignment/Freight/PaymentMethodCode", Fate.NOWHERE, "how the freight is paid is not customs' to share"),
+    Row("Consignment/Freight/PaymentMethodCode", Fate.NOWHERE, "customs does not share how freight is paid"),
     # Goods.
     Row("GoodsItemQuantity", Fate.CHECK, "the number of goods items"),
     Row("TotalPackageQuantity", Fate.CHECK, "the sum of the packages"),
@@ -186,19 +184,17 @@ ROWS: tuple[Row, ...] = (
     Row(f"{ITEM}/TransactionNatureCode", Fate.NOWHERE, "for statistics"),
     Row(f"{ITEM}/AdditionalInformation/StatementCode", Fate.NOWHERE, _NATIONAL),
     Row(f"{ITEM}/AdditionalInformation/StatementDescription", Fate.NOWHERE, _NATIONAL),
-    Row(
-        f"{ITEM}/PreviousDocument/…", Fate.NOWHERE, "what happened to the goods before is the home authority's to know"
-    ),
+    Row(f"{ITEM}/PreviousDocument/…", Fate.NOWHERE, "previous documents concern only the home authority"),
     # Values.
     Row("InvoiceAmount", Fate.COMMERCIAL, "content.value, in the smallest unit of the currency"),
     Row("InvoiceAmount@currencyID", Fate.COMMERCIAL, "content.value"),
     Row(f"{ITEM}/Commodity/InvoiceLine/ItemChargeAmount", Fate.COMMERCIAL, "content.goods.value"),
     Row(f"{ITEM}/Commodity/InvoiceLine/ItemChargeAmount@currencyID", Fate.COMMERCIAL, "content.goods.value"),
-    Row(f"{ITEM}/StatisticalValueAmount", Fate.COMMERCIAL, "content.goods.value, where no invoice line says it"),
+    Row(f"{ITEM}/StatisticalValueAmount", Fate.COMMERCIAL, "content.goods.value, if there is no invoice line"),
     Row(f"{ITEM}/StatisticalValueAmount@currencyID", Fate.COMMERCIAL, "content.goods.value"),
     # Documents.
     *_documents(),
-    Row(f"{ITEM}/AdditionalDocument/Name", Fate.NOWHERE, "the file itself says it"),
+    Row(f"{ITEM}/AdditionalDocument/Name", Fate.NOWHERE, "the file itself contains it"),
     Row(f"{ITEM}/AdditionalDocument/LPCOExemptionCode", Fate.NOWHERE, _NATIONAL),
     Row(f"{ITEM}/AdditionalDocument/WriteOff/…", Fate.NOWHERE, "written off where the document was issued"),
 )
@@ -209,7 +205,7 @@ _BELOW = {row.pattern.removesuffix("…"): row for row in ROWS if row.pattern.en
 
 
 def row_of(pattern: str) -> Row | None:
-    """The row of a leaf: the exact one, else the nearest that stands for all below."""
+    """Return the row for a pattern: the exact match, or else the nearest wildcard row above it."""
     row = _EXACT.get(pattern)
     at = pattern.rfind("/")
     while row is None and at > 0:

@@ -1,10 +1,10 @@
 """Writes an authority's decisions about a declaration as WCO Data Model 3.6 responses (RES-DMS:2).
 
-There is one `Response` for each decision, in the order of the ledger, within one `MetaData`. Promises: elements have
-the order and lengths that the schema of the profile demands. Texts are those of the ledger; characters that XML 1.0
-cannot have become U+FFFD. The same entries give the same bytes.
+There is one `Response` for each decision, in ledger order, within one `MetaData`. Elements have the order and lengths
+that the profile's schema requires. Texts are copied from the ledger; characters that XML 1.0 does not allow become
+U+FFFD. The same entries give the same bytes.
 
-Does not: report what a declarant or an escort did, or the partner's own import declarations; contain commercial fields.
+The document omits the declarant's actions, escort events, the partner's own import declarations, and commercial fields.
 """
 
 from __future__ import annotations
@@ -25,8 +25,8 @@ MEDIA_TYPE = "application/xml"
 VERSION = "3.6"
 DOCUMENT_TYPE = "RES"
 DATE_TIME_FORMAT = "304"  # CCYYMMDDHHMMSSZZZ
-STATEMENT_TYPE = "AFB"  # a comment for who submitted
-REFERENCE_CHARS = 32  # of the statement's id, which names the response
+STATEMENT_TYPE = "AFB"  # a comment for the submitter
+REFERENCE_CHARS = 32  # a response's id is this prefix of the statement's id
 GRANTED, DENIED = "39", "41"
 CONTRACT = "declaration"
 
@@ -36,13 +36,13 @@ Node = tuple[str, "str | list[Node]"]
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """How one decision is told: the function code, its name in the profile, and what it adds."""
+    """The WCO response for one kind of decision: its function code, its name in the profile, and extra fields."""
 
     function: str
     name: str
     date: str = ""  # the element of the declaration that has the time of the decision
     status: str = ""
-    code: str = ""  # for a recognition: what became of it
+    code: str = ""  # the result, for a recognition decision
 
 
 ROWS: dict[str, Row] = {
@@ -67,18 +67,18 @@ ROWS: dict[str, Row] = {
     "resume_recognition": Row("11", "DMSREQ", status=GRANTED, code="RECOGNISED"),
     "withdraw_recognition": Row("11", "DMSREQ", status=DENIED, code="WITHDRAWN"),
 }
-# A control of the documents asks for them; a control of the goods announces it.
+# A documentary control requests documents, and has a different code from a physical control.
 DOCUMENTARY_CONTROL = Row("06", "DMSDOC")
 NEW_VERSION = ("accept_amendment", "correct")
 
 
 class NothingToNotify(ValueError):
-    """No authority has answered yet: there is no document without a response."""
+    """No authority has decided on the declaration yet, and a document needs at least one response."""
 
 
 @dataclass(slots=True)
 class _Declaration:
-    """As far as its entries have been told."""
+    """The state of a declaration after the entries applied so far."""
 
     ucr: str
     version: int = 1
@@ -87,7 +87,7 @@ class _Declaration:
 
 
 def notifications_document(ucr: str, history: History) -> bytes:
-    """All responses about a declaration, as one document; NothingToNotify where there is none."""
+    """Return all responses about a declaration as one XML document. Raises NothingToNotify if there are none."""
     declaration = _Declaration(ucr)
     responses = [
         _response(declaration, recorded, row, history)
@@ -111,7 +111,7 @@ def notifications_document(ucr: str, history: History) -> bytes:
 
 
 def _follow(declaration: _Declaration, recorded: Recorded, history: History) -> Row | None:
-    """Take one entry into account; the row of its notification, if it is an authority's answer."""
+    """Apply one entry, and return its response type if it is an authority's decision."""
     contract, _, event = recorded.statement.kind.partition(".")
     if contract != CONTRACT or event in IMPORT_SCHEMAS:
         return None
@@ -136,7 +136,7 @@ def _follow(declaration: _Declaration, recorded: Recorded, history: History) -> 
 
 
 def _response(declaration: _Declaration, recorded: Recorded, row: Row, history: History) -> list[Node]:
-    """The children of one Response, in the order of the schema."""
+    """Return the children of one Response, in schema order."""
     statement = recorded.statement
     event = statement.kind.partition(".")[2]
     payload = cast(dict[str, Any], statement.payload)
@@ -185,7 +185,7 @@ def _date_time(unix_ms: int) -> list[Node]:
 
 
 def _rendered(start: str, content: str | list[Node], depth: int) -> Iterator[str]:
-    """Lines of one element. `start` is its name, with attributes if it has any."""
+    """Yield the lines of one element. `start` is its name, with any attributes."""
     indent, end = "  " * depth, start.partition(" ")[0]
     if isinstance(content, str):
         yield f"{indent}<{start}>{_text(content)}</{end}>"
@@ -197,7 +197,7 @@ def _rendered(start: str, content: str | list[Node], depth: int) -> Iterator[str
 
 
 def _is_xml(char: str) -> bool:
-    """XML 1.0 section 2.2, without the carriage return, which a parser would take for a line feed."""
+    """Return whether XML 1.0 (section 2.2) allows a character. Exclude CR, which parsers convert to LF."""
     return char in "\t\n" or " " <= char <= "\ud7ff" or "\ue000" <= char <= "\ufffd" or char >= "\U00010000"
 
 

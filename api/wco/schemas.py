@@ -1,7 +1,7 @@
 """Validates a WCO document against the operator's own XML Schemas (extra `wco`: lxml).
 
-Promises: the schemas, and everything that they import, come from the given folder. Any other location, or a web
-address, is an error and is never fetched. `api.wco.xml_reader` has read the document first, so it has no DTD.
+The schemas, and everything that they import, come from the given folder. Any other location, or a web address, is an
+error and is never fetched. `api.wco.xml_reader` has read the document first, so it has no DTD.
 """
 
 from __future__ import annotations
@@ -21,26 +21,26 @@ _XS = "http://www.w3.org/2001/XMLSchema"
 
 
 class SchemaUnusable(ValueError):
-    """The folder does not hold schemas that can be used: which file, and why."""
+    """The folder has no usable schemas. The message names the file and the reason."""
 
 
-class _Inside(etree.Resolver):  # type: ignore[misc]
-    """Resolves to files of one folder."""
+class _FolderResolver(etree.Resolver):  # type: ignore[misc]
+    """Resolves schema imports, only to files inside one folder."""
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
 
     def resolve(self, system_url: str | None, public_id: str | None, context: Any) -> Any:
-        said = (system_url or "").removeprefix("file://")
-        # What stands in a schema comes with its blanks and foreign letters escaped, what is first asked for without.
-        for path in (Path(said).resolve(), Path(unquote(said)).resolve()):
+        location = (system_url or "").removeprefix("file://")
+        # Locations inside a schema arrive percent-encoded, but the initial request does not.
+        for path in (Path(location).resolve(), Path(unquote(location)).resolve()):
             if path.is_relative_to(self._folder) and path.is_file():
                 return self.resolve_string(_read(path), context, base_url=_address(path))
         raise SchemaUnusable(f"schema refers to {system_url!r:.200}: expected a file in {self._folder}")
 
 
 def _address(path: Path) -> str:
-    """As a schema names it: an address has no blanks, and no letters but Latin ones."""
+    """Percent-encode a path for use as a schema location."""
     return quote(str(path))
 
 
@@ -53,16 +53,16 @@ def _read(path: Path) -> bytes:
 
 
 def _parser(folder: Path, encoding: str | None = None) -> etree.XMLParser:
-    """`encoding`: what counts, whatever the document declares."""
+    """Create a parser without network access or entities. `encoding` overrides the document's declaration."""
     parser = etree.XMLParser(
         encoding=encoding, resolve_entities=False, load_dtd=False, no_network=True, huge_tree=False
     )
-    parser.resolvers.add(_Inside(folder))
+    parser.resolvers.add(_FolderResolver(folder))
     return parser
 
 
 class Schemas:
-    """The schemas of a folder: one for each namespace that the document's root and its declaration have."""
+    """The XML Schemas of a folder, selected by the namespaces of a document's root and declaration."""
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder.resolve()
@@ -76,14 +76,14 @@ class Schemas:
             except etree.XMLSyntaxError as error:
                 raise SchemaUnusable(f"{path}: {error}") from error
             namespace = root.get("targetNamespace", "")
-            # Two files of one namespace (a cancellation has a schema of its own): the one that declares more counts.
+            # If two files share a namespace (a cancellation has its own schema), use the larger one.
             known = self._by_namespace.get(namespace)
             if known is None or path.stat().st_size > known.stat().st_size:
                 self._by_namespace[namespace] = path
         self._schemas: dict[tuple[str, ...], etree.XMLSchema] = {}
 
     def check(self, raw: bytes) -> None:
-        """XmlRefused with the first errors, each with its line, unless the document is valid."""
+        """Validate a document. Raises XmlRefused with the first errors and their lines."""
         root = etree.fromstring(utf8_of(raw), _parser(self._folder, encoding="utf-8"))
         namespaces = tuple(
             dict.fromkeys(etree.QName(e).namespace or "" for e in (root, *root) if isinstance(e.tag, str))

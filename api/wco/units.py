@@ -7,7 +7,7 @@ import re
 from comity.api.money import MINOR_UNIT_DIGITS as MINOR_UNIT_DIGITS  # released here
 from comity.api.money import USUAL_MINOR_UNIT_DIGITS as USUAL_MINOR_UNIT_DIGITS
 
-# UN/ECE Recommendation 20 codes of mass, in grams. `KGM` is what the profile means where no unit is given.
+# UN/ECE Recommendation 20 codes of mass, in grams. The profile's default unit is `KGM`.
 GRAMS = {"GRM": 1, "KGM": 1_000, "TNE": 1_000_000}
 DEFAULT_UNIT = "KGM"
 MAX_INTEGER_DIGITS = 16
@@ -19,11 +19,11 @@ _match_currency = re.compile(r"[A-Z]{3}", re.ASCII).fullmatch
 
 
 class MeasureError(ValueError):
-    """Text that is no measure of its kind: what was expected, what was got."""
+    """A mass, count or amount is invalid. The message gives the expected and the actual value."""
 
 
 def mass_g(text: str, unit: str | None) -> int:
-    """The mass in grams, exactly; MeasureError where it is none or no whole number of grams."""
+    """Convert a mass to grams exactly. Raises MeasureError if it is invalid or not a whole number of grams."""
     factor = GRAMS.get(unit or DEFAULT_UNIT)
     if factor is None:
         raise MeasureError(f"unit of mass: expected one of {', '.join(GRAMS)}, got {unit!r:.40}")
@@ -35,7 +35,7 @@ def mass_g(text: str, unit: str | None) -> int:
 
 
 def count(text: str) -> int:
-    """A number of things. A fraction of noughts is the same number."""
+    """Parse a count, which may have a fraction of zeros, such as "12.00"."""
     whole, _, fraction = text.partition(".")
     if not _match_integer(whole) or fraction.strip("0") or (fraction and not _match_decimal(text)):
         raise MeasureError(f"number: expected 1 to 9 digits, got {text!r:.40}")
@@ -43,7 +43,7 @@ def count(text: str) -> int:
 
 
 def amount(text: str, currency: str | None) -> dict[str, int | str]:
-    """An amount of money in the smallest unit of its currency, exactly."""
+    """Convert an amount of money exactly to the smallest unit of its currency."""
     if currency is None or not _match_currency(currency):
         raise MeasureError(f"currency: expected three capital letters, got {currency!r:.40}")
     whole, fraction = _decimal(text, "amount")

@@ -1,14 +1,12 @@
-"""Reads a WCO Data Model XML document from outside (XML 1.0, Namespaces in XML 1.0).
+"""Parses an untrusted WCO Data Model XML document (XML 1.0, Namespaces in XML 1.0).
 
-Promises: the result is a tree of elements with their paths, lines and columns. Otherwise the only error is
-`XmlRefused`, with place and reason. A document type declaration is refused before anything in it takes effect, so no
-entity is expanded and nothing outside the document is fetched. Elements of other namespaces (XInclude needs them) and
-processing instructions are refused too. Size, depth and the numbers of elements and attributes are limited while
-parsing.
+The result is a tree of elements with their paths, lines and columns. The only error is `XmlRefused`, with position and
+reason. A document type declaration is refused before anything in it takes effect, so no entity is expanded and nothing
+outside the document is fetched. Elements of other namespaces (which XInclude needs) and processing instructions are
+refused too. Size, depth and the numbers of elements and attributes are limited while parsing.
 
-Nothing is repaired: for example, the place where a comment was meant to end decides what is declared.
-
-Does not: know what an element means, or validate against a schema.
+Malformed XML is never repaired, because a guess, such as where a comment ends, could change what is declared. This
+module does not interpret elements or validate against a schema.
 """
 
 from __future__ import annotations
@@ -24,7 +22,7 @@ from comity.ledger.parsing.xml_text import utf8_of_xml
 
 METADATA_NAMESPACE = "urn:wco:datamodel:WCO:DocumentMetaData-DMS:2"
 DECLARATION_NAMESPACE = "urn:wco:datamodel:WCO:DEC-DMS:2"
-TYPES_NAMESPACE = "urn:wco:datamodel:WCO:Declaration_DS:DMS:2"  # of what stands within dates
+TYPES_NAMESPACE = "urn:wco:datamodel:WCO:Declaration_DS:DMS:2"  # used by the children of date elements
 NAMESPACES = frozenset((METADATA_NAMESPACE, DECLARATION_NAMESPACE, TYPES_NAMESPACE))
 
 MAX_DOCUMENT_BYTES = 4 * 1024 * 1024  # 999 goods items, with long descriptions
@@ -35,12 +33,14 @@ MAX_VALUE_CHARS = 8_192  # of one text or attribute
 MAX_NAMESPACE_DECLARATIONS = 64
 
 _SEPARATOR = " "
-# Controls that no text has. Letters become such where a program takes them for those of another encoding.
-_CONVERTED_WRONGLY = re.compile("[\x80-\x9f]")
+# C1 control characters never occur in real text. They appear when a program decodes text with the wrong encoding.
+_MOJIBAKE = re.compile("[\x80-\x9f]")
 
 
 class XmlRefused(ValueError):
-    """Bytes that are no document of this kind: a code for programs, where, and in words what was expected and got."""
+    """The input is not an acceptable WCO XML document. The error has a machine-readable code, a position and a
+    message.
+    """
 
     def __init__(self, code: str, message: str, line: int = 0, column: int = 0) -> None:
         super().__init__(f"line {line}, column {column}: {message}" if line else message)
@@ -51,7 +51,7 @@ class XmlRefused(ValueError):
 
 @dataclass(slots=True, eq=False)
 class Element:
-    """One element. `text` is that of a leaf: an element with children has none beside them."""
+    """An XML element. Only leaf elements have `text`; mixed content is refused."""
 
     name: str
     namespace: str
@@ -69,7 +69,7 @@ class Element:
 
     @property
     def path(self) -> str:
-        """Names from the root down; a number (from 1) where siblings have the same name."""
+        """The path from the root, with an index (from 1) where siblings have the same name."""
         steps: list[str] = []
         element: Element | None = self
         while element is not None:
@@ -80,10 +80,10 @@ class Element:
 
     @property
     def pattern(self) -> str:
-        """Names below the declaration, without numbers: what the mapping goes by. The root and its own have a `/`."""
+        """The key into the mapping table: the path below the declaration without indexes, or else from the root `/`."""
         steps: list[str] = []
         element: Element | None = self
-        # The declaration is the root's own; a depth that is counted at each step would be paid for by each element.
+        # The declaration is a child of the root. Check that directly, since computing depths would be slow.
         while element is not None and not (
             element.name == "Declaration" and element.parent is not None and element.parent.parent is None
         ):
@@ -92,7 +92,7 @@ class Element:
         return "/".join(reversed(steps)) if element is not None else "/" + "/".join(reversed(steps))
 
     def walk(self) -> Iterator[Element]:
-        """This element and all below it, in the document's order."""
+        """Yield this element and all its descendants, in document order."""
         stack = [self]
         while stack:
             element = stack.pop()
@@ -101,7 +101,7 @@ class Element:
 
 
 def read_document(raw: bytes) -> Element:
-    """Return the root of the document that the bytes are, or raise XmlRefused."""
+    """Parse a document and return its root element. Raises XmlRefused."""
     if len(raw) > MAX_DOCUMENT_BYTES:
         raise XmlRefused("too_large", f"document is too large: expected at most {MAX_DOCUMENT_BYTES} bytes")
     builder = _Builder()
@@ -112,7 +112,7 @@ def read_document(raw: bytes) -> Element:
 
 
 def utf8_of(raw: bytes) -> bytes:
-    """The document in UTF-8, whatever encoding it declares, or XmlRefused."""
+    """Convert a document from its own encoding to UTF-8. Raises XmlRefused."""
     try:
         document = utf8_of_xml(raw)
     except NotUnderstood as error:
@@ -123,7 +123,7 @@ def utf8_of(raw: bytes) -> bytes:
 
 
 def _open_comment(raw: bytes, at: int) -> str:
-    """A hint where a document ends to be one within a comment: mostly it was closed with `>` instead of `-->`."""
+    """Return a hint if the parse error is inside a comment, which usually was closed with `>` instead of `-->`."""
     start = raw.find(b"<!--")
     while start >= 0 and (end := raw.find(b"-->", start, at)) >= 0:
         start = raw.find(b"<!--", end, at)
@@ -133,7 +133,7 @@ def _open_comment(raw: bytes, at: int) -> str:
 
 
 class _Builder:
-    """Takes what expat reports, within limits."""
+    """Builds the element tree from expat's callbacks, and enforces the limits."""
 
     def __init__(self) -> None:
         self.root: Element | None = None
@@ -157,7 +157,7 @@ class _Builder:
 
     def parse(self, raw: bytes) -> None:
         try:
-            # In one call: a token that comes in pieces would be read again with each.
+            # Parse in one call: expat would rescan a split token with every chunk.
             self._parser.Parse(raw, True)
         except expat.ExpatError as error:
             message = expat.ErrorString(error.code) + _open_comment(raw, self._parser.ErrorByteIndex)
@@ -187,14 +187,14 @@ class _Builder:
         if self._elements > MAX_ELEMENTS:
             raise self._refuse("too_many", f"expected at most {MAX_ELEMENTS} elements")
         if len(self._open) == MAX_DEPTH:
-            raise self._refuse("too_deep", f"expected at most {MAX_DEPTH} elements within each other")
+            raise self._refuse("too_deep", f"expected at most {MAX_DEPTH} levels of nested elements")
         if len(attributes) > 2 * MAX_ATTRIBUTES:
             raise self._refuse("too_many", f"expected at most {MAX_ATTRIBUTES} attributes of one element")
         if any(len(value) > MAX_VALUE_CHARS for value in attributes):
             raise self._refuse("too_large", f"expected at most {MAX_VALUE_CHARS} characters in an attribute")
         for value in attributes[1::2]:
-            self._check_converted(value)
-        self._no_text_beside(self._open[-1] if self._open else None)
+            self._check_mojibake(value)
+        self._refuse_mixed_content(self._open[-1] if self._open else None)
         pairs = zip(attributes[::2], attributes[1::2], strict=True)
         counts = self._open[-1].counts if self._open else {}
         counts[name] = counts.get(name, 0) + 1
@@ -216,23 +216,23 @@ class _Builder:
     def _end(self, qualified: str) -> None:
         element = self._open.pop()
         if element.children:
-            self._no_text_beside(element)
+            self._refuse_mixed_content(element)
         else:
             element.text = "".join(self._text)
-            self._check_converted(element.text)
+            self._check_mojibake(element.text)
         self._text.clear()
         self._text_chars = 0
 
-    def _check_converted(self, value: str) -> None:
-        if found := _CONVERTED_WRONGLY.search(value):
+    def _check_mojibake(self, value: str) -> None:
+        if found := _MOJIBAKE.search(value):
             around = value[max(found.start() - 20, 0) : found.end() + 20]
             raise self._refuse(
                 "encoding",
-                f"some program has read {around!r} in another encoding than it was saved in: save the document in "
-                "UTF-8 where it was made",
+                f"{around!r} was decoded with the wrong encoding by some program: save the document as UTF-8 "
+                "in the program that created it",
             )
 
-    def _no_text_beside(self, element: Element | None) -> None:
+    def _refuse_mixed_content(self, element: Element | None) -> None:
         text = "".join(self._text).strip()
         if text and element is not None:
             raise self._refuse("mixed", f"expected no text beside the elements of {element.name}, got {text[:40]!r}")

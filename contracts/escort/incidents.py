@@ -31,6 +31,8 @@ OBSERVER_ROLES = (TRUCK, TERMINAL, OFFICER)
 
 @dataclass(frozen=True, slots=True)
 class Incident:
+    """The rule for one incident code: its consequence, and who may report it."""
+
     consequence: str
     meaning: str
     breaks_seal: bool = False  # the report must name the seal, which is then no longer in force

@@ -66,6 +66,8 @@ def _cache_encoding(part: Plan | Custody | Seal | Reading | IncidentReport) -> N
 
 @dataclass(frozen=True, slots=True)
 class Plan:
+    """The planned parties, goods, route and time limits of a movement."""
+
     mrn: str
     departure: str
     destination: str
@@ -165,6 +167,8 @@ class Custody:
 
 @dataclass(frozen=True, slots=True)
 class IncidentReport:
+    """An incident as stored in the movement record."""
+
     code: str
     consequence: str
     seal: str | None
@@ -183,6 +187,8 @@ class IncidentReport:
 
 @dataclass(frozen=True, slots=True)
 class Movement:
+    """The ledger record of one escorted movement."""
+
     plan: Plan
     state: str
     since_ms: int  # when the movement entered this state

@@ -1,4 +1,4 @@
-"""Wrong clicks, several declarations on a truck, several trucks on a declaration, and boxes that somebody forgot."""
+"""Undoing mistakes, several declarations on a truck, several trucks on a declaration, and forgotten containers."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ CLICKS: tuple[tuple[str, str, str, dict[str, Any], str], ...] = (
 @pytest.mark.parametrize(
     ("where", "event", "who", "payload", "officer"), CLICKS, ids=[f"{w}-{e}" for w, e, *_ in CLICKS]
 )
-def test_whoever_decided_takes_it_back_and_all_is_as_it_was(
+def test_the_deciding_side_can_undo_and_restore_the_previous_record(
     where: str, event: str, who: str, payload: dict[str, Any], officer: str
 ) -> None:
     ledger = b.at(where)
@@ -70,14 +70,14 @@ def test_whoever_decided_takes_it_back_and_all_is_as_it_was(
     assert again in (Outcome.DECISION_STANDS, Outcome.SIDE_NOT_ALLOWED)
 
 
-def test_a_decision_from_which_something_followed_stands() -> None:
+def test_a_decision_with_later_consequences_cannot_be_undone() -> None:
     ledger = b.at("arrived")
     first = b.last(ledger)
     ledger.must("escort.unload", CN, c.MRN, AS_DECLARED)
     b.play_refused(ledger, "undo", CN, {"statement": first, **BECAUSE}, "decision_stands")
 
 
-def test_nobody_gives_custody_back_by_taking_back_his_word() -> None:
+def test_a_transfer_of_custody_cannot_be_undone() -> None:
     for where, officer in (("handed_over", CN), ("planned", KZ)):
         ledger = b.at(where)
         b.play_refused(ledger, "undo", officer, {"statement": b.last(ledger), **BECAUSE}, "decision_stands")
@@ -86,7 +86,7 @@ def test_nobody_gives_custody_back_by_taking_back_his_word() -> None:
     b.play_refused(ledger, "undo", KZ, {"statement": b.last(ledger), **BECAUSE}, "decision_stands")
 
 
-def test_a_movement_that_was_ended_by_mistake_does_not_come_back_to_a_container_that_left() -> None:
+def test_an_undo_is_rejected_if_a_released_container_is_on_another_movement() -> None:
     ledger = b.at("arrived")
     ledger.must("escort.unload", CN, c.MRN, AS_DECLARED)
     back = {"statement": b.last(ledger), **BECAUSE}
@@ -96,14 +96,14 @@ def test_a_movement_that_was_ended_by_mistake_does_not_come_back_to_a_container_
     b.play_refused(ledger, "undo", CN, back, "container_in_other_movement")
 
 
-def test_an_exit_that_was_cleared_is_not_taken_back() -> None:
+def test_a_cleared_exit_cannot_be_undone() -> None:
     ledger = b.at("arrived")
     ledger.must("escort.unload", CN, c.MRN, AS_DECLARED)
     ledger.must("declaration.clear", KZ, c.UCR)
     b.play_refused(ledger, "undo", CN, {"statement": b.last(ledger), **BECAUSE}, "declaration_not_released")
 
 
-def test_a_part_that_was_cleared_after_it_was_unloaded_first_is_not_taken_back_either() -> None:
+def test_a_cleared_partial_unloading_cannot_be_undone() -> None:
     ledger = groupage("arrived")
     read = {"seals": c.readings("HS0", "HS1", "HS2"), "new_seals": [{"id": "HS9", "class": "H"}]}
     b.play(ledger, (("unload", CN, {"as_declared": True, "declarations": UCRS[:1], **read}, "handed_over"),))
@@ -113,7 +113,7 @@ def test_a_part_that_was_cleared_after_it_was_unloaded_first_is_not_taken_back_e
     b.play_refused(ledger, "undo", CN, back, "declaration_not_released")
 
 
-def test_goods_that_were_sent_back_by_mistake_are_there_again_though_their_exit_was_cleared() -> None:
+def test_a_send_back_can_be_undone_although_the_exit_was_cleared() -> None:
     ledger = b.at("unloaded")
     ledger.must("declaration.clear", KZ, c.UCR)
     before = b.goods(ledger)
@@ -122,7 +122,7 @@ def test_goods_that_were_sent_back_by_mistake_are_there_again_though_their_exit_
     assert (b.goods(ledger), ledger.declaration(c.UCR).status) == (before, "cleared")
 
 
-def test_what_was_reported_since_stays_when_a_decision_is_taken_back() -> None:
+def test_later_reports_are_kept_when_a_decision_is_undone() -> None:
     ledger = b.at("at_border")
     wet = {**READ, "mass_g": c.MASS + 1_000_000, "mass_reason": "rain"}
     lines = (
@@ -136,7 +136,7 @@ def test_what_was_reported_since_stays_when_a_decision_is_taken_back() -> None:
     assert (after.more.control_count, after.more.sighting_count, after.more.mass_reason) == (1, 1, "")
 
 
-def test_a_truck_that_reached_the_border_while_it_was_held_by_mistake_is_there() -> None:
+def test_a_truck_that_reached_the_border_during_an_undone_stop_is_at_the_border() -> None:
     ledger = b.at("started")
     hold = (("incident", KZ, {"code": "customs_hold"}, "held"), ("reach_border", TRUCK, PLAIN, "held"))
     b.play(ledger, (*hold, ("reach_border", GATE, PLAIN, "held")))
@@ -145,7 +145,7 @@ def test_a_truck_that_reached_the_border_while_it_was_held_by_mistake_is_there()
     b.play(ledger, (("offer", GATE, {**READ, **WEIGHED, **PHOTO}, "offered"),))
 
 
-def test_a_hold_by_mistake_takes_no_time_from_the_truck() -> None:
+def test_an_undone_stop_does_not_use_up_the_time_limit() -> None:
     ledger = b.at("started")
     ledger.pass_time(600)
     b.play(ledger, (("incident", KZ, {"code": "customs_hold"}, "held"),))
@@ -157,14 +157,14 @@ def test_a_hold_by_mistake_takes_no_time_from_the_truck() -> None:
     assert ledger.movement(c.MRN).state == "overdue"
 
 
-def test_a_hold_by_a_device_is_for_the_side_that_has_custody_whoever_enrolled_the_device() -> None:
+def test_the_side_with_custody_undoes_a_stop_by_any_device() -> None:
     ledger = b.at("handed_over")
     b.play(ledger, (("incident", "kz/eseal/e-1", {"code": "01", "seal": c.ESEAL_ID}, "held"),))
     back = {"statement": b.last(ledger), **BECAUSE}
     b.play(ledger, (("undo", KZ, back, "side_not_allowed"), ("undo", CN, back, "handed_over")))
 
 
-def test_a_mass_mistyped_at_the_loading_is_put_right_on_the_road() -> None:
+def test_a_mistyped_loading_mass_can_be_corrected_after_the_start() -> None:
     ledger = b.at("planned")
     right = {"containers": [c.BOX], **WEIGHED}
     lines = (
@@ -230,7 +230,7 @@ def test_ten_trucks_take_three_hundred_tonnes_and_an_eleventh_takes_nothing() ->
     assert cross(ledger, 11, 30_000_000) is Outcome.DECLARED_MASS_EXCEEDED
 
 
-def test_what_is_given_back_another_truck_takes() -> None:
+def test_released_mass_is_available_to_another_truck() -> None:
     ledger = bulk(60_000_000)
     assert cross(ledger, 1, 30_000_000, "started") is Outcome.ACCEPTED
     assert cross(ledger, 2, 30_000_000, "sealed") is Outcome.ACCEPTED
@@ -248,7 +248,7 @@ def test_what_is_given_back_another_truck_takes() -> None:
 # --- several declarations on one truck ---
 
 
-def test_a_suspended_declaration_is_taken_off_a_held_truck_and_the_others_go_on() -> None:
+def test_a_suspended_declaration_is_taken_off_a_held_truck_and_the_others_continue() -> None:
     ledger = groupage("offered")
     ledger.must("declaration.suspend_recognition", CN, UCRS[1], c.decision())
     read = {"seals": c.readings("HS0", "HS1", "HS2"), "mass_g": 100_500_000}
@@ -274,7 +274,7 @@ def test_a_suspended_declaration_is_taken_off_a_held_truck_and_the_others_go_on(
     assert b.goods(ledger, UCRS[1])[2] == 0
 
 
-def test_a_container_that_stays_behind_is_free_for_another_truck_and_nobody_asks_for_its_seal() -> None:
+def test_a_container_left_behind_is_released_and_its_seal_is_no_longer_required() -> None:
     ledger = groupage("at_border")
     left = {"taken_off": [UCRS[1]], "mass_g": 67_000_000}
     rest = {"seals": c.readings("HS0", "HS2"), "mass_g": 67_000_000}
@@ -292,7 +292,7 @@ def test_a_container_that_stays_behind_is_free_for_another_truck_and_nobody_asks
     b.play(ledger, (("offer", GATE, {**rest, **PHOTO}, "offered"), ("accept", FAR_GATE, rest, "handed_over")))
 
 
-def test_bulk_goods_whose_sealed_neighbour_stays_behind_are_closed_or_it_says_why_not() -> None:
+def test_bulk_goods_left_without_seals_need_new_seals_or_a_reason() -> None:
     ledger = c.to_declaration_of(b.at(ABSENT), UCRS[0], [], 20)
     both = b.plan(declarations=[c.UCR, UCRS[0]])
     stays = {"taken_off": [c.UCR], "containers": []}
@@ -307,7 +307,7 @@ def test_bulk_goods_whose_sealed_neighbour_stays_behind_are_closed_or_it_says_wh
     assert b.play(ledger, lines).more.unsealed == "bulk"
 
 
-def test_a_truck_that_carried_too_much_goes_on_once_the_rest_is_taken_off() -> None:
+def test_an_overloaded_truck_resumes_once_the_excess_is_taken_off() -> None:
     ledger = b.at("offered")
     over, right = {**READ, "mass_g": 40_000_000}, {**READ, **WEIGHED}
     agreed = {"decision": "handed_over", **BECAUSE}
@@ -323,7 +323,7 @@ def test_a_truck_that_carried_too_much_goes_on_once_the_rest_is_taken_off() -> N
     b.play(ledger, (("offer", GATE, {**right, **PHOTO}, "offered"), ("accept", FAR_GATE, right, "handed_over")))
 
 
-def test_a_truck_that_was_exchanged_in_a_dispute_is_not_held_against_the_mass_of_the_other() -> None:
+def test_a_truck_exchanged_in_a_dispute_is_not_compared_with_the_old_mass() -> None:
     ledger = b.at("disputed")
     agreed = {"decision": "handed_over", **BECAUSE}
     lines = (
@@ -355,7 +355,7 @@ def test_two_places_of_unloading_are_two_unloadings() -> None:
     assert b.holds(ledger) == []
 
 
-def test_what_differed_at_the_first_place_is_not_as_declared_at_the_last() -> None:
+def test_a_finding_at_the_first_unloading_prevents_as_declared_at_the_last() -> None:
     ledger = groupage("arrived")
     read = {"seals": c.readings("HS0", "HS1", "HS2")}
     here = {"as_declared": False, "declarations": UCRS[:1], "findings": ["wet"], "unsealed": "short way", **read}
@@ -387,7 +387,7 @@ def test_a_plan_that_never_started_keeps_its_container_for_a_week() -> None:
     assert b.holds(ledger) == [f"container/{c.BOX}"], "the later plan keeps it"
 
 
-def test_a_box_that_a_gate_sees_leave_is_free_though_nobody_recorded_its_unloading() -> None:
+def test_a_container_seen_leaving_is_released_without_a_recorded_unloading() -> None:
     ledger = b.at("arrived")
     b.play(ledger, (("seen", GATE, {"containers": [c.BOX]}, "arrived"),))
     assert b.holds(ledger) == []
@@ -396,7 +396,7 @@ def test_a_box_that_a_gate_sees_leave_is_free_though_nobody_recorded_its_unloadi
     assert b.holds(ledger) == [f"container/{c.BOX}"]
 
 
-def test_a_box_under_way_is_not_free_because_somebody_says_that_he_saw_it() -> None:
+def test_a_sighting_does_not_release_a_container_in_transit() -> None:
     ledger = b.at("started")
     b.play(ledger, (("seen", FAR_GATE, {"containers": [c.BOX]}, "started"),))
     assert f"container/{c.BOX}" in b.holds(ledger)
@@ -407,7 +407,7 @@ def test_a_box_under_way_is_not_free_because_somebody_says_that_he_saw_it() -> N
 LOST = {"unsealed": "lost on the way, no seals here"}
 
 
-def test_seals_that_both_sides_found_gone_are_not_asked_for_again() -> None:
+def test_seals_that_both_sides_found_missing_are_not_required_again() -> None:
     ledger = b.at("offered")
     gone = {"seals": c.readings(state="missing"), **WEIGHED}
     decision = {"decision": "handed_over", **BECAUSE, **LOST}
@@ -422,7 +422,7 @@ def test_seals_that_both_sides_found_gone_are_not_asked_for_again() -> None:
 
 
 @pytest.mark.parametrize("event", ["unload", "send_back"])
-def test_a_broken_seal_that_was_replaced_asks_for_no_other(event: str) -> None:
+def test_a_replaced_broken_seal_requires_no_further_seal(event: str) -> None:
     broken = {"as_declared": False, "seals": c.readings(state="broken")}
     if event == "send_back":
         ledger = b.at("arrived")
@@ -456,7 +456,7 @@ def test_a_sealed_truck_starts_after_the_correction_of_a_typing_error() -> None:
     b.play(other_box, (("start", KZ, PLAIN, "declaration_version_changed"),))
 
 
-def test_a_plan_that_lapsed_takes_its_container_back_if_it_is_free_again() -> None:
+def test_an_expired_plan_reserves_its_container_again_if_it_is_free() -> None:
     ledger = b.at("sealed")
     ledger.pass_time(8 * b.DAY_S)
     other = c.make_mrn(2)

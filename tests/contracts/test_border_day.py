@@ -1,4 +1,4 @@
-"""What really happens at a border in a day, and what the ledger makes of it: version 3 of `escort`, line by line."""
+"""Everyday border scenarios under version 3 of `escort`, statement by statement."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ def weighed(mass_g: int) -> dict[str, Any]:
     return {**NO_SEALS, "mass_g": mass_g}
 
 
-def test_an_empty_truck_that_nobody_weighed_crosses_only_if_somebody_says_why() -> None:
+def test_an_unweighed_empty_truck_crosses_only_with_a_reason() -> None:
     """Else goods on it would cross unnoticed: no declaration, no seal and no mass would be missing."""
     lines = (
         *DRIVES_HOME[:-1],
@@ -67,7 +67,7 @@ def test_an_empty_truck_that_nobody_weighed_crosses_only_if_somebody_says_why() 
     assert b.play(b.at("-"), lines).more.not_weighed == 2
 
 
-def test_a_mass_shows_nothing_on_an_empty_truck_whose_own_mass_nobody_has_said() -> None:
+def test_weighing_an_empty_truck_requires_its_tare() -> None:
     full = weighed(45_000_000)
     lines = (
         *DRIVES_HOME[:1],
@@ -81,7 +81,7 @@ def test_a_mass_shows_nothing_on_an_empty_truck_whose_own_mass_nobody_has_said()
     assert b.play(b.at("-"), lines).differences == ("own mass of the empty vehicle is not known",)
 
 
-def test_an_empty_truck_is_weighed_against_its_own_mass_in_the_plan() -> None:
+def test_an_empty_truck_is_compared_with_the_tare_in_the_plan() -> None:
     planned = ("plan", KZ, {**b.EMPTY, "tare_g": OWN_MASS_G}, "planned")
     lines = (
         planned,
@@ -94,7 +94,7 @@ def test_an_empty_truck_is_weighed_against_its_own_mass_in_the_plan() -> None:
     assert b.play(b.at("-"), lines).more.tare_g == OWN_MASS_G
 
 
-def test_customs_can_say_at_the_border_what_an_empty_truck_weighs_itself() -> None:
+def test_customs_can_give_the_tare_of_an_empty_truck_at_the_border() -> None:
     told = {"containers": [], "mass_g": OWN_MASS_G, "tare_g": OWN_MASS_G, "mass_reason": "from its papers"}
     lines = (
         *DRIVES_HOME[:-1],
@@ -105,7 +105,7 @@ def test_customs_can_say_at_the_border_what_an_empty_truck_weighs_itself() -> No
     b.play(b.at("-"), lines)
 
 
-def test_another_empty_truck_does_not_weigh_what_the_first_one_did() -> None:
+def test_a_replacement_empty_truck_needs_its_own_tare() -> None:
     changed = {"code": "vehicle_changed", "vehicle": "fleet/BKT-0002"}
     lines = (
         ("plan", KZ, {**b.EMPTY, "tare_g": OWN_MASS_G}, "planned"),
@@ -160,7 +160,7 @@ def test_coal_under_a_tarpaulin_crosses_without_a_seal_and_says_why() -> None:
     assert movement.more.unsealed == "bulk under tarpaulin"
 
 
-def test_a_weighbridge_out_of_order_stops_no_lane_and_invents_no_figure() -> None:
+def test_a_broken_weighbridge_blocks_no_lane_and_records_no_mass() -> None:
     ledger = b.at("planned")
     movement = b.play(
         ledger,
@@ -183,7 +183,7 @@ def test_a_weighbridge_out_of_order_stops_no_lane_and_invents_no_figure() -> Non
     assert b.goods(ledger) == (1, 0, 33_500_000)
 
 
-def test_the_first_weighing_of_a_load_is_held_against_its_declaration() -> None:
+def test_the_first_weighing_of_a_load_is_compared_with_its_declaration() -> None:
     ledger = b.at("planned")
     b.play(
         ledger,
@@ -224,7 +224,7 @@ def test_more_than_was_declared_is_not_loaded() -> None:
         ({"container_types": ["22T1"]}, 4_200_000),
     ],
 )
-def test_a_box_that_is_weighed_with_its_goods_weighs_what_its_kind_does(told: dict[str, Any], most_g: int) -> None:
+def test_container_tare_follows_from_the_container_type(told: dict[str, Any], most_g: int) -> None:
     declared_g, tolerance_g = 33_500_000, 33_500_000 * 5 // 1000
     load = {"containers": [c.BOX], **told}
     fits = declared_g + tolerance_g + most_g
@@ -240,7 +240,7 @@ def test_a_box_that_is_weighed_with_its_goods_weighs_what_its_kind_does(told: di
     assert movement.more.shares == ((c.UCR, declared_g + tolerance_g),)
 
 
-def test_what_version_2_weighed_with_its_vehicle_is_loaded_anew_before_it_starts() -> None:
+def test_a_version_2_gross_weighing_is_reported_again_before_the_start() -> None:
     ledger = b.at("planned", 2)
     load = {"containers": [c.BOX], "mass_g": 48_400_000}
     b.play(ledger, (("load", GATE, load, "loaded"), ("seal", GATE, {"seals": c.new_seals(), **PHOTO}, "sealed")))
@@ -273,7 +273,7 @@ def test_rain_on_coal_is_explained_at_the_border_and_both_scales_there_agree() -
 
 
 @pytest.mark.parametrize(("where", "officer"), [("started", KZ), ("at_border", CN), ("offered", CN), ("arrived", CN)])
-def test_whoever_opened_a_seal_for_a_control_puts_on_another_and_lets_it_go_on(where: str, officer: str) -> None:
+def test_the_side_that_opened_a_seal_for_a_control_reseals_and_resumes(where: str, officer: str) -> None:
     opened = {"code": "customs_opened", "seal": c.SEAL}
     movement = b.play(
         b.at(where),
@@ -290,13 +290,13 @@ def test_whoever_opened_a_seal_for_a_control_puts_on_another_and_lets_it_go_on(w
     assert (states[c.SEAL], states[s.NEW_SEAL["id"]]) == ("replaced", "intact")
 
 
-def test_another_tractor_leaves_the_container_closed_as_it_was() -> None:
+def test_a_tractor_change_leaves_the_container_sealed() -> None:
     changed = {"code": "vehicle_changed", "vehicle": "fleet/BKT-0002"}
     movement = b.play(b.at("started"), (("incident", TRUCK, changed, "held"), ("resume", KZ, PLAIN, "started")))
     assert (movement.vehicle, movement.seals_in_force()) == ("fleet/BKT-0002", (c.SEAL, c.ESEAL_ID))
 
 
-def test_goods_that_moved_to_another_vehicle_are_closed_anew() -> None:
+def test_goods_moved_to_another_vehicle_need_new_seals() -> None:
     moved = {"code": "goods_transferred", "vehicle": "fleet/BKT-0002"}
     movement = b.play(
         b.at("started"),
@@ -329,7 +329,7 @@ def test_two_tonnes_seized_on_the_road_are_not_missed_at_the_border() -> None:
 
 
 @pytest.mark.parametrize("where", ["loaded", "started", "at_border", "offered", "disputed", "handed_over", "arrived"])
-def test_a_control_is_told_and_stands_in_no_states_way(where: str) -> None:
+def test_a_control_is_recorded_without_changing_the_state(where: str) -> None:
     ledger = b.at(where)
     before = ledger.movement(c.MRN)
     officer = f"{before.custody.authority}/officer"
@@ -366,7 +366,7 @@ def test_a_truck_that_is_late_at_its_destination_has_arrived() -> None:
     assert movement.more.late_s > 0
 
 
-def test_an_accident_of_a_late_truck_is_told_and_it_is_late_again_when_it_goes_on() -> None:
+def test_an_overdue_truck_can_report_an_accident_and_is_overdue_again_after_resuming() -> None:
     ledger = b.at("started")
     ledger.pass_time(2 * b.DAY_S)
     b.play(ledger, (("incident", TRUCK, {"code": "accident"}, "held"), ("resume", KZ, PLAIN, "started")))
@@ -380,7 +380,7 @@ def test_an_accident_of_a_late_truck_is_told_and_it_is_late_again_when_it_goes_o
     )
 
 
-def test_a_system_lets_a_hundred_late_trucks_go_on_and_ends_none() -> None:
+def test_a_system_may_extend_overdue_movements_but_not_end_them() -> None:
     ledger = b.at("started")
     ledger.pass_time(2 * b.DAY_S)
     lines = (
@@ -390,7 +390,7 @@ def test_a_system_lets_a_hundred_late_trucks_go_on_and_ends_none() -> None:
     b.play(ledger, lines)
 
 
-def test_a_truck_reports_the_border_while_it_is_stopped_and_is_there_when_it_goes_on() -> None:
+def test_a_truck_that_reports_the_border_while_held_resumes_at_the_border() -> None:
     lines = (
         ("incident", KZ, {"code": "customs_hold"}, "held"),
         ("reach_border", TRUCK, PLAIN, "held"),
@@ -400,7 +400,7 @@ def test_a_truck_reports_the_border_while_it_is_stopped_and_is_there_when_it_goe
     assert b.play(b.at("started"), lines).deadline_s is None
 
 
-def test_a_truck_is_sent_over_other_posts_when_one_is_closed() -> None:
+def test_a_truck_is_rerouted_when_a_post_is_closed() -> None:
     posts = "CNBKT KZ/BAKHTY CNKHG KZ/DOSTYK"
     ledger = b.corridor_with(posts=posts)
     over = {"exit_post": "KZ/DOSTYK@45250000,82480000", "entry_post": "CNKHG", "reason": "Bakhty closed by snow"}
@@ -433,7 +433,7 @@ def test_a_manned_truck_without_a_computer_is_at_the_border_when_the_gate_says_s
     assert (movement.more.manned, movement.more.priority, movement.truck) == (True, "perishable", "")
 
 
-def test_an_officer_speaks_for_a_truck_whose_computer_is_dead_and_it_may_still_speak_itself() -> None:
+def test_an_officer_stands_in_for_a_truck_which_may_still_report_later() -> None:
     lines = (
         ("reach_border", GATE, PLAIN, "started"),
         ("reach_border", KZ, PLAIN, "reason_missing"),
@@ -445,7 +445,7 @@ def test_an_officer_speaks_for_a_truck_whose_computer_is_dead_and_it_may_still_s
     assert b.play(b.at("started"), lines).more.stood_in == ()
 
 
-def test_a_position_of_nought_and_one_far_from_the_post_are_counted_and_move_nothing() -> None:
+def test_zero_and_distant_fixes_are_counted_and_change_nothing() -> None:
     atlantic = {"fix": {**c.FIX, "at_ms": c.OPEN_MS + 10**6, "latitude_udeg": 0, "longitude_udeg": 0}}
     almaty = {"fix": {**c.FIX, "latitude_udeg": 43_250_000, "longitude_udeg": 76_950_000}}
     lines = (("position", TRUCK, atlantic, "started"), ("reach_border", TRUCK, almaty, "started"))
@@ -458,7 +458,7 @@ def test_a_position_of_nought_and_one_far_from_the_post_are_counted_and_move_not
 # --- the destination ---
 
 
-def test_a_box_that_goes_on_to_a_third_country_keeps_its_seals() -> None:
+def test_a_container_forwarded_to_a_third_country_keeps_its_seals() -> None:
     ledger = b.at("arrived")
     onward = {**READ, "onward": {"country": "UZ", "number": "26UZ0017"}}
     broken = {**onward, "seals": [{"id": c.SEAL, "state": "broken"}, *c.readings(c.ESEAL_ID)]}
@@ -470,7 +470,7 @@ def test_a_box_that_goes_on_to_a_third_country_keeps_its_seals() -> None:
 
 
 @pytest.mark.parametrize("where", ["handed_over", "arrived", "unloaded"])
-def test_goods_that_are_sent_back_pass_back_when_the_other_side_has_them_and_do_not_count_as_an_exit(
+def test_returned_goods_pass_back_on_receipt_and_do_not_count_as_an_exit(
     where: str,
 ) -> None:
     ledger = b.at(where)
@@ -487,7 +487,7 @@ def test_goods_that_are_sent_back_pass_back_when_the_other_side_has_them_and_do_
     assert (b.goods(ledger), b.holds(ledger)) == ((0, 0, 0), [])
 
 
-def test_a_finding_names_its_declaration_and_what_never_came_has_not_left() -> None:
+def test_a_finding_names_its_declaration_and_missing_goods_are_no_exit() -> None:
     ledger = b.at("unloaded")
     assert b.goods(ledger)[:2] == (0, 1)
     missing = {"findings": ["not on the truck"], "by_declaration": [{"ucr": c.UCR, "missing": True}]}
@@ -515,7 +515,7 @@ def test_a_dispute_on_which_the_sides_do_not_agree_leaves_the_goods_where_they_a
     b.play(ledger, (("discharge", KZ, BECAUSE, "discharged"),))
 
 
-def test_two_officers_do_not_take_over_what_is_not_recognised() -> None:
+def test_two_officers_cannot_hand_over_unrecognised_goods() -> None:
     ledger = b.at("disputed")
     agreed = {"decision": "handed_over", **BECAUSE}
     b.play(ledger, (("resolve", KZ, agreed, "disputed"),))
@@ -523,7 +523,7 @@ def test_two_officers_do_not_take_over_what_is_not_recognised() -> None:
     b.play(ledger, (("resolve", CN, agreed, "declaration_not_recognised"),))
 
 
-def test_a_guarantee_is_named_and_free_also_when_the_plan_is_given_up() -> None:
+def test_a_guarantee_is_recorded_and_released_when_the_plan_is_cancelled() -> None:
     bound = {"reference": "GRN-26-0815", "amount": 4_500_000, "currency": "KZT"}
     lines = (("plan", KZ, b.plan(guarantee=bound), "planned"), ("refuse_start", KZ, BECAUSE, "refused"))
     movement = b.play(b.at("-"), lines)
@@ -535,6 +535,6 @@ def test_a_carrier_of_the_other_side_takes_a_load_home() -> None:
     b.play(b.at("-"), (("plan", KZ, b.plan(carrier="cn/carrier/silk"), "planned"),))
 
 
-def test_nothing_here_is_known_to_version_2() -> None:
+def test_version_2_rejects_all_these_additions() -> None:
     ledger = b.at("-", version=2)
     assert ledger.send("escort.plan", KZ, c.MRN, b.EMPTY) is Outcome.PAYLOAD_FIELD_OUT_OF_LIMITS

@@ -1,5 +1,7 @@
-"""Random crossings in both directions: declarations, movements, seals, devices and deadlines of two sides at a time,
-anybody sending anything; what must hold holds at every step, and the log alone gives the same state again."""
+"""Random crossings in both directions, with any participant sending any event.
+
+The invariants are checked at every step, and replaying the log gives the same state.
+"""
 
 from __future__ import annotations
 

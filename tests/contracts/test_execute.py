@@ -1,4 +1,4 @@
-"""The kernel: the order of refusals, nothing written on rejection, clocks, signatures, one result for one input."""
+"""The contract kernel: order of rejections, no writes on rejection, clocks, signatures and determinism."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def test_a_declaration_and_its_movement_go_from_lodging_to_discharge() -> None:
 # The order of refusals: a statement wrong in every way is mended one wrong at a time, and names the next each time.
 
 
-def test_facts_that_refuse_are_found_in_the_fixed_order() -> None:
+def test_rejection_reasons_are_checked_in_a_fixed_order() -> None:
     ledger = s.movement_at(e.PLANNED)
     old_s = 30 * 86_400
     stranger = c.key_of("stranger")
@@ -137,9 +137,7 @@ def test_an_algorithm_that_is_not_the_keys_is_a_bad_signature() -> None:
         (-3 * 86_400 - 1, Outcome.IAT_IN_FUTURE, 0),
     ],
 )
-def test_a_clock_that_differs_is_counted_and_beyond_the_limits_refused(
-    age_s: int, outcome: Outcome, flagged: int
-) -> None:
+def test_clock_skew_is_counted_and_beyond_the_limits_rejected(age_s: int, outcome: Outcome, flagged: int) -> None:
     ledger = s.movement_at(e.STARTED)
     ledger.now_ms -= ledger.now_ms % 1000
     assert ledger.send("escort.position", "kz/truck/t-001", c.MRN, {"fix": c.FIX}, age_s=age_s) is outcome
@@ -148,7 +146,7 @@ def test_a_clock_that_differs_is_counted_and_beyond_the_limits_refused(
     assert ledger.participant("kz-kgd/officer").flagged == 0
 
 
-def test_a_clock_that_is_wrong_is_counted_with_its_owner_over_all_that_it_signs() -> None:
+def test_clock_skew_is_counted_per_participant_over_all_its_statements() -> None:
     ledger = s.movement_at(e.STARTED)
     for expected in (1, 2, 3):
         ledger.send("escort.position", "kz/truck/t-001", c.MRN, {"fix": c.FIX}, age_s=301 + expected)
@@ -230,7 +228,7 @@ def _replay(statements: list[Statement], cuts: list[int]) -> tuple[list[Outcome]
     return outcomes, ledger.state.records
 
 
-def test_how_statements_are_cut_into_blocks_of_one_time_changes_no_byte() -> None:
+def test_splitting_statements_into_blocks_of_equal_time_changes_no_byte() -> None:
     story = _story()
     whole = _replay(story, [])
     random_cuts = random.Random(7)
@@ -275,26 +273,26 @@ def test_the_genesis_state_does_not_depend_on_the_order_of_its_parameters() -> N
         {"posts": "Bakhty"},
     ],
 )
-def test_a_genesis_with_a_parameter_that_cannot_be_is_refused(parameters: dict[str, Any]) -> None:
+def test_a_genesis_with_an_invalid_parameter_is_refused(parameters: dict[str, Any]) -> None:
     with pytest.raises(Misuse):
         genesis_state(c.genesis(**parameters))
 
 
-def test_a_genesis_with_a_contract_version_that_is_not_here_is_refused() -> None:
+def test_a_genesis_with_an_unknown_contract_version_is_refused() -> None:
     genesis = c.genesis()
     genesis.contracts["escort"] = 99
     with pytest.raises(Misuse):
         genesis_state(genesis)
 
 
-def test_a_contract_version_on_the_ledger_that_is_not_here_decides_nothing() -> None:
+def test_an_unknown_contract_version_on_the_ledger_stops_execution() -> None:
     ledger = s.movement_at(e.STARTED)
     ledger.state.records["contract/escort"] = bytes([0x81, 0x18, 0x63])
     assert ledger.send("escort.position", "kz/truck/t-001", c.MRN, {"fix": c.FIX}) is Outcome.CONTRACT_VERSION_UNKNOWN
     assert ledger.send("declaration.clear", "cn-gacc/officer", c.UCR, {}) is Outcome.SIDE_NOT_ALLOWED
 
 
-def test_a_state_without_parameters_is_no_state() -> None:
+def test_a_state_without_parameters_is_invalid() -> None:
     with pytest.raises(UnreadableRecord):
         BlockExecution(c.DictState({}), c.START_MS, 1)
 
@@ -343,7 +341,7 @@ def test_a_deadline_that_no_record_has_is_a_bug_and_not_an_event() -> None:
         BlockExecution(ledger.state, due_ms, ledger.height).begin()
 
 
-def test_an_effect_that_leads_where_its_row_does_not_is_a_bug(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_effect_that_leads_to_a_state_outside_its_transition_is_a_bug(monkeypatch: pytest.MonkeyPatch) -> None:
     row = e.TRANSITIONS_2[(e.PLANNED, "load")]
     monkeypatch.setitem(e.TRANSITIONS_2, (e.PLANNED, "load"), type(row)(row.who, row.effect, (e.SEALED,), ()))
     with pytest.raises(ContractBug):

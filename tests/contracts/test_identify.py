@@ -1,4 +1,4 @@
-"""What kind of identifier a text is: readings, near misses and the spelling that was meant."""
+"""Identifying the kind of an identifier: matches, near misses and suggested spellings."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def test_there_is_an_example_of_every_kind() -> None:
 
 
 @pytest.mark.parametrize("kind", EXAMPLES)
-def test_a_text_is_read_as_its_kind_and_as_those_whose_form_it_shares(kind: str) -> None:
+def test_a_text_matches_its_kind_and_all_kinds_of_the_same_form(kind: str) -> None:
     text, others = EXAMPLES[kind]
     assert {reading.kind.name for reading in identify(text).readings} == {kind, *others}
 
@@ -61,7 +61,7 @@ def test_a_text_is_read_as_its_kind_and_as_those_whose_form_it_shares(kind: str)
         ("container", "csqu 305438-4", None),
     ],
 )
-def test_the_spelling_that_was_meant_is_found_and_nothing_is_corrected(kind: str, text: str, meant: str | None) -> None:
+def test_the_intended_spelling_is_suggested_and_nothing_is_corrected(kind: str, text: str, meant: str | None) -> None:
     assert canonical(KINDS[kind], text) == meant
 
 
@@ -75,13 +75,11 @@ def test_the_spelling_that_was_meant_is_found_and_nothing_is_corrected(kind: str
         ("vehicle", "CN/新G12345", None),
     ],
 )
-def test_letters_of_another_alphabet_are_told_apart_from_those_that_were_meant(
-    kind: str, text: str, meant: str | None
-) -> None:
+def test_lookalike_letters_of_another_alphabet_are_detected(kind: str, text: str, meant: str | None) -> None:
     assert in_latin_letters(KINDS[kind], text) == meant
 
 
-def test_who_asks_may_write_as_he_likes_and_who_signs_may_not() -> None:
+def test_queries_accept_loose_spelling_and_statements_do_not() -> None:
     assert as_written(parse_container, "csqu 305438-3") == "CSQU3054383"
     with pytest.raises(IdentifierError, match=r"'С' \(cyrillic capital letter es\); CSQU3054383 would be one"):
         as_written(parse_container, "СSQU3054383")
@@ -101,12 +99,12 @@ def test_who_asks_may_write_as_he_likes_and_who_signs_may_not() -> None:
         (parse_seal, "1.23457E+11", "a spreadsheet has made a number of it, and digits may be lost"),
     ],
 )
-def test_what_a_spreadsheet_has_done_to_a_code_is_named(parse: Callable[[str], object], text: str, says: str) -> None:
+def test_spreadsheet_damage_to_a_code_is_named(parse: Callable[[str], object], text: str, says: str) -> None:
     with pytest.raises(IdentifierError, match=says):
         exactly(parse, text)
 
 
-def test_errors_stand_in_order_of_how_far_the_text_was_right() -> None:
+def test_errors_are_ordered_by_how_much_of_the_text_matched() -> None:
     found = identify("CSQU3054384")
     positions = [error.position for _, error in found.errors]
     assert positions == sorted(positions, reverse=True)

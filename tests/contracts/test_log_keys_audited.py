@@ -1,4 +1,4 @@
-"""The audit knows from the log itself which log keys counted where its checkpoint stands, and says so."""
+"""The audit derives from the log which log keys were valid at its checkpoint, and reports them."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def test_before_any_change_the_report_names_the_keys_of_the_genesis_record(world
     )
 
 
-def test_in_the_overlap_both_keys_count_and_an_archive_holds_by_the_policy_of_before_and_by_the_new_one(
+def test_in_the_overlap_an_archive_is_valid_under_the_old_and_the_new_policy(
     world: RotatedWorld, tmp_path: Path
 ) -> None:
     height = world.rotate()
@@ -84,7 +84,7 @@ def test_the_last_millisecond_of_the_overlap_counts_and_the_next_does_not(world:
 
 
 @pytest.mark.parametrize("decided", ["by both", "by one side", "by nobody"])
-def test_a_key_that_is_used_before_its_height_is_told(world: RotatedWorld, tmp_path: Path, decided: str) -> None:
+def test_a_key_used_before_its_height_is_reported(world: RotatedWorld, tmp_path: Path, decided: str) -> None:
     if decided == "by both":
         assert world.agree(f"{KZ}/1", world.rotation()) > world.chain.height
     elif decided == "by one side":
@@ -100,7 +100,7 @@ def test_a_key_that_is_used_before_its_height_is_told(world: RotatedWorld, tmp_p
     assert [check for check, _ in told(beside)] == [Check.SIGNATURE_LINES]
 
 
-def test_a_line_of_a_new_key_that_does_not_verify_is_told(world: RotatedWorld, tmp_path: Path) -> None:
+def test_an_invalid_signature_of_a_new_key_is_reported(world: RotatedWorld, tmp_path: Path) -> None:
     world.rotate()
     forged = world.signed_by(world.old, world.new).splitlines(keepends=True)
     at = next(i for i, line in enumerate(forged) if line.startswith("— ".encode())) + 1

@@ -35,7 +35,7 @@ def test_no_more_crosses_than_was_declared() -> None:
     assert cross(ledger, 3, mass_g=33 * T) is not Outcome.ACCEPTED
 
 
-def test_a_correction_under_way_holds_up_no_truck_and_lets_no_new_one_be_planned() -> None:
+def test_a_pending_correction_blocks_new_plans_but_no_truck_in_transit() -> None:
     ledger = today.to("recognise", gross_mass_g=300 * T)
     cross(ledger, 1, "started")
     cross(ledger, 2, "sealed")

@@ -360,7 +360,7 @@ def test_the_whole_matrix_is_as_the_tables_say(contract: tuple[str, int]) -> Non
     assert cells == len(states) * len(table.taken) * len(EVERYBODY) * len(KEYS)
 
 
-def test_the_states_are_what_they_are_called() -> None:
+def test_each_prepared_ledger_is_in_its_named_state() -> None:
     for state in MOVEMENT_STATES[1:]:
         for version in (1, 2):
             assert movement_in(state, version).movement(c.MRN).state == state.partition("+")[0]

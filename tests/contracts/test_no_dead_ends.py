@@ -1,4 +1,4 @@
-"""From everything that people can do to a declaration there is a way to a good end, and nothing is blocked for ever."""
+"""Every reachable state of a declaration has a path to a successful end, and nothing is blocked permanently."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def reached() -> Reached[Today]:
     return search(today.to("lodge"), moves_of_people, seen_as)
 
 
-def test_every_event_of_a_declaration_is_among_what_people_did(reached: Reached[Today]) -> None:
+def test_the_search_exercises_every_declaration_event(reached: Reached[Today]) -> None:
     assert reached.taken == {f"declaration.{event}" for event in EVENTS} - {"declaration.lodge"}
     assert len(reached.ledgers) > 100
 
@@ -85,7 +85,7 @@ def test_under_version_1_there_were_dead_ends_and_the_search_finds_them() -> Non
     assert ways[0] == "reject"
 
 
-def test_a_certificate_can_be_recognised_again_from_wherever_people_brought_it() -> None:
+def test_a_certificate_can_be_recognised_again_from_every_reachable_state() -> None:
     ledger = s.movement_at("started").copy().under("phytosanitary", 2)
     for number in (NUMBER, OTHER):
         ledger.must("phytosanitary.issue", KZ, number, _payload(ledger))
@@ -112,7 +112,7 @@ def test_a_certificate_can_be_recognised_again_from_wherever_people_brought_it()
     assert found.dead_ends(lambda each: state(each) == ("recognised", 0, True)) == []
 
 
-def test_what_the_search_relies_on() -> None:
+def test_the_search_uses_authorised_senders() -> None:
     """The senders of the moves are those who may, each on its side."""
     ledger = today.to("recognise")
     assert ledger.says(DECLARANT, "reopen", REASON) is Outcome.ROLE_NOT_ALLOWED

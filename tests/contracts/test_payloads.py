@@ -42,7 +42,7 @@ def _with_extra_field(payload: dict[str, Any], path: str) -> list[tuple[dict[str
 
 
 @pytest.mark.parametrize(("kind", "payload"), GOOD)
-def test_each_required_field_is_missed_and_each_wrong_type_is_named(kind: str, payload: dict[str, Any]) -> None:
+def test_each_missing_required_field_and_each_wrong_type_is_reported(kind: str, payload: dict[str, Any]) -> None:
     for field in SCHEMAS[kind].fields:
         if field.required:
             left = {name: value for name, value in payload.items() if name != field.name}

@@ -110,7 +110,7 @@ def recognised(ledger: c.Ledger) -> list[Any]:
     return [value for value in written if value != ledger.last_statement.id]
 
 
-def test_records_of_before_are_read_and_written_anew_when_they_change() -> None:
+def test_old_records_are_read_and_rewritten_in_the_new_format_when_they_change() -> None:
     ledger = in_force(begun_under_1(), 99)
     assert (tag(ledger, FIRST), tag(ledger, SECOND)) == ("phytosanitary.v1", "phytosanitary.v1")
     recognised(ledger)
@@ -119,7 +119,7 @@ def test_records_of_before_are_read_and_written_anew_when_they_change() -> None:
     assert tag(ledger, SECOND) == "phytosanitary.v99"
 
 
-def test_what_was_executed_under_the_first_version_comes_out_the_same_whatever_was_seen_since() -> None:
+def test_execution_under_the_first_version_does_not_depend_on_cached_records() -> None:
     """An audit executes the part before the upgrade in a process in which the part after it may have been executed."""
     ledger = begun_under_1()
     before = recognised(ledger.copy())

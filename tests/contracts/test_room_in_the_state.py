@@ -1,4 +1,4 @@
-"""The state holds values of a certain size: whatever is signed, no block writes a larger one."""
+"""State values have a size limit, and no statement can make a block exceed it."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def nearly_full(version: int, free_bytes: int = 40) -> c.Ledger:
 
 
 @pytest.mark.parametrize("version", [1, 2, 3])
-def test_a_statement_that_a_record_has_no_room_for_is_refused_and_the_next_one_is_taken(version: int) -> None:
+def test_a_statement_that_would_overflow_a_record_is_rejected_and_the_next_is_accepted(version: int) -> None:
     ledger = nearly_full(version)
     before = dict(ledger.state.records)
     assert ledger.send("escort.incident", b.TRUCK, c.MRN, {"code": "accident"}) is Outcome.STATE_LIMIT_REACHED
@@ -43,7 +43,7 @@ def test_a_deadline_finds_room_in_a_full_record(version: int) -> None:
     check_sizes(KEY.encode(), ledger.state.records[KEY])
 
 
-def test_of_a_block_only_what_has_no_room_is_refused_and_an_audit_comes_to_the_same_state() -> None:
+def test_only_the_overflowing_statement_of_a_block_is_rejected_and_an_audit_agrees() -> None:
     ledger = nearly_full(3)
     iat_s = ledger.now_ms // 1000 - 600  # late: counted with whoever signed it, if it is accepted
     said = (
@@ -82,14 +82,14 @@ def test_of_a_block_only_what_has_no_room_is_refused_and_an_audit_comes_to_the_s
         ("row", (7,) * MAX_CBOR_ITEMS, False),
     ],
 )
-def test_what_the_state_takes(key: str, row: tuple[int | str, ...], fits: bool) -> None:
+def test_the_state_accepts_only_values_within_its_limits(key: str, row: tuple[int | str, ...], fits: bool) -> None:
     working = Working(c.DictState({}))
     working.put(key, row)
     assert working.changes() == {key: encode(row)}
     assert working.fits(working.changes()) is fits
 
 
-def test_a_movement_has_so_many_findings_and_no_more() -> None:
+def test_the_findings_of_a_movement_are_limited() -> None:
     ledger = b.at("arrived")
     b.play(ledger, (("unload", b.CN, {"as_declared": False, **b.READ}, "unloaded"),))
     report = {"findings": ["检" * 500] * 20}

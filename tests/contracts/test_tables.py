@@ -362,17 +362,17 @@ def _ready(contract: str, sub: str, events: dict[str, s.Event], table: Transitio
     return ready
 
 
-def test_each_status_event_is_taken_from_exactly_those_who_may_send_it() -> None:
+def test_each_status_event_is_accepted_from_exactly_its_authorised_senders() -> None:
     ready = _ready("declaration", c.UCR, s.STATUS_EVENTS, d.TRANSITIONS, s.declaration_at)
     _who_may("declaration", c.UCR, s.STATUS_EVENTS, ready)
 
 
-def test_each_recognition_event_is_taken_from_exactly_those_who_may_send_it() -> None:
+def test_each_recognition_event_is_accepted_from_exactly_its_authorised_senders() -> None:
     ready = _ready("declaration", c.UCR, s.RECOGNITION_EVENTS, d.RECOGNITION_TRANSITIONS, s.recognition_at)
     _who_may("declaration", c.UCR, s.RECOGNITION_EVENTS, ready)
 
 
-def test_each_escort_event_is_taken_from_exactly_those_who_may_send_it() -> None:
+def test_each_escort_event_is_accepted_from_exactly_its_authorised_senders() -> None:
     events = {name: event for name, event in s.ESCORT_EVENTS.items() if name != "incident"}
     ready = _ready("escort", c.MRN, events, e.TRANSITIONS_2, s.movement_at)
     _who_may("escort", c.MRN, events, ready)

@@ -1,4 +1,4 @@
-"""Telemetry batches: one spelling, every field within its limits, and nothing but the signed batch passes for it."""
+"""Telemetry batches: canonical encoding, field limits, and verification against the signed hash."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ def slow_summary(fixes: tuple[Fix, ...]) -> dict[str, int | None]:
 
 
 @given(drives())
-def test_a_batch_comes_back_from_its_bytes_and_its_summary_is_what_counting_gives(fixes: tuple[Fix, ...]) -> None:
+def test_a_batch_round_trips_and_its_summary_matches_its_fixes(fixes: tuple[Fix, ...]) -> None:
     raw = encode_telemetry(fixes)
     assert parse_telemetry(raw) == fixes
     assert summary_of(fixes).as_dict() == slow_summary(fixes)
@@ -88,7 +88,7 @@ def test_bytes_changed_anywhere_never_pass_for_the_batch(
         check_batch(changed, batch_payload(raw))
 
 
-def test_a_batch_is_spelled_as_the_format_says() -> None:
+def test_a_batch_is_encoded_as_the_format_specifies() -> None:
     raw = encode_telemetry((Fix(1, -2, 3, None),))
     assert raw.hex() == "8201" + "81" + "84" + "01" + "21" + "03" + "f6"
 
@@ -120,7 +120,7 @@ BAD: list[tuple[str, Any, str]] = [
 
 
 @pytest.mark.parametrize(("what", "value", "why"), BAD, ids=[row[0] for row in BAD])
-def test_what_is_no_batch_is_malformed(what: str, value: Any, why: str) -> None:
+def test_an_invalid_batch_is_malformed(what: str, value: Any, why: str) -> None:
     with pytest.raises(Malformed, match=why):
         parse_telemetry(encode(value))
 
@@ -133,7 +133,7 @@ def test_a_device_cannot_even_make_a_batch_that_would_be_malformed() -> None:
 
 
 @pytest.mark.parametrize("field", ["fixes", "from_ms", "until_ms"])
-def test_a_statement_that_says_otherwise_of_its_own_batch_is_untrue(field: str) -> None:
+def test_a_statement_that_contradicts_its_batch_fails_verification(field: str) -> None:
     raw = encode_telemetry(DRIVE)
     signed = batch_payload(raw)
     lie = signed | {field: int(signed[field]) + 1}

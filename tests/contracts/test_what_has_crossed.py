@@ -1,4 +1,4 @@
-"""How much has left by which movement: whatever is weighed late, taken back or missing, no more than was declared."""
+"""Mass accounting: no more exits than was declared, despite late weighings, undos and missing goods."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def undo(ledger: c.Ledger, mrn: str = c.MRN) -> dict[str, Any]:
     return {"statement": b.last(ledger, mrn), **BECAUSE}
 
 
-def test_a_truck_that_turned_back_does_not_go_on_with_goods_that_another_has_taken() -> None:
+def test_a_turned_back_truck_cannot_resume_with_goods_that_another_has_taken() -> None:
     ledger = bulk()
     cross(ledger, c.MRN, "at_border")
     b.play(ledger, (("turn_back", KZ, BECAUSE, "returned"),))
@@ -74,7 +74,7 @@ def test_no_more_leaves_than_the_partner_recognised_until_it_has_decided_on_a_co
     b.play(ledger, (("load", GATE, load, "at_border"), ("offer", GATE, offer, "offered")))
 
 
-def test_where_nothing_is_left_nothing_is_loaded_though_no_scale_works() -> None:
+def test_an_unweighed_load_is_rejected_when_no_declared_mass_remains() -> None:
     ledger = bulk()
     for mrn in (SECOND, THIRD):
         cross(ledger, mrn, "sealed", NOT_WEIGHED)
@@ -84,7 +84,7 @@ def test_where_nothing_is_left_nothing_is_loaded_though_no_scale_works() -> None
     b.play(ledger, (("load", GATE, {"containers": [], **NOT_WEIGHED}, "declared_mass_exceeded"),), SECOND)
 
 
-def test_a_small_rest_that_nobody_can_weigh_crosses_if_somebody_says_how_much_it_is() -> None:
+def test_a_small_unweighed_remainder_crosses_with_an_estimate() -> None:
     """Of 300 t, 1.2 t are left: less than weighings may be off, so an unweighed truck may as well bring other goods."""
     ledger = bulk(gross_mass_g=300 * T)
     cross(ledger, SECOND, "arrived", {"mass_g": 298_800_000})
@@ -119,7 +119,7 @@ def test_a_small_rest_that_nobody_can_weigh_crosses_if_somebody_says_how_much_it
     )
 
 
-def test_where_nothing_is_left_an_estimate_within_the_tolerance_is_too_much_as_well() -> None:
+def test_an_estimate_within_the_tolerance_is_rejected_when_no_mass_remains() -> None:
     """Weighings may differ, so a weighed rest passes; of what nobody weighed, nobody knows that it is so little."""
     ledger = bulk(gross_mass_g=300 * T)
     cross(ledger, SECOND, "started", {"mass_g": 300 * T})
@@ -128,7 +128,7 @@ def test_where_nothing_is_left_an_estimate_within_the_tolerance_is_too_much_as_w
     b.play(ledger, (*lines, ("load", GATE, {"containers": [], "mass_g": T}, "loaded")), THIRD)
 
 
-def test_a_full_truck_does_not_count_as_nothing_because_its_own_mass_was_typed_wrongly() -> None:
+def test_a_mistyped_tare_does_not_make_a_full_truck_count_as_empty() -> None:
     ledger = bulk()
     both = {"containers": [], "mass_g": 45 * T}
     lines = (
@@ -147,7 +147,7 @@ def test_a_full_truck_does_not_count_as_nothing_because_its_own_mass_was_typed_w
     assert b.goods(ledger) == (1, 0, 29 * T)
 
 
-def test_a_first_weighing_below_the_own_mass_of_the_truck_does_not_count_as_nothing() -> None:
+def test_a_first_weighing_below_the_tare_does_not_count_as_empty() -> None:
     """Nobody could weigh at the loading, and the own mass that was typed there is more than the full truck has."""
     ledger = bulk()
     cross(ledger, c.MRN, "at_border", {**NOT_WEIGHED, "tare_g": 50 * T})
@@ -157,7 +157,7 @@ def test_a_first_weighing_below_the_own_mass_of_the_truck_does_not_count_as_noth
     assert b.goods(ledger) == (1, 0, 33 * T)
 
 
-def test_goods_by_estimate_are_no_load_of_an_empty_truck() -> None:
+def test_an_empty_truck_cannot_load_estimated_goods() -> None:
     load = {"containers": [], **NOT_WEIGHED, "estimate_g": 20 * T}
     b.play(b.at("-"), (("plan", KZ, b.EMPTY, "planned"), ("load", GATE, load, "declared_mass_exceeded")))
 
@@ -174,7 +174,7 @@ def test_the_first_weighing_counts_though_it_is_the_unloading() -> None:
     cross(ledger, SECOND, "started")
 
 
-def test_an_exit_that_is_taken_back_and_made_again_has_its_mass() -> None:
+def test_an_exit_that_is_undone_and_repeated_keeps_its_mass() -> None:
     ledger = bulk()
     cross(ledger, c.MRN, "at_border")
     changed = {"code": "vehicle_changed", "vehicle": "fleet/BKT-0002"}
@@ -189,7 +189,7 @@ def test_an_exit_that_is_taken_back_and_made_again_has_its_mass() -> None:
     assert b.goods(ledger) == (0, 1, 33 * T)
 
 
-def test_a_truck_of_before_the_upgrade_is_counted_with_all_that_was_declared_if_nobody_weighs_it() -> None:
+def test_an_unweighed_truck_from_before_the_upgrade_counts_with_the_whole_declared_mass() -> None:
     ledger = b.at("at_border", 2).under("escort", 3).under("declaration", 2)
     load = {"containers": [c.BOX], "mass_reason": "the figure was of another truck", **NOT_WEIGHED}
     b.play(ledger, (("load", KZ, load, "at_border"), ("turn_back", KZ, BECAUSE, "returned")))
@@ -197,7 +197,7 @@ def test_a_truck_of_before_the_upgrade_is_counted_with_all_that_was_declared_if_
     assert b.goods(ledger) == (1, 0, 33_500_000)
 
 
-def test_goods_that_were_called_missing_by_mistake_have_left_with_their_mass() -> None:
+def test_goods_wrongly_reported_missing_count_as_exited_after_the_undo() -> None:
     ledger = bulk()
     cross(ledger, c.MRN, "arrived")
     missing = {"findings": ["nothing there"], "by_declaration": [{"ucr": c.UCR, "missing": True}]}
@@ -215,7 +215,7 @@ def test_goods_that_were_called_missing_by_mistake_have_left_with_their_mass() -
     b.play(other, (("undo", CN, back, "declared_mass_exceeded"),))
 
 
-def test_the_fuel_of_the_way_there_and_back_is_no_exit_so_the_declaration_can_be_invalidated() -> None:
+def test_fuel_used_on_a_round_trip_is_no_exit_so_the_declaration_can_be_invalidated() -> None:
     ledger = bulk()
     cross(ledger, c.MRN, "arrived")
     lighter = {**NO_SEALS, "mass_g": 33 * T - 300_000}
@@ -226,7 +226,7 @@ def test_the_fuel_of_the_way_there_and_back_is_no_exit_so_the_declaration_can_be
     assert ledger.takes(KZ, "invalidate", BECAUSE).status == "invalidated"
 
 
-def test_what_is_missing_when_goods_come_back_has_left_and_what_differs_is_a_finding() -> None:
+def test_mass_missing_on_return_counts_as_exited_and_differences_are_findings() -> None:
     ledger = bulk()
     cross(ledger, c.MRN, "arrived")
     some = {**NO_SEALS, "mass_g": 3 * T}
@@ -262,7 +262,7 @@ def test_a_declaration_that_was_cleared_waits_for_goods_that_are_home_again() ->
     cross(ledger, SECOND, "started")
 
 
-def test_an_empty_truck_carries_no_goods_where_its_own_mass_is_known() -> None:
+def test_an_empty_truck_with_a_known_tare_cannot_carry_goods() -> None:
     lines = (
         ("plan", KZ, b.EMPTY, "planned"),
         ("load", GATE, {"containers": [], "mass_g": 45 * T, "tare_g": 15 * T}, "declared_mass_exceeded"),
@@ -275,7 +275,7 @@ def test_an_empty_truck_carries_no_goods_where_its_own_mass_is_known() -> None:
     b.play(b.at("-"), lines)
 
 
-def test_the_mass_of_the_vehicle_holds_until_somebody_says_otherwise() -> None:
+def test_the_tare_is_kept_until_a_statement_changes_it() -> None:
     load = {"containers": [c.BOX], "mass_g": 48_400_000}
     lines = (
         ("load", GATE, {**load, "tare_g": 15 * T}, "loaded"),
@@ -316,7 +316,7 @@ def groupage() -> today.Today:
 FIRST_STOP = {"declarations": [c.UCR], "new_seals": [s.NEW_SEAL]}
 
 
-def test_the_rest_of_a_load_weighs_what_the_rest_weighs() -> None:
+def test_the_remaining_load_is_compared_with_the_remaining_mass() -> None:
     ledger = groupage()
     lines = (
         ("unload", CN, {**AS_DECLARED, **b.READ, **FIRST_STOP}, "handed_over"),
@@ -362,7 +362,7 @@ def test_of_two_declarations_only_what_is_missing_has_left_when_the_goods_come_b
     cross(ledger, SECOND, "started")
 
 
-def test_what_was_taken_off_before_the_border_has_not_left_with_the_rest() -> None:
+def test_goods_taken_off_before_the_border_do_not_count_as_exited() -> None:
     ledger = today.another(today.to("recognise"), "recognise")
     lines = (
         ("plan", KZ, b.plan(declarations=[c.UCR, today.OTHER]), "planned"),

@@ -1,4 +1,4 @@
-"""The page that builds a contract: its code is the file that ships, and what it quotes of other files stands there."""
+"""The contract tutorial: its code is the shipped file, and its quotations match their sources."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ def _lines(text: str) -> list[str]:
     return [line for line in text.splitlines() if line.strip()]
 
 
-def test_the_code_of_the_page_is_the_shipped_file_whole_and_in_its_order() -> None:
+def test_the_code_of_the_page_is_the_complete_shipped_file_in_order() -> None:
     blocks = re.findall(r"```python\n(.*?)```", PAGE, re.DOTALL)
     shipped = (ROOT / "contracts" / "phytosanitary.py").read_text()
     assert _lines("\n".join(blocks)) == _lines(shipped)
     assert all(block.strip("\n") in shipped for block in blocks), "blank lines inside a block are the file's too"
 
 
-def test_what_the_page_quotes_of_other_files_stands_in_them() -> None:
+def test_quotations_on_the_page_match_their_source_files() -> None:
     quoted = re.findall(r"```text\n(.*?)```", PAGE, re.DOTALL)
     sources = [(ROOT / "contracts" / name).read_text() for name in ("kernel/outcome.py", "catalogue.py")]
     assert len(quoted) == 2

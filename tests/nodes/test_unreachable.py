@@ -58,11 +58,11 @@ async def test_nobody_listens_there_and_a_name_that_is_none(ca: CertificateAutho
 async def test_who_answers_is_not_who_is_meant(ca: CertificateAuthority) -> None:
     other = create_authority("kz-kgd", "KZ", NOW)
     async with answering(ca, "kz-kgd-2", NOW) as target:
-        assert "another name" in await why(target, ca)
+        assert "a different name" in await why(target, ca)
     async with answering(other, "kz-kgd-1", NOW) as target:
-        assert "not of the CA" in await why(target, ca)
+        assert "not from the trusted CA" in await why(target, ca)
     async with answering(ca, "kz-kgd-1", NOW - datetime.timedelta(days=3000)) as target:
-        assert await why(target, ca) == "its certificate has ended"
+        assert await why(target, ca) == "its certificate has expired"
     plain = grpc.aio.server()
     port = plain.add_insecure_port("127.0.0.1:0")
     await plain.start()
@@ -78,7 +78,7 @@ async def test_who_does_not_believe_us_is_named_as_that(ca: CertificateAuthority
         "127.0.0.1:0", grpc.ssl_server_credentials([(key, certificate)], other.certificate_pem, True)
     )
     await server.start()
-    assert "does not believe the certificate of this side" in await why(f"127.0.0.1:{port}", ca)
+    assert "does not trust this node's certificate" in await why(f"127.0.0.1:{port}", ca)
     await server.stop(None)
 
 

@@ -1,4 +1,4 @@
-"""A movement's entries as EPCIS events: all of them, the same for everybody, and valid by GS1's schema."""
+"""The EPCIS export of a movement is complete, deterministic and valid under GS1's schema."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def told(name: str) -> list[tuple[str, str, str, str]]:
     return [(e["comity:kind"], e["type"], e["action"], f"{e['bizStep']} {e['disposition']}") for e in events_of(name)]
 
 
-def test_a_movement_as_planned_is_told_from_plan_to_unloading() -> None:
+def test_a_planned_movement_is_exported_from_plan_to_unloading() -> None:
     assert told("as planned") == [
         ("escort.plan", "TransactionEvent", "ADD", "staging_outbound reserved"),
         ("escort.load", "AggregationEvent", "ADD", "loading in_progress"),
@@ -63,7 +63,7 @@ def test_a_movement_as_planned_is_told_from_plan_to_unloading() -> None:
     ]
 
 
-def test_the_document_of_a_movement_is_the_committed_one() -> None:
+def test_the_document_of_a_movement_matches_the_golden_file() -> None:
     got = movement_document(c.MRN, tales.history(TALES["as planned"], c.MRN))
     assert got == tales.golden(Path(__file__).with_name("as_planned.jsonld"), got)
 
@@ -99,7 +99,7 @@ def test_places_are_where_the_statement_says_and_fixes_are_exact() -> None:
     }
 
 
-def test_a_movement_that_was_sent_another_way_is_seen_at_its_new_posts() -> None:
+def test_a_rerouted_movement_is_seen_at_its_new_posts() -> None:
     over = {"exit_post": "KZ/DOSTYK@45250000,82480000", "entry_post": "CNKHG", "limit_s": 7200, **REASON}
     way = happy("start") + steps(("reroute", KZ, over), ("reach_border", GATE, {}), ("accept", FAR_GATE, NOTHING))
     events = movement_events(c.MRN, tales.history(way, c.MRN))
@@ -117,7 +117,7 @@ def events_after(*more: tuple[str, str, dict[str, Any]], last: str) -> list[dict
     return movement_events(c.MRN, tales.history(way, c.MRN))
 
 
-def test_a_word_in_a_dispute_that_was_taken_back_does_not_count() -> None:
+def test_an_undone_dispute_decision_does_not_count() -> None:
     home, over = {"decision": "returned", **REASON}, {"decision": "handed_over", **REASON}
     differs = ("accept_with_differences", FAR_GATE, {"seals": BROKEN, "mass_g": c.MASS})
     said = (differs, ("resolve", KZ, over), ("resolve", CN, home), ("resolve", KZ, home))
@@ -126,7 +126,7 @@ def test_a_word_in_a_dispute_that_was_taken_back_does_not_count() -> None:
     assert (events[-2]["comity:custody"], events[-1]["comity:custody"]) == ("kz-kgd", "cn-gacc")
 
 
-def test_what_was_reported_since_a_decision_does_not_keep_it_from_being_taken_back() -> None:
+def test_later_reports_do_not_prevent_undoing_a_decision() -> None:
     other = {"vehicle": "KZ/123ABC02", "mass_g": c.MASS, "seals": [{"id": "HS00000077", "class": "H"}]}
     changed = (
         ("incident", TRUCK, {"code": "vehicle_changed"}),
@@ -137,7 +137,7 @@ def test_what_was_reported_since_a_decision_does_not_keep_it_from_being_taken_ba
     assert events[-1]["epcList"][0] == "urn:comity:vehicle:fleet/BKT-0001"
 
 
-def test_only_the_goods_that_are_on_it_are_named_and_what_drives_on_keeps_its_containers() -> None:
+def test_after_a_partial_unloading_only_remaining_goods_are_named_and_containers_stay() -> None:
     two, three = c.make_ucr(2), c.make_ucr(3)
     way = steps(
         ("plan", KZ, c.plan(declarations=[c.UCR, two, three])), *((e, i, p) for _, e, i, p in c.ESCORT_STEPS[1:4])
@@ -174,7 +174,7 @@ def test_masses_speeds_and_batches_are_reported_by_their_device() -> None:
     assert ("escort.position", "Count", 60, None) in reports
 
 
-def test_a_changed_vehicle_is_told_as_unloading_loading_and_sealing() -> None:
+def test_a_vehicle_change_is_exported_as_unloading_loading_and_sealing() -> None:
     assert told("goods transferred on the way")[-5:-1] == [
         ("escort.resume", "ObjectEvent", "OBSERVE", "departing in_transit"),
         ("escort.resume", "AggregationEvent", "DELETE", "unloading in_progress"),
@@ -204,7 +204,7 @@ def test_a_longer_log_has_the_same_events_and_then_more(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", TALES)
-def test_what_is_followed_is_what_the_contract_says(name: str) -> None:
+def test_the_tracked_state_matches_the_contract(name: str) -> None:
     """The contract executes the same statements: custody, liability, vehicle, containers and seals must be its."""
     version = 3 if name in TALES_3 else 2
     ledger = c.to_declaration(c.Ledger.of_corridor().under("escort", version), "recognise")
@@ -219,25 +219,25 @@ def test_what_is_followed_is_what_the_contract_says(name: str) -> None:
         assert sorted(crossing.seals) == sorted(record.seals_in_force())
 
 
-def test_every_event_of_the_contract_has_a_row_and_no_row_is_of_another() -> None:
+def test_the_mapping_has_exactly_one_row_for_each_contract_event() -> None:
     contract = contract_of("escort")
     assert contract is not None
     events = {event for machine in contract.machines for _, event in machine.transitions}
     assert set(mapping.ROWS) == events
 
 
-def test_an_event_that_no_row_names_is_still_told() -> None:
+def test_an_event_without_a_row_is_still_exported() -> None:
     history = tales.history([*HAPPY[:1], ("escort.weigh_again", "kz-kgd/officer", {})], c.MRN)
     assert movement_events(c.MRN, history)[-1]["bizStep"] == "other"
 
 
-def test_what_is_not_about_an_escort_is_passed_over_and_an_empty_history_is_an_empty_list() -> None:
+def test_entries_of_other_contracts_are_skipped_and_an_empty_history_gives_no_events() -> None:
     assert movement_events(c.MRN, tales.history(tales.DECLARATION, c.MRN)) == []
     assert json.loads(movement_document(c.MRN, tales.history([], c.MRN)))["epcisBody"] == {"eventList": []}
 
 
 @pytest.mark.parametrize("name", TALES)
-def test_documents_are_what_epcis_asks_for(name: str) -> None:
+def test_documents_have_the_structure_that_epcis_requires(name: str) -> None:
     document = json.loads(movement_document(c.MRN, tales.history(TALES[name], c.MRN)))
     assert [error.message for error in OUR_SCHEMA.iter_errors(document)] == []
 
@@ -282,7 +282,7 @@ def _with_fault(fault: str) -> Any:
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-def test_our_own_schema_meets_each_fault(fault: str) -> None:
+def test_our_own_schema_detects_each_fault(fault: str) -> None:
     assert not OUR_SCHEMA.is_valid(_with_fault(fault))
 
 

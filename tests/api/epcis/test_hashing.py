@@ -96,7 +96,7 @@ def test_the_published_examples_have_the_published_ids(event: dict[str, Any], di
     assert event_hash_id(event, EXAMPLE) == f"ni:///sha-256;{digest}?ver=CBV2.0"
 
 
-def test_the_id_of_an_aggregation_is_that_of_the_authors_program() -> None:
+def test_the_id_of_an_aggregation_matches_the_reference_implementation() -> None:
     """Computed with epcis-event-hash-generator 1.9.3."""
     event = {
         "type": "AggregationEvent",
@@ -142,7 +142,7 @@ def test_the_order_of_fields_in_the_document_changes_nothing(names: list[str]) -
     assert event_hash_id({name: EVENT[name] for name in names}, COMITY) == event_hash_id(EVENT, COMITY)
 
 
-def test_what_the_repository_adds_and_another_notation_of_the_same_change_nothing() -> None:
+def test_repository_fields_and_equivalent_notations_do_not_change_the_id() -> None:
     same = {
         **EVENT,
         "recordTime": "2026-11-22T11:00:00.000Z",
@@ -178,6 +178,6 @@ def test_every_field_counts(name: str) -> None:
     ],
     ids=str,
 )
-def test_what_the_rules_here_do_not_cover_is_refused_and_not_guessed(change: dict[str, Any]) -> None:
+def test_unsupported_constructs_are_refused(change: dict[str, Any]) -> None:
     with pytest.raises(NotHashable):
         event_hash_id({**EVENT, **change}, COMITY)

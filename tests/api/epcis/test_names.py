@@ -1,4 +1,4 @@
-"""Things are named in the notation of their standards, exactly."""
+"""Identifiers, positions and times use the exact notation of their standards."""
 
 from __future__ import annotations
 

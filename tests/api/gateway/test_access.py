@@ -17,7 +17,7 @@ import pytest
 
 from comity.api.gateway.access import REMEMBERED_S, Access
 from comity.api.problems import PROBLEMS, Problem, type_of
-from comity.api.tokens import TOKEN_MAX_BYTES, _taken_names, parse_token, sign_token, verify_token
+from comity.api.tokens import TOKEN_MAX_BYTES, _accepted_names, parse_token, sign_token, verify_token
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.escort.record import Reading, active_terminal_authorities
 from comity.contracts.escort.record_extension import EMPTY_EXTENSION
@@ -502,7 +502,7 @@ async def test_a_gate_lists_what_is_offered_to_its_side_and_reads_the_offer(runn
 def test_tokens_as_the_usual_libraries_of_others_make_them_are_taken() -> None:
     """Go writes an array of one audience, Python a time with a fraction, and RFC 9864 has a new name for EdDSA."""
     key = PrivateKey.generate(EDDSA)
-    _taken_names(EDDSA)  # or PyJWT could not sign with the new name
+    _accepted_names(EDDSA)  # or PyJWT could not sign with the new name
     for changes in ({"aud": [ORIGIN]}, {"iat": 1_000.75, "exp": 1_240.25, "nbf": 1_000.5}, {"algorithm": "Ed25519"}):
         token = parse_token(bearer(key, DECLARANT, **{"iat": 1_000, "exp": 1_240} | changes))
         assert verify_token(token, key.public, **AT) == (1_240, ORIGIN), changes
@@ -514,7 +514,7 @@ def test_tokens_as_the_usual_libraries_of_others_make_them_are_taken() -> None:
 
 def test_a_key_of_another_algorithm_is_not_helped_by_the_new_name() -> None:
     key = PrivateKey.generate(EDDSA)
-    _taken_names(EDDSA)
+    _accepted_names(EDDSA)
     token = parse_token(bearer(key, DECLARANT, iat=1_000, exp=1_240, algorithm="Ed25519"))
     with pytest.raises(Problem) as caught:
         verify_token(token, PrivateKey.generate(ES256).public, **AT)

@@ -1,4 +1,4 @@
-"""What a long-running process asks of Python's collector of garbage."""
+"""Garbage collector settings for long-running processes."""
 
 from __future__ import annotations
 
@@ -18,6 +18,6 @@ del in_use
 """
 
 
-def test_modules_are_never_looked_at_again_and_new_objects_only_when_there_are_many() -> None:
+def test_loaded_objects_are_frozen_and_the_young_threshold_is_raised() -> None:
     done = subprocess.run([sys.executable, "-c", AFTERWARDS], capture_output=True, text=True, check=True)
     assert done.stdout.split() == ["True", "False", "0"]

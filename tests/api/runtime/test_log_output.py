@@ -1,4 +1,4 @@
-"""A process does not depend on whoever reads its log: full disks, hanging readers, closed terminals."""
+"""A process does not depend on the reader of its log: full disks, hanging readers, closed terminals."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def pipe() -> Iterator[tuple[int, int]]:
         os.close(end)
 
 
-def test_what_a_full_disk_does_not_take_is_counted_and_told_once_there_is_room(tmp_path: Path) -> None:
+def test_lines_dropped_on_a_full_disk_are_counted_and_reported_later(tmp_path: Path) -> None:
     descriptor = os.open("/dev/full", os.O_WRONLY)
     output = LogOutput(descriptor)
     for number in range(3):
@@ -54,7 +54,7 @@ def test_what_a_full_disk_does_not_take_is_counted_and_told_once_there_is_room(t
     os.close(descriptor)
 
 
-def test_a_reader_that_hangs_holds_up_nobody_and_gets_whole_lines_later(pipe: tuple[int, int]) -> None:
+def test_a_hanging_reader_blocks_nothing_and_later_gets_complete_lines(pipe: tuple[int, int]) -> None:
     read, write = pipe
     line = json.dumps({"event": "x" * 1000})
     output = LogOutput(write, max_waiting_lines=100)
@@ -132,13 +132,13 @@ def lines(monkeypatch: pytest.MonkeyPatch) -> Iterator[Callable[[], list[dict[st
     structlog.reset_defaults()
 
 
-def test_an_event_that_cannot_be_shown_ends_nobody(lines: Callable[[], list[dict[str, Any]]]) -> None:
+def test_an_unserialisable_event_does_not_raise(lines: Callable[[], list[dict[str, Any]]]) -> None:
     structlog.get_logger().warning("odd", value=_Unshowable())
     (line,) = lines()
     assert (line["event"], line["level"], line["not_shown"]) == ("odd", "warning", "ValueError")
 
 
-def test_what_python_says_by_itself_is_a_line_of_json_too(lines: Callable[[], list[dict[str, Any]]]) -> None:
+def test_python_warnings_and_uncaught_errors_are_logged_as_json(lines: Callable[[], list[dict[str, Any]]]) -> None:
     def fail() -> None:
         raise RuntimeError("nobody catches it")
 
@@ -170,7 +170,7 @@ stop.wait()
 
 
 @pytest.mark.parametrize("reader", ["hangs", "full"])
-def test_a_process_whose_log_nobody_takes_works_and_stops_when_told(reader: str, pipe: tuple[int, int]) -> None:
+def test_a_process_with_an_unread_log_works_and_stops_on_request(reader: str, pipe: tuple[int, int]) -> None:
     sink = os.dup(pipe[1]) if reader == "hangs" else os.open("/dev/full", os.O_WRONLY)
     process = subprocess.Popen([sys.executable, "-c", LOGS_FOR_EVER], stdout=subprocess.PIPE, stderr=sink)
     os.close(sink)
@@ -207,7 +207,7 @@ print(seen)
 
 
 @pytest.mark.parametrize("command", ["validator_run", "gateway_run"])
-def test_grpc_is_told_to_be_silent_before_it_looks(command: str) -> None:
+def test_grpc_is_silenced_before_it_is_imported(command: str) -> None:
     """It looks once, when it is imported; its lines are no JSON, and whoever carries messages writes them."""
     environment = {name: value for name, value in os.environ.items() if name != "GRPC_VERBOSITY"}
     done = subprocess.run(

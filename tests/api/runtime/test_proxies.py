@@ -1,4 +1,4 @@
-"""A proxy in the environment is people's way out: nothing between nodes, and nothing to this machine, goes there."""
+"""The environment's proxy is never used between nodes or for connections to this machine."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def proxied(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[str]]:
     thread.join(10)
 
 
-async def test_no_way_to_a_node_or_to_this_machine_leads_over_a_proxy(running: Running, proxied: list[str]) -> None:
+async def test_connections_to_nodes_and_loopback_bypass_the_proxy(running: Running, proxied: list[str]) -> None:
     validator = running.validators[0]
     endpoint = ValidatorEndpoint(validator.name, "127.0.0.1", validator.port)
     async with channel_to(endpoint, None) as channel:
@@ -70,7 +70,7 @@ def test_validators_talk_to_each_other_without_a_proxy() -> None:
     assert dict(_CHANNEL_OPTIONS)["grpc.enable_http_proxy"] == 0
 
 
-def test_whoever_is_elsewhere_is_reached_as_the_environment_says(proxied: list[str]) -> None:
+def test_remote_hosts_use_the_proxy_of_the_environment(proxied: list[str]) -> None:
     with Client("http://gateway.x.invalid", retry=Retry(attempts=1)) as client, pytest.raises(Exception) as error:
         client.status()
     assert "http status 403 (from a proxy before the gateway?)" in str(error.value)
@@ -79,7 +79,7 @@ def test_whoever_is_elsewhere_is_reached_as_the_environment_says(proxied: list[s
     assert proxied == ["GET http://gateway.x.invalid/v1/status HTTP/1.1", "GET http://witness.x.invalid/ HTTP/1.1"]
 
 
-def test_files_of_this_machine_are_not_asked_of_a_proxy(proxied: list[str]) -> None:
+def test_loopback_downloads_bypass_the_proxy(proxied: list[str]) -> None:
     with socket.create_server(("127.0.0.1", 0)) as closed:
         port = closed.getsockname()[1]
     with pytest.raises(OSError, match="refused"):
@@ -104,5 +104,5 @@ def test_files_of_this_machine_are_not_asked_of_a_proxy(proxied: list[str]) -> N
         ("", False),
     ],
 )
-def test_what_this_machine_is(address: str, here: bool) -> None:
+def test_loopback_addresses_are_recognised(address: str, here: bool) -> None:
     assert is_loopback(address) is here

@@ -1,4 +1,4 @@
-"""A declaration becomes a payload that the contract takes, and nothing of it goes unmentioned."""
+"""The WCO import produces a payload that the contract accepts, and reports on every value."""
 
 from __future__ import annotations
 
@@ -65,18 +65,18 @@ def test_a_declaration_becomes_the_payload_of_a_lodging() -> None:
     assert imported.escort == {"seals": {"CSQU3054383": ["KZ0000123"]}}
 
 
-def test_the_fates_are_as_many_as_the_leaves_and_attributes() -> None:
+def test_every_leaf_and_attribute_has_one_disposition() -> None:
     imported = import_declaration(lodged(), SIDES)
     assert sum(imported.counts.values()) == len(imported.leaves) == leaves_counted_otherwise(lodged())
     assert len({leaf.path for leaf in imported.leaves}) == len(imported.leaves)
 
 
-def test_what_nobody_named_is_reported_as_kept_nowhere() -> None:
+def test_unmapped_elements_are_reported_as_dropped() -> None:
     imported = import_declaration(lodged(("<Consignment>", "<Consignment><Depth>9</Depth>")), SIDES)
     assert fate_of(imported, "GoodsShipment/Consignment/Depth") == (Fate.NOWHERE, "the ledger has no field for it")
 
 
-def test_a_national_subdivision_of_a_tariff_code_is_said_to_be_left_off() -> None:
+def test_a_dropped_national_subdivision_of_a_tariff_code_is_reported() -> None:
     (leaf,) = [leaf for leaf in import_declaration(lodged(), SIDES).leaves if leaf.value == "1001990000"]
     assert (leaf.fate, leaf.to) == (Fate.FIELD, "content.goods[0].hs")
     assert leaf.why == "the first 6 digits; 0000 is a national subdivision"
@@ -131,12 +131,12 @@ def test_a_national_subdivision_of_a_tariff_code_is_said_to_be_left_off() -> Non
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )
-def test_what_is_wrong_is_a_problem_with_its_element_and_line(change: tuple[str, str], problem: str) -> None:
+def test_an_invalid_value_is_a_problem_with_its_element_and_line(change: tuple[str, str], problem: str) -> None:
     found = problems_of(change)
     assert any(problem in one for one in found), found
 
 
-def test_containers_that_are_announced_and_not_there_are_missed() -> None:
+def test_announced_but_missing_containers_are_a_problem() -> None:
     start, stop = LODGED.index("<TransportEquipment>"), LODGED.index("</TransportEquipment>") + 21
     imported = import_declaration((LODGED[:start] + LODGED[stop:]).encode(), SIDES)
     assert [str(problem) for problem in imported.problems] == [
@@ -145,7 +145,7 @@ def test_containers_that_are_announced_and_not_there_are_missed() -> None:
     ]
 
 
-def test_the_same_destination_said_twice_is_one() -> None:
+def test_a_repeated_identical_destination_is_accepted() -> None:
     again = ("<Commodity>", "<Destination><CountryCode>CN</CountryCode></Destination><Commodity>")
     assert import_declaration(lodged(again), SIDES).ready
 
@@ -175,7 +175,7 @@ def content_of(*changes: tuple[str, str], given: Given = SIDES) -> dict[str, Any
     return content
 
 
-def test_what_stands_at_the_items_counts_as_what_stands_at_the_shipment() -> None:
+def test_item_level_values_count_like_shipment_level_values() -> None:
     uzbek = EXPORT_COUNTRY.replace("KZ", "UZ")
     assert content_of((EXPORT_COUNTRY, ""), *two_items(uzbek, uzbek))["origin"] == "UZ"
     assert content_of((CONSIGNEE, ""), *two_items(CONSIGNEE, CONSIGNEE))["consignee"] == "Tacheng Flour Mill"
@@ -189,16 +189,16 @@ def test_what_stands_at_the_items_counts_as_what_stands_at_the_shipment() -> Non
     )
 
 
-def test_what_the_items_say_differently_is_a_problem_and_what_only_some_say_is_noted() -> None:
+def test_conflicting_item_values_are_a_problem_and_partial_ones_are_noted() -> None:
     uzbek = EXPORT_COUNTRY.replace("KZ", "UZ")
     assert any("expected one origin, got KZ and UZ" in one for one in problems_of(*two_items("", uzbek)))
     moved = ((EXPORT_COUNTRY, ""), *two_items(EXPORT_COUNTRY, uzbek))
     assert any("expected one origin, got KZ and UZ" in one for one in problems_of(*moved))
     some = import_declaration(lodged((EXPORT_COUNTRY, ""), *two_items(uzbek, "")), SIDES)
-    assert "content.origin is UZ: 1 of 2 items say it, and the others nothing" in some.notes
+    assert "content.origin is UZ: 1 of 2 items give this value, and the others none" in some.notes
 
 
-def test_the_consignor_is_whom_the_document_names_so_and_the_exporter_only_stands_in() -> None:
+def test_the_exporter_is_only_a_fallback_for_the_consignor() -> None:
     named = "<Consignor><Name>Elevator Two</Name></Consignor>"
     assert content_of(("<Consignment>", f"{named}<Consignment>"))["consignor"] == "Elevator Two"
     assert content_of(*two_items(named, named))["consignor"] == "Elevator Two"
@@ -213,7 +213,7 @@ def test_containers_of_the_shipment_and_of_the_items_are_taken_each_once() -> No
     assert content_of(("<Classification>", f"{other}<Classification>"))["containers"] == ["CSQU3054383", "MSKU0000006"]
 
 
-def test_a_container_is_taken_as_it_is_painted_and_the_seals_with_it() -> None:
+def test_a_container_number_with_spaces_is_accepted_with_its_seals() -> None:
     imported = import_declaration(lodged(("CSQU3054383", "csqu 305438-3")), SIDES)
     assert imported.payload["content"]["containers"] == ["CSQU3054383"]
     assert imported.escort["seals"] == {"CSQU3054383": ["KZ0000123"]}
@@ -243,7 +243,7 @@ def test_a_document_of_the_shipment_or_of_several_items_is_kept_once() -> None:
     ("written", "hs"),
     [("1001990000", "100199"), ("1001 99 000 0", "100199"), ("1001.99", "100199"), ("0402211800", "040221")],
 )
-def test_a_tariff_code_is_taken_as_people_write_it(written: str, hs: str) -> None:
+def test_a_tariff_code_is_accepted_in_its_usual_spellings(written: str, hs: str) -> None:
     assert content_of(("1001990000", written))["goods"][0]["hs"] == hs
 
 
@@ -258,7 +258,7 @@ def test_a_tariff_code_is_taken_as_people_write_it(written: str, hs: str) -> Non
         ("wheat", "expected a code of digits"),
     ],
 )
-def test_a_tariff_code_that_a_spreadsheet_has_spoilt_is_not_cut_to_another_one(written: str, says: str) -> None:
+def test_a_tariff_code_damaged_by_a_spreadsheet_is_not_truncated_to_another(written: str, says: str) -> None:
     (problem,) = problems_of(("1001990000", written))
     assert "Classification/ID, line 20: content.goods[0].hs: " in problem
     assert says in problem
@@ -268,7 +268,7 @@ def test_a_code_of_the_harmonized_system_is_a_tariff_code() -> None:
     assert content_of(("<ID>1001990000</ID>", "<ID>100199</ID>"), (">TSP<", ">HS<"))["goods"][0]["hs"] == "100199"
 
 
-def test_a_tariff_code_that_is_said_at_two_lengths_is_one() -> None:
+def test_a_tariff_code_given_at_two_lengths_is_one_code() -> None:
     def beside(other: str) -> tuple[str, str]:
         code = "<IdentificationTypeCode>TSP</IdentificationTypeCode></Classification>"
         second = (
@@ -282,20 +282,20 @@ def test_a_tariff_code_that_is_said_at_two_lengths_is_one() -> None:
 
 
 @pytest.mark.parametrize(("count", "description"), [(55, "Пшеница " * 40), (999, "散装小麦，未加工，供食用。" * 35)])
-def test_a_declaration_that_no_statement_has_room_for_is_ready_with_a_goods_list(count: int, description: str) -> None:
+def test_a_declaration_too_large_for_a_statement_is_ready_with_a_goods_list(count: int, description: str) -> None:
     imported = import_declaration(many(count, description), SIDES)
     assert (imported.ready, imported.fits, imported.problems) == (True, True, ())
     assert f"{count} goods items do not fit into a statement" in " ".join(imported.notes)
     assert len(imported.payload["content"]["goods"]) == count
 
 
-def test_more_items_than_a_declaration_has_are_refused() -> None:
+def test_more_items_than_the_limit_are_refused() -> None:
     (problem,) = import_declaration(many(1000, "x"), SIDES).problems
     assert "expected 1 to 999 items" in str(problem)
     assert problem.line > 1000
 
 
-def test_no_more_items_are_looked_at_than_a_declaration_has() -> None:
+def test_items_beyond_the_limit_are_not_read() -> None:
     empty = "<GovernmentAgencyGoodsItem><SequenceNumeric>1</SequenceNumeric></GovernmentAgencyGoodsItem>"
     told = import_declaration(lodged((ITEM, empty * 3_000)), SIDES).problems
     assert any("expected 1 to 999 items, got 3000" in each.message for each in told)
@@ -315,7 +315,7 @@ def test_as_many_items_as_a_customs_declaration_may_have_are_read() -> None:
     assert (imported.problems, len(imported.payload["content"]["goods"])) == ((), 999)
 
 
-def test_a_fault_is_the_fate_of_its_leaf() -> None:
+def test_an_invalid_leaf_has_the_disposition_fault() -> None:
     imported = import_declaration(lodged(("CSQU3054383", "CSQU3054384")), SIDES)
     assert imported.counts["fault"] == 1
     assert fate_of(imported, "GoodsShipment/Consignment/TransportEquipment/ID")[0] is Fate.FAULT
@@ -342,7 +342,7 @@ def test_a_named_consignee_takes_precedence_over_the_importer() -> None:
     assert not any("importer" in note for note in imported.notes)
 
 
-def test_a_second_consignee_or_reference_is_never_chosen_between() -> None:
+def test_conflicting_consignees_or_references_are_never_resolved_by_guessing() -> None:
     other = "<PreviousDocument><ID>OTHER</ID><TypeCode>DCR</TypeCode></PreviousDocument></GoodsShipment>"
     assert any("expected one UCR, got 2" in one for one in problems_of(("</GoodsShipment>", other)))
     twice = "<Consignee><Name>Another</Name></Consignee><Consignment>"
@@ -360,14 +360,14 @@ def test_the_consignment_s_own_reference_comes_before_that_of_the_trader() -> No
     assert subject("<ID> </ID>") == "KZ-AGRO-2026/77"
 
 
-def test_the_sides_are_given_by_who_imports_and_missed_where_they_are_not() -> None:
+def test_the_user_must_give_both_authorities() -> None:
     assert problems_of(given=Given()) == [
-        "home: expected the name of an authority, got none: a document does not say it",
-        "partner: expected the name of an authority, got none: a document does not say it",
+        "home: expected the name of an authority, got none: WCO documents do not contain it",
+        "partner: expected the name of an authority, got none: WCO documents do not contain it",
     ]
     assert problems_of(given=Given("KZ-KGD", "cn-gacc ")) == [
-        "home: expected the name of an authority, of a-z, 0-9, hyphens and points, got 'KZ-KGD'",
-        "partner: expected the name of an authority, of a-z, 0-9, hyphens and points, got 'cn-gacc '",
+        "home: expected the name of an authority, using a-z, 0-9, hyphens and dots, got 'KZ-KGD'",
+        "partner: expected the name of an authority, using a-z, 0-9, hyphens and dots, got 'cn-gacc '",
     ]
     assert problems_of(given=Given("kz-kgd", "cn-gacc", fields={"partner": "kz-kgd"})) == [
         "partner: expected another authority than home, got kz-kgd twice"
@@ -376,7 +376,7 @@ def test_the_sides_are_given_by_who_imports_and_missed_where_they_are_not() -> N
     assert carried.payload["carrier"] == "kz/carrier/steppe"
 
 
-def test_what_is_given_takes_the_place_of_what_is_wrong_and_both_are_said() -> None:
+def test_an_override_replaces_an_invalid_value_and_both_are_reported() -> None:
     fields = {"content": {"containers": [], "goods": {"1": {"description": "Wheat"}}}}
     imported = import_declaration(
         lodged(("CSQU3054383", "bad"), ("Wheat, in bulk", " ")), Given("kz-kgd", "cn-gacc", fields=fields)
@@ -386,9 +386,9 @@ def test_what_is_given_takes_the_place_of_what_is_wrong_and_both_are_said() -> N
     assert imported.payload["content"]["goods"][0]["description"] == "Wheat"
     assert fate_of(imported, "GoodsShipment/Consignment/TransportEquipment/ID") == (
         Fate.NOWHERE,
-        "given otherwise by who imports",
+        "overridden by the user",
     )
-    assert "content.containers: given by who imports" in imported.notes
+    assert "content.containers: given by the user" in imported.notes
 
 
 @pytest.mark.parametrize(
@@ -442,7 +442,7 @@ def test_a_request_to_invalidate_needs_the_ucr_of_the_number_it_names() -> None:
     validate_payload(imported.kind, imported.payload)
 
 
-def test_a_reason_code_stands_in_where_no_words_are_given() -> None:
+def test_a_reason_code_is_the_fallback_for_a_missing_reason_text() -> None:
     raw = request("INV", "<Amendment><ChangeReasonCode>1</ChangeReasonCode></Amendment>")
     assert import_declaration(raw, Given(ucr="X")).payload == {"reason": "reason code 1"}
     assert not import_declaration(request("INV", ""), Given(ucr="X")).ready
@@ -492,7 +492,7 @@ def test_an_amendment_with_only_the_item_that_changes_is_not_taken_for_the_whole
     assert whole.problems == ()
 
 
-def test_a_request_of_another_type_is_none() -> None:
+def test_a_request_of_an_unknown_type_is_a_problem() -> None:
     assert not import_declaration(request("QRY", REASON), Given(ucr="X")).ready
 
 
@@ -503,13 +503,13 @@ def test_a_request_of_another_type_is_none() -> None:
         LODGED[: LODGED.index("<md:W")].encode() + b"</md:MetaData>",
     ],
 )
-def test_what_holds_no_declaration_is_refused(raw: bytes) -> None:
+def test_a_document_without_a_declaration_is_refused(raw: bytes) -> None:
     with pytest.raises(XmlRefused, match="expected one Declaration"):
         import_declaration(raw, SIDES)
 
 
 @given(st.sets(st.integers(0, LODGED.count("\n") - 1)))
-def test_whatever_lines_are_missing_every_leaf_has_one_fate(missing: set[int]) -> None:
+def test_every_leaf_has_one_disposition_whichever_lines_are_missing(missing: set[int]) -> None:
     lines = [line for number, line in enumerate(LODGED.split("\n")) if number not in missing]
     raw = "\n".join(lines).encode()
     try:
@@ -521,7 +521,7 @@ def test_whatever_lines_are_missing_every_leaf_has_one_fate(missing: set[int]) -
         validate_payload(imported.kind, imported.payload)
 
 
-def test_no_pattern_stands_twice_in_the_table() -> None:
+def test_no_pattern_appears_twice_in_the_table() -> None:
     patterns = [row.pattern for row in ROWS]
     assert len(set(patterns)) == len(patterns)
 
@@ -539,7 +539,7 @@ LACKING: dict[str, Any] = {
 
 @pytest.mark.skipif(not SAMPLES, reason=f"no sample declarations in {DATA}")
 class TestThePublishedSamples:
-    def test_there_are_twenty(self) -> None:
+    def test_there_are_twenty_samples(self) -> None:
         assert len(SAMPLES) == 20
 
     @pytest.mark.parametrize("path", SAMPLES, ids=lambda path: path.stem)
@@ -563,7 +563,7 @@ class TestThePublishedSamples:
         assert imported.problems == ()
         validate_payload(imported.kind, imported.payload)
 
-    def test_the_one_that_is_no_xml_is_refused_and_says_which_comment_is_open(self) -> None:
+    def test_the_malformed_sample_is_refused_and_the_open_comment_is_named(self) -> None:
         (path,) = [path for path in SAMPLES if UNCLOSED in path.read_bytes()]
         with pytest.raises(XmlRefused, match="the comment that begins in line 65 is not closed"):
             import_declaration(path.read_bytes(), SIDES)
@@ -582,7 +582,7 @@ def test_dangerous_goods_are_taken_with_their_un_number(written: str, number: st
     ("numbers", "says"),
     [(("0",), "there is no UN 0000: leave the element out"), (("1202", "1203"), "one UN number, got 1202 and 1203")],
 )
-def test_goods_are_not_called_dangerous_by_a_number_that_none_has(numbers: tuple[str, ...], says: str) -> None:
+def test_an_invalid_un_number_does_not_mark_goods_as_dangerous(numbers: tuple[str, ...], says: str) -> None:
     named = "".join(f"<DangerousGoods><UNDGID>{each}</UNDGID></DangerousGoods>" for each in numbers)
     (problem,) = problems_of(("<GoodsMeasure>", f"{named}<GoodsMeasure>"))
     assert says in problem

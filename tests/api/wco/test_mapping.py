@@ -1,4 +1,4 @@
-"""Every row of the mapping is met by a document of our own: no row waits for a sample that others publish."""
+"""Every row of the mapping is exercised by a document of our own, without third-party samples."""
 
 from __future__ import annotations
 
@@ -148,7 +148,7 @@ def leaf_of(row: Row) -> Leaf:
 
 
 @pytest.mark.parametrize("row", ROWS, ids=[row.pattern for row in ROWS])
-def test_every_row_is_met_by_a_document_of_our_own_and_has_the_fate_that_it_names(row: Row) -> None:
+def test_every_row_is_exercised_and_gives_its_stated_disposition(row: Row) -> None:
     leaf = leaf_of(row)
     assert row_of(leaf.pattern) == row
     expected = Fate.NOWHERE if row.pattern in ONLY_ELSEWHERE else row.fate

@@ -1,4 +1,4 @@
-"""What an authority decided is told to the declarant's system: each decision once, in the profile's shape."""
+"""WCO notifications report each decision of an authority once, in the profile's format."""
 
 from __future__ import annotations
 
@@ -134,7 +134,7 @@ def test_each_decision_has_its_function_code_number_and_version(
     assert told(name) == expected
 
 
-def test_a_number_that_was_given_wrongly_is_not_told_any_more() -> None:
+def test_a_corrected_number_replaces_the_wrong_one() -> None:
     wrong, right = KZ_NUMBER, c.make_kz_number(2)
     tale = ACCEPTED + steps(
         ("correct_number", KZ, {"wrong": wrong, "number": right, **REASON}),
@@ -147,7 +147,7 @@ def test_a_number_that_was_given_wrongly_is_not_told_any_more() -> None:
 
 
 @pytest.mark.parametrize("name", TALES)
-def test_the_contract_takes_what_is_told(name: str) -> None:
+def test_the_contract_accepts_the_sample_statements(name: str) -> None:
     ledger = c.Ledger.of_corridor()
     for kind, iss, payload in TALES[name]:
         assert ledger.send(kind, iss, c.UCR, payload) is Outcome.ACCEPTED, (kind, ledger.detail)
@@ -187,12 +187,12 @@ def test_before_any_answer_there_is_no_document() -> None:
             notifications_document(c.UCR, tales.history(told_so_far, c.UCR))
 
 
-def test_the_document_is_the_committed_one() -> None:
+def test_the_document_matches_the_golden_file() -> None:
     got = notifications_document(c.UCR, tales.history(HAPPY, c.UCR))
     assert got == tales.golden(Path(__file__).with_name("released_and_recognised.xml"), got)
 
 
-def test_every_decision_of_an_authority_has_a_row_and_no_row_is_of_another() -> None:
+def test_the_table_has_exactly_one_row_for_each_authority_decision() -> None:
     contract = contract_of("declaration")
     assert contract is not None
     events = {event for machine in contract.machines for _, event in machine.transitions}

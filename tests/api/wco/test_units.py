@@ -50,7 +50,7 @@ def test_a_mass_is_a_whole_number_of_grams(text: str, unit: str | None, grams: i
         ("10", "KGM#G"),
     ],
 )
-def test_what_is_no_whole_number_of_grams_is_refused_and_never_rounded(text: str, unit: str) -> None:
+def test_a_fraction_of_a_gram_is_refused_and_never_rounded(text: str, unit: str) -> None:
     with pytest.raises(MeasureError):
         mass_g(text, unit)
 
@@ -64,7 +64,7 @@ def test_masses_agree_with_decimal_arithmetic(value: Decimal, unit: str) -> None
         assert expected != expected.to_integral_value()
 
 
-def test_a_count_is_an_integer_and_noughts_after_the_point_change_nothing() -> None:
+def test_a_count_is_an_integer_and_may_have_a_zero_fraction() -> None:
     assert [count(text) for text in ("0", "12", "12.00", "007")] == [0, 12, 12, 7]
     for text in ("12.5", "-1", "", ".0", "1e3", "1" * 10, "12.0000000", "12 "):
         with pytest.raises(MeasureError):
@@ -91,6 +91,6 @@ def test_an_amount_is_in_the_smallest_unit_of_its_currency(text: str, currency: 
     ("text", "currency"),
     [("1", None), ("1", "usd"), ("1", "US"), ("x", "USD"), ("1.2.3", "USD"), ("1.234", "USD"), ("1.5", "JPY")],
 )
-def test_what_is_no_exact_amount_is_refused(text: str, currency: str | None) -> None:
+def test_an_inexact_amount_is_refused(text: str, currency: str | None) -> None:
     with pytest.raises(MeasureError):
         amount(text, currency)

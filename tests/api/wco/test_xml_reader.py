@@ -1,4 +1,4 @@
-"""Whatever the bytes are: a tree within limits, or a refusal that says why and where."""
+"""Any input gives either a tree within the limits, or a refusal with reason and position."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ BILLION_LAUGHS = (
         pytest.param(wrapped("") + b"<a/>", "malformed", id="two roots"),
     ],
 )
-def test_what_is_no_document_of_this_kind_is_refused_with_a_code(raw: bytes, code: str) -> None:
+def test_an_unacceptable_document_is_refused_with_a_code(raw: bytes, code: str) -> None:
     assert code_of(raw) == code
 
 
@@ -164,10 +164,10 @@ def test_a_document_is_read_in_the_encoding_that_it_has(name: str, codec: str, d
         ("utf-8", "windows-1251", "line 2, column 1: says that it is windows-1251, and can be read as UTF-8 as well"),
         ("cp1251", "UTF-8", "line 2, column 1: is not UTF-8: .*'Астык' in WINDOWS-1251"),
         ("utf-8", "EBCDIC-CP-US", "expected one of the encodings UTF-8, UTF-16, .*got 'ebcdic-cp-us'"),
-        ("cp1251", "ISO-8859-5", "line 2, .*another encoding than"),
+        ("cp1251", "ISO-8859-5", "line 2, .*the wrong encoding"),
     ],
 )
-def test_letters_that_may_be_others_are_not_guessed(codec: str, declared: str, says: str) -> None:
+def test_an_ambiguous_encoding_is_not_guessed(codec: str, declared: str, says: str) -> None:
     text = f'<?xml version="1.0" encoding="{declared}"?>{ROOT}\n<Name>Астык – Агро</Name></md:MetaData>'
     with pytest.raises(XmlRefused, match=says):
         read_document(text.encode(codec))
@@ -176,7 +176,7 @@ def test_letters_that_may_be_others_are_not_guessed(codec: str, declared: str, s
 @pytest.mark.parametrize("inside", ["<Name>{}</Name>", '<Name languageID="{}">Astyk</Name>'])
 def test_text_that_a_program_has_converted_wrongly_is_refused(inside: str) -> None:
     for written in ("Астык – Агро".encode().decode("latin-1"), "Astyk &#150; Agro"):
-        with pytest.raises(XmlRefused, match="another encoding than") as caught:
+        with pytest.raises(XmlRefused, match="the wrong encoding") as caught:
             read_document(wrapped("\n" + inside.format(written)))
         assert (caught.value.code, caught.value.line) == ("encoding", 2)
 

@@ -191,11 +191,11 @@ def stuck(away: str, without: str = "") -> list[Place]:
 
 
 @pytest.mark.parametrize("away", ["nobody", "kz", "cn"])
-def test_from_every_state_the_people_who_are_there_come_to_a_good_end(away: str) -> None:
+def test_from_every_state_the_available_participants_can_finish_the_movement(away: str) -> None:
     assert stuck(away) == []
 
 
-def test_wherever_a_movement_stands_one_authority_has_custody_and_one_party_is_liable() -> None:
+def test_in_every_state_one_authority_has_custody_and_one_party_is_liable() -> None:
     for at, ledger in explored()[0].items():
         movement = ledger.movement(c.MRN)
         passages = movement.custody_passages()
@@ -206,7 +206,7 @@ def test_wherever_a_movement_stands_one_authority_has_custody_and_one_party_is_l
         assert [each.since_ms for each in passages] == sorted(each.since_ms for each in passages), at
 
 
-def test_the_search_comes_everywhere_and_finds_what_it_is_for() -> None:
+def test_the_search_reaches_every_state_and_detects_dead_ends() -> None:
     assert {at.state for at in explored()[0]} >= {*s.MOVEMENT_STATES[1:], m.SENT_BACK}
     # Without a way to end what nobody decides about, one side that is away would hold up the other.
     assert {at.state for at in stuck("kz", without="give_up")} >= {m.PLANNED, m.AT_BORDER, m.OVERDUE, m.HELD}

@@ -66,6 +66,6 @@ def transcript(version: int) -> str:
 
 
 @pytest.mark.parametrize("version", [1, 2])
-def test_a_released_version_decides_and_writes_what_it_always_did(version: int) -> None:
+def test_a_released_version_keeps_its_outcomes_and_records(version: int) -> None:
     golden = Path(__file__).parent.with_name(f"escort_version_{version}.golden")
     assert transcript(version) == golden.read_text(encoding="ascii")

@@ -1,4 +1,4 @@
-"""Escort where it does not go as planned: turned back, transferred, recovered, written off; and what stays standing."""
+"""Escorts that do not go as planned: turned back, transferred, recovered or written off."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def _container_rows(ledger: c.Ledger) -> set[str]:
 # At the border.
 
 
-def test_a_truck_that_is_refused_for_good_goes_back_and_its_goods_can_be_planned_anew() -> None:
+def test_a_finally_refused_truck_turns_back_and_its_goods_can_be_planned_again() -> None:
     ledger = s.movement_at(e.OFFERED)
     assert _send(ledger, "turn_back", HOME, reason="x") is Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
     ledger.must("escort.refuse_handover", PARTNER, c.MRN, {"reason": "no quarantine permit"})
@@ -53,7 +53,7 @@ def test_a_truck_that_is_refused_for_good_goes_back_and_its_goods_can_be_planned
 
 
 @pytest.mark.parametrize("event", ["suspend_recognition", "withdraw_recognition"])
-def test_no_terminal_takes_over_what_its_customs_does_not_recognise_any_more(event: str) -> None:
+def test_a_terminal_cannot_accept_goods_that_are_no_longer_recognised(event: str) -> None:
     ledger = s.movement_at(e.OFFERED)
     ledger.must(f"declaration.{event}", PARTNER, c.UCR, c.decision())
     answer = {"seals": c.readings(), "mass_g": c.MASS}
@@ -74,7 +74,7 @@ def _disputed_over_a_seal(state: str = "broken") -> c.Ledger:
 
 @pytest.mark.parametrize("state", ["broken", "missing"])
 @pytest.mark.parametrize("who_seals", [HOME, PARTNER])
-def test_goods_whose_seals_were_not_intact_go_over_only_under_new_ones(who_seals: str, state: str) -> None:
+def test_goods_with_damaged_seals_are_handed_over_only_with_new_seals(who_seals: str, state: str) -> None:
     ledger = _disputed_over_a_seal(state)
     over = {"decision": "handed_over", "reason": "goods are complete"}
     first, second = (HOME, PARTNER) if who_seals == PARTNER else (PARTNER, HOME)
@@ -106,7 +106,7 @@ def test_seals_put_on_in_a_dispute_stay_on_whatever_is_decided() -> None:
 
 
 @pytest.mark.parametrize("code", INCIDENTS_2)
-def test_a_seal_reports_what_a_seal_can_know_and_an_officer_alone_a_total_loss(code: str) -> None:
+def test_a_seal_reports_only_seal_events_and_only_an_officer_a_total_loss(code: str) -> None:
     # Codes of electronic seals: anybody. Causes of the conventions: whoever sees. Total loss: customs.
     may = {"digits": {TRUCK, ESEAL, GATE, HOME}, "words": {TRUCK, GATE, HOME}, "loss": {HOME}}
     kind = "digits" if code.isdigit() else "loss" if code == "goods_destroyed" else "words"
@@ -132,7 +132,7 @@ def _transferred(state: str = e.STARTED) -> c.Ledger:
     return ledger
 
 
-def test_transferred_goods_go_on_in_other_containers_on_another_vehicle_under_new_seals() -> None:
+def test_transferred_goods_resume_in_other_containers_on_another_vehicle_with_new_seals() -> None:
     ledger = _transferred()
     seal = {"id": "HS00000050", "class": "H", "container": NEW_BOX}
     going_on = {**NEW_VEHICLE, "containers": [NEW_BOX], "seals": [seal], "mass_g": c.MASS + 900_000}
@@ -191,7 +191,7 @@ def test_goods_are_not_put_into_a_container_that_is_on_another_movement() -> Non
     assert _container_rows(ledger) == {c.BOX, NEW_BOX, taken}
 
 
-def test_the_vehicle_named_in_the_report_is_the_one_it_goes_on_with_unless_the_officer_names_another() -> None:
+def test_the_movement_resumes_on_the_reported_vehicle_unless_the_officer_names_another() -> None:
     for named, expected in (({}, "fleet/BKT-0007"), ({"vehicle": "fleet/BKT-0008"}, "fleet/BKT-0008")):
         ledger = s.movement_at(e.STARTED)
         ledger.must("escort.incident", TRUCK, c.MRN, {"code": "vehicle_changed", "vehicle": "fleet/BKT-0007"})
@@ -201,7 +201,7 @@ def test_the_vehicle_named_in_the_report_is_the_one_it_goes_on_with_unless_the_o
 
 
 @pytest.mark.parametrize("by", ["the report", "the officer"])
-def test_another_vehicle_goes_on_under_new_seals_only_whatever_the_incident_was_called(by: str) -> None:
+def test_another_vehicle_needs_new_seals_whatever_the_incident_code(by: str) -> None:
     other = {"vehicle": "fleet/BKT-0007"}
     ledger = s.movement_at(e.OFFERED)
     ledger.must("escort.incident", TRUCK, c.MRN, {"code": "accident", **(other if by == "the report" else {})})
@@ -215,7 +215,7 @@ def test_another_vehicle_goes_on_under_new_seals_only_whatever_the_incident_was_
     assert (movement.state, movement.offer) == (e.AT_BORDER, None)
 
 
-def test_an_officer_can_say_that_it_goes_on_with_the_vehicle_it_was_on_whatever_the_report_says() -> None:
+def test_an_officer_can_resume_on_the_original_vehicle_despite_the_report() -> None:
     ledger = s.movement_at(e.STARTED)
     before = ledger.movement(c.MRN)
     ledger.must("escort.incident", TRUCK, c.MRN, {"code": "accident", "vehicle": "fleet/BKT-0007"})
@@ -265,7 +265,7 @@ def test_lost_goods_are_written_off_or_recovered_by_the_side_that_had_custody(
 
 
 @pytest.mark.parametrize(("state", "officer"), [(e.STARTED, HOME), (e.HANDED_OVER, PARTNER)])
-def test_a_movement_that_never_comes_is_recovered_from_whoever_was_liable(state: str, officer: str) -> None:
+def test_a_movement_that_never_arrives_is_recovered_from_the_liable_party(state: str, officer: str) -> None:
     ledger = s.movement_at(state)
     ledger.pass_time(7200)
     liable = ledger.movement(c.MRN).custody
@@ -289,7 +289,7 @@ def test_a_discrepancy_is_explained_or_recovered_and_counts_as_one_end(steps: tu
 # Unloading.
 
 
-def test_each_seal_becomes_what_it_is_found_to_be_at_unloading() -> None:
+def test_unloading_records_the_state_in_which_each_seal_was_found() -> None:
     seals = [*c.readings(c.SEAL, state="missing"), *c.readings(c.ESEAL_ID, state="broken")]
     ledger = s.movement_at(e.ARRIVED)
     assert _send(ledger, "unload", PARTNER, as_declared=False, seals=seals[:1]) is Outcome.SEAL_READINGS_DIFFER
@@ -303,7 +303,7 @@ def test_each_seal_becomes_what_it_is_found_to_be_at_unloading() -> None:
 
 
 @pytest.mark.parametrize("state", s.MOVEMENT_STATES[1:])
-def test_every_passage_of_custody_stays_in_the_record_with_its_statement(state: str) -> None:
+def test_every_transfer_of_custody_stays_in_the_record_with_its_statement(state: str) -> None:
     movement = s.movement_at(state).movement(c.MRN)
     passages = movement.custody_passages()
     over = state in (e.HANDED_OVER, e.ARRIVED, e.UNLOADED, e.DISCREPANCY, e.RECOVERY, e.DISCHARGED)
@@ -317,7 +317,7 @@ def test_every_passage_of_custody_stays_in_the_record_with_its_statement(state: 
     assert [each["since_statement"] for each in shown] == [each.since_statement.hex() for each in passages]
 
 
-def test_nothing_of_this_is_there_before_the_plan() -> None:
+def test_these_events_are_rejected_before_the_plan() -> None:
     assert _send(s.movement_at(ABSENT), "turn_back", HOME, reason="x") is Outcome.MOVEMENT_UNKNOWN
 
 
@@ -325,7 +325,7 @@ def test_nothing_of_this_is_there_before_the_plan() -> None:
     ("state", "event"),
     [(e.HELD, "resume"), (e.HELD, "abort"), (e.OVERDUE, "resolve_overdue"), (e.DISPUTED, "resolve")],
 )
-def test_a_decision_that_comes_late_ends_no_stop_of_after_it_was_signed(state: str, event: str) -> None:
+def test_a_delayed_decision_cannot_lift_a_stop_that_began_after_it_was_signed(state: str, event: str) -> None:
     ledger = s.movement_at(state, 3)
     ledger.pass_time(3600)
     payload = s.ESCORT_3_EVENTS[event].payload(ledger)

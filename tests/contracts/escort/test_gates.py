@@ -1,4 +1,4 @@
-"""The gates of version 3 of `escort`: what a gate may read afterwards, and for which movements it speaks."""
+"""Gates in `escort` version 3: which movements a gate may read, and for which it may sign."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def test_gates_that_reported_the_border_and_the_arrival_may_read_the_movement_to
     assert decode_movement(movement.encode()) == movement
 
 
-def test_an_arrival_that_is_taken_back_leaves_its_gate_on_record() -> None:
+def test_an_undone_arrival_leaves_its_gate_on_record() -> None:
     for late in (False, True):
         ledger = b.at("handed_over")
         enrol_gate(ledger, FAR_SECOND)
@@ -84,11 +84,11 @@ def at_border_with_gate(post: str, state: str = "started", **more: Any) -> c.Led
         (ELSEWHERE, Outcome.TERMINAL_OF_OTHER_POST),
     ],
 )
-def test_a_terminal_with_a_post_speaks_only_for_movements_over_it(post: str, outcome: Outcome) -> None:
+def test_a_terminal_with_a_post_signs_only_for_movements_through_it(post: str, outcome: Outcome) -> None:
     assert say(at_border_with_gate(post), "reach_border", SECOND) is outcome
 
 
-def test_an_entry_post_and_a_place_on_the_route_are_of_its_way_too() -> None:
+def test_the_entry_post_and_places_on_the_route_count_too() -> None:
     ledger = b.at("handed_over").under("registry", 3)
     enrol_gate(ledger, FAR_SECOND, post="CNBKT")
     assert say(ledger, "arrive", FAR_SECOND) is Outcome.ACCEPTED
@@ -104,7 +104,7 @@ def test_an_entry_post_and_a_place_on_the_route_are_of_its_way_too() -> None:
     assert ledger.send("escort.load", SECOND, over_it, loaded, key=c.key_of(SECOND)) is Outcome.ACCEPTED
 
 
-def test_after_a_reroute_the_terminal_of_the_new_post_speaks_and_that_of_the_old_one_does_not() -> None:
+def test_after_a_reroute_only_the_terminal_of_the_new_post_may_sign() -> None:
     ledger = c.to_declaration(
         c.Ledger.of_corridor(posts="KZ/BAKHTY CNBKT KZ/DOSTYK").under("escort", 3).under("registry", 3), "recognise"
     )
@@ -119,7 +119,7 @@ def test_after_a_reroute_the_terminal_of_the_new_post_speaks_and_that_of_the_old
     assert say(ledger, "reach_border", SECOND) is Outcome.ACCEPTED
 
 
-def test_an_officer_can_say_whatever_a_terminal_is_refused() -> None:
+def test_an_officer_can_sign_what_a_terminal_of_another_post_cannot() -> None:
     for (state, event), row in ESCORT_3.machines[0].transitions.items():
         sides = {who.role: who.side for who in row.who}
         if TERMINAL in sides:
@@ -137,11 +137,11 @@ def test_an_officer_can_say_whatever_a_terminal_is_refused() -> None:
         ("control", {"control": "scan", "result": "findings"}),
     ],
 )
-def test_what_a_machine_saw_is_taken_at_whatever_post_it_stands(event: str, payload: dict[str, Any]) -> None:
+def test_observations_are_accepted_from_any_post(event: str, payload: dict[str, Any]) -> None:
     assert say(at_border_with_gate(ELSEWHERE), event, SECOND, payload) is Outcome.ACCEPTED
 
 
-def test_before_version_3_of_escort_a_post_binds_nobody() -> None:
+def test_before_escort_version_3_terminals_are_not_restricted_to_their_post() -> None:
     ledger = b.at("started", 2).under("registry", 3)
     enrol_gate(ledger, SECOND, post=ELSEWHERE)
     assert say(ledger, "reach_border", SECOND) is Outcome.ACCEPTED

@@ -53,7 +53,7 @@ def _send(ledger: c.Ledger, event: str, iss: str, **payload: Any) -> Outcome:
         ({"containers": []}, Outcome.ACCEPTED),
     ],
 )
-def test_a_plan_must_hang_together(changes: dict[str, Any], outcome: Outcome) -> None:
+def test_a_plan_must_be_consistent(changes: dict[str, Any], outcome: Outcome) -> None:
     assert _plan(s.movement_at(ABSENT), **changes) is outcome
 
 
@@ -98,7 +98,7 @@ def test_a_container_is_on_one_movement_until_that_is_unloaded_or_ends() -> None
         ([{"id": "A", "class": "H", "device": ESEAL}], Outcome.ACCEPTED),
     ],
 )
-def test_seals_are_new_and_close_what_is_there(seals: list[dict[str, Any]], outcome: Outcome) -> None:
+def test_seals_must_be_new_and_on_containers_of_the_movement(seals: list[dict[str, Any]], outcome: Outcome) -> None:
     ledger = s.movement_at(e.LOADED)
     assert _send(ledger, "seal", GATE, seals=seals, photo_sha256=c.PHOTO) is outcome
     if outcome is Outcome.ACCEPTED:
@@ -193,7 +193,9 @@ def _resolve(ledger: c.Ledger, iss: str, decision: str) -> None:
 
 @pytest.mark.parametrize("order", [(HOME, PARTNER), (PARTNER, HOME)])
 @pytest.mark.parametrize(("decision", "custodian"), [("handed_over", "cn-gacc"), ("returned", "kz-kgd")])
-def test_a_dispute_is_resolved_by_both_authorities_alike(order: tuple[str, str], decision: str, custodian: str) -> None:
+def test_a_dispute_is_resolved_when_both_authorities_agree(
+    order: tuple[str, str], decision: str, custodian: str
+) -> None:
     other = {"handed_over": "returned", "returned": "handed_over"}[decision]
     ledger = s.movement_at(e.DISPUTED)
     _resolve(ledger, order[0], decision)
@@ -278,13 +280,13 @@ REPORTERS: list[tuple[str, str, bool]] = [
 
 
 @pytest.mark.parametrize(("iss", "state", "may"), REPORTERS)
-def test_who_may_report_an_incident_is_who_can_see_the_movement(iss: str, state: str, may: bool) -> None:
+def test_only_participants_at_the_movement_may_report_an_incident(iss: str, state: str, may: bool) -> None:
     outcome = _incident(s.movement_at(state), "03", iss)
     assert (outcome is Outcome.ACCEPTED) == may
     assert may or outcome in (Outcome.ROLE_NOT_ALLOWED, Outcome.SIDE_NOT_ALLOWED)
 
 
-def test_an_incident_about_a_seal_names_one_in_force_and_a_device_speaks_for_itself() -> None:
+def test_a_seal_incident_names_a_seal_in_force_and_a_device_reports_only_itself() -> None:
     ledger = s.movement_at(e.STARTED)
     assert _send(ledger, "incident", TRUCK, code="01") is Outcome.INCIDENT_NEEDS_SEAL
     assert _send(ledger, "incident", TRUCK, code="01", seal="NONE") is Outcome.SEAL_NOT_ON_MOVEMENT
@@ -299,7 +301,7 @@ def _held(code: str, state: str = e.STARTED) -> c.Ledger:
     return ledger
 
 
-def test_a_broken_seal_is_replaced_before_the_movement_goes_on() -> None:
+def test_a_broken_seal_is_replaced_before_the_movement_resumes() -> None:
     ledger = _held("01")
     assert _send(ledger, "resume", HOME) is Outcome.NEW_SEALS_REQUIRED
     reused = [{"id": c.ESEAL_ID, "class": "S"}]
@@ -316,7 +318,7 @@ def test_a_broken_seal_is_replaced_before_the_movement_goes_on() -> None:
 
 
 @pytest.mark.parametrize("code", ["vehicle_changed", "goods_transferred"])
-def test_a_changed_vehicle_goes_on_with_its_identity_its_truck_and_new_seals_only(code: str) -> None:
+def test_a_changed_vehicle_resumes_only_with_its_identity_its_truck_and_new_seals(code: str) -> None:
     ledger = _held(code)
     vehicle = {"vehicle": "fleet/BKT-0002"}
     assert _send(ledger, "resume", HOME, seals=[s.NEW_SEAL]) is Outcome.NEW_VEHICLE_REQUIRED
@@ -334,7 +336,7 @@ def test_a_changed_vehicle_goes_on_with_its_identity_its_truck_and_new_seals_onl
 
 
 @pytest.mark.parametrize("state", [e.STARTED, e.AT_BORDER, e.OFFERED, e.HANDED_OVER])
-def test_a_held_movement_goes_back_to_where_it_was_and_its_clock_stands_still(state: str) -> None:
+def test_a_held_movement_resumes_in_its_previous_state_with_its_deadline_paused(state: str) -> None:
     ledger = s.movement_at(state)
     before = ledger.movement(c.MRN).deadline_s
     ledger.must("escort.incident", TRUCK, c.MRN, {"code": "accident"})
@@ -382,7 +384,7 @@ def test_the_seals_of_a_movement_are_limited() -> None:
         ({"as_declared": False, "seals": c.readings(state="broken"), "mass_g": 1}, Outcome.ACCEPTED, e.UNLOADED),
     ],
 )
-def test_unloading_as_declared_is_discharged_and_anything_else_is_looked_into(
+def test_unloading_as_declared_discharges_and_anything_else_is_investigated(
     payload: dict[str, Any], outcome: Outcome, state: str
 ) -> None:
     ledger = s.movement_at(e.ARRIVED)
@@ -392,7 +394,7 @@ def test_unloading_as_declared_is_discharged_and_anything_else_is_looked_into(
     assert (movement.guarantee_free_ms is not None) == (state == e.DISCHARGED)
 
 
-def test_the_guarantee_is_free_after_recovery_too() -> None:
+def test_the_guarantee_is_released_after_recovery_too() -> None:
     ledger = s.movement_at(e.RECOVERY)
     ledger.must("escort.discharge", PARTNER, c.MRN, {"reason": "duty paid"})
     assert ledger.movement(c.MRN).guarantee_free_ms is not None
@@ -417,7 +419,7 @@ def test_a_deadline_is_in_the_calendar_exactly_in_the_states_that_have_one() -> 
     assert set(e.DEADLINES) == {e.STARTED, e.OFFERED, e.HANDED_OVER}
 
 
-def test_the_incidents_that_hold_are_those_of_broken_seals_danger_and_changed_vehicles() -> None:
+def test_broken_seals_danger_and_vehicle_changes_stop_the_movement() -> None:
     holding = {code for code, rule in INCIDENTS_2.items() if rule.consequence == HELD}
     assert holding == {
         "01", "02", "07", "seal_broken", "goods_transferred", "imminent_danger", "accident", "vehicle_changed",

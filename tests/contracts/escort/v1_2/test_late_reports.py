@@ -1,6 +1,6 @@
-"""Late, out of order, doubled, and by a clock that is wrong: what devices report, and what the ledger makes of it.
+"""Device reports that are late, out of order, duplicated or wrongly timed, and their outcomes.
 
-Devices without a link send when they can. The tables read: in which state, what is reported, what comes of it.
+Offline devices send when they can. Each table row gives the state, the report and the outcome.
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ def decided(movement: Movement) -> tuple[Any, ...]:
 
 @pytest.mark.parametrize("state", OVER)
 @pytest.mark.parametrize("kind", ["fix", "batch"])
-def test_a_late_report_is_taken_and_counted_and_moves_nothing_that_was_decided(state: str, kind: str) -> None:
+def test_a_late_report_is_accepted_and_counted_and_changes_no_decision(state: str, kind: str) -> None:
     ledger = s.movement_at(state)
     before = ledger.movement(c.MRN)
     since_ms = before.since_ms
@@ -93,13 +93,13 @@ def test_a_truck_reports_for_as_long_as_its_journey_lasts_and_is_not_late(state:
     assert decided(after) == decided(before)
 
 
-def test_the_states_of_a_journey_are_all_states_but_those_before_and_those_after_it() -> None:
+def test_the_journey_states_are_all_states_between_start_and_end() -> None:
     assert {*NOT_BEGUN, *LASTS, *OVER} == set(s.MOVEMENT_STATES) - {"-"}
     assert set(e.LATE) == set(OVER)
 
 
 @pytest.mark.parametrize("state", NOT_BEGUN)
-def test_nothing_is_reported_of_a_journey_that_did_not_begin(state: str) -> None:
+def test_reports_before_the_start_are_rejected(state: str) -> None:
     ledger = s.movement_at(state)
     assert report(ledger, fix(ledger.now_ms)) is Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
 
@@ -120,7 +120,7 @@ def test_nothing_is_reported_of_a_journey_that_did_not_begin(state: str) -> None
 )
 @pytest.mark.parametrize("state", OVER)
 @pytest.mark.parametrize("kind", ["fix", "batch"])
-def test_late_has_an_end_that_is_the_same_for_everybody(
+def test_late_reports_have_a_fixed_cutoff(
     state: str, kind: str, sent_after_s: int, beyond_ms: int, outcome: Outcome
 ) -> None:
     ledger = s.movement_at(state)
@@ -147,7 +147,7 @@ def test_the_end_of_the_journey_stays_whatever_is_decided_about_it_later() -> No
     assert report(ledger, fix(ended_ms)) is Outcome.REPORT_TOO_LATE  # four days, though discharged a moment ago
 
 
-def test_how_late_is_governed_and_none_at_all_can_be_chosen() -> None:
+def test_the_late_report_window_is_governed_and_may_be_zero() -> None:
     for window_s in (0, 60, 30 * DAY_S):
         ledger = c.to_movement(
             c.to_declaration(c.Ledger.of_corridor(late_report_s=window_s), "recognise"), e.DISCHARGED
@@ -209,7 +209,7 @@ def test_in_whichever_order_reports_arrive_the_last_position_is_the_newest(state
         (e.STARTED, "incident", TRUCK, Outcome.ACCEPTED),
     ],
 )
-def test_an_event_that_is_said_twice(state: str, event: str, iss: str, again: Outcome) -> None:
+def test_the_outcome_of_a_repeated_event_depends_on_the_state(state: str, event: str, iss: str, again: Outcome) -> None:
     ledger = s.movement_at(state)
     payload = s.ESCORT_EVENTS[event].payload(ledger)
     ledger.must(f"escort.{event}", iss, c.MRN, payload)
@@ -234,7 +234,7 @@ def test_an_event_that_is_said_twice(state: str, event: str, iss: str, again: Ou
     ],
 )
 @pytest.mark.parametrize("state", [e.STARTED, e.DISCHARGED])
-def test_a_clock_that_is_wrong_is_flagged_and_beyond_the_hard_limit_refused_late_or_not(
+def test_a_wrong_clock_is_flagged_and_beyond_the_hard_limit_rejected(
     state: str, age_s: int, outcome: Outcome, flagged: int
 ) -> None:
     ledger = s.movement_at(state)
@@ -259,7 +259,7 @@ def _gone_on_with(ledger: c.Ledger, truck: str, seal: str, **more: Any) -> int:
     return held_ms
 
 
-def test_a_truck_that_the_goods_left_reports_of_its_own_part_and_not_of_the_others() -> None:
+def test_a_former_truck_reports_only_its_own_part_of_the_journey() -> None:
     ledger = s.movement_at(e.STARTED)
     held_ms = _gone_on_with(ledger, SECOND, "HS1")
     assert ledger.movement(c.MRN).former_trucks == ((TRUCK, held_ms),)
@@ -349,7 +349,7 @@ def test_a_vehicle_changed_before_the_handover_is_compared_with_the_acceptance()
 
 
 @pytest.mark.parametrize("state", OVER)
-def test_a_journey_that_ended_under_version_1_can_be_reported_of_under_version_2(state: str) -> None:
+def test_a_journey_that_ended_under_version_1_accepts_late_reports_under_version_2(state: str) -> None:
     ledger = s.movement_at(state, 1)
     since_ms = ledger.movement(c.MRN).since_ms
     assert report(ledger, fix(since_ms)) is Outcome.MOVEMENT_TRANSITION_NOT_ALLOWED
@@ -362,7 +362,7 @@ def test_a_journey_that_ended_under_version_1_can_be_reported_of_under_version_2
 
 
 @pytest.mark.parametrize("state", s.MOVEMENT_STATES[1:])
-def test_a_record_to_which_nothing_new_happened_is_spelled_as_version_1_spells_it(state: str) -> None:
+def test_a_record_without_version_2_fields_is_encoded_as_in_version_1(state: str) -> None:
     old, new = (s.movement_at(state, version).movement(c.MRN) for version in (1, 2))
     assert len(decode(old.encode())[-1]) == 4  # type: ignore[arg-type, index]
     ended = new.journey_ended_ms is not None

@@ -141,7 +141,7 @@ def test_each_document_gets_the_hash_of_its_own_file(document: Path, tmp_path: P
     status, (report,) = reports(document, *SIDES, "--document", f"1={invoice}")
     assert status == EXIT_DOES_NOT_HOLD
     assert [each["message"] for each in report["problems"]] == [
-        "one file is given for 1, which N380/1 and N730/1 are: give one for each, by these names"
+        "the file given for 1 matches N380/1 and N730/1: give one for each, by these names"
     ]
     for name in ("N730/1", "1"):  # the other one has its own
         status, (report,) = reports(
