@@ -94,6 +94,8 @@ class Signer(Protocol):
 
 
 class Lane:
+    """The controller of one gate lane, from device readings to signed statements and the barrier."""
+
     def __init__(
         self,
         rules: LaneRules,

@@ -31,6 +31,8 @@ class Gone:
 
 
 class LetThrough:
+    """The on-disk log of vehicles that a lane let through while the ledger was unreachable."""
+
     def __init__(self, file: Path, now_ms: int) -> None:
         self._file = file
         # The refusals that need an alert, by movement.

@@ -36,6 +36,8 @@ class Problem:
 
 @dataclass(slots=True, eq=False)
 class Leaf:
+    """One value of the document (a leaf element or an attribute), and what the import did with it."""
+
     path: str
     pattern: str
     line: int

@@ -21,6 +21,8 @@ ENCODING_CACHE_SIZE = 4096  # position reports leave this part unchanged, so its
 
 @dataclass(frozen=True, slots=True)
 class MovementExtension:
+    """The fields that contract version 3 adds to a movement record."""
+
     empty: bool = False  # a vehicle or containers without goods
     manned: bool = False  # somebody is on board
     priority: str = ""
