@@ -25,7 +25,7 @@ MAX_HISTORY_ENTRIES = 100_000
 
 
 @dataclass(frozen=True, slots=True)
-class Recorded:
+class RecordedStatement:
     """An accepted statement, with its log index and block time."""
 
     index: int
@@ -49,7 +49,7 @@ class History:
     size: int
     time_ms: int
     authorities: tuple[Authority, ...]
-    entries: tuple[Recorded, ...]
+    entries: tuple[RecordedStatement, ...]
 
     def authority_of(self, participant_id: str) -> str:
         """Return the authority that owns a participant's namespace (its name or country), or "" if none does."""
@@ -77,7 +77,7 @@ def read_archive(
     genesis: Genesis | None = None
     time_ms = 0
     waiting: list[tuple[int, Statement]] = []
-    found: list[Recorded] = []
+    found: list[RecordedStatement] = []
     for number in range(-(-checkpoint.size // TILE_WIDTH)):
         width = tile_width(ENTRIES, number, checkpoint.size)
         for raw in decode_entry_bundle(_read(directory / entries_path(number, width)), width):
@@ -88,7 +88,7 @@ def read_archive(
                 genesis = entry
             elif isinstance(entry, BlockRecord):
                 time_ms = entry.time_ms
-                found += [Recorded(at, entry.time_ms, statement) for at, statement in waiting]
+                found += [RecordedStatement(at, entry.time_ms, statement) for at, statement in waiting]
                 waiting.clear()
             elif entry.sub == subject:
                 waiting.append((index, entry))

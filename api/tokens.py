@@ -42,7 +42,7 @@ CLOCK_LEEWAY_S = 10
 TIME_MAX_S = 1 << 53
 JOSE_NAMES = {EDDSA: "EdDSA", ES256: "ES256"}
 # The accepted `alg` header values for each key algorithm.
-TAKEN_NAMES = {EDDSA: ["EdDSA", "Ed25519"], ES256: ["ES256"]}
+ACCEPTED_ALGORITHM_NAMES = {EDDSA: ["EdDSA", "Ed25519"], ES256: ["ES256"]}
 
 _KID = re.compile(r"[0-9a-f]{64}", re.ASCII)
 _COMPACT = re.compile(r"[A-Za-z0-9_-]+\.[A-Za-z0-9_-]+\.[A-Za-z0-9_-]+", re.ASCII)
@@ -154,7 +154,7 @@ def _accepted_names(alg: int) -> list[str]:
     if alg == EDDSA and "Ed25519" not in get_default_algorithms():
         with suppress(ValueError):  # already registered
             jwt.register_algorithm("Ed25519", OKPAlgorithm())
-    return TAKEN_NAMES[alg]
+    return ACCEPTED_ALGORITHM_NAMES[alg]
 
 
 def _jose_key(key: PublicKey) -> Ed25519PublicKey | EllipticCurvePublicKey:

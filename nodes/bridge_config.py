@@ -12,12 +12,12 @@ from urllib.parse import urlsplit
 from zoneinfo import ZoneInfo
 
 from comity.api.bridge import jt808, seals, vda5050
-from comity.api.bridge.config import FleetConfig, Ledger
-from comity.api.bridge.fleet import SEALS, Source, Truck
-from comity.api.bridge.local_map import LocalMap, PointsDoNotFit, ReferencePoint
+from comity.api.bridge.config import FleetConfig, LedgerConfig
+from comity.api.bridge.fleet import SEALS, MessageSource, TruckConfig
+from comity.api.bridge.local_map import LocalMap, ReferencePoint, ReferencePointError
 from comity.api.bridge.mqtt import Broker
 from comity.api.bridge.report import Unreadable
-from comity.api.bridge.truck import Rules
+from comity.api.bridge.truck import FleetRules
 from comity.contracts.escort.v1_2.payloads import MAX_CORRIDOR_M
 from comity.contracts.kernel.identifiers import IdentifierError, parse_participant_id, parse_seal
 from comity.contracts.queries.route_deviation import positions_of
@@ -46,10 +46,10 @@ def load_fleet_config(path: str | Path) -> FleetConfig:
     maps: dict[str, LocalMap] = {}
     if "vda5050" in table:
         interface, maps, border_nodes = _vda5050(table.table("vda5050"))
-        sources.append(Source(VDA5050, vda5050.topics(interface), partial(vda5050.read, maps=maps)))
+        sources.append(MessageSource(VDA5050, vda5050.topics(interface), partial(vda5050.read, maps=maps)))
     if "jt808" in table:
         given = table.table("jt808")
-        sources.append(Source(JT808, read_topics(given), jt808.read))
+        sources.append(MessageSource(JT808, read_topics(given), jt808.read))
         given.end()
     if "seals" in table:
         sources.append(_seals(table.table("seals")))
@@ -89,10 +89,10 @@ def _is_odd(level: str) -> bool:
     return level not in ("+", "#") and bool(set("+#") & set(level))
 
 
-def read_ledger(table: _Table) -> Ledger:
+def read_ledger(table: _Table) -> LedgerConfig:
     gateway = read_url(table, "gateway", "http://", "https://")
     policy = table.file("policy") if "policy" in table else None
-    return Ledger(gateway, table.text("authority"), table.text("log"), policy)
+    return LedgerConfig(gateway, table.text("authority"), table.text("log"), policy)
 
 
 def read_broker(table: _Table) -> Broker:
@@ -133,7 +133,7 @@ def _vda5050(table: _Table) -> tuple[str, dict[str, LocalMap], tuple[str, ...]]:
             raise item.fault("points", f"expected {REFERENCE_POINTS} points, got {len(points)}")
         try:
             maps[name] = LocalMap(*points)
-        except PointsDoNotFit as error:
+        except ReferencePointError as error:
             raise item.fault("points", str(error)) from error
         item.end()
     border_nodes = table.texts("border_nodes") if "border_nodes" in table else ()
@@ -141,7 +141,7 @@ def _vda5050(table: _Table) -> tuple[str, dict[str, LocalMap], tuple[str, ...]]:
     return interface, maps, border_nodes
 
 
-def _seals(table: _Table) -> Source:
+def _seals(table: _Table) -> MessageSource:
     zone: datetime.tzinfo = datetime.UTC
     if "zone" in table:
         try:
@@ -150,10 +150,10 @@ def _seals(table: _Table) -> Source:
             raise table.fault("zone", f"expected a time zone as Asia/Almaty: {error}") from error
         except KeyError as error:
             raise table.fault("zone", f"expected a time zone as Asia/Almaty, got {error}") from error
-    fields = seals.Fields(table.text("device"), table.text("code"), table.text("time"), zone)
+    fields = seals.SealFieldPaths(table.text("device"), table.text("code"), table.text("time"), zone)
     topics = read_topics(table)
     table.end()
-    return Source(SEALS, topics, partial(seals.read, fields=fields))
+    return MessageSource(SEALS, topics, partial(seals.read, fields=fields))
 
 
 def _reference_point(table: _Table) -> ReferencePoint:
@@ -163,9 +163,9 @@ def _reference_point(table: _Table) -> ReferencePoint:
     return point
 
 
-def _rules(table: _Table, border_nodes: tuple[str, ...]) -> Rules:
+def _rules(table: _Table, border_nodes: tuple[str, ...]) -> FleetRules:
     if "corridor" not in table:
-        return Rules(frozenset(border_nodes))
+        return FleetRules(frozenset(border_nodes))
     corridor = table.table("corridor")
     try:
         route = positions_of(corridor.texts("route"), {})
@@ -176,11 +176,11 @@ def _rules(table: _Table, border_nodes: tuple[str, ...]) -> Rules:
     width_m = corridor.number("corridor_m", 1, MAX_CORRIDOR_M)
     patience = {"outside_s": corridor.number("outside_s", 1, 3600)} if "outside_s" in corridor else {}
     corridor.end()
-    return Rules(frozenset(border_nodes), route, width_m, **patience)
+    return FleetRules(frozenset(border_nodes), route, width_m, **patience)
 
 
-def _trucks(table: _Table, folder: Path) -> tuple[tuple[Truck, ...], dict[str, KeyPlace]]:
-    trucks: list[Truck] = []
+def _trucks(table: _Table, folder: Path) -> tuple[tuple[TruckConfig, ...], dict[str, KeyPlace]]:
+    trucks: list[TruckConfig] = []
     keys: dict[str, KeyPlace] = {}
     known: dict[tuple[str, str], str] = {}
     for item in table.tables("trucks"):
@@ -211,7 +211,7 @@ def _trucks(table: _Table, folder: Path) -> tuple[tuple[Truck, ...], dict[str, K
             if (name, device) in known:
                 raise item.fault("participant", f"{name} {device!r} is {known[name, device]} already")
             known[name, device] = participant
-        trucks.append(Truck(participant, devices, own_seals))
+        trucks.append(TruckConfig(participant, devices, own_seals))
         item.end()
     if not 1 <= len(trucks) <= MAX_TRUCKS:
         raise table.fault("trucks", f"expected 1 to {MAX_TRUCKS}, got {len(trucks)}")

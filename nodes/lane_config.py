@@ -10,13 +10,13 @@ from __future__ import annotations
 from dataclasses import replace
 from pathlib import Path
 
-from comity.api.bridge.barrier import Barrier, ByMessage, ByRequest, ByVariable
+from comity.api.bridge.barrier import Barrier, HttpBarrier, MqttBarrier, OpcUaBarrier
 from comity.api.bridge.config import FleetConfig, LaneConfig
 from comity.api.bridge.lane import LaneRules
 from comity.api.bridge.mqtt import Broker
-from comity.api.bridge.passage import WAITED_FOR
-from comity.api.bridge.readings import KINDS, Reading
-from comity.api.bridge.weighbridge import Lines, OpcUa
+from comity.api.bridge.passage import EXPECTING_STATES
+from comity.api.bridge.readings import KINDS, ReaderConfig
+from comity.api.bridge.weighbridge import OpcUaSource, TcpLineSource
 from comity.contracts.kernel.identifiers import IdentifierError, parse_participant_id
 from comity.ledger.errors import Malformed
 from comity.ledger.keys.loader import key_place
@@ -75,9 +75,11 @@ def load_lane_config(path: str | Path) -> LaneConfig:
 
 def _rules(table: _Table, weighbridge: _Table | None) -> LaneRules:
     signs = table.texts("signs")
-    order = [event for event in WAITED_FOR if event in signs]
+    order = [event for event in EXPECTING_STATES if event in signs]
     if not signs or list(signs) != order:
-        raise table.fault("signs", f"expected some of {', '.join(WAITED_FOR)}, in this order, got {', '.join(signs)}")
+        raise table.fault(
+            "signs", f"expected some of {', '.join(EXPECTING_STATES)}, in this order, got {', '.join(signs)}"
+        )
     seal_class = table.choice("seal_class", SEAL_CLASSES) if "seal_class" in table else "H"
     name = table.text("lane")
     if len(name) > MAX_NAME_CHARS:
@@ -92,8 +94,8 @@ def _rules(table: _Table, weighbridge: _Table | None) -> LaneRules:
     return rules
 
 
-def _readings(table: _Table, broker: Broker | None, http: bool) -> tuple[tuple[Reading, ...], dict[str, str]]:
-    readings: dict[str, Reading] = {}
+def _readings(table: _Table, broker: Broker | None, http: bool) -> tuple[tuple[ReaderConfig, ...], dict[str, str]]:
+    readings: dict[str, ReaderConfig] = {}
     topics: dict[str, str] = {}
     for item in table.tables("readings"):
         name = item.text("name")
@@ -101,7 +103,7 @@ def _readings(table: _Table, broker: Broker | None, http: bool) -> tuple[tuple[R
             raise item.fault("name", f"expected a name of its own without /, got {name!r}")
         field = item.text("field") if "field" in item else ""
         country = item.text("country") if "country" in item else ""
-        readings[name] = Reading(name, item.choice("kind", KINDS), field, country)
+        readings[name] = ReaderConfig(name, item.choice("kind", KINDS), field, country)
         if "topic" in item:
             topic = item.text("topic")
             if broker is None or topic in topics or set("+#") & set(topic):
@@ -116,24 +118,24 @@ def _readings(table: _Table, broker: Broker | None, http: bool) -> tuple[tuple[R
 def _barrier(table: _Table, broker: Broker | None) -> Barrier:
     barrier: Barrier
     if "url" in table:
-        barrier = ByRequest(read_url(table, "url", "http://", "https://"))
+        barrier = HttpBarrier(read_url(table, "url", "http://", "https://"))
     elif "opcua" in table:
-        barrier = ByVariable(read_url(table, "opcua", OPC_UA), table.text("node"))
+        barrier = OpcUaBarrier(read_url(table, "opcua", OPC_UA), table.text("node"))
     elif broker is not None:
-        barrier = ByMessage(broker, table.text("topic"))
+        barrier = MqttBarrier(broker, table.text("topic"))
     else:
         raise table.fault("url", "is missing: expected url, or opcua and node, or topic with a table mqtt")
     table.end()
     return barrier
 
 
-def _weighbridge(table: _Table) -> OpcUa | Lines:
-    source: OpcUa | Lines
+def _weighbridge(table: _Table) -> OpcUaSource | TcpLineSource:
+    source: OpcUaSource | TcpLineSource
     value = table.choice("value", ("Gross", "Net")) if "value" in table else "Gross"
     if "lines" in table:
         address = table.address("lines")
-        source = Lines(address.host, address.port, value)
+        source = TcpLineSource(address.host, address.port, value)
     else:
-        source = OpcUa(read_url(table, "opcua", OPC_UA), table.text("node"), value)
+        source = OpcUaSource(read_url(table, "opcua", OPC_UA), table.text("node"), value)
     table.end()
     return source

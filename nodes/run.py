@@ -18,8 +18,8 @@ import structlog
 from prometheus_client import CollectorRegistry, Gauge, generate_latest
 
 from comity import consensus
-from comity.api.runtime.gc import leave_out_what_is_loaded
-from comity.api.runtime.logs import configure_logs, everything_logged, flush_logs
+from comity.api.runtime.gc import freeze_gc
+from comity.api.runtime.logs import capture_python_logs, configure_logs, flush_logs
 from comity.api.runtime.stop_signals import stop_signals
 from comity.ledger.errors import LedgerError, UnknownDurableState, WriteFailed
 from comity.ledger.keys.token import KeyUnavailable
@@ -172,7 +172,7 @@ def run_validator(config: ValidatorConfig) -> int:
     configure_logs(config.log_level, validator=config.name)
     _raise_file_limit()
     sys.setswitchinterval(config.tuning.switch_interval_us / 1_000_000)
-    with everything_logged():
+    with capture_python_logs():
         return _run_until_it_ends(config)
 
 
@@ -187,7 +187,7 @@ def _exchange_the_image() -> None:
 
 
 def _run_until_it_ends(config: ValidatorConfig) -> int:
-    serving = serve_validator(config, on_started=lambda _: leave_out_what_is_loaded(), begin_anew=_exchange_the_image)
+    serving = serve_validator(config, on_started=lambda _: freeze_gc(), begin_anew=_exchange_the_image)
     try:
         from uvloop import new_event_loop
     except ImportError:

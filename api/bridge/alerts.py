@@ -17,12 +17,12 @@ from comity.ledger.keys.token import KeyUnavailable
 
 T = TypeVar("T")
 # A gateway that does not respond in this time counts as unreachable. This also detects a silently dropped connection.
-ANSWER_S: Final = 10.0
-PERSON_TOLD_EVERY_S: Final = 30.0
+RESPONSE_TIMEOUT_S: Final = 10.0
+ALERT_INTERVAL_S: Final = 30.0
 
 
 @dataclass(frozen=True, slots=True)
-class Row:
+class LaneAlert:
     """An alert for an officer: why a lane cannot continue automatically."""
 
     since_ms: int
@@ -34,7 +34,7 @@ class Row:
 
 
 # The reasons why a lane is blocked. The console has translations for the same keys.
-WHY: Final[Mapping[str, str]] = {
+HALT_REASONS: Final[Mapping[str, str]] = {
     "unknown_vehicle": "the vehicle is not known",
     "no_movement": "no movement of the vehicle is expected here",
     "incomplete": "not everything could be read",
@@ -62,13 +62,13 @@ class Halt:
 
 
 # Publishes an alert for the named lane, or clears it when given None. It may raise.
-Tell = Callable[[str, Row | None], Awaitable[None]]
+AlertPublisher = Callable[[str, LaneAlert | None], Awaitable[None]]
 
 
-class Calling:
+class LaneAlerter:
     """Raises and clears the alert for the vehicle in a lane, once it has waited for `patience_s`."""
 
-    def __init__(self, lane: str, patience_s: float, say: Callable[[str], None], tell: Tell) -> None:
+    def __init__(self, lane: str, patience_s: float, say: Callable[[str], None], tell: AlertPublisher) -> None:
         self._lane = lane
         self._patience_ms = patience_s * 1000
         self._log = say
@@ -81,15 +81,15 @@ class Calling:
         # If the clock was set back, the waiting time is unknown: alert too early rather than never.
         if 0 <= now_ms - passage.began_ms < self._patience_ms:
             return
-        if 0 <= now_ms - self._alerted_ms < PERSON_TOLD_EVERY_S * 1000:
+        if 0 <= now_ms - self._alerted_ms < ALERT_INTERVAL_S * 1000:
             return
         if not self._alerted_ms:
-            parts = [WHY[halt.why], *filter(None, (halt.detail, "; ".join(halt.missing)))]
+            parts = [HALT_REASONS[halt.why], *filter(None, (halt.detail, "; ".join(halt.missing)))]
             self._log(f"a person is needed: {': '.join(parts)}")
         self._alerted_passage, self._alerted_ms = passage, now_ms
         since_ms = min(passage.began_ms, now_ms)
         there = tuple(passage.seen.there())
-        await self.tell("", Row(since_ms, halt.why, halt.detail, passage.movement, there, halt.missing))
+        await self.tell("", LaneAlert(since_ms, halt.why, halt.detail, passage.movement, there, halt.missing))
 
     async def only_for(self, passage: Passage | None) -> None:
         """Clear the alert unless it is about `passage`: any other vehicle has left or was let through."""
@@ -97,19 +97,19 @@ class Calling:
             self._alerted_passage, self._alerted_ms = None, 0
             await self.tell("", None)
 
-    async def tell(self, beside: str, row: Row | None) -> None:
+    async def tell(self, beside: str, row: LaneAlert | None) -> None:
         """Publish an alert, or clear it if `row` is None.
 
         `beside` is empty for the lane's own alert, or the MRN of a departed vehicle that gets a separate alert.
         """
         with suppress(ClientError, KeyUnavailable):  # alerts are repeated later
-            await answered(self._publish(f"{self._lane}: {beside}" if beside else self._lane, row))
+            await with_timeout(self._publish(f"{self._lane}: {beside}" if beside else self._lane, row))
 
 
-async def answered(asking: Awaitable[T]) -> T:
+async def with_timeout(asking: Awaitable[T]) -> T:
     """Await a gateway request, and raise Unreachable if it times out."""
     try:
-        async with asyncio.timeout(ANSWER_S):
+        async with asyncio.timeout(RESPONSE_TIMEOUT_S):
             return await asking
     except TimeoutError as error:
-        raise Unreachable(f"no response within {ANSWER_S:g} s") from error
+        raise Unreachable(f"no response within {RESPONSE_TIMEOUT_S:g} s") from error

@@ -11,7 +11,7 @@ import httpx
 from comity.api.bridge.mqtt import Broker, BrokerRefused, publish_once
 from comity.api.runtime.proxies import httpx_mounts
 
-ANSWER_S: Final = 5.0
+RESPONSE_TIMEOUT_S: Final = 5.0
 OPEN: Final = b"open"
 
 
@@ -25,21 +25,21 @@ class Barrier(Protocol):
 
 
 @dataclass(frozen=True, slots=True)
-class ByRequest:
+class HttpBarrier:
     """A barrier opened by an HTTP POST. Any successful response counts as confirmation."""
 
     url: str
 
     async def open(self) -> None:
         try:
-            async with httpx.AsyncClient(timeout=ANSWER_S, mounts=httpx_mounts(self.url)) as client:
+            async with httpx.AsyncClient(timeout=RESPONSE_TIMEOUT_S, mounts=httpx_mounts(self.url)) as client:
                 (await client.post(self.url, content=OPEN)).raise_for_status()
         except (httpx.HTTPError, httpx.InvalidURL) as error:
             raise BarrierFailed(f"{self.url}: {str(error) or type(error).__name__}") from error
 
 
 @dataclass(frozen=True, slots=True)
-class ByMessage:
+class MqttBarrier:
     """A barrier opened by publishing "open" on an MQTT topic. The broker's acknowledgement counts as confirmation."""
 
     broker: Broker
@@ -47,13 +47,13 @@ class ByMessage:
 
     async def open(self) -> None:
         try:
-            await asyncio.to_thread(publish_once, self.broker, self.topic, OPEN, timeout_s=ANSWER_S)
+            await asyncio.to_thread(publish_once, self.broker, self.topic, OPEN, timeout_s=RESPONSE_TIMEOUT_S)
         except BrokerRefused as error:
             raise BarrierFailed(f"broker {self.broker.host}:{self.broker.port} {error}") from error
 
 
 @dataclass(frozen=True, slots=True)
-class ByVariable:
+class OpcUaBarrier:
     """A barrier opened by writing True to an OPC UA variable. The controller resets the variable."""
 
     url: str
@@ -63,7 +63,7 @@ class ByVariable:
         from asyncua.client.client import Client as OpcUaClient  # slow to import, and fleets do not need it
 
         try:
-            async with asyncio.timeout(ANSWER_S), OpcUaClient(self.url, timeout=ANSWER_S) as client:
+            async with asyncio.timeout(RESPONSE_TIMEOUT_S), OpcUaClient(self.url, timeout=RESPONSE_TIMEOUT_S) as client:
                 await client.get_node(self.node).write_value(True)
         except Exception as error:  # asyncua raises errors of many kinds
             raise BarrierFailed(f"{self.url}: {str(error) or type(error).__name__}") from error

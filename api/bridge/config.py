@@ -7,18 +7,18 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from comity.api.bridge.barrier import Barrier
-from comity.api.bridge.fleet import Source, Truck
+from comity.api.bridge.fleet import MessageSource, TruckConfig
 from comity.api.bridge.lane import LaneRules
 from comity.api.bridge.local_map import LocalMap
 from comity.api.bridge.mqtt import Broker
-from comity.api.bridge.readings import Reading
-from comity.api.bridge.truck import Rules
-from comity.api.bridge.weighbridge import Lines, OpcUa
+from comity.api.bridge.readings import ReaderConfig
+from comity.api.bridge.truck import FleetRules
+from comity.api.bridge.weighbridge import OpcUaSource, TcpLineSource
 from comity.ledger.keys.loader import KeyPlace
 
 
 @dataclass(frozen=True, slots=True)
-class Ledger:
+class LedgerConfig:
     """The gateway's URL, with the authority and log names for requests. `policy` is the trust policy for finality."""
 
     gateway: str
@@ -34,12 +34,12 @@ class FleetConfig:
     """
 
     path: Path
-    ledger: Ledger
+    ledger: LedgerConfig
     data: Path
     broker: Broker
-    sources: tuple[Source, ...]
-    rules: Rules
-    trucks: tuple[Truck, ...]
+    sources: tuple[MessageSource, ...]
+    rules: FleetRules
+    trucks: tuple[TruckConfig, ...]
     keys: Mapping[str, KeyPlace]
     interface: str = ""
     maps: Mapping[str, LocalMap] = field(default_factory=dict)
@@ -52,15 +52,15 @@ class LaneConfig:
     """Settings of a gate lane. Devices post readings to `listen`; `topics` maps MQTT topics to device names."""
 
     path: Path
-    ledger: Ledger
+    ledger: LedgerConfig
     policy: Path
     data: Path
     participant: str
     key: KeyPlace
     rules: LaneRules
-    readings: tuple[Reading, ...]
+    readings: tuple[ReaderConfig, ...]
     barrier: Barrier
     listen: tuple[str, int] | None = None
     broker: Broker | None = None
     topics: Mapping[str, str] = field(default_factory=dict)
-    weighbridge: OpcUa | Lines | None = None
+    weighbridge: OpcUaSource | TcpLineSource | None = None

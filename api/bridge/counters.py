@@ -7,10 +7,10 @@ from collections.abc import Callable
 from typing import Final
 
 # Log texts depend on untrusted messages, so the number of distinct texts is limited.
-TOLD_MAX: Final = 500
+MAX_LOGGED_TEXTS: Final = 500
 
 
-class Counts:
+class BridgeCounters:
     """Counters of a bridge, which only increase. Each distinct error text is passed to `say` once."""
 
     def __init__(self, say: Callable[[str], None]) -> None:
@@ -24,7 +24,7 @@ class Counts:
     def unusable(self, what: str, text: str) -> None:
         """Count an unusable message under `what`, and log `text` if it is new."""
         self.numbers[what] += 1
-        if text not in self._logged and len(self._logged) < TOLD_MAX:
+        if text not in self._logged and len(self._logged) < MAX_LOGGED_TEXTS:
             self._logged.add(text)
-            more = " (further reasons are counted only)" if len(self._logged) == TOLD_MAX else ""
+            more = " (further reasons are counted only)" if len(self._logged) == MAX_LOGGED_TEXTS else ""
             self._log(text + more)

@@ -1,7 +1,7 @@
 """Converts the messages of a fleet's trucks into statements, signed with each truck's key.
 
-When `Fleet.take` returns, the result of the message is in the inbox on disk. Everything in the inbox is signed once,
-and sent until it is final (`api.client.onboard`). The event loop and the broker connection are in
+When `Fleet.process_report` returns, the result of the message is in the inbox on disk. Everything in the inbox is
+signed once, and sent until it is final (`api.client.onboard`). The event loop and the broker connection are in
 `api.bridge.fleet_runner`.
 """
 
@@ -16,11 +16,19 @@ from typing import Final
 
 from paho.mqtt.client import topic_matches_sub
 
-from comity.api.bridge.counters import Counts
-from comity.api.bridge.inbox import TRACK, Inbox, PutOff, Signed, Taken, Unsigned, digest_of
+from comity.api.bridge.counters import BridgeCounters
+from comity.api.bridge.inbox import (
+    TRACK,
+    Inbox,
+    ProcessedMessage,
+    SignedEntry,
+    SigningDeferred,
+    UnsignedEntry,
+    digest_of,
+)
 from comity.api.bridge.mqtt import Message
 from comity.api.bridge.report import Report, Unreadable
-from comity.api.bridge.truck import Journey, Remembered, Rules, assign, take, waits_for_gateway
+from comity.api.bridge.truck import FleetRules, Journey, TruckState, assign, process_report, waits_for_gateway
 from comity.api.client.onboard import OnboardDevice
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.telemetry import batch_payload, encode_telemetry
@@ -30,11 +38,11 @@ from comity.ledger.statement import parse_statement
 
 # Reports per truck that may wait for the gateway (more than a day's worth). Beyond this, only incidents are kept.
 HELD_MAX: Final = 100_000
-HELD_AT_ONCE: Final = 2_000
+HELD_BATCH_SIZE: Final = 2_000
 # How often to ask the gateway whether an ended journey has resumed, since its truck may be sent back.
-OVER_ASKED_MS: Final = 300_000
+ENDED_RECHECK_MS: Final = 300_000
 # No truck buffers reports this long, so an older timestamp means that its clock was never set.
-NEVER_SET_MS: Final = 30 * 86_400_000
+UNSET_CLOCK_LAG_MS: Final = 30 * 86_400_000
 # The counter for reports that wait for the gateway.
 HELD: Final = "kept for a movement"
 # The name of the source whose devices are electronic seals.
@@ -42,7 +50,7 @@ SEALS: Final = "navigation seal"
 
 
 @dataclass(frozen=True, slots=True)
-class Source:
+class MessageSource:
     """A protocol used by the fleet, with its MQTT topics and its parser. `read` raises Unreadable."""
 
     name: str
@@ -51,7 +59,7 @@ class Source:
 
 
 @dataclass(frozen=True, slots=True)
-class Truck:
+class TruckConfig:
     """A truck as configured for the bridge.
 
     `devices` has its device id for each protocol. `seals` maps the device id of each electronic seal to its seal
@@ -71,12 +79,12 @@ class Fleet:
 
     def __init__(
         self,
-        trucks: Sequence[Truck],
-        sources: Sequence[Source],
-        rules: Rules,
+        trucks: Sequence[TruckConfig],
+        sources: Sequence[MessageSource],
+        rules: FleetRules,
         inbox: Inbox,
-        counts: Counts,
-        told: Callable[[str, Taken], None] = lambda truck, taken: None,
+        counts: BridgeCounters,
+        told: Callable[[str, ProcessedMessage], None] = lambda truck, taken: None,
     ) -> None:
         self.counts = counts
         self._sources = tuple(sources)
@@ -113,7 +121,7 @@ class Fleet:
         """
         asked_ms = time.time_ns() // 1_000_000 if asked_ms is None else asked_ms
         with self._lock:
-            before = self._states.get(truck, Remembered())
+            before = self._states.get(truck, TruckState())
             now = assign(before, movement, since_ms, asked_ms, ended)
             if replace(now, asked_ms=before.asked_ms) != before:
                 self._inbox.keep((), {truck: now})
@@ -121,12 +129,12 @@ class Fleet:
             if self._held[truck]:
                 self._take_held(self._by_name[truck])
 
-    def _take_held(self, truck: Truck) -> None:
+    def _take_held(self, truck: TruckConfig) -> None:
         number = 0
-        while rows := self._inbox.held_of(truck.participant, number, HELD_AT_ONCE):
+        while rows := self._inbox.held_of(truck.participant, number, HELD_BATCH_SIZE):
             number = rows[-1][0]
-            group: list[Taken] = []
-            changed: dict[str, Remembered] = {}
+            group: list[ProcessedMessage] = []
+            changed: dict[str, TruckState] = {}
             unusable: list[tuple[str, str]] = []
             taken = []
             for held, report, come_ms in rows:
@@ -143,9 +151,9 @@ class Fleet:
         """Record that the ledger accepts no more reports for this journey. Raises sqlite3.Error."""
         self._update_state(truck, lambda before: replace(before, over=movement))
 
-    def _update_state(self, truck: str, change: Callable[[Remembered], Remembered]) -> None:
+    def _update_state(self, truck: str, change: Callable[[TruckState], TruckState]) -> None:
         with self._lock:
-            before = self._states.get(truck, Remembered())
+            before = self._states.get(truck, TruckState())
             after = change(before)
             if after != before:
                 self._inbox.keep((), {truck: after})
@@ -159,8 +167,8 @@ class Fleet:
             self._take(messages)
 
     def _take(self, messages: Sequence[Message]) -> None:
-        group: list[Taken] = []
-        changed: dict[str, Remembered] = {}
+        group: list[ProcessedMessage] = []
+        changed: dict[str, TruckState] = {}
         digests: set[bytes] = set()
         unusable: list[tuple[str, str]] = []
         for message in messages:
@@ -176,7 +184,7 @@ class Fleet:
         self._held.update(taken.truck for taken in group if taken.held)
         self._publish_results(group, unusable)
 
-    def _publish_results(self, group: Sequence[Taken], unusable: Sequence[tuple[str, str]]) -> None:
+    def _publish_results(self, group: Sequence[ProcessedMessage], unusable: Sequence[tuple[str, str]]) -> None:
         for what, text in unusable:
             if text:
                 self.counts.unusable(what, text)
@@ -187,19 +195,19 @@ class Fleet:
                 self._on_result(taken.truck, taken)
 
     def _process_message(
-        self, digest: bytes, message: Message, changed: dict[str, Remembered], unusable: list[tuple[str, str]]
-    ) -> list[Taken]:
+        self, digest: bytes, message: Message, changed: dict[str, TruckState], unusable: list[tuple[str, str]]
+    ) -> list[ProcessedMessage]:
         """Parse and process one message. The result always has its digest, so that a redelivery is recognised."""
         source = next((each for each in self._sources if _matches_topic(each, message.topic)), None)
         try:
             found = () if source is None else source.read(message.topic, message.payload)
         except Unreadable as error:
             unusable.append(("not understood", f"{message.topic[:200]}: {error}"))
-            return [Taken(digest)]
+            return [ProcessedMessage(digest)]
         except Exception as error:  # a parser bug must not affect other messages or end the thread
             unusable.append(("faults", f"{message.topic[:200]}: {type(error).__name__}: {error}"))
-            return [Taken(digest)]
-        taken = [Taken(digest)]
+            return [ProcessedMessage(digest)]
+        taken = [ProcessedMessage(digest)]
         reports = found if isinstance(found, tuple) else (found,)
         for report in reports if message.retained else _correct_times(reports, message.come_ms):
             truck = self._trucks.get((source.name if source else "", report.device))
@@ -213,16 +221,16 @@ class Fleet:
     def _process_report(
         self,
         digest: bytes,
-        truck: Truck,
+        truck: TruckConfig,
         report: Report,
         come_ms: int,
-        changed: dict[str, Remembered],
+        changed: dict[str, TruckState],
         unusable: list[tuple[str, str]],
-    ) -> Taken:
+    ) -> ProcessedMessage:
         who = truck.participant
         if report.remark:
             unusable.append(("in part", f"{who}: {report.remark}"))
-        before = changed.get(who) or self._states.get(who) or Remembered()
+        before = changed.get(who) or self._states.get(who) or TruckState()
         if waits_for_gateway(before, report, come_ms):
             self._unassigned.add(who)
             incident = next(iter((*report.incidents, *(report.lasting or ()))), None)
@@ -233,37 +241,37 @@ class Fleet:
                         f"{who}: report dropped: the gateway has not identified the truck's movement",
                     )
                 )
-                return Taken(digest)
+                return ProcessedMessage(digest)
             text = f"{who}: {incident.why}: kept until the gateway says which movement it is on" if incident else ""
             unusable.append((HELD, text))
-            return Taken(digest, who, report, come_ms, held=True)
-        outcome = take(self._rules, before, report, come_ms, truck.seals)
+            return ProcessedMessage(digest, who, report, come_ms, held=True)
+        outcome = process_report(self._rules, before, report, come_ms, truck.seals)
         changed[who] = outcome.remembered
         over = before.over and before.over in (outcome.remembered.movement, before.assigned)
-        if not outcome.remembered.movement or (over and come_ms - before.asked_ms > OVER_ASKED_MS):
+        if not outcome.remembered.movement or (over and come_ms - before.asked_ms > ENDED_RECHECK_MS):
             self._unassigned.add(who)
         if report.place is not None and not outcome.track and not over:
             unusable.append(("without a movement", f"{who}: position ignored: the truck is on no movement"))
-        return Taken(digest, who, report, come_ms, outcome.track, outcome.facts)
+        return ProcessedMessage(digest, who, report, come_ms, outcome.track, outcome.facts)
 
 
 def _correct_times(reports: tuple[Report, ...], come_ms: int) -> tuple[Report, ...]:
     """Correct timestamps. If the device's clock was never set, date the newest report at the message's arrival."""
     reports = tuple(replace(each, at_ms=come_ms) if each.by_broker else each for each in reports)
     behind_ms = come_ms - max((report.at_ms for report in reports), default=come_ms)
-    if behind_ms < NEVER_SET_MS:
+    if behind_ms < UNSET_CLOCK_LAG_MS:
         return reports
     return tuple(replace(report, at_ms=report.at_ms + behind_ms) for report in reports)
 
 
-def _matches_topic(source: Source, topic: str) -> bool:
+def _matches_topic(source: MessageSource, topic: str) -> bool:
     return any(topic_matches_sub(each, topic) for each in source.topics)
 
 
-class Signing:
+class InboxSigner:
     """Signs the pending entries of the inbox with each truck's key, and moves them to the truck's outbox."""
 
-    def __init__(self, inbox: Inbox, devices: Mapping[str, OnboardDevice], counts: Counts) -> None:
+    def __init__(self, inbox: Inbox, devices: Mapping[str, OnboardDevice], counts: BridgeCounters) -> None:
         self._inbox = inbox
         self._devices = devices
         self._counts = counts
@@ -287,16 +295,16 @@ class Signing:
                 self._counts.add("signed", len(done))
         return trucks
 
-    def _make(self, unsigned: Unsigned) -> Signed | None:
+    def _make(self, unsigned: UnsignedEntry) -> SignedEntry | None:
         device = self._devices[unsigned.truck]
         try:
             batch = encode_telemetry(unsigned.fixes) if unsigned.kind == TRACK else b""
             payload = {"batch": batch_payload(batch)} if batch else unsigned.payload
-            return Signed(device.make(unsigned.kind, unsigned.movement, payload).raw, batch)
+            return SignedEntry(device.make(unsigned.kind, unsigned.movement, payload).raw, batch)
         except (PayloadError, Misuse) as error:
             what = f"{device.participant}: {unsigned.kind} of {unsigned.movement} cannot be signed: {error}"
             self._counts.unusable("not signed", what)
             return None
         except KeyUnavailable as error:
             self._counts.unusable("put off", f"{device.participant}: {error}; signing later")
-            raise PutOff from error
+            raise SigningDeferred from error

@@ -14,8 +14,8 @@ from contextlib import suppress
 from itertools import pairwise
 from typing import Any, Final, cast
 
-from comity.api.bridge.counters import Counts
-from comity.api.bridge.fleet import Fleet, Signing
+from comity.api.bridge.counters import BridgeCounters
+from comity.api.bridge.fleet import Fleet, InboxSigner
 from comity.api.bridge.truck import Journey
 from comity.api.client.exchange import ClientError
 from comity.api.client.http import AsyncClient
@@ -25,26 +25,26 @@ from comity.contracts.escort.v1_2.late_reports import UNDER_WAY
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.keys.token import KeyUnavailable
 
-LOOK_S: Final = 0.25
+POLL_INTERVAL_S: Final = 0.25
 SENDERS: Final = 32
 PAUSE_FIRST_S: Final = 1.0
 PAUSE_MAX_S: Final = 60.0
 # How often to query the gateway for the movement of a truck whose reports name none.
-ASK_EVERY_S: Final = 30.0
+QUERY_INTERVAL_S: Final = 30.0
 # A truck that was sent back also reports during the return trip.
 _REPORTING: Final = (*UNDER_WAY, SENT_BACK)
 _STORAGE_ERRORS: Final = (OSError, sqlite3.Error)
 _JOURNEY_IS_OVER: Final = (Outcome.REPORT_AFTER_JOURNEY.fact, Outcome.REPORT_TOO_LATE.fact)
 
 
-class Sending:
+class OutboxSender:
     """Sends signed statements to the gateway: in order for each truck, trucks in parallel, with retry and backoff."""
 
     def __init__(
         self,
         devices: Mapping[str, OnboardDevice],
         links: Mapping[str, Any],
-        counts: Counts,
+        counts: BridgeCounters,
         is_over: Callable[[str, str], None] = lambda truck, movement: None,
     ) -> None:
         """Create a sender. `is_over` is called with truck and movement when the ledger reports that a journey ended."""
@@ -122,7 +122,13 @@ class Bridge:
     """The main loop of a fleet bridge. Each truck's track is signed as one statement every `batch_s` seconds."""
 
     def __init__(
-        self, fleet: Fleet, signing: Signing, sending: Sending, links: Mapping[str, AsyncClient], *, batch_s: float
+        self,
+        fleet: Fleet,
+        signing: InboxSigner,
+        sending: OutboxSender,
+        links: Mapping[str, AsyncClient],
+        *,
+        batch_s: float,
     ) -> None:
         self._fleet = fleet
         self._signing = signing
@@ -144,7 +150,7 @@ class Bridge:
             self._round()
             each_round()
             with suppress(TimeoutError):
-                await asyncio.wait_for(stop.wait(), LOOK_S)
+                await asyncio.wait_for(stop.wait(), POLL_INTERVAL_S)
         if self._lookup_task is not None:
             self._lookup_task.cancel()
         await self._sending.end()
@@ -166,7 +172,7 @@ class Bridge:
     async def _look_up_movements(self, now_s: float) -> None:
         """Query the gateway for the movements of the trucks whose reports name none."""
         for name in sorted(self._unassigned):
-            if now_s - self._asked_s.get(name, -ASK_EVERY_S) < ASK_EVERY_S:
+            if now_s - self._asked_s.get(name, -QUERY_INTERVAL_S) < QUERY_INTERVAL_S:
                 continue
             self._asked_s[name] = now_s
             self._unassigned.discard(name)

@@ -20,19 +20,19 @@ from pathlib import Path
 from typing import Any, Final
 
 from comity.api.bridge.report import Report
-from comity.api.bridge.truck import Fact, Remembered
+from comity.api.bridge.truck import PendingStatement, TruckState
 from comity.contracts.escort.v1_2.payloads import MAX_BATCH_FIXES
 from comity.contracts.telemetry import Fix
 from comity.ledger import cbor
 
 # MQTT packet identifiers have 16 bits, so a broker redelivers at most 65,535 messages. Keep twice as many digests,
 # since other messages arrive in between.
-REMEMBERED_MESSAGES: Final = 2 * 65_535
-FORGET_EVERY: Final = 4096
+RETAINED_DIGESTS: Final = 2 * 65_535
+PRUNE_EVERY_MESSAGES: Final = 4096
 # How long to keep the deduplication keys of signed statements: longer than any movement.
-REMEMBERED_FACTS_S: Final = 60 * 86_400
+FACT_RETENTION_S: Final = 60 * 86_400
 # How long before the newest fix to keep signed fixes, because a restarted fleet may send them again.
-REMEMBERED_FIXES_MS: Final = 600_000
+FIX_RETENTION_MS: Final = 600_000
 TRACK: Final = "escort.position"
 
 _TABLES = """
@@ -64,7 +64,7 @@ WHERE NOT EXISTS (
 
 
 @dataclass(slots=True)
-class Taken:
+class ProcessedMessage:
     """The result of processing one message.
 
     `track` is the movement that the report's position belongs to. `held` means that the report waits until the gateway
@@ -76,14 +76,14 @@ class Taken:
     report: Report | None = None
     come_ms: int = 0
     track: str = ""
-    facts: tuple[Fact, ...] = ()
+    facts: tuple[PendingStatement, ...] = ()
     held: bool = False
     # Set by `keep`: the facts that were not duplicates.
-    new: list[Fact] = field(default_factory=list)
+    new: list[PendingStatement] = field(default_factory=list)
 
 
 @dataclass(frozen=True, slots=True)
-class Unsigned:
+class UnsignedEntry:
     """A statement to be signed. A track has `fixes` instead of a payload."""
 
     truck: str
@@ -94,14 +94,14 @@ class Unsigned:
 
 
 @dataclass(frozen=True, slots=True)
-class Signed:
+class SignedEntry:
     """An encoded signed statement, and the telemetry batch that it refers to."""
 
     statement: bytes
     batch: bytes = b""
 
 
-class PutOff(Exception):
+class SigningDeferred(Exception):
     """A statement cannot be signed now. It stays in the inbox, and does not block others."""
 
 
@@ -150,11 +150,11 @@ class Inbox:
         with self._lock:
             return self._db.execute("SELECT 1 FROM message WHERE digest = ?", (digest,)).fetchone() is not None
 
-    def remembered(self) -> dict[str, Remembered]:
+    def remembered(self) -> dict[str, TruckState]:
         """Return the stored state of every truck."""
         with self._lock:
             rows = self._db.execute("SELECT truck, state FROM remembered")
-            return {truck: Remembered.decode(state) for truck, state in rows}
+            return {truck: TruckState.decode(state) for truck, state in rows}
 
     def held_of(self, truck: str, after: int, limit: int) -> list[tuple[int, Report, int]]:
         """Return a truck's reports that wait for the gateway, in arrival order: number, report and arrival time."""
@@ -171,7 +171,7 @@ class Inbox:
             return dict(self._db.execute("SELECT truck, count(*) FROM held GROUP BY truck"))
 
     def keep(
-        self, group: Iterable[Taken], trucks: Mapping[str, Remembered], no_longer_held: Iterable[int] = ()
+        self, group: Iterable[ProcessedMessage], trucks: Mapping[str, TruckState], no_longer_held: Iterable[int] = ()
     ) -> None:
         """Atomically store processed messages and new truck states, and delete the held reports `no_longer_held`."""
         with self._transaction() as base:
@@ -201,11 +201,11 @@ class Inbox:
                 self._since_pruning += 1
             rows = [(name, each.encode()) for name, each in trucks.items()]
             base.executemany("INSERT OR REPLACE INTO remembered VALUES (?, ?)", rows)
-            if self._since_pruning >= FORGET_EVERY:
+            if self._since_pruning >= PRUNE_EVERY_MESSAGES:
                 self._prune(base)
 
     @staticmethod
-    def _add(base: sqlite3.Connection, truck: str, fact: Fact) -> bool:
+    def _add(base: sqlite3.Connection, truck: str, fact: PendingStatement) -> bool:
         done = base.execute(
             "INSERT OR IGNORE INTO fact (truck, kind, movement, payload, once) VALUES (?, ?, ?, ?, ?)",
             (truck, fact.kind, fact.movement, cbor.encode(dict(fact.payload)), f"{truck}/{fact.once}"),
@@ -215,13 +215,13 @@ class Inbox:
     def _prune(self, base: sqlite3.Connection) -> None:
         self._since_pruning = 0
         newest = base.execute("SELECT max(number) FROM message").fetchone()[0]
-        base.execute("DELETE FROM message WHERE number <= ?", (newest - REMEMBERED_MESSAGES,))
-        base.execute("DELETE FROM fact WHERE done_s < ?", (int(time.time()) - REMEMBERED_FACTS_S,))
+        base.execute("DELETE FROM message WHERE number <= ?", (newest - RETAINED_DIGESTS,))
+        base.execute("DELETE FROM fact WHERE done_s < ?", (int(time.time()) - FACT_RETENTION_S,))
 
     # ---- signing
 
     def sign(
-        self, trucks: Container[str], tracks_of: Collection[str], make: Callable[[Unsigned], Signed | None]
+        self, trucks: Container[str], tracks_of: Collection[str], make: Callable[[UnsignedEntry], SignedEntry | None]
     ) -> None:
         """Sign the pending statements of `trucks`, and the unsigned fixes of `tracks_of` as one batch per movement.
 
@@ -237,8 +237,8 @@ class Inbox:
                 if truck not in trucks:
                     continue
                 try:
-                    made = make(Unsigned(truck, kind, movement, _payload(payload)))
-                except PutOff:
+                    made = make(UnsignedEntry(truck, kind, movement, _payload(payload)))
+                except SigningDeferred:
                     continue
                 if made is None:
                     base.execute("UPDATE fact SET done_s = ? WHERE number = ?", (int(time.time()), number))
@@ -247,11 +247,11 @@ class Inbox:
             for truck in tracks_of:
                 rows = base.execute("SELECT DISTINCT movement FROM fix WHERE truck = ? AND open", (truck,)).fetchall()
                 for (movement,) in rows:
-                    with suppress(PutOff):
+                    with suppress(SigningDeferred):
                         self._sign_track(base, truck, movement, make)
 
     def _sign_track(
-        self, base: sqlite3.Connection, truck: str, movement: str, make: Callable[[Unsigned], Signed | None]
+        self, base: sqlite3.Connection, truck: str, movement: str, make: Callable[[UnsignedEntry], SignedEntry | None]
     ) -> None:
         # If a device's clock was ahead, use the arrival time instead, and keep the order of its reports.
         rows = base.execute(
@@ -263,7 +263,7 @@ class Inbox:
         for seen_ms, _, latitude, longitude, speed in rows:
             after_ms = fixes[-1].at_ms + 1 if fixes else 0  # times in a track must increase
             fixes.append(Fix(max(seen_ms, after_ms), latitude, longitude, speed))
-        made = make(Unsigned(truck, TRACK, movement, {}, tuple(fixes)))
+        made = make(UnsignedEntry(truck, TRACK, movement, {}, tuple(fixes)))
         if made is not None:
             base.execute(
                 "INSERT INTO fact (truck, kind, movement, statement, batch) VALUES (?, ?, ?, ?, ?)",
@@ -274,17 +274,17 @@ class Inbox:
             "UPDATE fix SET open = 0 WHERE truck = ? AND movement = ? AND (min(at_ms, come_ms), at_ms) <= (?, ?)",
             (truck, movement, last_seen_ms, last_at_ms),
         )
-        forgotten = (last_seen_ms - REMEMBERED_FIXES_MS) // self._fix_every_ms
+        forgotten = (last_seen_ms - FIX_RETENTION_MS) // self._fix_every_ms
         base.execute("DELETE FROM fix WHERE truck = ? AND slot < ? AND NOT open", (truck, forgotten))
 
-    def signed(self) -> list[tuple[int, str, Signed]]:
+    def signed(self) -> list[tuple[int, str, SignedEntry]]:
         """Return the signed statements not yet marked as moved to an outbox, in order: number, truck and statement."""
         with self._lock:
             rows = self._db.execute(
                 "SELECT number, truck, statement, batch FROM fact WHERE done_s IS NULL AND statement IS NOT NULL "
                 "ORDER BY number"
             )
-            return [(number, truck, Signed(statement, batch or b"")) for number, truck, statement, batch in rows]
+            return [(number, truck, SignedEntry(statement, batch or b"")) for number, truck, statement, batch in rows]
 
     def handed_on(self, numbers: Iterable[int]) -> None:
         """Mark these statements as stored in their trucks' outboxes."""

@@ -17,30 +17,32 @@ from starlette.responses import PlainTextResponse, Response
 from starlette.routing import Route
 
 from comity.api.attachments.kinds import MAX_PHOTO_BYTES
-from comity.api.bridge.counters import Counts
+from comity.api.bridge.counters import BridgeCounters
 from comity.api.bridge.mqtt import Message
-from comity.api.bridge.readings import Read, Reading, read
+from comity.api.bridge.readings import DeviceReading, ReaderConfig, read
 from comity.api.bridge.report import Unreadable
 
-NO_CONTENT, BAD_REQUEST, NOT_FOUND, TOO_LARGE, NOT_NOW = 204, 400, 404, 413, 503
+NO_CONTENT, BAD_REQUEST, NOT_FOUND, TOO_LARGE, SERVICE_UNAVAILABLE = 204, 400, 404, 413, 503
 
 
-class Intake:
+class ReadingReceiver:
     """Parses device readings and passes them to `take`, which runs in the event loop and may raise OSError."""
 
-    def __init__(self, readings: Sequence[Reading], take: Callable[[Read], None], counts: Counts) -> None:
+    def __init__(
+        self, readings: Sequence[ReaderConfig], take: Callable[[DeviceReading], None], counts: BridgeCounters
+    ) -> None:
         self._by_name = {reading.name: reading for reading in readings}
         self._take = take
         self._counts = counts
 
-    def _try_read(self, reading: Reading, payload: bytes) -> Read | None:
+    def _try_read(self, reading: ReaderConfig, payload: bytes) -> DeviceReading | None:
         try:
             return self._read(reading, payload)
         except Unreadable as error:
             self._counts.unusable("not understood", f"{reading.name}: {error}")
             return None
 
-    def _read(self, reading: Reading, payload: bytes) -> Read:
+    def _read(self, reading: ReaderConfig, payload: bytes) -> DeviceReading:
         found = read(reading, payload)
         if found.remark:
             self._counts.unusable("in part", f"{reading.name}: {found.remark}")
@@ -69,7 +71,7 @@ class Intake:
             self._counts.unusable("not understood", f"{reading.name}: {error}")
             return PlainTextResponse(f"{error}\n", BAD_REQUEST)
         except OSError as error:
-            return PlainTextResponse(f"reading not stored: {error.strerror}\n", NOT_NOW)
+            return PlainTextResponse(f"reading not stored: {error.strerror}\n", SERVICE_UNAVAILABLE)
         return Response(status_code=NO_CONTENT)
 
     # ---- MQTT
@@ -89,11 +91,11 @@ class Intake:
 
         return take
 
-    async def _take_in_loop(self, found: Read) -> None:
+    async def _take_in_loop(self, found: DeviceReading) -> None:
         self._take(found)
 
 
-class Server(uvicorn.Server):
+class ReadingServer(uvicorn.Server):
     """The HTTP server for device readings. It leaves signal handling to the command."""
 
     def __init__(self, app: Starlette, host: str, port: int) -> None:

@@ -13,12 +13,12 @@ from __future__ import annotations
 from itertools import pairwise
 from typing import Final, NamedTuple
 
-STRETCHES_MAX: Final = 20
+MAX_INTERVALS: Final = 20
 # The gap to leave on each side of a report that splits an interval with a different value.
-HOLE_MS: Final = 60_000
+GAP_MS: Final = 60_000
 
 
-class Stretch(NamedTuple):
+class ConditionInterval(NamedTuple):
     """A period in which all reports had the same value (`said`). `told` marks that it has produced a statement."""
 
     from_ms: int
@@ -27,44 +27,44 @@ class Stretch(NamedTuple):
     told: bool = False
 
 
-Stretches = tuple[Stretch, ...]
+ConditionIntervals = tuple[ConditionInterval, ...]
 
 
-def around(stretches: Stretches, at_ms: int) -> tuple[str, str]:
+def values_around(stretches: ConditionIntervals, at_ms: int) -> tuple[str, str]:
     """Return the values reported just before and just after a time; "" where there is none."""
     before = [each.said for each in stretches if each.from_ms <= at_ms]
     after = [each.said for each in stretches if each.to_ms > at_ms]
     return before[-1] if before else "", after[0] if after else ""
 
 
-def put(stretches: Stretches, at_ms: int, said: str) -> Stretches:
+def insert_report(stretches: ConditionIntervals, at_ms: int, said: str) -> ConditionIntervals:
     """Return the intervals with one more report inserted."""
-    parts: list[Stretch] = []
+    parts: list[ConditionInterval] = []
     for each in stretches:
         if each.said != said and each.from_ms <= at_ms < each.to_ms:
             # The times of the interval's inner reports are no longer known.
-            parts.append(each._replace(to_ms=max(each.from_ms, at_ms - HOLE_MS)))
-            parts.append(each._replace(from_ms=min(each.to_ms, at_ms + HOLE_MS)))
+            parts.append(each._replace(to_ms=max(each.from_ms, at_ms - GAP_MS)))
+            parts.append(each._replace(from_ms=min(each.to_ms, at_ms + GAP_MS)))
         else:
             parts.append(each)
     place = sum(each.from_ms <= at_ms for each in parts)
-    parts.insert(place, Stretch(at_ms, at_ms, said))
+    parts.insert(place, ConditionInterval(at_ms, at_ms, said))
     return _limit_count(_merge(parts, 0))
 
 
-def _merge(parts: list[Stretch], hole_ms: int) -> list[Stretch]:
-    joined: list[Stretch] = []
+def _merge(parts: list[ConditionInterval], hole_ms: int) -> list[ConditionInterval]:
+    joined: list[ConditionInterval] = []
     for each in parts:
         last = joined[-1] if joined else None
         if last is not None and last.said == each.said and each.from_ms - last.to_ms <= hole_ms:
-            joined[-1] = Stretch(last.from_ms, max(last.to_ms, each.to_ms), each.said, last.told or each.told)
+            joined[-1] = ConditionInterval(last.from_ms, max(last.to_ms, each.to_ms), each.said, last.told or each.told)
         else:
             joined.append(each)
     return joined
 
 
-def _limit_count(parts: list[Stretch]) -> Stretches:
-    while len(parts) > STRETCHES_MAX:
+def _limit_count(parts: list[ConditionInterval]) -> ConditionIntervals:
+    while len(parts) > MAX_INTERVALS:
         alike = [
             (other.from_ms - one.to_ms, at) for at, (one, other) in enumerate(pairwise(parts)) if one[2] == other[2]
         ]
@@ -76,7 +76,9 @@ def _limit_count(parts: list[Stretch]) -> Stretches:
     return tuple(parts)
 
 
-def lasted(stretches: Stretches, at_least_ms: int, silence_ms: int) -> tuple[Stretches, Stretch | None]:
+def mark_lasting_condition(
+    stretches: ConditionIntervals, at_least_ms: int, silence_ms: int
+) -> tuple[ConditionIntervals, ConditionInterval | None]:
     """Find the first unreported condition that has lasted `at_least_ms`, and mark it as reported.
 
     Return the updated intervals and the condition's interval, or None. A gap of more than `silence_ms` ends a

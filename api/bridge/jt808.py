@@ -16,9 +16,9 @@ from comity.api.bridge.report import (
     Incident,
     Report,
     Unreadable,
-    moment_ms,
     number_in,
-    object_of,
+    parse_json_object,
+    parse_time_ms,
     place_of,
     speed_of,
 )
@@ -40,7 +40,7 @@ _TENTHS_OF_KMH_A_MS: Final = 36
 
 def read(_: str, payload: bytes) -> tuple[Report, ...]:
     """Return the position reports in a message; other message types give none. Raises Unreadable."""
-    message = object_of(payload)
+    message = parse_json_object(payload)
     header, body = message.get("header"), message.get("body")
     if not isinstance(header, dict) or not isinstance(body, dict):
         raise Unreadable("expected a JSON object with header and body")
@@ -80,7 +80,7 @@ def phone_of(value: Any) -> str:
 
 
 def _report(device: str, body: dict[str, Any]) -> Report:
-    at_ms = moment_ms(_time(body.get("time")), ZONE)
+    at_ms = parse_time_ms(_time(body.get("time")), ZONE)
     alarm, status = int(number_in(body, "alarm")), int(number_in(body, "status"))
     lasting = tuple(dict.fromkeys(incident for bit, incident in _ALARMS.items() if alarm >> bit & 1))
     if not status >> _POSITIONED & 1:

@@ -22,25 +22,25 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final, Protocol
 
-from comity.api.bridge.alerts import PERSON_TOLD_EVERY_S, Calling, Halt, Row, Tell, answered
+from comity.api.bridge.alerts import ALERT_INTERVAL_S, AlertPublisher, Halt, LaneAlert, LaneAlerter, with_timeout
 from comity.api.bridge.barrier import Barrier, BarrierFailed
-from comity.api.bridge.offline_passages import TOLD_FOR_MS, LetThrough
+from comity.api.bridge.offline_passages import ALERT_DURATION_MS, OfflinePassageLog
 from comity.api.bridge.passage import (
     DIFFERENCES,
     DIFFERS,
-    WAITED_FOR,
-    Seen,
-    Standing,
-    missing,
+    EXPECTING_STATES,
+    LaneReadings,
+    MovementStatus,
+    has_passed_lane,
+    missing_readings,
     next_event,
-    passed,
     payload,
     reads_seals,
     waits_for_truck,
 )
-from comity.api.bridge.pictures import Pictures
-from comity.api.bridge.presence import Passage, Presence
-from comity.api.bridge.readings import Read
+from comity.api.bridge.pictures import PhotoStore
+from comity.api.bridge.presence import Passage, VehicleTracker
+from comity.api.bridge.readings import DeviceReading
 from comity.api.client.exchange import ClientError, Overloaded, RejectedStatement, Unavailable, Unreachable
 from comity.api.client.http import AsyncClient
 from comity.api.client.onboard import Refusal, Sent
@@ -53,17 +53,17 @@ from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.tlog.proof_check import Verdict
 
-LOOK_S: Final = 0.25
-ASK_EVERY_S: Final = 1.0
+POLL_INTERVAL_S: Final = 0.25
+QUERY_INTERVAL_S: Final = 1.0
 # How long the ledger must be unreachable before the crossing pass decides.
 OFFLINE_AFTER_S: Final = 5.0
 # How long an outage detected for one vehicle also applies to the next.
-AWAY_HOLDS_S: Final = 120.0
-AGAIN_S: Final = 10.0
+OUTAGE_VALID_S: Final = 120.0
+RETRY_DELAY_S: Final = 10.0
 # Retry a refused statement after this time, since an officer may have fixed the cause.
-REFUSED_S: Final = 60.0
+REFUSAL_RETRY_S: Final = 60.0
 # After a longer power cut, another vehicle may be in the lane.
-OFF_S: Final = 120.0
+SAME_VEHICLE_S: Final = 120.0
 # A reader may report new seals one by one. Sign them together once no new one has arrived for this long.
 SEALS_SETTLE_S: Final = 3.0
 _UNAVAILABLE: Final = (Unreachable, Unavailable, Overloaded)
@@ -105,7 +105,7 @@ class Lane:
         folder: Path,
         policy: bytes,
         say: Callable[[str], None],
-        tell: Tell,
+        tell: AlertPublisher,
         clock_ms: Callable[[], int] = lambda: time.time_ns() // 1_000_000,
     ) -> None:
         self._rules = rules
@@ -115,15 +115,15 @@ class Lane:
         self._policy = policy
         self._log = say
         self._clock_ms = clock_ms
-        self._alerter = Calling(rules.name, rules.patience_s, say, tell)
+        self._alerter = LaneAlerter(rules.name, rules.patience_s, say, tell)
         self._file = folder / "passage.json"
-        self._pictures = Pictures(folder / "photos", say, clock_ms)
-        self._let_through = LetThrough(folder / "let-through.jsonl", clock_ms())
+        self._pictures = PhotoStore(folder / "photos", say, clock_ms)
+        self._let_through = OfflinePassageLog(folder / "let-through.jsonl", clock_ms())
         kept = self._load_passage()
-        self._presence = Presence(kept, say, unseen_s=rules.unseen_s, weighed_until_open=rules.weighed_until_open)
+        self._presence = VehicleTracker(kept, say, unseen_s=rules.unseen_s, weighed_until_open=rules.weighed_until_open)
         # If the restored vehicle was last seen long ago, that time: it must be seen again after it.
         self._seen_before_ms = -1
-        if kept is not None and not 0 <= clock_ms() - kept.seen_ms < OFF_S * 1000:
+        if kept is not None and not 0 <= clock_ms() - kept.seen_ms < SAME_VEHICLE_S * 1000:
             self._seen_before_ms = kept.seen_ms = min(kept.seen_ms, clock_ms())
         self._changed = asyncio.Event()
         self._seals_changed_ms = clock_ms()
@@ -149,7 +149,7 @@ class Lane:
 
     # ---- readings
 
-    def take(self, read: Read) -> None:
+    def take(self, read: DeviceReading) -> None:
         """Add a device reading, and write it to disk before returning. Raises OSError."""
         now_ms, before = self._clock_ms(), self._presence.passage
         seals_before = {} if before is None else before.seen.seals
@@ -163,7 +163,7 @@ class Lane:
         self._save_passage()
         self._changed.set()
 
-    def _sign(self, event: str, mrn: str, seen: Seen) -> None:
+    def _sign(self, event: str, mrn: str, seen: LaneReadings) -> None:
         """Sign one event from the readings. Raises PayloadError, OSError or KeyUnavailable."""
         if seen.photo_sha256 is not None:
             self._pictures.name(seen.photo_sha256)
@@ -189,10 +189,10 @@ class Lane:
                 pause_s = await self.step()
             except OSError as error:  # for example a full disk: never sign what cannot be stored
                 self._log(f"the lane waits for its disk: {error}")
-                pause_s = AGAIN_S
+                pause_s = RETRY_DELAY_S
             except KeyUnavailable as error:  # raised while sending the backlog, with no vehicle in the lane
                 self._log(f"the lane waits for its key: {error}")
-                pause_s = AGAIN_S
+                pause_s = RETRY_DELAY_S
             with suppress(TimeoutError):
                 await asyncio.wait_for(self._changed.wait(), pause_s)
         if self._background is not None:
@@ -223,12 +223,12 @@ class Lane:
         if self._background is None or self._background.done():
             self._background = asyncio.create_task(self._run_background_work())
             await asyncio.sleep(0)
-        return LOOK_S if halt is None else ASK_EVERY_S
+        return POLL_INTERVAL_S if halt is None else QUERY_INTERVAL_S
 
     async def _run_background_work(self) -> None:
         """Upload photos and repeat alerts in the background, so that a slow connection delays no vehicle."""
         await self._pictures.send(self._link)
-        if not 0 <= self._clock_ms() - self._departed_alerted_ms < PERSON_TOLD_EVERY_S * 1000:
+        if not 0 <= self._clock_ms() - self._departed_alerted_ms < ALERT_INTERVAL_S * 1000:
             self._departed_alerted_ms = self._clock_ms()
             await self._alert_departed()
 
@@ -236,23 +236,23 @@ class Lane:
         """Repeat or clear the alerts for vehicles that were let through offline and whose statements were refused."""
         for gone in list(self._let_through.refused.values()):
             try:
-                standing = await answered(self._fetch_status(gone.movement))
-                is_settled = passed(self._rules.signs, standing) or phase_of(standing.state) == OVER
+                standing = await with_timeout(self._fetch_status(gone.movement))
+                is_settled = has_passed_lane(self._rules.signs, standing) or phase_of(standing.state) == OVER
             except (*_UNAVAILABLE, KeyUnavailable):
                 return
             # the gate may no longer read the movement, or its format has changed
             except (ClientError, KeyError, TypeError):
                 is_settled = False
-            if is_settled or self._clock_ms() - gone.at_ms > TOLD_FOR_MS:
+            if is_settled or self._clock_ms() - gone.at_ms > ALERT_DURATION_MS:
                 del self._let_through.refused[gone.movement]
                 await self._alerter.tell(gone.movement, None)
                 continue
-            row = Row(gone.at_ms, "refused_later", gone.refused, gone.movement, gone.there)
+            row = LaneAlert(gone.at_ms, "refused_later", gone.refused, gone.movement, gone.there)
             await self._alerter.tell(gone.movement, row)
 
     async def _send_backlog(self) -> None:
         """Send the backlog until a new reading arrives, because a waiting vehicle has priority."""
-        sending = asyncio.ensure_future(answered(self._device.send_async(self._link)))
+        sending = asyncio.ensure_future(with_timeout(self._device.send_async(self._link)))
         another = asyncio.ensure_future(self._changed.wait())
         await asyncio.wait((sending, another), return_when=asyncio.FIRST_COMPLETED)
         another.cancel()
@@ -296,18 +296,18 @@ class Lane:
         unsent: ClientError | None = None
         try:
             if waiting:
-                sent = await answered(self._device.send_async(self._link))
+                sent = await with_timeout(self._device.send_async(self._link))
                 if isinstance(sent.last_error, _UNAVAILABLE):
                     raise sent.last_error
                 for refusal in sent.refusals:
                     self._take_refusal(refusal, passage)
                 unsent = sent.last_error
-            found = await answered(self._movement_status(passage))
+            found = await with_timeout(self._movement_status(passage))
             self._last_offline_ms = 0
         except _UNAVAILABLE as error:
             if self._device.waiting < waiting:
                 return None  # the gateway is responding, and is working through the backlog
-            if not 0 <= asked_ms - self._last_offline_ms < AWAY_HOLDS_S * 1000:
+            if not 0 <= asked_ms - self._last_offline_ms < OUTAGE_VALID_S * 1000:
                 self._offline_since_ms = asked_ms
             self._last_offline_ms = self._clock_ms()
             return await self._offline(passage, error)
@@ -317,31 +317,33 @@ class Lane:
             return None  # the vehicle left during the request
         if found is None:
             return Halt("no_movement", passage.seen.vehicle)
-        if not passed(self._rules.signs, found):
+        if not has_passed_lane(self._rules.signs, found):
             return self._sign_next(passage, found, unsent)
         try:
-            proof = await answered(self._link.status_proof("movements", found.mrn))
+            proof = await with_timeout(self._link.status_proof("movements", found.mrn))
             proven = check_status_proof(proof, Context(self._policy, self._clock_ms() // 1000, present=True))
         except ClientError:
             return None  # not final yet, or no response: retry on the next step
         if not proven.holds or proven.facts["key"] != f"escort/{found.mrn}":
             return Halt("no_answer", "the proof of the movement is invalid")
-        if proven.facts["record"] and passed(self._rules.signs, Standing.of_view(proven.facts["record"])):
+        if proven.facts["record"] and has_passed_lane(
+            self._rules.signs, MovementStatus.of_view(proven.facts["record"])
+        ):
             await self._open(passage)
         return None
 
-    def _sign_next(self, passage: Passage, standing: Standing, unsent: ClientError | None) -> Halt | None:
+    def _sign_next(self, passage: Passage, standing: MovementStatus, unsent: ClientError | None) -> Halt | None:
         """Sign the next event, or return why that is impossible. `unsent` is the last error from sending."""
         event = next_event(self._rules.signs, standing)
         if event is None:
             waits = waits_for_truck(self._rules.signs, standing)
             return Halt("truck_silent" if waits else "other_state", standing.state)
-        lacks = missing(event, passage.seen, standing)
+        lacks = missing_readings(event, passage.seen, standing)
         if lacks:
             return Halt("incomplete", missing=tuple(lacks))
         if event == "accept" and passage.refused in DIFFERENCES:
             event = DIFFERS
-        elif passage.refused and 0 <= self._clock_ms() - passage.refused_ms < REFUSED_S * 1000:
+        elif passage.refused and 0 <= self._clock_ms() - passage.refused_ms < REFUSAL_RETRY_S * 1000:
             return Halt("refused", passage.refused)
         if self._device.waits(f"escort.{event}", standing.mrn):
             return None if unsent is None else Halt("no_answer", str(unsent))
@@ -352,7 +354,7 @@ class Lane:
         self._changed.set()  # send it at once
         return None
 
-    async def _movement_status(self, passage: Passage) -> Standing | None:
+    async def _movement_status(self, passage: Passage) -> MovementStatus | None:
         """Return the status of the vehicle's movement according to the gateway, whether final or not."""
         if not passage.movement:
             passage.movement = await self._movement_of(passage.seen.vehicle)
@@ -361,7 +363,11 @@ class Lane:
             self._save_passage()
         standing = await self._fetch_status(passage.movement)
         signs = self._rules.signs
-        if not passed(signs, standing) and not next_event(signs, standing) and not waits_for_truck(signs, standing):
+        if (
+            not has_passed_lane(signs, standing)
+            and not next_event(signs, standing)
+            and not waits_for_truck(signs, standing)
+        ):
             another = await self._movement_of(passage.seen.vehicle)
             if another not in ("", passage.movement):  # a new movement was planned while the vehicle waited
                 passage.movement, passage.refused = another, ""
@@ -369,12 +375,12 @@ class Lane:
                 return await self._fetch_status(another)
         return standing
 
-    async def _fetch_status(self, movement: str) -> Standing:
-        return Standing.of_view((await self._link.movement(movement))["record"])
+    async def _fetch_status(self, movement: str) -> MovementStatus:
+        return MovementStatus.of_view((await self._link.movement(movement))["record"])
 
     async def _movement_of(self, vehicle: str) -> str:
         """Return the MRN of the vehicle's newest movement that waits for an event of this lane, or ""."""
-        states = {state for event in self._rules.signs for state in WAITED_FOR[event]} | {e.DISPUTED}
+        states = {state for event in self._rules.signs for state in EXPECTING_STATES[event]} | {e.DISPUTED}
         async for found in self._link.find(vehicle, kind="vehicle"):
             if found["contract"] == "escort" and found["state"] in states:
                 record = (await self._link.movement(found["subject"]))["record"]
@@ -421,8 +427,8 @@ class Lane:
             faults = "; ".join(check.detail for check in found.checks if check.verdict is Verdict.FAILS)
             return Halt("bad_pass", faults)
         facts = found.facts
-        standing = Standing(facts["mrn"], facts["state"], tuple(facts["seals"]), tuple(facts["containers"]))
-        has_passed = passage.movement == standing.mrn and passed(self._rules.signs, standing)
+        standing = MovementStatus(facts["mrn"], facts["state"], tuple(facts["seals"]), tuple(facts["containers"]))
+        has_passed = passage.movement == standing.mrn and has_passed_lane(self._rules.signs, standing)
         if next_event(self._rules.signs, standing) is None and not has_passed:
             return Halt("other_state", standing.state)
         if self._let_through.has(standing.mrn, but=passage):
@@ -435,13 +441,13 @@ class Lane:
         await self._open(passage)
         return None
 
-    def _sign_offline(self, passage: Passage, standing: Standing) -> None:
+    def _sign_offline(self, passage: Passage, standing: MovementStatus) -> None:
         """Sign the events whose readings are complete. The ledger validates them when it is reachable again."""
         first = next_event(self._rules.signs, standing)
         for event in self._rules.signs[self._rules.signs.index(first or self._rules.signs[0]) :]:
             if self._device.waits(f"escort.{event}", standing.mrn):
                 continue
-            if missing(event, passage.seen, standing):
+            if missing_readings(event, passage.seen, standing):
                 return
             with suppress(PayloadError):
                 self._sign(event, standing.mrn, passage.seen)

@@ -19,7 +19,7 @@ TOLERANCE = 0.05
 MIN_APART_M = 1.0
 
 
-class PointsDoNotFit(ValueError):
+class ReferencePointError(ValueError):
     """The reference points contradict each other."""
 
 
@@ -44,9 +44,9 @@ class LocalMap:
             (second.latitude - first.latitude) * self._metres_north,
         )
         if min(abs(on_map), abs(on_ground)) < MIN_APART_M:
-            raise PointsDoNotFit(f"expected two points at least {MIN_APART_M:g} m apart")
+            raise ReferencePointError(f"expected two points at least {MIN_APART_M:g} m apart")
         if abs(abs(on_ground) / abs(on_map) - 1) > TOLERANCE:
-            raise PointsDoNotFit(
+            raise ReferencePointError(
                 f"the two points are {abs(on_map):.0f} m apart on the map, and {abs(on_ground):.0f} m on the ground"
             )
         self._rotation = on_ground / on_map

@@ -30,9 +30,9 @@ RECONNECT_MAX_S: Final = 30
 WAITING_MESSAGES: Final = 2000
 GROUP_MESSAGES: Final = 500
 # How long to wait for more messages before writing a batch, since each batch costs one sync.
-GATHER_S: Final = 0.01
+BATCH_DELAY_S: Final = 0.01
 # The retry delay after a failed write.
-AGAIN_S: Final = 1.0
+RETRY_DELAY_S: Final = 1.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,7 +88,7 @@ def client_for(broker: Broker, *, keep_session: bool, manual_ack: bool = False) 
     return client
 
 
-class Listener:
+class MqttListener:
     """Subscribes to MQTT topics, passes batches of messages to `take` in a worker thread, and then acknowledges them.
 
     If `take` raises one of `not_now`, it has stored nothing, and the same batch is retried. `say` logs connection
@@ -184,7 +184,7 @@ class Listener:
         waiting = _QueuedMessage(received, message.mid, message.qos, self._connection)
         while not self._stopping.is_set():
             with suppress(queue.Full):
-                self._waiting.put(waiting, timeout=AGAIN_S)
+                self._waiting.put(waiting, timeout=RETRY_DELAY_S)
                 return
 
     # ---- in the worker thread
@@ -197,7 +197,7 @@ class Listener:
                     self._take([each.message for each in group])
                 except self._retry_on as error:
                     self._log(f"cannot store messages: {error}; trying again")
-                    self._stopping.wait(AGAIN_S)
+                    self._stopping.wait(RETRY_DELAY_S)
                     continue
                 with self._connection_lock:
                     for each in group:
@@ -208,7 +208,7 @@ class Listener:
     def _group(self) -> list[_QueuedMessage]:
         first = self._waiting.get()
         group = [] if first is None else [first]
-        time.sleep(GATHER_S)
+        time.sleep(BATCH_DELAY_S)
         with suppress(queue.Empty):
             while len(group) < GROUP_MESSAGES and (another := self._waiting.get_nowait()) is not None:
                 group.append(another)

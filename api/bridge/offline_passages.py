@@ -17,11 +17,11 @@ from comity.api.bridge.presence import Passage
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 
 # How long the alert about a refusal lasts.
-TOLD_FOR_MS: Final = 86_400_000
+ALERT_DURATION_MS: Final = 86_400_000
 
 
 @dataclass(frozen=True, slots=True)
-class Gone:
+class RefusedPassage:
     """A vehicle that was let through offline. `refused` is the outcome with which the ledger refused its statement."""
 
     movement: str
@@ -30,16 +30,16 @@ class Gone:
     refused: str
 
 
-class LetThrough:
+class OfflinePassageLog:
     """The on-disk log of vehicles that a lane let through while the ledger was unreachable."""
 
     def __init__(self, file: Path, now_ms: int) -> None:
         self._file = file
         # The refusals that need an alert, by movement.
-        self.refused: dict[str, Gone] = {}
+        self.refused: dict[str, RefusedPassage] = {}
         for row in self._rows():
             with suppress(KeyError, TypeError):
-                if now_ms - row["refused_ms"] < TOLD_FOR_MS:
+                if now_ms - row["refused_ms"] < ALERT_DURATION_MS:
                     self._take(row)
 
     def _lines(self) -> list[str]:
@@ -56,7 +56,7 @@ class LetThrough:
                     yield row
 
     def _take(self, row: Mapping[str, Any]) -> None:
-        gone = Gone(row["movement"], row["at_ms"], tuple(row["there"]), row["refused"])
+        gone = RefusedPassage(row["movement"], row["at_ms"], tuple(row["there"]), row["refused"])
         self.refused[gone.movement] = gone
 
     def has(self, mrn: str, but: Passage | None = None) -> bool:

@@ -13,7 +13,7 @@ from comity.contracts.escort import record as e
 
 INTACT: Final = "intact"
 # The events that a gate may sign, each with the states in which the movement expects it.
-WAITED_FOR: Final[Mapping[str, tuple[str, ...]]] = {
+EXPECTING_STATES: Final[Mapping[str, tuple[str, ...]]] = {
     "load": (e.PLANNED,),
     "seal": (e.LOADED,),
     "reach_border": (e.STARTED, e.OVERDUE),
@@ -43,7 +43,7 @@ _NEEDS: Final[Mapping[str, tuple[str, ...]]] = {
 
 
 @dataclass(frozen=True, slots=True)
-class Seen:
+class LaneReadings:
     """The combined readings of a lane's devices. `seals` maps each seal number to its state."""
 
     vehicle: str = ""
@@ -65,7 +65,7 @@ class Seen:
 
 
 @dataclass(frozen=True, slots=True)
-class Standing:
+class MovementStatus:
     """The status of a movement, from the gateway or from a crossing pass."""
 
     mrn: str
@@ -77,7 +77,7 @@ class Standing:
     came_from: str = ""
 
     @classmethod
-    def of_view(cls, view: Mapping[str, Any]) -> Standing:
+    def of_view(cls, view: Mapping[str, Any]) -> MovementStatus:
         """Build the status from the gateway's JSON view of a movement."""
         seals = tuple(each["id"] for each in view["seals"] if each["state"] == INTACT)
         at_border = view["at_border"]["gate_ms"] is not None
@@ -85,13 +85,13 @@ class Standing:
         return cls(view["mrn"], view["state"], seals, tuple(view["containers"]), at_border, came_from)
 
 
-def _waits_for(event: str, standing: Standing) -> bool:
+def _waits_for(event: str, standing: MovementStatus) -> bool:
     """Return whether the movement expects this event. For an overdue movement, that depends on which leg is late."""
     on_other_leg = standing.state == e.OVERDUE and (standing.came_from == e.HANDED_OVER) != (event == "arrive")
-    return standing.state in WAITED_FOR[event] and not on_other_leg
+    return standing.state in EXPECTING_STATES[event] and not on_other_leg
 
 
-def next_event(signs: tuple[str, ...], standing: Standing) -> str | None:
+def next_event(signs: tuple[str, ...], standing: MovementStatus) -> str | None:
     """Return the event that this lane should sign now, or None if the movement expects none of its events."""
     for event in signs:
         if _waits_for(event, standing) and not (event == "reach_border" and standing.gate_at_border):
@@ -99,12 +99,12 @@ def next_event(signs: tuple[str, ...], standing: Standing) -> str | None:
     return None
 
 
-def waits_for_truck(signs: tuple[str, ...], standing: Standing) -> bool:
+def waits_for_truck(signs: tuple[str, ...], standing: MovementStatus) -> bool:
     """Return whether the gate has reported the border, and must wait for the truck's report before it can offer."""
     return "offer" in signs and _waits_for("reach_border", standing) and standing.gate_at_border
 
 
-def passed(signs: tuple[str, ...], standing: Standing) -> bool:
+def has_passed_lane(signs: tuple[str, ...], standing: MovementStatus) -> bool:
     """Return whether the movement has completed the last event of this lane."""
     if signs[-1] == "reach_border":
         return standing.gate_at_border
@@ -116,7 +116,7 @@ def reads_seals(signs: tuple[str, ...]) -> bool:
     return any("seals" in _NEEDS[event] for event in signs)
 
 
-def missing(event: str, seen: Seen, standing: Standing) -> list[str]:
+def missing_readings(event: str, seen: LaneReadings, standing: MovementStatus) -> list[str]:
     """Return descriptions of the readings that the event requires and that are still missing."""
     found = []
     for part in _NEEDS[event]:
@@ -135,7 +135,7 @@ def missing(event: str, seen: Seen, standing: Standing) -> list[str]:
     return found
 
 
-def payload(event: str, seen: Seen, seal_class: str) -> dict[str, Any]:
+def payload(event: str, seen: LaneReadings, seal_class: str) -> dict[str, Any]:
     """Build an event's payload from the readings, without validating it."""
     photo = {} if seen.photo_sha256 is None else {"photo_sha256": seen.photo_sha256}
     mass = {} if seen.mass_g is None else {"mass_g": seen.mass_g}

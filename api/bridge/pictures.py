@@ -20,14 +20,14 @@ from comity.ledger.keys.token import KeyUnavailable
 
 # After a misread plate, an older photo may be needed.
 PICTURES_MAX: Final = 50
-AGAIN_MS: Final = 10_000
+RETRY_DELAY_MS: Final = 10_000
 # File suffixes: for a received photo, and for one that must be uploaded.
 _SEEN, _REFERENCED = ".seen", ".jpg"
 # The gateway has permanently deleted this photo. A frozen camera sends the same photo for many vehicles.
 _DELETED = "attachment_deleted"
 
 
-class Pictures:
+class PhotoStore:
     """The photo store and upload queue of a lane. `say` logs why uploads fail."""
 
     def __init__(self, folder: Path, say: Callable[[str], None], clock_ms: Callable[[], int]) -> None:
@@ -55,7 +55,7 @@ class Pictures:
 
     async def send(self, link: AsyncClient) -> None:
         """Upload the marked photos. After a failure, wait `RETRY_DELAY_MS` before the next attempt."""
-        if 0 < self._after_ms - self._clock_ms() <= AGAIN_MS:
+        if 0 < self._after_ms - self._clock_ms() <= RETRY_DELAY_MS:
             return
         for path in sorted(self._folder.glob(f"*{_REFERENCED}")):
             try:
@@ -71,7 +71,7 @@ class Pictures:
                 return
 
     def _back_off(self, error: Exception) -> None:
-        self._after_ms = self._clock_ms() + AGAIN_MS
+        self._after_ms = self._clock_ms() + RETRY_DELAY_MS
         if not isinstance(error, NOBODY_THERE) and str(error) != self._last_error:
             self._last_error = str(error)
             self._log(f"cannot upload photos yet: {error}")

@@ -21,14 +21,14 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from comity.api.bridge.passage import Seen
-from comity.api.bridge.readings import Read, together
+from comity.api.bridge.passage import LaneReadings
+from comity.api.bridge.readings import DeviceReading, merge_readings
 from comity.api.bridge.weighbridge import EMPTY_G
 
 # How long a vehicle that was let through may remain in front of the camera.
-CLEARS_S: Final = 10.0
+CLEARANCE_S: Final = 10.0
 # How often to record that a vehicle is still on the weighbridge.
-NOTED_MS: Final = 60_000
+PRESENCE_REFRESH_MS: Final = 60_000
 # Characters that cameras confuse.
 _FOLDED: Final = str.maketrans("OQDILZSGB", "000112568")
 
@@ -38,7 +38,7 @@ class Passage:
     """Everything known about the vehicle in the lane. It is written to disk on each change."""
 
     began_ms: int
-    seen: Seen = field(default_factory=Seen)
+    seen: LaneReadings = field(default_factory=LaneReadings)
     crossing_pass: bytes = b""
     movement: str = ""
     # The outcome of the last rejection; cleared when a reading changes.
@@ -73,7 +73,7 @@ class Passage:
         """Parse the output of `encode`. Raises ValueError, KeyError or TypeError for anything else."""
         document = json.loads(data)
         photo = document["photo_sha256"]
-        seen = Seen(
+        seen = LaneReadings(
             document["vehicle"],
             tuple(document["containers"]),
             document["seals"],
@@ -91,12 +91,12 @@ class Passage:
         )
 
 
-def alike(one: str, other: str) -> bool:
+def plates_are_similar(one: str, other: str) -> bool:
     """Return whether a camera may have misread one plate as the other."""
     return one.upper().translate(_FOLDED) == other.upper().translate(_FOLDED)
 
 
-class Presence:
+class VehicleTracker:
     """Tracks the vehicle in a lane (`passage`). `say` logs vehicles that leave without the barrier opening."""
 
     def __init__(
@@ -120,14 +120,14 @@ class Presence:
     def _weighed_now(self, passage: Passage) -> bool:
         return bool(self._scale_g) and passage.seen.mass_g is not None and not passage.went_on
 
-    def is_leaving(self, seen: Seen, now_ms: int) -> bool:
+    def is_leaving(self, seen: LaneReadings, now_ms: int) -> bool:
         """Return whether a reading is of the departing vehicle for which the barrier has just opened."""
         passage = self.passage
-        if passage is None or not passage.opened_ms or not 0 <= now_ms - passage.opened_ms < CLEARS_S * 1000:
+        if passage is None or not passage.opened_ms or not 0 <= now_ms - passage.opened_ms < CLEARANCE_S * 1000:
             return False
-        return not seen.vehicle or alike(seen.vehicle, passage.seen.vehicle)
+        return not seen.vehicle or plates_are_similar(seen.vehicle, passage.seen.vehicle)
 
-    def take(self, read: Read, now_ms: int) -> bool:
+    def take(self, read: DeviceReading, now_ms: int) -> bool:
         """Apply a reading. Return False if it was ignored."""
         passage, seen = self.passage, read.seen
         if self.is_leaving(seen, now_ms):
@@ -138,17 +138,17 @@ class Presence:
         elif passage is not None and passage.seen.vehicle and seen.vehicle not in ("", passage.seen.vehicle):
             if not self._weighed_now(passage):
                 passage = self._on_other_plate(seen.vehicle, passage, now_ms)
-            elif not alike(seen.vehicle, passage.seen.vehicle):
+            elif not plates_are_similar(seen.vehicle, passage.seen.vehicle):
                 passage = self._on_second_plate(seen.vehicle, passage, now_ms)
             elif passage.movement:  # the earlier plate matched a movement, so it was correct
                 seen = replace(seen, vehicle=passage.seen.vehicle)
         if passage is None:
             went_on = self._next_mass_g is not None and self._scale_g == 0
-            passage = Passage(now_ms, Seen(mass_g=self._next_mass_g), seen_ms=now_ms, went_on=went_on)
+            passage = Passage(now_ms, LaneReadings(mass_g=self._next_mass_g), seen_ms=now_ms, went_on=went_on)
             self._next_mass_g = None
         if seen.vehicle or passage.seen.seals.keys() & seen.seals.keys():
             passage.seen_ms = now_ms
-        before, passage.seen = passage.seen, together(passage.seen, seen)
+        before, passage.seen = passage.seen, merge_readings(passage.seen, seen)
         passage.crossing_pass = read.crossing_pass or passage.crossing_pass
         if replace(passage.seen, photo_sha256=None) != replace(before, photo_sha256=None):
             passage.refused = ""  # only for a real change: devices repeat readings, and every photo differs
@@ -163,10 +163,10 @@ class Presence:
         """
         before, self._previous_passage = self._previous_passage, passage
         is_one = before is not None and before.seen.vehicle == vehicle and not (before.movement and passage.movement)
-        if before is None or not is_one or not 0 <= now_ms - before.seen_ms < CLEARS_S * 1000:
+        if before is None or not is_one or not 0 <= now_ms - before.seen_ms < CLEARANCE_S * 1000:
             self._log(f"{passage.seen.vehicle} has left the lane; the barrier was not opened for it here")
             return None
-        before.seen = together(before.seen, replace(passage.seen, vehicle=""))
+        before.seen = merge_readings(before.seen, replace(passage.seen, vehicle=""))
         return before
 
     def _on_second_plate(self, vehicle: str, passage: Passage, now_ms: int) -> Passage:
@@ -176,7 +176,7 @@ class Presence:
         if before is not None and before.seen.vehicle == vehicle:
             before.seen = replace(before.seen, mass_g=passage.seen.mass_g)
             return before
-        return Passage(now_ms, Seen(mass_g=passage.seen.mass_g))
+        return Passage(now_ms, LaneReadings(mass_g=passage.seen.mass_g))
 
     def weighed(self, mass_g: int, now_ms: int) -> bool:
         """Apply a stable mass from the weighbridge (0 if empty). Return False if nothing has changed."""
@@ -203,7 +203,7 @@ class Presence:
             self._leave(passage, "has left the weighbridge")
         elif mass_g == known_g:
             return False
-        return self.take(Read(Seen(mass_g=mass_g)), now_ms)
+        return self.take(DeviceReading(LaneReadings(mass_g=mass_g)), now_ms)
 
     def unwatched(self) -> None:
         """Record that the weighbridge is disconnected, so that another vehicle may drive onto it unnoticed."""
@@ -221,7 +221,7 @@ class Presence:
             return False
         passage.seen_ms = min(passage.seen_ms, now_ms)  # the clock may have been set back
         if self._weighed_now(passage):
-            if now_ms - passage.seen_ms < NOTED_MS:
+            if now_ms - passage.seen_ms < PRESENCE_REFRESH_MS:
                 return False
             passage.seen_ms = now_ms
         elif passage.seen.mass_g is not None and self._scale_g == 0 and self._weighed_until_open:

@@ -12,8 +12,8 @@ from dataclasses import dataclass, replace
 from typing import Any, Final
 
 from comity.api.attachments.kinds import MAX_PHOTO_BYTES, check_photo
-from comity.api.bridge.passage import INTACT, Seen
-from comity.api.bridge.report import Unreadable, object_of
+from comity.api.bridge.passage import INTACT, LaneReadings
+from comity.api.bridge.report import Unreadable, parse_json_object
 from comity.contracts.documents.crossing_pass import parse_pass
 from comity.contracts.documents.pass_code import pass_of
 from comity.contracts.identify import as_written
@@ -28,7 +28,7 @@ SEAL_STATES: Final = (INTACT, "broken", "missing")
 
 
 @dataclass(frozen=True, slots=True)
-class Reading:
+class ReaderConfig:
     """The configuration of one device in a lane, and the kind of value that it reads.
 
     `field` is the path of the value in its JSON, such as "result.0.plate", or "" for the whole message. `country` is
@@ -42,16 +42,16 @@ class Reading:
 
 
 @dataclass(frozen=True, slots=True)
-class Read:
+class DeviceReading:
     """A parsed device message: its readings, and any photo or crossing pass. `remark` describes skipped entries."""
 
-    seen: Seen
+    seen: LaneReadings
     photo: bytes = b""
     crossing_pass: bytes = b""
     remark: str = ""
 
 
-def read(reading: Reading, payload: bytes) -> Read:
+def read(reading: ReaderConfig, payload: bytes) -> DeviceReading:
     """Parse a message from the given device. Raises Unreadable."""
     try:
         match reading.kind:
@@ -59,25 +59,29 @@ def read(reading: Reading, payload: bytes) -> Read:
                 if len(payload) > MAX_PHOTO_BYTES:
                     raise Unreadable(f"photo: expected at most {MAX_PHOTO_BYTES} bytes")
                 check_photo(payload)
-                return Read(Seen(photo_sha256=hashlib.sha256(payload).digest()), photo=payload)
+                return DeviceReading(LaneReadings(photo_sha256=hashlib.sha256(payload).digest()), photo=payload)
             case "pass":
                 crossing_pass = pass_of(payload)
                 parse_pass(crossing_pass)
-                return Read(Seen(), crossing_pass=crossing_pass)
+                return DeviceReading(LaneReadings(), crossing_pass=crossing_pass)
             case "vehicle":
-                return Read(Seen(vehicle=_vehicle(value_at(object_of(payload), reading.field), reading.country)))
+                return DeviceReading(
+                    LaneReadings(vehicle=_vehicle(value_at(parse_json_object(payload), reading.field), reading.country))
+                )
             case "containers":
-                texts = _texts(value_at(object_of(payload), reading.field))
+                texts = _texts(value_at(parse_json_object(payload), reading.field))
                 found, remark = _identified(parse_container, texts)
-                return Read(Seen(containers=tuple(found.values())), remark=remark)
-        states = dict(_seals(value_at(object_of(payload), reading.field)))
+                return DeviceReading(LaneReadings(containers=tuple(found.values())), remark=remark)
+        states = dict(_seals(value_at(parse_json_object(payload), reading.field)))
         found, remark = _identified(parse_seal, tuple(states))
-        return Read(Seen(seals={number: states[text] for text, number in found.items()}), remark=remark)
+        return DeviceReading(
+            LaneReadings(seals={number: states[text] for text, number in found.items()}), remark=remark
+        )
     except (IdentifierError, Malformed) as error:
         raise Unreadable(f"{reading.name}: {error}") from error
 
 
-def together(before: Seen, more: Seen) -> Seen:
+def merge_readings(before: LaneReadings, more: LaneReadings) -> LaneReadings:
     """Merge new readings into earlier ones. The newer value of each item wins."""
     return replace(
         before,

@@ -22,22 +22,22 @@ from paho.mqtt.client import MQTTMessageInfo
 
 from comity.api.bridge.mqtt import KEEPALIVE_S, Broker, BrokerRefused, client_for
 from comity.api.bridge.report import MAX_MESSAGE_BYTES
-from comity.api.bridge.synthetic import Vehicle
+from comity.api.bridge.synthetic import SyntheticVehicle
 
 # The most messages that may wait for the broker's acknowledgement.
-UNANSWERED: Final = 200
-ANSWER_S: Final = 30.0
+PUBLISH_WINDOW: Final = 200
+ACK_TIMEOUT_S: Final = 30.0
 MAX_LENGTH_MS: Final = 366 * 86_400_000
 
 Point = tuple[float, float]
 
 
-class NotARecording(ValueError):
+class InvalidRecording(ValueError):
     """A line is not in the recording format."""
 
 
 @dataclass(frozen=True, slots=True)
-class Recorded:
+class RecordedMessage:
     after_ms: int
     topic: str
     message: dict[str, Any]
@@ -46,7 +46,7 @@ class Recorded:
         return json.dumps({"after_ms": self.after_ms, "topic": self.topic, "message": self.message}) + "\n"
 
 
-def read_line(line: str) -> Recorded:
+def read_line(line: str) -> RecordedMessage:
     """Parse one line of a recording. Raises InvalidRecording."""
     try:
         value = json.loads(line.removeprefix("\ufeff")) if len(line) <= MAX_MESSAGE_BYTES else None
@@ -56,16 +56,21 @@ def read_line(line: str) -> Recorded:
         case {"after_ms": int(after_ms), "topic": str(topic), "message": dict(message)} if (
             0 <= after_ms <= MAX_LENGTH_MS and topic
         ):
-            return Recorded(after_ms, topic, message)
-    raise NotARecording("expected a line as `comity bridge made-up` writes it")
+            return RecordedMessage(after_ms, topic, message)
+    raise InvalidRecording("expected a line as `comity bridge made-up` writes it")
 
 
 # ---- generating
 
 
 def drive(
-    vehicles: Mapping[Vehicle, str], way: Sequence[Point], *, minutes: float, every_s: float, border_node: str = ""
-) -> Iterator[Recorded]:
+    vehicles: Mapping[SyntheticVehicle, str],
+    way: Sequence[Point],
+    *,
+    minutes: float,
+    every_s: float,
+    border_node: str = "",
+) -> Iterator[RecordedMessage]:
     """Generate the messages of vehicles that follow each other along a path, and reach the border halfway."""
     steps = max(1, math.ceil(minutes * 60 / every_s))
     length = sum(math.dist(*leg) for leg in pairwise(way))
@@ -81,8 +86,8 @@ def drive(
             yield _recorded(after_ms, vehicle.state(after_ms, x, y, speed=speed, order=order, reached=reached))
 
 
-def _recorded(after_ms: int, message: tuple[str, bytes]) -> Recorded:
-    return Recorded(after_ms, message[0], json.loads(message[1]))
+def _recorded(after_ms: int, message: tuple[str, bytes]) -> RecordedMessage:
+    return RecordedMessage(after_ms, message[0], json.loads(message[1]))
 
 
 def _along(way: Sequence[Point], metres: float) -> Point:
@@ -100,7 +105,7 @@ def _along(way: Sequence[Point], metres: float) -> Point:
 
 def play(
     broker: Broker,
-    messages: Iterable[Recorded],
+    messages: Iterable[RecordedMessage],
     *,
     length_ms: int,
     speed: float,
@@ -124,7 +129,7 @@ def play(
             moment = datetime.datetime.fromtimestamp((ends_ms - length_ms + each.after_ms) / 1000, datetime.UTC)
             message = {**each.message, "timestamp": moment.isoformat(timespec="milliseconds").replace("+00:00", "Z")}
             waiting.append(client.publish(each.topic, json.dumps(message).encode(), qos=1))
-            if len(waiting) >= UNANSWERED:
+            if len(waiting) >= PUBLISH_WINDOW:
                 _wait_for_ack(waiting.pop(0))
             progress(number)
         for info in waiting:
@@ -137,7 +142,7 @@ def play(
 
 def _wait_for_ack(info: MQTTMessageInfo) -> None:
     try:
-        info.wait_for_publish(ANSWER_S)
+        info.wait_for_publish(ACK_TIMEOUT_S)
     except RuntimeError as error:  # how paho reports a lost connection
         raise BrokerRefused("connection lost; play the recording again") from error
     if not info.is_published():

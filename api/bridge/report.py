@@ -70,7 +70,7 @@ class Report:
         return cls(**{**parts, "place": None if parts["place"] is None else Place(**parts["place"])})
 
 
-def object_of(payload: bytes) -> dict[str, Any]:
+def parse_json_object(payload: bytes) -> dict[str, Any]:
     """Parse a message as a JSON object."""
     if len(payload) > MAX_MESSAGE_BYTES:
         raise Unreadable(f"is larger than {MAX_MESSAGE_BYTES} bytes")
@@ -112,7 +112,7 @@ def number_in(message: dict[str, Any], name: str) -> float:
     return number
 
 
-def moment_ms(text: object, zone: datetime.tzinfo = datetime.UTC) -> int:
+def parse_time_ms(text: object, zone: datetime.tzinfo = datetime.UTC) -> int:
     """Parse an ISO 8601 time to Unix milliseconds. `zone` is the protocol's default time zone."""
     if not isinstance(text, str) or len(text) > MAX_NAME_CHARS:
         raise Unreadable("timestamp: expected a time such as 2026-12-19T21:04:05.123Z")

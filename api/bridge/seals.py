@@ -12,13 +12,13 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 from comity.api.bridge.readings import value_at
-from comity.api.bridge.report import Incident, Report, Unreadable, moment_ms, object_of
+from comity.api.bridge.report import Incident, Report, Unreadable, parse_json_object, parse_time_ms
 
 CODES: Final = ("01", "02", "03", "04", "05", "06", "07")
 
 
 @dataclass(frozen=True, slots=True)
-class Fields:
+class SealFieldPaths:
     """The JSON paths of a seal message's values, such as "event.code". `zone` is the default time zone."""
 
     device: str
@@ -27,12 +27,12 @@ class Fields:
     zone: datetime.tzinfo = datetime.UTC
 
 
-def read(_: str, payload: bytes, fields: Fields) -> Report:
+def read(_: str, payload: bytes, fields: SealFieldPaths) -> Report:
     """Parse a seal's message. Codes other than 01 to 07 produce no incident. Raises Unreadable."""
-    message = object_of(payload)
+    message = parse_json_object(payload)
     device = _text(value_at(message, fields.device), fields.device)
     code = _text(value_at(message, fields.code), fields.code).zfill(2)
-    at_ms = moment_ms(value_at(message, fields.time), fields.zone)
+    at_ms = parse_time_ms(value_at(message, fields.time), fields.zone)
     incidents = (Incident(code, f"seal {device} reports event {code}", device),) if code in CODES else ()
     return Report(device, at_ms, incidents=incidents)
 

@@ -16,7 +16,7 @@ VERSION_3: Final = "3.0.0"
 
 
 @dataclass(slots=True, eq=False)
-class Vehicle:
+class SyntheticVehicle:
     """A simulated VDA 5050 vehicle. Each method returns a message as (topic, payload)."""
 
     manufacturer: str

@@ -15,7 +15,13 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 from typing import Any, NamedTuple
 
-from comity.api.bridge.intervals import Stretch, Stretches, around, lasted, put
+from comity.api.bridge.intervals import (
+    ConditionInterval,
+    ConditionIntervals,
+    insert_report,
+    mark_lasting_condition,
+    values_around,
+)
 from comity.api.bridge.report import Incident, Report
 from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn
 from comity.contracts.queries.route_deviation import Position, distance_m
@@ -24,9 +30,9 @@ LEFT_CORRIDOR = "03"
 # After this long without a report, the truck's earlier condition is no longer assumed to last.
 SILENCE_MS = 300_000
 # How long the gateway's response stays valid. It is queried every 30 seconds.
-ANSWER_HOLDS_MS = 120_000
+ASSIGNMENT_VALID_MS = 120_000
 # How far a truck's clock may be behind.
-CLOCK_OFF_MS = 3_600_000
+CLOCK_LAG_MS = 3_600_000
 # The number of earlier journeys kept for assigning late reports.
 EARLIER_JOURNEYS = 8
 
@@ -34,7 +40,7 @@ _find_mrns = re.compile(r"(?<![A-Z0-9])[0-9]{2}[A-Z]{2}[A-Z0-9]{13}[0-9](?![A-Z0
 
 
 @dataclass(frozen=True, slots=True)
-class Rules:
+class FleetRules:
     """The configured border nodes and route corridor, which apply to all trucks of a fleet."""
 
     border_nodes: frozenset[str] = frozenset()
@@ -52,7 +58,7 @@ class Journey(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Remembered:
+class TruckState:
     """The state of a truck that the bridge keeps between reports."""
 
     movement: str = ""
@@ -66,9 +72,9 @@ class Remembered:
     newest_ms: int = 0
     come_ms: int = 0
     # Intervals of the terminal's alarm codes, separated by spaces.
-    alarms: Stretches = ()
+    alarms: ConditionIntervals = ()
     # Intervals whose value is the movement while outside the corridor, and "" while inside.
-    outside: Stretches = ()
+    outside: ConditionIntervals = ()
     # The movement whose journey has ended. A vehicle keeps naming its last order until it gets another.
     over: str = ""
 
@@ -76,15 +82,15 @@ class Remembered:
         return json.dumps({name: getattr(self, name) for name in self.__slots__})
 
     @classmethod
-    def decode(cls, text: str) -> Remembered:
+    def decode(cls, text: str) -> TruckState:
         """Parse the output of `encode`."""
         parts = json.loads(text)
-        stretches = {name: tuple(Stretch(*each) for each in parts[name]) for name in ("alarms", "outside")}
+        stretches = {name: tuple(ConditionInterval(*each) for each in parts[name]) for name in ("alarms", "outside")}
         return cls(**{**parts, **stretches, "earlier": tuple(Journey(*each) for each in parts["earlier"])})
 
 
 @dataclass(frozen=True, slots=True)
-class Fact:
+class PendingStatement:
     """A statement waiting to be signed. `once` is its deduplication key: only the first with each key is signed."""
 
     kind: str
@@ -95,12 +101,12 @@ class Fact:
 
 
 @dataclass(frozen=True, slots=True)
-class Outcome:
+class ReportResult:
     """The result of processing a report. `track` is the movement that its position belongs to, if any."""
 
-    remembered: Remembered
+    remembered: TruckState
     track: str = ""
-    facts: tuple[Fact, ...] = ()
+    facts: tuple[PendingStatement, ...] = ()
 
 
 @lru_cache(4096)
@@ -116,33 +122,33 @@ def movement_in(order: str) -> str:
     return found.pop() if len(found) == 1 else ""
 
 
-def named_by_truck(before: Remembered, report: Report) -> str:
+def named_by_truck(before: TruckState, report: Report) -> str:
     """Return the movement that the truck names in this report or in its last order, or ""."""
     if report.order:
         return movement_in(report.order)
     return "" if before.movement == before.over else before.movement
 
 
-def named_by_gateway(before: Remembered, seen_ms: int) -> str:
+def named_by_gateway(before: TruckState, seen_ms: int) -> str:
     """Return the movement that the truck was on at this time according to the gateway, or ""."""
     for journey in before.earlier:
         if journey.since_ms <= seen_ms <= journey.until_ms:
             return journey.movement
-    is_on_it = before.assigned != before.over and seen_ms >= before.assigned_ms - CLOCK_OFF_MS
+    is_on_it = before.assigned != before.over and seen_ms >= before.assigned_ms - CLOCK_LAG_MS
     return before.assigned if is_on_it else ""
 
 
-def waits_for_gateway(before: Remembered, report: Report, come_ms: int) -> bool:
+def waits_for_gateway(before: TruckState, report: Report, come_ms: int) -> bool:
     """Return whether the gateway must be queried before the report can be assigned to a movement."""
     if named_by_truck(before, report) or (report.place is None and not report.incidents and report.lasting is None):
         return False
     found = named_by_gateway(before, min(report.at_ms, come_ms))
-    return come_ms > before.asked_ms + (ANSWER_HOLDS_MS if found else 0)
+    return come_ms > before.asked_ms + (ASSIGNMENT_VALID_MS if found else 0)
 
 
 def assign(
-    before: Remembered, movement: str, since_ms: int, asked_ms: int, ended: tuple[Journey, ...] = ()
-) -> Remembered:
+    before: TruckState, movement: str, since_ms: int, asked_ms: int, ended: tuple[Journey, ...] = ()
+) -> TruckState:
     """Return the truck's state updated with the gateway's response to a query made at `asked_ms`.
 
     `movement` is the current movement ("" for none), which began no earlier than `since_ms`. `ended` has earlier
@@ -163,9 +169,9 @@ def assign(
     return replace(before, assigned=movement, assigned_ms=began_ms, earlier=earlier, asked_ms=asked_ms, over=over)
 
 
-def take(
-    rules: Rules, before: Remembered, report: Report, come_ms: int, seals: Mapping[str, str] | None = None
-) -> Outcome:
+def process_report(
+    rules: FleetRules, before: TruckState, report: Report, come_ms: int, seals: Mapping[str, str] | None = None
+) -> ReportResult:
     """Process a report that arrived at `come_ms`. `seals` maps the device ids of the truck's seals to their numbers."""
     # A timestamp after the arrival time means that the truck's clock is ahead.
     seen_ms = min(report.at_ms, come_ms)
@@ -177,48 +183,50 @@ def take(
     if is_newest and (report.order or report.place is not None):
         now = replace(now, movement=named, newest_ms=seen_ms, come_ms=come_ms)
     if not movement or (report.order and movement == before.over):
-        return Outcome(now)
+        return ReportResult(now)
     incidents = report.incidents
     if report.lasting is not None:
         incidents = (*incidents, *_new_alarms(before.alarms, seen_ms, report.lasting))
-        now = replace(now, alarms=put(now.alarms, seen_ms, " ".join(sorted({each.code for each in report.lasting}))))
+        now = replace(
+            now, alarms=insert_report(now.alarms, seen_ms, " ".join(sorted({each.code for each in report.lasting})))
+        )
     facts = [_incident(movement, each, report, seen_ms, (seals or {}).get(each.seal, "")) for each in incidents]
     if report.reached in rules.border_nodes:
         why = f"it has reached {report.reached}"
         payload = _with_fix({}, report, seen_ms)
-        facts.append(Fact("escort.reach_border", movement, payload, f"{movement}/reach_border", why))
+        facts.append(PendingStatement("escort.reach_border", movement, payload, f"{movement}/reach_border", why))
     if report.place is not None and rules.route:
         place = (report.place.latitude_udeg, report.place.longitude_udeg)
         is_outside = distance_m(place, rules.route) > rules.corridor_m
-        outside = put(now.outside, seen_ms, movement if is_outside else "")
-        outside, left = lasted(outside, rules.outside_s * 1000, SILENCE_MS)
+        outside = insert_report(now.outside, seen_ms, movement if is_outside else "")
+        outside, left = mark_lasting_condition(outside, rules.outside_s * 1000, SILENCE_MS)
         now = replace(now, outside=outside)
         if left is not None:
             payload = {"code": LEFT_CORRIDOR}
             name = f"{left.said}/{LEFT_CORRIDOR}/{left.from_ms}"
             why = f"it is more than {rules.corridor_m} m from the route, for {rules.outside_s} s or longer"
             fix = _with_fix(payload, report, seen_ms) if is_outside else payload
-            facts.append(Fact("escort.incident", left.said, fix, name, why))
-    return Outcome(now, movement if report.place is not None else "", tuple(facts))
+            facts.append(PendingStatement("escort.incident", left.said, fix, name, why))
+    return ReportResult(now, movement if report.place is not None else "", tuple(facts))
 
 
-def _new_alarms(alarms: Stretches, seen_ms: int, lasting: tuple[Incident, ...]) -> list[Incident]:
+def _new_alarms(alarms: ConditionIntervals, seen_ms: int, lasting: tuple[Incident, ...]) -> list[Incident]:
     """Return the alarms that are new incidents.
 
     These are the alarms active in neither neighbouring report, and those active in both but not in this one, which
     therefore occurred twice.
     """
-    before, after = (said.split() for said in around(alarms, seen_ms))
+    before, after = (said.split() for said in values_around(alarms, seen_ms))
     now = [each.code for each in lasting]
     found = {each.code: each for each in lasting if each.code not in before and each.code not in after}
     again = "its terminal has reported this alarm twice"
     return [*found.values(), *(Incident(code, again) for code in before if code in after and code not in now)]
 
 
-def _incident(movement: str, incident: Incident, report: Report, seen_ms: int, seal: str) -> Fact:
+def _incident(movement: str, incident: Incident, report: Report, seen_ms: int, seal: str) -> PendingStatement:
     payload = {"code": incident.code} | ({"seal": seal} if seal else {})
     name = f"{movement}/{incident.code}/{incident.seal}/{report.at_ms}"
-    return Fact("escort.incident", movement, _with_fix(payload, report, seen_ms), name, incident.why)
+    return PendingStatement("escort.incident", movement, _with_fix(payload, report, seen_ms), name, incident.why)
 
 
 def _with_fix(payload: dict[str, Any], report: Report, seen_ms: int) -> dict[str, Any]:

@@ -19,9 +19,9 @@ from comity.api.bridge.report import (
     Place,
     Report,
     Unreadable,
-    moment_ms,
     number_in,
-    object_of,
+    parse_json_object,
+    parse_time_ms,
     speed_of,
     text_in,
 )
@@ -46,9 +46,9 @@ def read(topic: str, payload: bytes, maps: Mapping[str, LocalMap]) -> Report:
     levels = topic.rsplit("/", _LEVELS - 1)
     if len(levels) != _LEVELS or levels[-1] not in TOPICS:
         raise Unreadable("expected a topic such as uagv/v2/MANUFACTURER/SERIAL/state")
-    message = object_of(payload)
+    message = parse_json_object(payload)
     device = f"{levels[2]}/{levels[3]}"
-    at_ms = moment_ms(message.get("timestamp"))
+    at_ms = parse_time_ms(message.get("timestamp"))
     if levels[-1] == "connection":
         lost = _lost(message)
         return Report(device, at_ms, incidents=lost, by_broker=bool(lost))

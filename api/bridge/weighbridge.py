@@ -21,9 +21,9 @@ from dataclasses import dataclass
 from decimal import Decimal
 from typing import Any, Final, cast
 
-LOOK_S: Final = 0.5
-AGAIN_S: Final = 2.0
-ANSWER_S: Final = 10.0
+POLL_INTERVAL_S: Final = 0.5
+RETRY_DELAY_S: Final = 2.0
+RESPONSE_TIMEOUT_S: Final = 10.0
 # An indicator that normally repeats its lines counts as switched off after this much silence.
 SILENCE_S: Final = 10.0
 # TCP keepalive settings, applied where the platform supports them.
@@ -51,7 +51,7 @@ _plain = re.compile(r"\d+(?:[.,]\d+)?").fullmatch
 
 
 @dataclass(frozen=True, slots=True)
-class OpcUa:
+class OpcUaSource:
     """The address of an OPC UA weighbridge. `node` is the variable CurrentWeight; `value` is "Gross" or "Net"."""
 
     url: str
@@ -60,7 +60,7 @@ class OpcUa:
 
 
 @dataclass(frozen=True, slots=True)
-class Lines:
+class TcpLineSource:
     """The address of a weighbridge that sends text lines over TCP.
 
     `value` is "Gross" or "Net". A line that names neither is taken as the configured value.
@@ -72,14 +72,14 @@ class Lines:
 
 
 @dataclass(frozen=True, slots=True)
-class Line:
+class WeighbridgeLine:
     """A parsed weighbridge line. `which` is GS, NT, TR or "" if not given; `mass_g` is None while unstable."""
 
     which: str
     mass_g: int | None
 
 
-def read_line(line: bytes) -> Line | None:
+def read_line(line: bytes) -> WeighbridgeLine | None:
     """Parse a weighbridge line. Return None if its format is unknown."""
     found = _match_line(line.decode("ascii", "replace")) if len(line) <= MAX_LINE_BYTES else None
     if found is None:
@@ -88,9 +88,9 @@ def read_line(line: bytes) -> Line | None:
     stands_still = (found["still"] or found["sics"]).upper() in ("ST", "S")
     number = _number(found["digits"], in_tonnes=unit == "t") if unit else None
     if number is None:
-        return None if stands_still else Line(which, None)
+        return None if stands_still else WeighbridgeLine(which, None)
     mass_g = round(number * GRAMS[unit]) * (-1 if found["sign"] == "-" else 1)
-    return Line(which, mass_g if stands_still or mass_g < EMPTY_G else None)
+    return WeighbridgeLine(which, mass_g if stands_still or mass_g < EMPTY_G else None)
 
 
 def _number(digits: str, *, in_tonnes: bool) -> Decimal | None:
@@ -109,7 +109,7 @@ class Weighbridge:
 
     def __init__(
         self,
-        source: OpcUa | Lines,
+        source: OpcUaSource | TcpLineSource,
         weighed: Callable[[int], None],
         say: Callable[[str], None],
         unwatched: Callable[[], None] = lambda: None,
@@ -128,7 +128,7 @@ class Weighbridge:
 
     async def run(self) -> None:
         """Read and reconnect until cancelled."""
-        read = self._read_lines if isinstance(self._source, Lines) else self._read_opcua
+        read = self._read_lines if isinstance(self._source, TcpLineSource) else self._read_opcua
         while True:
             try:
                 await read()
@@ -138,13 +138,17 @@ class Weighbridge:
                 self._log_status(f"{str(error) or type(error).__name__}; trying again")
             self._last_g = None
             self._unwatched()
-            await asyncio.sleep(AGAIN_S)
+            await asyncio.sleep(RETRY_DELAY_S)
 
     def _log_status(self, what: str) -> None:
         """Log a status if it differs from the last one, so that retries do not repeat it."""
         if what != self._last_status:
             self._last_status = what
-            where = f"{self._source.host}:{self._source.port}" if isinstance(self._source, Lines) else self._source.url
+            where = (
+                f"{self._source.host}:{self._source.port}"
+                if isinstance(self._source, TcpLineSource)
+                else self._source.url
+            )
             self._log(f"weighbridge {where}: {what}")
 
     def _take(self, mass_g: int | None) -> None:
@@ -157,8 +161,8 @@ class Weighbridge:
             self._weighed(mass_g)
 
     async def _read_lines(self) -> None:
-        source = cast(Lines, self._source)
-        reader, writer = await asyncio.wait_for(asyncio.open_connection(source.host, source.port), ANSWER_S)
+        source = cast(TcpLineSource, self._source)
+        reader, writer = await asyncio.wait_for(asyncio.open_connection(source.host, source.port), RESPONSE_TIMEOUT_S)
         _enable_keepalive(writer)
         self._log_status("connected")
         try:
@@ -210,8 +214,8 @@ class Weighbridge:
     async def _read_opcua(self) -> None:
         from asyncua.client.client import Client  # slow to import, and fleets do not need it
 
-        source = cast(OpcUa, self._source)
-        async with Client(source.url, timeout=ANSWER_S) as client:
+        source = cast(OpcUaSource, self._source)
+        async with Client(source.url, timeout=RESPONSE_TIMEOUT_S) as client:
             weight = client.get_node(source.node)
             await weight.read_value()  # fail now if the node does not exist
             parts = {str((await each.read_browse_name()).Name): each for each in await weight.get_properties()}
@@ -222,7 +226,7 @@ class Weighbridge:
             while True:
                 self._take(await _stable(client, weight, parts, source.value, unit))
                 self._set_understood(understood=True)
-                await asyncio.sleep(LOOK_S)
+                await asyncio.sleep(POLL_INTERVAL_S)
 
 
 def _enable_keepalive(writer: asyncio.StreamWriter) -> None:
@@ -284,7 +288,7 @@ async def _stable(client: Any, weight: Any, parts: dict[str, Any], value: str, u
     return mass_g if stands_still or mass_g < EMPTY_G else None
 
 
-async def try_weighbridge(source: OpcUa | Lines) -> str:
+async def try_weighbridge(source: OpcUaSource | TcpLineSource) -> str:
     """Test a weighbridge. Return a description of the problem, or "" if it can be read."""
     answered = asyncio.Event()
     said: list[str] = []
@@ -296,11 +300,11 @@ async def try_weighbridge(source: OpcUa | Lines) -> str:
     weighbridge = Weighbridge(source, lambda _: None, say)
     reading = asyncio.create_task(weighbridge.run())
     try:
-        async with asyncio.timeout(2 * ANSWER_S):
+        async with asyncio.timeout(2 * RESPONSE_TIMEOUT_S):
             await answered.wait()
         if said[0] != "connected":
             return said[0]
-        async with asyncio.timeout(ANSWER_S):
+        async with asyncio.timeout(RESPONSE_TIMEOUT_S):
             await weighbridge.judged.wait()
     except TimeoutError:
         if not said:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from comity.api.history import History, Recorded
+from comity.api.history import History, RecordedStatement
 from comity.contracts.escort.incidents import INCIDENTS
 
 HANDED_OVER, RETURNED = "handed_over", "returned"
@@ -21,7 +21,7 @@ def _not_intact(payload: dict[str, Any]) -> frozenset[str]:
     return frozenset(seal["id"] for seal in payload["seals"] if seal["state"] != "intact")
 
 
-class Crossing:
+class MovementTracker:
     """The state of one movement after the entries applied so far."""
 
     def __init__(self, history: History) -> None:
@@ -40,10 +40,10 @@ class Crossing:
         self.declarations: tuple[str, ...] = ()  # the declarations whose goods are on the movement
         self._snapshots: dict[bytes, dict[str, Any]] = {}  # the state before each statement that can be undone
 
-    def authority_of(self, recorded: Recorded) -> str:
+    def authority_of(self, recorded: RecordedStatement) -> str:
         return self._history.authority_of(recorded.statement.iss)
 
-    def take(self, event: str, recorded: Recorded, payload: dict[str, Any]) -> None:
+    def take(self, event: str, recorded: RecordedStatement, payload: dict[str, Any]) -> None:
         """Apply one entry to the state."""
         if event == "undo":
             # The contract accepted the undo, so it refers to the last decision. Reports since then are not decisions.

@@ -15,7 +15,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any, cast
 
 from comity.api.epcis import names
-from comity.api.epcis.crossing import Crossing
+from comity.api.epcis.crossing import MovementTracker
 from comity.api.epcis.hashing import ORDER, event_hash_id
 from comity.api.epcis.mapping import (
     AGGREGATION,
@@ -29,9 +29,9 @@ from comity.api.epcis.mapping import (
     OTHER,
     ROWS,
     TRANSACTION,
-    Row,
+    EventMapping,
 )
-from comity.api.history import History, Recorded
+from comity.api.history import History, RecordedStatement
 from comity.contracts.escort.incidents import ABORTED, INCIDENTS, SAME
 
 CONTEXT = "https://ref.gs1.org/standards/epcis/2.0.0/epcis-context.jsonld"
@@ -47,7 +47,7 @@ Event = dict[str, Any]
 
 def movement_events(mrn: str, history: History) -> list[Event]:
     """Return the EPCIS events of a movement, in log order."""
-    crossing = Crossing(history)
+    crossing = MovementTracker(history)
     events: list[Event] = []
     for recorded in history.entries:
         contract, _, name = recorded.statement.kind.partition(".")
@@ -87,7 +87,9 @@ def _with_id(event: Event) -> Event:
 class _EventBuilder:
     """Builds the EPCIS events for one ledger entry."""
 
-    def __init__(self, mrn: str, crossing: Crossing, recorded: Recorded, payload: Mapping[str, Any]) -> None:
+    def __init__(
+        self, mrn: str, crossing: MovementTracker, recorded: RecordedStatement, payload: Mapping[str, Any]
+    ) -> None:
         self._mrn = mrn
         self._crossing = crossing
         self._recorded = recorded
@@ -126,7 +128,7 @@ class _EventBuilder:
         unloaded = self._payload.get("declarations", self._crossing.declarations)
         return not set(unloaded) >= set(self._crossing.declarations)
 
-    def _changed(self, row: Row, vehicle: str, containers: tuple[str, ...]) -> Iterable[Event]:
+    def _changed(self, row: EventMapping, vehicle: str, containers: tuple[str, ...]) -> Iterable[Event]:
         """Yield unloading, loading and sealing events for a change of vehicle, containers or seals."""
         crossing = self._crossing
         if (vehicle, containers) != (crossing.vehicle, crossing.containers):
@@ -135,7 +137,7 @@ class _EventBuilder:
         if self._new_seals():
             yield from self._sealed(self._common(row, "installing", "container_closed"), self._new_seals(), _ON.action)
 
-    def _step(self, name: str, row: Row) -> tuple[str, str]:
+    def _step(self, name: str, row: EventMapping) -> tuple[str, str]:
         """Return the business step and disposition, which for some events depend on the payload."""
         payload = self._payload
         if name == "unload" and not payload["as_declared"]:
@@ -154,7 +156,7 @@ class _EventBuilder:
                 return "sensor_reporting", "in_transit"
         return row.step, row.disposition
 
-    def _common(self, row: Row, step: str, disposition: str) -> Event:
+    def _common(self, row: EventMapping, step: str, disposition: str) -> Event:
         statement, crossing, payload = self._recorded.statement, self._crossing, self._payload
         fix = payload.get("fix")
         batch = payload.get("batch")
@@ -201,7 +203,7 @@ class _EventBuilder:
             {"type": names.urn("btt", kind), "bizTransaction": names.urn(kind, number)} for kind, number in references
         ]
 
-    def _where(self, row: Row) -> str:
+    def _where(self, row: EventMapping) -> str:
         fix = self._payload.get("fix")
         if fix is not None:
             return names.position(fix["latitude_udeg"], fix["longitude_udeg"])
@@ -229,7 +231,9 @@ class _EventBuilder:
         vehicle = [names.urn("vehicle", self._crossing.vehicle)] if self._crossing.vehicle else []
         return vehicle + [names.container(number) for number in self._crossing.containers]
 
-    def _aggregated(self, event: Event, row: Row, containers: tuple[str, ...], vehicle: str = "") -> Iterable[Event]:
+    def _aggregated(
+        self, event: Event, row: EventMapping, containers: tuple[str, ...], vehicle: str = ""
+    ) -> Iterable[Event]:
         """Yield the aggregation of containers on a vehicle. For bulk goods, yield an observation of the vehicle."""
         parent = names.urn("vehicle", vehicle or self._crossing.vehicle)
         if containers:

@@ -20,7 +20,7 @@ EXIT, ENTRY, FIX, NOWHERE = "exit post", "entry post", "the fix, if there is one
 
 
 @dataclass(frozen=True, slots=True)
-class Row:
+class EventMapping:
     """The EPCIS type, action, business step and disposition for one escort event."""
 
     event_type: str
@@ -31,12 +31,12 @@ class Row:
     note: str = ""
 
 
-ROWS: dict[str, Row] = {
-    "plan": Row(
+ROWS: dict[str, EventMapping] = {
+    "plan": EventMapping(
         TRANSACTION, ADD, "staging_outbound", "reserved", NOWHERE, "the movement begins: MRN, UCRs, containers"
     ),
-    "load": Row(AGGREGATION, ADD, "loading", "in_progress", NOWHERE, "containers onto the vehicle; its mass"),
-    "seal": Row(
+    "load": EventMapping(AGGREGATION, ADD, "loading", "in_progress", NOWHERE, "containers onto the vehicle; its mass"),
+    "seal": EventMapping(
         ASSOCIATION,
         ADD,
         "installing",
@@ -44,24 +44,34 @@ ROWS: dict[str, Row] = {
         NOWHERE,
         "the seals, in one event for each container or load compartment",
     ),
-    "start": Row(OBJECT, OBSERVE, "departing", "in_transit"),
-    "refuse_start": Row(TRANSACTION, DELETE, "void_shipping", "available", NOWHERE, "the plan is cancelled"),
-    "position": Row(OBJECT, OBSERVE, "transporting", "in_transit", FIX, "speed; for a batch, its hash and times"),
-    "reach_border": Row(OBJECT, OBSERVE, "arriving", "in_transit", EXIT, "one from the truck, one from the gate"),
-    "offer": Row(OBJECT, OBSERVE, "consigning", "in_transit", EXIT, "mass and seals as the departure side read them"),
-    "accept": Row(OBJECT, OBSERVE, "accepting", "in_transit", ENTRY, "possession passes; mass and seals as read"),
-    "accept_with_differences": Row(OBJECT, OBSERVE, "inspecting", "non_conformant", ENTRY, "mass and seals as read"),
-    "refuse_handover": Row(OBJECT, OBSERVE, "inspecting", "non_conformant", ENTRY),
-    "turn_back": Row(OBJECT, OBSERVE, "void_shipping", "returned", EXIT),
-    "resolve": Row(
+    "start": EventMapping(OBJECT, OBSERVE, "departing", "in_transit"),
+    "refuse_start": EventMapping(TRANSACTION, DELETE, "void_shipping", "available", NOWHERE, "the plan is cancelled"),
+    "position": EventMapping(
+        OBJECT, OBSERVE, "transporting", "in_transit", FIX, "speed; for a batch, its hash and times"
+    ),
+    "reach_border": EventMapping(
+        OBJECT, OBSERVE, "arriving", "in_transit", EXIT, "one from the truck, one from the gate"
+    ),
+    "offer": EventMapping(
+        OBJECT, OBSERVE, "consigning", "in_transit", EXIT, "mass and seals as the departure side read them"
+    ),
+    "accept": EventMapping(
+        OBJECT, OBSERVE, "accepting", "in_transit", ENTRY, "possession passes; mass and seals as read"
+    ),
+    "accept_with_differences": EventMapping(
+        OBJECT, OBSERVE, "inspecting", "non_conformant", ENTRY, "mass and seals as read"
+    ),
+    "refuse_handover": EventMapping(OBJECT, OBSERVE, "inspecting", "non_conformant", ENTRY),
+    "turn_back": EventMapping(OBJECT, OBSERVE, "void_shipping", "returned", EXIT),
+    "resolve": EventMapping(
         OBJECT, OBSERVE, "inspecting", "in_progress", NOWHERE, "possession passes when both sides agree to the handover"
     ),
-    "arrive": Row(OBJECT, OBSERVE, "arriving", "in_progress", FIX),
-    "unload": Row(AGGREGATION, DELETE, "unloading", "available", NOWHERE, "non_conformant unless as declared"),
-    "discrepancy": Row(OBJECT, OBSERVE, "inspecting", "non_conformant"),
-    "recover": Row(OBJECT, OBSERVE, "holding", "unavailable"),
-    "discharge": Row(TRANSACTION, DELETE, "other", "available", NOWHERE, "the guarantee is released"),
-    "incident": Row(
+    "arrive": EventMapping(OBJECT, OBSERVE, "arriving", "in_progress", FIX),
+    "unload": EventMapping(AGGREGATION, DELETE, "unloading", "available", NOWHERE, "non_conformant unless as declared"),
+    "discrepancy": EventMapping(OBJECT, OBSERVE, "inspecting", "non_conformant"),
+    "recover": EventMapping(OBJECT, OBSERVE, "holding", "unavailable"),
+    "discharge": EventMapping(TRANSACTION, DELETE, "other", "available", NOWHERE, "the guarantee is released"),
+    "incident": EventMapping(
         OBJECT,
         OBSERVE,
         "holding",
@@ -69,18 +79,26 @@ ROWS: dict[str, Row] = {
         FIX,
         "sensor_reporting if the movement continues, destroyed if the goods are lost",
     ),
-    "resume": Row(OBJECT, OBSERVE, "departing", "in_transit", NOWHERE, "and the seals and containers that changed"),
-    "abort": Row(OBJECT, OBSERVE, "void_shipping", "unavailable"),
-    "resolve_overdue": Row(
+    "resume": EventMapping(
+        OBJECT, OBSERVE, "departing", "in_transit", NOWHERE, "and the seals and containers that changed"
+    ),
+    "abort": EventMapping(OBJECT, OBSERVE, "void_shipping", "unavailable"),
+    "resolve_overdue": EventMapping(
         OBJECT, OBSERVE, "inspecting", "in_transit", NOWHERE, "unavailable unless the movement continues"
     ),
-    "forward": Row(OBJECT, OBSERVE, "departing", "in_transit", NOWHERE, "continues to a third country, still sealed"),
-    "send_back": Row(OBJECT, OBSERVE, "departing", "returned", NOWHERE, "on its way back; possession has not passed"),
-    "take_back": Row(OBJECT, OBSERVE, "accepting", "returned", EXIT, "possession passes back; mass and seals as read"),
-    "reroute": Row(OBJECT, OBSERVE, "inspecting", "in_transit", NOWHERE, "the border posts change"),
-    "control": Row(OBJECT, OBSERVE, "inspecting", "in_progress", NOWHERE, "non_conformant with findings"),
-    "seen": Row(OBJECT, OBSERVE, "inspecting", "in_progress", FIX, "what a gate or an officer saw"),
-    "undo": Row(OBJECT, OBSERVE, "other", "in_progress", NOWHERE, "the previous decision is undone"),
-    "give_up": Row(OBJECT, OBSERVE, "void_shipping", "unavailable", NOWHERE, "after long inactivity"),
+    "forward": EventMapping(
+        OBJECT, OBSERVE, "departing", "in_transit", NOWHERE, "continues to a third country, still sealed"
+    ),
+    "send_back": EventMapping(
+        OBJECT, OBSERVE, "departing", "returned", NOWHERE, "on its way back; possession has not passed"
+    ),
+    "take_back": EventMapping(
+        OBJECT, OBSERVE, "accepting", "returned", EXIT, "possession passes back; mass and seals as read"
+    ),
+    "reroute": EventMapping(OBJECT, OBSERVE, "inspecting", "in_transit", NOWHERE, "the border posts change"),
+    "control": EventMapping(OBJECT, OBSERVE, "inspecting", "in_progress", NOWHERE, "non_conformant with findings"),
+    "seen": EventMapping(OBJECT, OBSERVE, "inspecting", "in_progress", FIX, "what a gate or an officer saw"),
+    "undo": EventMapping(OBJECT, OBSERVE, "other", "in_progress", NOWHERE, "the previous decision is undone"),
+    "give_up": EventMapping(OBJECT, OBSERVE, "void_shipping", "unavailable", NOWHERE, "after long inactivity"),
 }
-OTHER = Row(OBJECT, OBSERVE, "other", "in_progress")
+OTHER = EventMapping(OBJECT, OBSERVE, "other", "in_progress")

@@ -51,7 +51,9 @@ class ImportOptions:
     carrier: str = ""
     ucr: str = ""
     overrides: Mapping[str, str] = field(default_factory=dict)  # by field of the model; not for WCO
-    fields: Mapping[str, Any] = field(default_factory=dict)  # laid over the payload, as `wco.importing.Given` says
+    fields: Mapping[str, Any] = field(
+        default_factory=dict
+    )  # laid over the payload, as `wco.importing.WcoImportOptions` says
     documents: Mapping[str, bytes] = field(default_factory=dict)  # SHA-256 of files, by NUMBER or KIND/NUMBER
     with_others: bool = False  # some of `documents` may belong to other files of the same run
     goods: Sequence[InputFile] = ()  # goods lists that complete the file
@@ -150,7 +152,7 @@ def _import_wco(file: InputFile, options: ImportOptions) -> ImportResult:
     if options.overrides or options.goods or options.amendment_reason:
         message = "takes no overrides, goods lists or amendment reason: use --fields, and the file's FunctionCode"
         raise FormatError("bad_option", message, found="WCO XML")
-    given = wco.Given(
+    given = wco.WcoImportOptions(
         options.home,
         options.partner,
         options.carrier,
@@ -243,7 +245,7 @@ def _lay_over(payload: dict[str, Any], fields: Mapping[str, Any], builder: Conte
     if not isinstance(fields.get("content", {}), dict):
         raise FormatError("bad_option", "expected a map", where="--fields: content")
     try:
-        wco.lay_over(payload, fields, "", names)
+        wco.apply_overrides(payload, fields, "", names)
     except LookupError as error:
         report.problem(str(error.args[0]))
     for name in names:

@@ -38,7 +38,7 @@ from comity.api.gateway.supervisor import keep_running
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import Problem
 from comity.api.proto.gateway_pb2_grpc import add_GatewayServicer_to_server
-from comity.api.runtime.gc import leave_out_what_is_loaded
+from comity.api.runtime.gc import freeze_gc
 from comity.api.runtime.stop_signals import stop_signals
 from comity.api.runtime.tracing import tracer_of
 
@@ -188,7 +188,7 @@ def run_gateway(config: GatewayConfig) -> None:
     # The usual soft limit of 1,024 open files is less than the gateway's own limits allow.
     with suppress(ValueError, OSError):
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    uvloop.run(serve_gateway(config, on_listening=lambda _: leave_out_what_is_loaded()))
+    uvloop.run(serve_gateway(config, on_listening=lambda _: freeze_gc()))
 
 
 def _bind(host: str, port: int) -> socket.socket:

@@ -13,7 +13,7 @@ import grpc
 import grpc.aio
 
 # How often the same reason is logged again.
-TOLD_AGAIN_S: Final = 60.0
+LOG_INTERVAL_S: Final = 60.0
 # A peer chooses the text of its refusal, so limit its length and the number of distinct texts per minute.
 MAX_REASON_CHARS: Final = 300
 MAX_REASONS: Final = 8
@@ -49,7 +49,7 @@ _REFUSALS: Final = ("UNAUTHENTICATED", "PERMISSION_DENIED", "FAILED_PRECONDITION
 _NO_TLS: Final = "Invalid certificate verification context"
 
 
-def in_words(detail: str) -> str:
+def explain_connection_error(detail: str) -> str:
     """Return a plain explanation of a gRPC error text or an exception name, or `UNKNOWN`."""
     code, _, text = detail.partition(": ")
     if code in _REFUSALS:
@@ -65,7 +65,7 @@ def detail_of(error: BaseException) -> str:
     return f"{type(error).__name__}: {error}"
 
 
-class Unreachable:
+class ReachabilityTracker:
     """Tracks which nodes are unreachable, and why. Logs the first failure and each new reason, then once a minute."""
 
     def __init__(self, log: Any) -> None:
@@ -78,9 +78,11 @@ class Unreachable:
         """Record a failed connection. `why` replaces the explanation derived from `detail`, and must be safe to
         show.
         """
-        why = (why or in_words(detail))[:MAX_REASON_CHARS]
+        why = (why or explain_connection_error(detail))[:MAX_REASON_CHARS]
         self.reasons[name] = why
-        logged = {each: at_s for each, at_s in self._logged.get(name, {}).items() if monotonic_s - at_s < TOLD_AGAIN_S}
+        logged = {
+            each: at_s for each, at_s in self._logged.get(name, {}).items() if monotonic_s - at_s < LOG_INTERVAL_S
+        }
         self._logged[name] = logged
         if why not in logged and len(logged) < MAX_REASONS:
             logged[why] = monotonic_s

@@ -12,7 +12,7 @@ YOUNG_OBJECTS = 4_000
 PASSES_BEFORE_FULL = 250
 
 
-def leave_out_what_is_loaded() -> None:
+def freeze_gc() -> None:
     """Exclude all existing objects from garbage collection, and set the thresholds. Call after startup.
 
     A full collection pauses the process while it visits every object. Most of a node's objects are modules and

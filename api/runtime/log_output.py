@@ -19,7 +19,7 @@ from typing import Final
 
 MAX_WAITING_LINES: Final = 8192
 # How long an exiting process waits for its last lines to be written.
-LAST_LINES_S: Final = 1.0
+FLUSH_TIMEOUT_S: Final = 1.0
 
 
 class LogOutput:
@@ -45,7 +45,7 @@ class LogOutput:
         else:
             self._waiting.put(line.encode("utf-8", "backslashreplace") + b"\n")
 
-    def flush(self, timeout_s: float = LAST_LINES_S) -> bool:
+    def flush(self, timeout_s: float = FLUSH_TIMEOUT_S) -> bool:
         """Wait until all queued lines are written or dropped. Return False on timeout."""
         done = threading.Event()
         self._waiting.put(done)

@@ -101,7 +101,7 @@ def configure_logs(level: str, **always: str) -> None:
 
 
 @contextmanager
-def everything_logged() -> Iterator[None]:
+def capture_python_logs() -> Iterator[None]:
     """Route warnings, uncaught thread errors and standard logging to the JSON log, since printing them could block."""
     before = sys.unraisablehook, threading.excepthook
     root, handler = logging.getLogger(), _StructlogHandler(logging.WARNING)

@@ -26,7 +26,7 @@ from opentelemetry.sdk.trace.id_generator import RandomIdGenerator
 from comity.api.runtime._tracing_target import TracingTarget
 
 EXPORT_TIMEOUT_S: Final = 5
-Facts = Mapping[str, str | int]
+SpanAttributes = Mapping[str, str | int]
 
 
 class Tracer:
@@ -43,19 +43,19 @@ class Tracer:
     def traces(self, statement_id: bytes) -> bool:
         return int.from_bytes(statement_id[24:]) % self._one_in == 0
 
-    def whole(self, statement_id: bytes, name: str, began_ns: int, ended_ns: int, facts: Facts) -> None:
+    def whole(self, statement_id: bytes, name: str, began_ns: int, ended_ns: int, facts: SpanAttributes) -> None:
         """Record the root span of a statement. The node that received it from a client does this."""
         self._ids.given = _trace_id(statement_id), _first_span_id(statement_id)
         self._span(Context(), name, began_ns, ended_ns, {"comity.statement": statement_id.hex(), **facts})
 
-    def part(self, statement_id: bytes, name: str, began_ns: int, ended_ns: int, facts: Facts) -> None:
+    def part(self, statement_id: bytes, name: str, began_ns: int, ended_ns: int, facts: SpanAttributes) -> None:
         """Record a child of the statement's root span, which may be on another node."""
         sampled = trace.TraceFlags(trace.TraceFlags.SAMPLED)
         above = trace.SpanContext(_trace_id(statement_id), _first_span_id(statement_id), True, sampled)
         context = trace.set_span_in_context(trace.NonRecordingSpan(above), Context())
         self._span(context, name, began_ns, ended_ns, facts)
 
-    def _span(self, context: Context, name: str, began_ns: int, ended_ns: int, facts: Facts) -> None:
+    def _span(self, context: Context, name: str, began_ns: int, ended_ns: int, facts: SpanAttributes) -> None:
         span = self._tracer.start_span(name, context, attributes=dict(facts), start_time=began_ns)
         span.end(end_time=max(began_ns, ended_ns))
 

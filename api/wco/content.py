@@ -11,8 +11,8 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from comity.api.wco import field_locations
-from comity.api.wco.import_report import Leaves
-from comity.api.wco.mapping import Fate
+from comity.api.wco.import_report import ValueTracker
+from comity.api.wco.mapping import ValueDisposition
 from comity.api.wco.units import MeasureError, amount, count, mass_g
 from comity.api.wco.xml_reader import Element
 from comity.contracts.declaration.content_schemas import MAX_LISTED_ITEMS
@@ -38,7 +38,9 @@ _CERTIFICATES = {
 Payload = dict[str, Any]
 
 
-def identified(leaves: Leaves, element: Element | None, text: str, parse: Callable[[str], object], to: str) -> str:
+def checked_identifier(
+    leaves: ValueTracker, element: Element | None, text: str, parse: Callable[[str], object], to: str
+) -> str:
     """Return the text if it is a valid identifier. Otherwise record a problem and return ""."""
     try:
         return exactly(parse, text)
@@ -51,7 +53,12 @@ class ContentReader:
     """Reads the content of one declaration, and records problems in the import report."""
 
     def __init__(
-        self, leaves: Leaves, root: Element, declaration: Element, files: Mapping[str, bytes], contract_version: int = 2
+        self,
+        leaves: ValueTracker,
+        root: Element,
+        declaration: Element,
+        files: Mapping[str, bytes],
+        contract_version: int = 2,
     ) -> None:
         self._version_3 = contract_version >= 3
         self._tariff_country = ""
@@ -130,7 +137,7 @@ class ContentReader:
         leaves, to = self._leaves, f"content.{name}"
 
         def read(party: Element, _: int) -> str:
-            texts = (leaves.take(leaves.one(party, child), Fate.COMMERCIAL, to) for child in ("Name", "ID"))
+            texts = (leaves.take(leaves.one(party, child), ValueDisposition.COMMERCIAL, to) for child in ("Name", "ID"))
             return next(filter(None, texts), "")
 
         text, party = self._ranked_value(name, ranks, read)
@@ -147,10 +154,12 @@ class ContentReader:
         leaves, to = self._leaves, f"content.{name}"
 
         def read(element: Element, rank: int) -> str:
-            return leaves.take(element, Fate.CHECK if rank else Fate.FIELD, f"{to}{second}" if rank else to)
+            return leaves.take(
+                element, ValueDisposition.CHECK if rank else ValueDisposition.FIELD, f"{to}{second}" if rank else to
+            )
 
         text, element = self._ranked_value(name, ranks, read)
-        return (identified(leaves, element, text, parse_country, to) if text else ""), element
+        return (checked_identifier(leaves, element, text, parse_country, to) if text else ""), element
 
     def _origin(self) -> str:
         leaves, to = self._leaves, "content.origin"
@@ -158,10 +167,10 @@ class ContentReader:
         if element is not None:
             return text
         element = leaves.one(self._root, "ResponsibleCountryCode")
-        text = leaves.take(element, Fate.CHECK, f"{to}, because there is no ExportCountry")
+        text = leaves.take(element, ValueDisposition.CHECK, f"{to}, because there is no ExportCountry")
         if text:
             self.notes.append(f"{to} is {text}, the responsible country, because there is no ExportCountry")
-            return identified(leaves, element, text, parse_country, to)
+            return checked_identifier(leaves, element, text, parse_country, to)
         leaves.fault(None, to, "expected a country of export, got none")
         return ""
 
@@ -175,10 +184,10 @@ class ContentReader:
         return text
 
     def _mass_g(self, element: Element | None, to: str) -> int | None:
-        text = self._leaves.take(element, Fate.FIELD, to)
+        text = self._leaves.take(element, ValueDisposition.FIELD, to)
         if element is None or not text:
             return None
-        unit = self._leaves.take(element, Fate.CHECK, "the unit of the mass", "unitCode")
+        unit = self._leaves.take(element, ValueDisposition.CHECK, "the unit of the mass", "unitCode")
         try:
             return mass_g(text, unit)
         except MeasureError as error:
@@ -213,7 +222,9 @@ class ContentReader:
             to = f"content.goods[{index}]"
             self._sequence(item, index)
             commodity = leaves.one(item, "Commodity")
-            description = leaves.take(leaves.one(commodity, "Description"), Fate.COMMERCIAL, f"{to}.description")
+            description = leaves.take(
+                leaves.one(commodity, "Description"), ValueDisposition.COMMERCIAL, f"{to}.description"
+            )
             if not description:
                 leaves.fault(item, f"{to}.description", "expected a description, got none")
             net = leaves.one(commodity, "GoodsMeasure", "NetNetWeightMeasure")
@@ -243,13 +254,13 @@ class ContentReader:
         leaves, numbers = self._leaves, list[str]()
         for goods in [] if commodity is None else commodity.named("DangerousGoods"):
             element = leaves.one(goods, "UNDGID")
-            text = leaves.take(element, Fate.FIELD, to).upper().removeprefix("UN").strip().rjust(4, "0")
+            text = leaves.take(element, ValueDisposition.FIELD, to).upper().removeprefix("UN").strip().rjust(4, "0")
             if element is None or not element.text.strip():
                 continue
             if text == "0000":
                 leaves.fault(element, to, "there is no UN 0000: leave the element out if the goods are not dangerous")
                 return None
-            number = identified(leaves, element, text, parse_un_number, to)
+            number = checked_identifier(leaves, element, text, parse_un_number, to)
             if number and numbers and number != numbers[0]:
                 leaves.fault(element, to, f"expected one UN number, got {numbers[0]} and {number}")
             numbers += [number] if number else []
@@ -267,8 +278,8 @@ class ContentReader:
                 leaves.pass_over(identifier, "a national addition to the tariff code")
                 leaves.pass_over(type_code, "a national addition to the tariff code")
                 continue
-            leaves.take(type_code, Fate.CHECK, "a tariff code")
-            text = leaves.take(identifier, Fate.FIELD, f"{to}.hs")
+            leaves.take(type_code, ValueDisposition.CHECK, "a tariff code")
+            text = leaves.take(identifier, ValueDisposition.FIELD, f"{to}.hs")
             if identifier is not None and text:
                 codes.append(identifier)
         if not codes:
@@ -285,7 +296,7 @@ class ContentReader:
         for code, digits in zip(codes, shared, strict=True):
             if not longest.startswith(digits):
                 leaves.pass_over(code, f"an item has one national tariff code, here {longest}")
-        return longest if identified(leaves, codes[0], longest[:HS_DIGITS], parse_hs, f"{to}.hs") else ""
+        return longest if checked_identifier(leaves, codes[0], longest[:HS_DIGITS], parse_hs, f"{to}.hs") else ""
 
     def _kept_digits(self, element: Element, to: str) -> str:
         """Return the digits of a tariff code that the contract can store. If invalid, record a problem and return
@@ -309,7 +320,9 @@ class ContentReader:
         total = None
         for index, packaging in enumerate(item.named("Packaging")):
             self._sequence(packaging, index)
-            number = self._count(self._leaves.one(packaging, "QuantityQuantity"), Fate.FIELD, f"{to}.packages")
+            number = self._count(
+                self._leaves.one(packaging, "QuantityQuantity"), ValueDisposition.FIELD, f"{to}.packages"
+            )
             total = total if number is None else (total or 0) + number
         return total
 
@@ -325,12 +338,12 @@ class ContentReader:
                 for number, seal in enumerate(equipment.named("Seal")):
                     self._sequence(seal, number)
                     identifier = leaves.one(seal, "ID")
-                    mark = leaves.take(identifier, Fate.ESCORT, "seals")
+                    mark = leaves.take(identifier, ValueDisposition.ESCORT, "seals")
                     if mark and mark not in seals.setdefault(container, []):
                         seals[container].append(mark)
                         self._note_if_invalid(mark, parse_seal, identifier)
         code = leaves.one(leaves.one(shipment, "Consignment"), "ContainerCode")
-        declared = leaves.take(code, Fate.CHECK, "1: there are containers, 0: there are none")
+        declared = leaves.take(code, ValueDisposition.CHECK, "1: there are containers, 0: there are none")
         if declared == "0" and containers:
             leaves.fault(code, "content.containers", f"expected no containers, got {len(containers)}")
         if declared == "1" and not any(map(self._at, field_locations.CONTAINERS)):
@@ -342,7 +355,7 @@ class ContentReader:
     def _container(self, element: Element | None, containers: dict[str, int]) -> str:
         """Parse a container number, which may contain spaces, and add it to `containers` if it is new."""
         to = f"content.containers[{len(containers)}]"
-        text = self._leaves.take(element, Fate.FIELD, to)
+        text = self._leaves.take(element, ValueDisposition.FIELD, to)
         if element is None or not text:
             return ""
         try:
@@ -351,7 +364,7 @@ class ContentReader:
             self._leaves.fault(element, to, str(error))
             return text
         if number in containers:
-            self._leaves.take(element, Fate.FIELD, f"content.containers[{containers[number]}]")
+            self._leaves.take(element, ValueDisposition.FIELD, f"content.containers[{containers[number]}]")
         else:
             containers[number] = len(containers)
         return number
@@ -376,8 +389,8 @@ class ContentReader:
                 self._warn_of_dropped(name.strip("/"), number)
                 continue
             to = f"content.documents[{len(documents)}]"
-            kind = "".join(leaves.take(part, Fate.COMMERCIAL, f"{to}.kind") for part in parts)
-            leaves.take(identifier, Fate.COMMERCIAL, f"{to}.number")
+            kind = "".join(leaves.take(part, ValueDisposition.COMMERCIAL, f"{to}.kind") for part in parts)
+            leaves.take(identifier, ValueDisposition.COMMERCIAL, f"{to}.number")
             sha256 = b"" if file is None else self._files[file]
             found: Payload = {"kind": kind or "document", "number": number}
             found |= {"sha256": sha256} if sha256 else {}
@@ -410,7 +423,7 @@ class ContentReader:
             ("TotalPackageQuantity", "content.goods", packages),
         ):
             element = leaves.one(self._declaration, name)
-            declared = self._count(element, Fate.CHECK, f"compared with {field_name}")
+            declared = self._count(element, ValueDisposition.CHECK, f"compared with {field_name}")
             if declared is not None and declared != got and name == "GoodsItemQuantity":
                 leaves.fault(
                     element, field_name, f"expected as many goods items as are declared, {declared}, got {got}"
@@ -422,10 +435,10 @@ class ContentReader:
         """Return the exact amount of the first element that has one, and ignore the others."""
         leaves = self._leaves
         for element in elements:
-            text = leaves.take(element, Fate.COMMERCIAL, to)
+            text = leaves.take(element, ValueDisposition.COMMERCIAL, to)
             if element is None or not text:
                 continue
-            currency = leaves.take(element, Fate.COMMERCIAL, to, "currencyID")
+            currency = leaves.take(element, ValueDisposition.COMMERCIAL, to, "currencyID")
             try:
                 return amount(text, currency)
             except MeasureError as error:
@@ -442,20 +455,26 @@ class ContentReader:
             (consignment, "DepartureTransportMeans", "departure_transport"),
         ):
             means = leaves.one(parent, name)
-            found = {} if means is None else {e.name: leaves.take(e, Fate.ESCORT, to) for e in means.children}
+            found = (
+                {} if means is None else {e.name: leaves.take(e, ValueDisposition.ESCORT, to) for e in means.children}
+            )
             if any(found.values()):
                 self.escort[to] = {key: value for key, value in found.items() if value}
-        office = leaves.take(leaves.one(self._declaration, "ExitOffice", "ID"), Fate.ESCORT, "exit_office")
+        office = leaves.take(leaves.one(self._declaration, "ExitOffice", "ID"), ValueDisposition.ESCORT, "exit_office")
         location = leaves.one(consignment, "GoodsLocation")
-        place = leaves.take(leaves.one(location, "Name"), Fate.ESCORT, "goods_location")
-        leaves.take(leaves.one(location, "Address", "TypeCode"), Fate.CHECK, "U: the place begins with a UN/LOCODE")
+        place = leaves.take(leaves.one(location, "Name"), ValueDisposition.ESCORT, "goods_location")
+        leaves.take(
+            leaves.one(location, "Address", "TypeCode"), ValueDisposition.CHECK, "U: the place begins with a UN/LOCODE"
+        )
         country = leaves.take(
-            leaves.one(location, "Address", "CountryCode"), Fate.CHECK, "country of the goods' location"
+            leaves.one(location, "Address", "CountryCode"), ValueDisposition.CHECK, "country of the goods' location"
         )
         countries = []
         for index, itinerary in enumerate([] if whole is None else whole.named("Itinerary")):
             self._sequence(itinerary, index)
-            code = leaves.take(leaves.one(itinerary, "RoutingCountryCode"), Fate.ESCORT, "routing_countries")
+            code = leaves.take(
+                leaves.one(itinerary, "RoutingCountryCode"), ValueDisposition.ESCORT, "routing_countries"
+            )
             countries += [code] if code else []
         escort_fields = {
             "exit_office": office,
@@ -466,18 +485,18 @@ class ContentReader:
 
     def _sequence(self, element: Element, index: int) -> None:
         number = self._leaves.one(element, "SequenceNumeric")
-        text = self._leaves.take(number, Fate.CHECK, "counts from 1")
+        text = self._leaves.take(number, ValueDisposition.CHECK, "counts from 1")
         if number is not None and text and text.lstrip("0") != str(index + 1):
             self.notes.append(f"{number.path}, line {number.line}: counts {text}, expected {index + 1}")
 
-    def _count(self, element: Element | None, fate: Fate, to: str) -> int | None:
+    def _count(self, element: Element | None, fate: ValueDisposition, to: str) -> int | None:
         text = self._leaves.take(element, fate, to)
         if element is None or not text:
             return None
         try:
             return count(text)
         except MeasureError as error:
-            self._leaves.fault(element, to if fate is Fate.FIELD else "", str(error))
+            self._leaves.fault(element, to if fate is ValueDisposition.FIELD else "", str(error))
             return None
 
     def _note_if_invalid(self, text: str, parse: Callable[[str], object], element: Element | None) -> None:

@@ -42,6 +42,6 @@ CONTAINERS = (f"{CONSIGNMENT}/TransportEquipment", f"{ITEM}/Commodity/TransportE
 DOCUMENTS = ("AdditionalDocument", "GoodsShipment/AdditionalDocument", f"{ITEM}/AdditionalDocument")
 
 # These elements may repeat. Any other element on these paths may appear only once.
-SEVERAL = frozenset(
+REPEATABLE_ELEMENTS = frozenset(
     ("GovernmentAgencyGoodsItem", "ConsignmentItem", "TransportEquipment", "AdditionalDocument", "PreviousDocument")
 )

@@ -10,8 +10,8 @@ from collections import Counter
 from dataclasses import dataclass
 from typing import Any
 
-from comity.api.wco.field_locations import SEVERAL
-from comity.api.wco.mapping import UNNAMED, Fate, row_of
+from comity.api.wco.field_locations import REPEATABLE_ELEMENTS
+from comity.api.wco.mapping import UNNAMED, ValueDisposition, row_of
 from comity.api.wco.xml_reader import Element
 
 MAX_SHOWN_CHARS = 120
@@ -42,7 +42,7 @@ class Leaf:
     pattern: str
     line: int
     value: str
-    fate: Fate = Fate.NOWHERE
+    fate: ValueDisposition = ValueDisposition.NOWHERE
     to: str = ""
     why: str = ""
 
@@ -58,7 +58,7 @@ def one_line(text: str) -> str:
     return " ".join(text.split())
 
 
-class Leaves:
+class ValueTracker:
     """Tracks every value (leaf element or attribute) of one document, and the problems found in it."""
 
     def __init__(self, root: Element) -> None:
@@ -78,7 +78,9 @@ class Leaves:
             places.insert(0, ("", element.text))
         for suffix, value in places:
             row = row_of(pattern + suffix)
-            why = UNNAMED if row is None else row.to if row.fate is Fate.NOWHERE else f"not needed: {row.to}"
+            why = (
+                UNNAMED if row is None else row.to if row.fate is ValueDisposition.NOWHERE else f"not needed: {row.to}"
+            )
             if not value.strip():
                 why = "empty"
             leaf = Leaf(path + suffix, pattern + suffix, element.line, one_line(value), why=why)
@@ -93,7 +95,7 @@ class Leaves:
         leaf = None if element is None else self.leaf(element)
         return "" if leaf is None else leaf.value
 
-    def take(self, element: Element | None, fate: Fate, to: str, attribute: str = "") -> str:
+    def take(self, element: Element | None, fate: ValueDisposition, to: str, attribute: str = "") -> str:
         """Return a leaf's value and record its use, or return "" if there is none."""
         leaf = None if element is None else self.leaf(element, attribute)
         if leaf is None or not leaf.value:
@@ -105,13 +107,13 @@ class Leaves:
         """Mark a leaf as dropped, with a more specific reason than the mapping table's."""
         leaf = None if element is None else self.leaf(element)
         if leaf is not None and leaf.value:
-            leaf.fate, leaf.to, leaf.why = Fate.NOWHERE, "", why
+            leaf.fate, leaf.to, leaf.why = ValueDisposition.NOWHERE, "", why
 
     def fault(self, element: Element | None, field: str, message: str, attribute: str = "") -> None:
         """Record a problem with a leaf or an element, or (with None) with something that is missing."""
         leaf = None if element is None else self.leaf(element, attribute)
         if leaf is not None:
-            leaf.fate, leaf.to, leaf.why = Fate.FAULT, field, message
+            leaf.fate, leaf.to, leaf.why = ValueDisposition.FAULT, field, message
             problem = Problem(message, field, leaf.path, leaf.line)
         elif element is not None:
             problem = Problem(message, field, element.path, element.line)
@@ -138,7 +140,7 @@ class Leaves:
         """Return all elements at a path, in document order."""
         found = [parent]
         for name in path.split("/"):
-            if name in SEVERAL:
+            if name in REPEATABLE_ELEMENTS:
                 found = [child for element in found for child in element.named(name)]
             else:
                 found = [child for element in found if (child := self.one(element, name)) is not None]
@@ -157,9 +159,14 @@ class Leaves:
 
         self.problems = [problem for problem in self.problems if not replaced(problem.field)]
         for leaf in self.all:
-            if leaf.fate in (Fate.FIELD, Fate.COMMERCIAL, Fate.FAULT, Fate.SUBJECT) and replaced(leaf.to):
-                leaf.fate, leaf.to, leaf.why = Fate.NOWHERE, "", "overridden by the user"
+            if leaf.fate in (
+                ValueDisposition.FIELD,
+                ValueDisposition.COMMERCIAL,
+                ValueDisposition.FAULT,
+                ValueDisposition.SUBJECT,
+            ) and replaced(leaf.to):
+                leaf.fate, leaf.to, leaf.why = ValueDisposition.NOWHERE, "", "overridden by the user"
 
     def counts(self) -> dict[str, int]:
         counted = Counter(leaf.fate for leaf in self.all)
-        return {fate.value: counted[fate] for fate in Fate}
+        return {fate.value: counted[fate] for fate in ValueDisposition}

@@ -16,9 +16,9 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from comity.api.wco import field_locations
-from comity.api.wco.content import ContentReader, Payload, identified
-from comity.api.wco.import_report import Leaf, Leaves, Problem
-from comity.api.wco.mapping import Fate
+from comity.api.wco.content import ContentReader, Payload, checked_identifier
+from comity.api.wco.import_report import Leaf, Problem, ValueTracker
+from comity.api.wco.mapping import ValueDisposition
 from comity.api.wco.xml_reader import DECLARATION_NAMESPACE, METADATA_NAMESPACE, Element, XmlRefused, read_document
 from comity.contracts.declaration.content_schemas import GOODS_ITEM_2
 from comity.contracts.declaration.goods_list import fold_if_large
@@ -46,7 +46,7 @@ DEFAULT_CONTRACT_VERSION = 2
 
 
 @dataclass(frozen=True, slots=True)
-class Given:
+class WcoImportOptions:
     """Values that the user supplies for a WCO import, because the document lacks them or has them wrong.
 
     `fields` overrides the payload: maps are merged key by key, and anything else is replaced. To change single items of
@@ -68,7 +68,7 @@ class Given:
 
 
 @dataclass(frozen=True, slots=True)
-class Imported:
+class WcoImportResult:
     """The result of a WCO import: a statement to sign if it is `ready`, and a report on every value."""
 
     kind: str
@@ -119,7 +119,7 @@ def as_json(value: Any) -> Any:
     return value
 
 
-def undeclared(files: Collection[str], used: Collection[str]) -> list[Problem]:
+def unused_file_problems(files: Collection[str], used: Collection[str]) -> list[Problem]:
     """Return a problem for each supplied file that no declaration uses."""
     return [
         Problem(f"a file is given for document {name}, which is not declared", "content.documents")
@@ -127,7 +127,7 @@ def undeclared(files: Collection[str], used: Collection[str]) -> list[Problem]:
     ]
 
 
-def import_declaration(raw: bytes, given: Given) -> Imported:
+def import_declaration(raw: bytes, given: WcoImportOptions) -> WcoImportResult:
     """Import one document. Raises XmlRefused if it is not a WCO declaration; other errors are returned as problems."""
     root = read_document(raw)
     if (root.namespace, root.name) != (METADATA_NAMESPACE, "MetaData"):
@@ -141,7 +141,7 @@ def import_declaration(raw: bytes, given: Given) -> Imported:
 class _Import:
     """The state of importing one document."""
 
-    def __init__(self, root: Element, declaration: Element, given: Given) -> None:
+    def __init__(self, root: Element, declaration: Element, given: WcoImportOptions) -> None:
         self._root = root
         self._declaration = declaration
         self._given = given
@@ -149,9 +149,9 @@ class _Import:
         self._warnings: list[str] = []
         self._number = ""
         self._used_files: frozenset[str] = frozenset()
-        self._leaves = Leaves(root)
+        self._leaves = ValueTracker(root)
 
-    def run(self) -> Imported:
+    def run(self) -> WcoImportResult:
         leaves = self._leaves
         self._check_metadata()
         kind = self._kind()
@@ -170,7 +170,7 @@ class _Import:
             self._warnings += reader.warnings
             self._used_files = frozenset(reader.used_files)
             if not self._given.with_others:
-                for problem in undeclared(self._given.documents, self._used_files):
+                for problem in unused_file_problems(self._given.documents, self._used_files):
                     leaves.fault(None, problem.field, problem.message)
         if kind == AMEND:
             self._check_complete()
@@ -182,7 +182,7 @@ class _Import:
             folded = self._folded(subject, payload)
             self._check_payload(kind, folded, payload.get("content"))
         fits = not kind or not subject or bool(leaves.problems) or self._check_size(kind, subject, folded)
-        return Imported(
+        return WcoImportResult(
             kind,
             subject,
             self._number,
@@ -234,15 +234,15 @@ class _Import:
     def _check_metadata(self) -> None:
         for name, expected in (("WCODataModelVersionCode", VERSION), ("WCOTypeName", DOCUMENT_TYPE)):
             element = self._leaves.one(self._root, name)
-            if (got := self._leaves.take(element, Fate.CHECK, f"must be {expected}")) != expected:
+            if (got := self._leaves.take(element, ValueDisposition.CHECK, f"must be {expected}")) != expected:
                 self._leaves.fault(element, "", f"expected {name} {expected}, got {got or 'none'}")
 
     def _kind(self) -> str:
         leaves = self._leaves
         function, type_code = (leaves.one(self._declaration, name) for name in ("FunctionCode", "TypeCode"))
-        code = leaves.take(function, Fate.CHECK, "selects the kind of request")
+        code = leaves.take(function, ValueDisposition.CHECK, "selects the kind of request")
         if code == REQUEST_FUNCTION:
-            request = leaves.take(type_code, Fate.CHECK, "selects the kind of request")
+            request = leaves.take(type_code, ValueDisposition.CHECK, "selects the kind of request")
             kind = _KIND_OF_REQUEST.get(request, "")
             if not kind:
                 leaves.fault(
@@ -259,7 +259,9 @@ class _Import:
         leaves = self._leaves
         found = self._ucr_elements()
         number = leaves.take(
-            leaves.one(self._declaration, "ID"), Fate.CHECK, "the number under which the declaration is known"
+            leaves.one(self._declaration, "ID"),
+            ValueDisposition.CHECK,
+            "the number under which the declaration is known",
         )
         self._number = number
         if number:
@@ -269,8 +271,8 @@ class _Import:
         if self._given.ucr:
             for element in found:
                 leaves.pass_over(element, "the UCR was given by the user")
-            return identified(leaves, None, self._given.ucr, parse_ucr, "subject")
-        values = [leaves.take(element, Fate.SUBJECT, "subject") for element in found]
+            return checked_identifier(leaves, None, self._given.ucr, parse_ucr, "subject")
+        values = [leaves.take(element, ValueDisposition.SUBJECT, "subject") for element in found]
         if len(set(values)) > 1:
             leaves.fault(found[1], "subject", f"expected one UCR, got {len(set(values))}")
             return ""
@@ -279,7 +281,7 @@ class _Import:
             if kind:
                 leaves.fault(None, "subject", f"expected a UCR, got none: give the UCR{of_number}")
             return ""
-        return identified(leaves, found[0], values[0], parse_ucr, "subject")
+        return checked_identifier(leaves, found[0], values[0], parse_ucr, "subject")
 
     def _ucr_elements(self) -> list[Element]:
         """Return the elements that have the UCR: those of the shipment, or else those of its items."""
@@ -303,7 +305,7 @@ class _Import:
             return bool(element.text.strip())
         type_code = leaves.one(previous, "TypeCode")
         if type_code is not None and type_code.text.strip() == UCR_TYPE and element.text.strip():
-            leaves.take(type_code, Fate.CHECK, f"{UCR_TYPE}: the ID is the UCR")
+            leaves.take(type_code, ValueDisposition.CHECK, f"{UCR_TYPE}: the ID is the UCR")
             return True
         for each in (element, type_code):
             leaves.pass_over(each, "previous documents concern only the home authority")
@@ -325,14 +327,16 @@ class _Import:
         for information in self._declaration.named("AdditionalInformation"):
             type_code = leaves.one(information, "StatementTypeCode")
             if type_code is not None and type_code.text.strip() == REASON_TYPE:
-                leaves.take(type_code, Fate.CHECK, f"{REASON_TYPE}: a reason in words")
-                words.append(leaves.take(leaves.one(information, "StatementDescription"), Fate.FIELD, "reason"))
+                leaves.take(type_code, ValueDisposition.CHECK, f"{REASON_TYPE}: a reason in words")
+                words.append(
+                    leaves.take(leaves.one(information, "StatementDescription"), ValueDisposition.FIELD, "reason")
+                )
         if any(words):
             for amendment in self._declaration.named("Amendment"):
                 leaves.pass_over(leaves.one(amendment, "ChangeReasonCode"), "the reason is given in words")
             return "; ".join(filter(None, words))
         for amendment in self._declaration.named("Amendment"):
-            code = leaves.take(leaves.one(amendment, "ChangeReasonCode"), Fate.FIELD, "reason")
+            code = leaves.take(leaves.one(amendment, "ChangeReasonCode"), ValueDisposition.FIELD, "reason")
             if code:
                 return f"reason code {code}"
         leaves.fault(None, "reason", "expected a reason, got none")
@@ -343,7 +347,7 @@ class _Import:
     def _apply_overrides(self, payload: Payload) -> None:
         fields: list[str] = []
         try:
-            lay_over(payload, self._given.fields, "", fields)
+            apply_overrides(payload, self._given.fields, "", fields)
         except LookupError as error:
             self._leaves.fault(None, "", str(error.args[0]))
         self._leaves.given_instead(fields)
@@ -414,28 +418,32 @@ class _Import:
 
     def _add_problem(self, field_name: str, message: str) -> None:
         leaf = next(
-            (each for each in self._leaves.all if each.fate in (Fate.FIELD, Fate.COMMERCIAL) and each.to == field_name),
+            (
+                each
+                for each in self._leaves.all
+                if each.fate in (ValueDisposition.FIELD, ValueDisposition.COMMERCIAL) and each.to == field_name
+            ),
             None,
         )
         if leaf is None:
             self._leaves.problems.append(Problem(message, field_name))
             return
-        leaf.fate, leaf.why = Fate.FAULT, message
+        leaf.fate, leaf.why = ValueDisposition.FAULT, message
         self._leaves.problems.append(Problem(message, field_name, leaf.path, leaf.line))
 
 
-def lay_over(under: Any, over: Mapping[str, Any], path: str, fields: list[str]) -> None:
+def apply_overrides(under: Any, over: Mapping[str, Any], path: str, fields: list[str]) -> None:
     """Apply overrides in place, and append their paths to `fields`. Raises LookupError for a missing item."""
     for name, value in over.items():
         if isinstance(under, list):
             position = int(name) - 1 if name.isascii() and name.isdigit() and len(name) <= 4 else -1
             if not 0 <= position < len(under) or not isinstance(value, dict):
                 raise LookupError(f"given for {path}[{name}]: expected members of an item from 1 to {len(under)}")
-            lay_over(under[position], value, f"{path}[{position}]", fields)
+            apply_overrides(under[position], value, f"{path}[{position}]", fields)
             continue
         inner = f"{path}.{name}" if path else name
         if isinstance(value, dict) and isinstance(under.get(name), dict | list):
-            lay_over(under[name], value, inner, fields)
+            apply_overrides(under[name], value, inner, fields)
         else:
             under[name] = value
             fields.append(inner)

@@ -16,7 +16,7 @@ from comity.api.wco import field_locations
 from comity.api.wco.field_locations import CONSIGNMENT, ITEM, Ranks
 
 
-class Fate(StrEnum):
+class ValueDisposition(StrEnum):
     """What the import does with a value. Every leaf element and attribute has exactly one disposition."""
 
     FIELD = "field"  # stored in the payload
@@ -29,11 +29,11 @@ class Fate(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Row:
+class ElementMapping:
     """The mapping for one path pattern: the target field, or the reason for dropping its values."""
 
     pattern: str
-    fate: Fate
+    fate: ValueDisposition
     to: str
 
 
@@ -44,159 +44,265 @@ _DCR = "UCR, of type DCR (declaration unique consignment reference)"
 _NATIONAL = "a national code without meaning to the other side"
 
 
-def _ranked_rows(to: str, ranks: Ranks, fate: Fate) -> Iterator[Row]:
+def _ranked_rows(to: str, ranks: Ranks, fate: ValueDisposition) -> Iterator[ElementMapping]:
     """Yield the rows of a single-valued field: first its highest-ranked paths, then the fallbacks."""
     before = ""
     for paths in ranks:
         for path in paths:
-            yield Row(path, fate if not before else Fate.CHECK, to + before)
+            yield ElementMapping(path, fate if not before else ValueDisposition.CHECK, to + before)
         before = _ELSE
 
 
-def _party(to: str, ranks: Ranks) -> Iterator[Row]:
+def _party(to: str, ranks: Ranks) -> Iterator[ElementMapping]:
     before = ""
     for paths in ranks:
         for path in paths:
-            yield Row(f"{path}/Name", Fate.COMMERCIAL, to + before)
-            yield Row(f"{path}/ID", Fate.COMMERCIAL, f"{to}{before}, where no name is given")
-            yield Row(f"{path}/Address/…", Fate.NOWHERE, _ADDRESS)
+            yield ElementMapping(f"{path}/Name", ValueDisposition.COMMERCIAL, to + before)
+            yield ElementMapping(f"{path}/ID", ValueDisposition.COMMERCIAL, f"{to}{before}, where no name is given")
+            yield ElementMapping(f"{path}/Address/…", ValueDisposition.NOWHERE, _ADDRESS)
         before = _ELSE
 
 
-def _documents() -> Iterator[Row]:
+def _documents() -> Iterator[ElementMapping]:
     kind = "content.documents.kind, where the file is given"
     for path in field_locations.DOCUMENTS:
-        yield Row(f"{path}/ID", Fate.COMMERCIAL, "content.documents.number, where the file is given, for its hash")
-        yield Row(f"{path}/CategoryCode", Fate.COMMERCIAL, kind)
-        yield Row(f"{path}/TypeCode", Fate.COMMERCIAL, kind)
+        yield ElementMapping(
+            f"{path}/ID", ValueDisposition.COMMERCIAL, "content.documents.number, where the file is given, for its hash"
+        )
+        yield ElementMapping(f"{path}/CategoryCode", ValueDisposition.COMMERCIAL, kind)
+        yield ElementMapping(f"{path}/TypeCode", ValueDisposition.COMMERCIAL, kind)
 
 
-def _containers() -> Iterator[Row]:
+def _containers() -> Iterator[ElementMapping]:
     for path in field_locations.CONTAINERS:
-        yield Row(f"{path}/ID", Fate.FIELD, "content.containers (ISO 6346), each once")
-        yield Row(f"{path}/SequenceNumeric", Fate.CHECK, "counts from 1; 0: no container")
+        yield ElementMapping(f"{path}/ID", ValueDisposition.FIELD, "content.containers (ISO 6346), each once")
+        yield ElementMapping(f"{path}/SequenceNumeric", ValueDisposition.CHECK, "counts from 1; 0: no container")
 
 
-ROWS: tuple[Row, ...] = (
+ROWS: tuple[ElementMapping, ...] = (
     # Metadata.
-    Row("/MetaData/WCODataModelVersionCode", Fate.CHECK, "must be 3.6"),
-    Row("/MetaData/WCOTypeName", Fate.CHECK, "must be DEC"),
-    Row("/MetaData/ResponsibleCountryCode", Fate.CHECK, "country of the home authority, if there is no ExportCountry"),
-    Row("/MetaData/ResponsibleAgencyName", Fate.NOWHERE, "the user names the home authority"),
-    Row("/MetaData/AgencyAssignedCustomizationCode", Fate.NOWHERE, "the version of a national profile"),
-    Row("/MetaData/AgencyAssignedCustomizationVersionCode", Fate.NOWHERE, "the version of a national profile"),
-    Row("/MetaData@schemaLocation", Fate.NOWHERE, "a hint for validators; nothing is fetched"),
-    Row("@schemaLocation", Fate.NOWHERE, "a hint for validators; nothing is fetched"),
+    ElementMapping("/MetaData/WCODataModelVersionCode", ValueDisposition.CHECK, "must be 3.6"),
+    ElementMapping("/MetaData/WCOTypeName", ValueDisposition.CHECK, "must be DEC"),
+    ElementMapping(
+        "/MetaData/ResponsibleCountryCode",
+        ValueDisposition.CHECK,
+        "country of the home authority, if there is no ExportCountry",
+    ),
+    ElementMapping("/MetaData/ResponsibleAgencyName", ValueDisposition.NOWHERE, "the user names the home authority"),
+    ElementMapping(
+        "/MetaData/AgencyAssignedCustomizationCode", ValueDisposition.NOWHERE, "the version of a national profile"
+    ),
+    ElementMapping(
+        "/MetaData/AgencyAssignedCustomizationVersionCode",
+        ValueDisposition.NOWHERE,
+        "the version of a national profile",
+    ),
+    ElementMapping("/MetaData@schemaLocation", ValueDisposition.NOWHERE, "a hint for validators; nothing is fetched"),
+    ElementMapping("@schemaLocation", ValueDisposition.NOWHERE, "a hint for validators; nothing is fetched"),
     # The kind of request.
-    Row("FunctionCode", Fate.CHECK, "9 lodges; 4 and 5 amend; 13 with type INV or COR asks to invalidate or amend"),
-    Row("TypeCode", Fate.CHECK, "with function 13: INV or COR"),
-    Row("FunctionalReferenceID", Fate.NOWHERE, "a trader's own reference: the ledger uses the UCR"),
-    Row("ID", Fate.CHECK, "the declaration's existing number; the user gives its UCR"),
-    Row("AdditionalInformation/StatementDescription", Fate.FIELD, "reason, of type AES"),
-    Row("AdditionalInformation/StatementTypeCode", Fate.CHECK, "AES: a reason in words"),
-    Row("AdditionalInformation/StatementCode", Fate.NOWHERE, _NATIONAL),
-    Row("AdditionalInformation/Pointer/…", Fate.NOWHERE, "the target of an amendment: the whole content is sent again"),
-    Row("Amendment/ChangeReasonCode", Fate.FIELD, "reason, where no words are given"),
-    Row("Amendment/Pointer/…", Fate.NOWHERE, "the target of an amendment: the whole content is sent again"),
-    Row("AcceptanceDateTime/DateTimeString", Fate.NOWHERE, "the ledger dates each acceptance itself"),
-    Row("AcceptanceDateTime/DateTimeString@formatCode", Fate.NOWHERE, "the ledger dates each acceptance itself"),
-    Row("IssueDateTime/DateTimeString", Fate.NOWHERE, "the statement has the time at which it is signed"),
-    Row("IssueDateTime/DateTimeString@formatCode", Fate.NOWHERE, "the statement has the time at which it is signed"),
+    ElementMapping(
+        "FunctionCode",
+        ValueDisposition.CHECK,
+        "9 lodges; 4 and 5 amend; 13 with type INV or COR asks to invalidate or amend",
+    ),
+    ElementMapping("TypeCode", ValueDisposition.CHECK, "with function 13: INV or COR"),
+    ElementMapping(
+        "FunctionalReferenceID", ValueDisposition.NOWHERE, "a trader's own reference: the ledger uses the UCR"
+    ),
+    ElementMapping("ID", ValueDisposition.CHECK, "the declaration's existing number; the user gives its UCR"),
+    ElementMapping("AdditionalInformation/StatementDescription", ValueDisposition.FIELD, "reason, of type AES"),
+    ElementMapping("AdditionalInformation/StatementTypeCode", ValueDisposition.CHECK, "AES: a reason in words"),
+    ElementMapping("AdditionalInformation/StatementCode", ValueDisposition.NOWHERE, _NATIONAL),
+    ElementMapping(
+        "AdditionalInformation/Pointer/…",
+        ValueDisposition.NOWHERE,
+        "the target of an amendment: the whole content is sent again",
+    ),
+    ElementMapping("Amendment/ChangeReasonCode", ValueDisposition.FIELD, "reason, where no words are given"),
+    ElementMapping(
+        "Amendment/Pointer/…", ValueDisposition.NOWHERE, "the target of an amendment: the whole content is sent again"
+    ),
+    ElementMapping(
+        "AcceptanceDateTime/DateTimeString", ValueDisposition.NOWHERE, "the ledger dates each acceptance itself"
+    ),
+    ElementMapping(
+        "AcceptanceDateTime/DateTimeString@formatCode",
+        ValueDisposition.NOWHERE,
+        "the ledger dates each acceptance itself",
+    ),
+    ElementMapping(
+        "IssueDateTime/DateTimeString", ValueDisposition.NOWHERE, "the statement has the time at which it is signed"
+    ),
+    ElementMapping(
+        "IssueDateTime/DateTimeString@formatCode",
+        ValueDisposition.NOWHERE,
+        "the statement has the time at which it is signed",
+    ),
     # Parties. The signer of the statement is the declarant.
-    Row("Declarant/ID", Fate.NOWHERE, "the signer of the statement is the declarant"),
-    Row("Declarant/Name", Fate.NOWHERE, "the signer of the statement is the declarant"),
-    Row("Declarant/Address/…", Fate.NOWHERE, _ADDRESS),
-    Row("Submitter/ID", Fate.NOWHERE, "the signer of the statement is the submitter"),
-    Row("Agent/ID", Fate.NOWHERE, "an agent signs as the declarant"),
-    Row("Agent/FunctionCode", Fate.NOWHERE, "an agent signs as the declarant"),
-    Row("Agent/Name", Fate.NOWHERE, "an agent signs as the declarant"),
+    ElementMapping("Declarant/ID", ValueDisposition.NOWHERE, "the signer of the statement is the declarant"),
+    ElementMapping("Declarant/Name", ValueDisposition.NOWHERE, "the signer of the statement is the declarant"),
+    ElementMapping("Declarant/Address/…", ValueDisposition.NOWHERE, _ADDRESS),
+    ElementMapping("Submitter/ID", ValueDisposition.NOWHERE, "the signer of the statement is the submitter"),
+    ElementMapping("Agent/ID", ValueDisposition.NOWHERE, "an agent signs as the declarant"),
+    ElementMapping("Agent/FunctionCode", ValueDisposition.NOWHERE, "an agent signs as the declarant"),
+    ElementMapping("Agent/Name", ValueDisposition.NOWHERE, "an agent signs as the declarant"),
     *_party("content.consignor", field_locations.CONSIGNOR),
     *_party("content.consignee", field_locations.CONSIGNEE),
-    Row("Consignment/Carrier/…", Fate.NOWHERE, "the user names the carrier, which must be an enrolled participant"),
-    Row("AuthorisationHolder/…", Fate.NOWHERE, "authorisations concern only the home authority"),
+    ElementMapping(
+        "Consignment/Carrier/…",
+        ValueDisposition.NOWHERE,
+        "the user names the carrier, which must be an enrolled participant",
+    ),
+    ElementMapping("AuthorisationHolder/…", ValueDisposition.NOWHERE, "authorisations concern only the home authority"),
     # The subject.
-    Row("GoodsShipment/UCR/ID", Fate.SUBJECT, "UCR"),
-    Row("GoodsShipment/UCR/TraderAssignedReferenceID", Fate.SUBJECT, f"UCR{_ELSE}"),
-    Row(f"{ITEM}/UCR/ID", Fate.SUBJECT, "UCR, where the shipment has none"),
-    Row(f"{ITEM}/UCR/TraderAssignedReferenceID", Fate.SUBJECT, "UCR, where the shipment has none"),
-    Row("GoodsShipment/PreviousDocument/ID", Fate.SUBJECT, _DCR),
-    Row(f"{ITEM}/PreviousDocument/ID", Fate.SUBJECT, f"{_DCR}, where the shipment has none"),
-    Row("GoodsShipment/PreviousDocument/TypeCode", Fate.CHECK, "DCR: the ID is the UCR"),
-    Row(f"{ITEM}/PreviousDocument/TypeCode", Fate.CHECK, "DCR: the ID is the UCR"),
-    Row("GoodsShipment/PreviousDocument/CategoryCode", Fate.NOWHERE, _NATIONAL),
-    Row(
+    ElementMapping("GoodsShipment/UCR/ID", ValueDisposition.SUBJECT, "UCR"),
+    ElementMapping("GoodsShipment/UCR/TraderAssignedReferenceID", ValueDisposition.SUBJECT, f"UCR{_ELSE}"),
+    ElementMapping(f"{ITEM}/UCR/ID", ValueDisposition.SUBJECT, "UCR, where the shipment has none"),
+    ElementMapping(
+        f"{ITEM}/UCR/TraderAssignedReferenceID", ValueDisposition.SUBJECT, "UCR, where the shipment has none"
+    ),
+    ElementMapping("GoodsShipment/PreviousDocument/ID", ValueDisposition.SUBJECT, _DCR),
+    ElementMapping(f"{ITEM}/PreviousDocument/ID", ValueDisposition.SUBJECT, f"{_DCR}, where the shipment has none"),
+    ElementMapping("GoodsShipment/PreviousDocument/TypeCode", ValueDisposition.CHECK, "DCR: the ID is the UCR"),
+    ElementMapping(f"{ITEM}/PreviousDocument/TypeCode", ValueDisposition.CHECK, "DCR: the ID is the UCR"),
+    ElementMapping("GoodsShipment/PreviousDocument/CategoryCode", ValueDisposition.NOWHERE, _NATIONAL),
+    ElementMapping(
         "GoodsShipment/PreviousDocument/LineNumeric",
-        Fate.NOWHERE,
+        ValueDisposition.NOWHERE,
         "the ledger refers to declarations, not to their lines",
     ),
     # Origin and destination.
-    *_ranked_rows("content.origin", field_locations.ORIGIN, Fate.FIELD),
-    *_ranked_rows("content.destination", field_locations.DESTINATION, Fate.FIELD),
-    Row("ExitOffice/ID", Fate.ESCORT, "exit_office"),
-    Row("SupervisingOffice/ID", Fate.NOWHERE, "the home authority knows its offices"),
-    Row(f"{CONSIGNMENT}/GoodsLocation/Name", Fate.ESCORT, "goods_location, a UN/LOCODE where it is one"),
-    Row(f"{CONSIGNMENT}/GoodsLocation/TypeCode", Fate.NOWHERE, _NATIONAL),
-    Row(f"{CONSIGNMENT}/GoodsLocation/Address/TypeCode", Fate.CHECK, "U: the place begins with a UN/LOCODE"),
-    Row(f"{CONSIGNMENT}/GoodsLocation/Address/CountryCode", Fate.CHECK, "country of the goods' location"),
-    Row("Consignment/Itinerary/RoutingCountryCode", Fate.ESCORT, "routing_countries"),
-    Row("Consignment/Itinerary/SequenceNumeric", Fate.CHECK, _SEQUENCE),
-    # Transport.
-    Row(f"{CONSIGNMENT}/ContainerCode", Fate.CHECK, "1: there are containers, 0: there are none"),
-    *_containers(),
-    Row(f"{CONSIGNMENT}/TransportEquipment/Seal/ID", Fate.ESCORT, "seals: they are put on by `escort.seal`"),
-    Row(f"{CONSIGNMENT}/TransportEquipment/Seal/SequenceNumeric", Fate.CHECK, _SEQUENCE),
-    Row(f"{CONSIGNMENT}/DepartureTransportMeans/ID", Fate.ESCORT, "departure_transport"),
-    Row(f"{CONSIGNMENT}/DepartureTransportMeans/IdentificationTypeCode", Fate.ESCORT, "departure_transport"),
-    Row(f"{CONSIGNMENT}/DepartureTransportMeans/ModeCode", Fate.ESCORT, "departure_transport"),
-    Row("BorderTransportMeans/ID", Fate.ESCORT, "border_transport"),
-    Row("BorderTransportMeans/IdentificationTypeCode", Fate.ESCORT, "border_transport"),
-    Row("BorderTransportMeans/RegistrationNationalityCode", Fate.ESCORT, "border_transport"),
-    Row("BorderTransportMeans/ModeCode", Fate.ESCORT, "border_transport"),
-    Row("Consignment/Freight/PaymentMethodCode", Fate.NOWHERE, "customs does not share how freight is paid"),
-    # Goods.
-    Row("GoodsItemQuantity", Fate.CHECK, "the number of goods items"),
-    Row("TotalPackageQuantity", Fate.CHECK, "the sum of the packages"),
-    Row(
-        "TotalGrossMassMeasure", Fate.FIELD, "content.gross_mass_g; must be the sum of the items', where they have one"
+    *_ranked_rows("content.origin", field_locations.ORIGIN, ValueDisposition.FIELD),
+    *_ranked_rows("content.destination", field_locations.DESTINATION, ValueDisposition.FIELD),
+    ElementMapping("ExitOffice/ID", ValueDisposition.ESCORT, "exit_office"),
+    ElementMapping("SupervisingOffice/ID", ValueDisposition.NOWHERE, "the home authority knows its offices"),
+    ElementMapping(
+        f"{CONSIGNMENT}/GoodsLocation/Name", ValueDisposition.ESCORT, "goods_location, a UN/LOCODE where it is one"
     ),
-    Row("TotalGrossMassMeasure@unitCode", Fate.CHECK, "the unit of the mass"),
-    Row(f"{ITEM}/SequenceNumeric", Fate.CHECK, _SEQUENCE),
-    Row(f"{ITEM}/Commodity/Description", Fate.COMMERCIAL, "content.goods.description"),
-    Row(
+    ElementMapping(f"{CONSIGNMENT}/GoodsLocation/TypeCode", ValueDisposition.NOWHERE, _NATIONAL),
+    ElementMapping(
+        f"{CONSIGNMENT}/GoodsLocation/Address/TypeCode", ValueDisposition.CHECK, "U: the place begins with a UN/LOCODE"
+    ),
+    ElementMapping(
+        f"{CONSIGNMENT}/GoodsLocation/Address/CountryCode", ValueDisposition.CHECK, "country of the goods' location"
+    ),
+    ElementMapping("Consignment/Itinerary/RoutingCountryCode", ValueDisposition.ESCORT, "routing_countries"),
+    ElementMapping("Consignment/Itinerary/SequenceNumeric", ValueDisposition.CHECK, _SEQUENCE),
+    # Transport.
+    ElementMapping(
+        f"{CONSIGNMENT}/ContainerCode", ValueDisposition.CHECK, "1: there are containers, 0: there are none"
+    ),
+    *_containers(),
+    ElementMapping(
+        f"{CONSIGNMENT}/TransportEquipment/Seal/ID", ValueDisposition.ESCORT, "seals: they are put on by `escort.seal`"
+    ),
+    ElementMapping(f"{CONSIGNMENT}/TransportEquipment/Seal/SequenceNumeric", ValueDisposition.CHECK, _SEQUENCE),
+    ElementMapping(f"{CONSIGNMENT}/DepartureTransportMeans/ID", ValueDisposition.ESCORT, "departure_transport"),
+    ElementMapping(
+        f"{CONSIGNMENT}/DepartureTransportMeans/IdentificationTypeCode", ValueDisposition.ESCORT, "departure_transport"
+    ),
+    ElementMapping(f"{CONSIGNMENT}/DepartureTransportMeans/ModeCode", ValueDisposition.ESCORT, "departure_transport"),
+    ElementMapping("BorderTransportMeans/ID", ValueDisposition.ESCORT, "border_transport"),
+    ElementMapping("BorderTransportMeans/IdentificationTypeCode", ValueDisposition.ESCORT, "border_transport"),
+    ElementMapping("BorderTransportMeans/RegistrationNationalityCode", ValueDisposition.ESCORT, "border_transport"),
+    ElementMapping("BorderTransportMeans/ModeCode", ValueDisposition.ESCORT, "border_transport"),
+    ElementMapping(
+        "Consignment/Freight/PaymentMethodCode", ValueDisposition.NOWHERE, "customs does not share how freight is paid"
+    ),
+    # Goods.
+    ElementMapping("GoodsItemQuantity", ValueDisposition.CHECK, "the number of goods items"),
+    ElementMapping("TotalPackageQuantity", ValueDisposition.CHECK, "the sum of the packages"),
+    ElementMapping(
+        "TotalGrossMassMeasure",
+        ValueDisposition.FIELD,
+        "content.gross_mass_g; must be the sum of the items', where they have one",
+    ),
+    ElementMapping("TotalGrossMassMeasure@unitCode", ValueDisposition.CHECK, "the unit of the mass"),
+    ElementMapping(f"{ITEM}/SequenceNumeric", ValueDisposition.CHECK, _SEQUENCE),
+    ElementMapping(f"{ITEM}/Commodity/Description", ValueDisposition.COMMERCIAL, "content.goods.description"),
+    ElementMapping(
         f"{ITEM}/Commodity/Classification/ID",
-        Fate.FIELD,
+        ValueDisposition.FIELD,
         "content.goods.hs: the first six digits, of type TSP, HS or none",
     ),
-    Row(f"{ITEM}/Commodity/Classification/IdentificationTypeCode", Fate.CHECK, "TSP, HS or none: a tariff code"),
-    Row(f"{ITEM}/Commodity/DangerousGoods/UNDGID", Fate.FIELD, "content.goods.dangerous.un, with four digits"),
-    Row(f"{ITEM}/Commodity/GoodsMeasure/NetNetWeightMeasure", Fate.FIELD, "content.goods.mass_g"),
-    Row(f"{ITEM}/Commodity/GoodsMeasure/NetNetWeightMeasure@unitCode", Fate.CHECK, "the unit of the mass"),
-    Row(f"{ITEM}/Commodity/GoodsMeasure/GrossMassMeasure", Fate.FIELD, "content.gross_mass_g, summed over the items"),
-    Row(f"{ITEM}/Commodity/GoodsMeasure/GrossMassMeasure@unitCode", Fate.CHECK, "the unit of the mass"),
-    Row(f"{ITEM}/Commodity/GoodsMeasure/TariffQuantity", Fate.NOWHERE, "supplementary units of a tariff"),
-    Row(f"{ITEM}/Commodity/GoodsMeasure/TariffQuantity@unitCode", Fate.NOWHERE, "supplementary units of a tariff"),
-    Row(f"{ITEM}/Packaging/QuantityQuantity", Fate.FIELD, "content.goods.packages, summed over the packagings"),
-    Row(f"{ITEM}/Packaging/SequenceNumeric", Fate.CHECK, _SEQUENCE),
-    Row(f"{ITEM}/Packaging/MarksNumbersID", Fate.NOWHERE, "the ledger counts packages; their marks are on the papers"),
-    Row(f"{ITEM}/Packaging/TypeCode", Fate.NOWHERE, "the ledger counts packages; their marks are on the papers"),
-    Row(f"{ITEM}/GovernmentProcedure/CurrentCode", Fate.NOWHERE, _NATIONAL),
-    Row(f"{ITEM}/GovernmentProcedure/PreviousCode", Fate.NOWHERE, _NATIONAL),
-    Row(f"{ITEM}/TransactionNatureCode", Fate.NOWHERE, "for statistics"),
-    Row(f"{ITEM}/AdditionalInformation/StatementCode", Fate.NOWHERE, _NATIONAL),
-    Row(f"{ITEM}/AdditionalInformation/StatementDescription", Fate.NOWHERE, _NATIONAL),
-    Row(f"{ITEM}/PreviousDocument/…", Fate.NOWHERE, "previous documents concern only the home authority"),
+    ElementMapping(
+        f"{ITEM}/Commodity/Classification/IdentificationTypeCode",
+        ValueDisposition.CHECK,
+        "TSP, HS or none: a tariff code",
+    ),
+    ElementMapping(
+        f"{ITEM}/Commodity/DangerousGoods/UNDGID",
+        ValueDisposition.FIELD,
+        "content.goods.dangerous.un, with four digits",
+    ),
+    ElementMapping(
+        f"{ITEM}/Commodity/GoodsMeasure/NetNetWeightMeasure", ValueDisposition.FIELD, "content.goods.mass_g"
+    ),
+    ElementMapping(
+        f"{ITEM}/Commodity/GoodsMeasure/NetNetWeightMeasure@unitCode", ValueDisposition.CHECK, "the unit of the mass"
+    ),
+    ElementMapping(
+        f"{ITEM}/Commodity/GoodsMeasure/GrossMassMeasure",
+        ValueDisposition.FIELD,
+        "content.gross_mass_g, summed over the items",
+    ),
+    ElementMapping(
+        f"{ITEM}/Commodity/GoodsMeasure/GrossMassMeasure@unitCode", ValueDisposition.CHECK, "the unit of the mass"
+    ),
+    ElementMapping(
+        f"{ITEM}/Commodity/GoodsMeasure/TariffQuantity", ValueDisposition.NOWHERE, "supplementary units of a tariff"
+    ),
+    ElementMapping(
+        f"{ITEM}/Commodity/GoodsMeasure/TariffQuantity@unitCode",
+        ValueDisposition.NOWHERE,
+        "supplementary units of a tariff",
+    ),
+    ElementMapping(
+        f"{ITEM}/Packaging/QuantityQuantity",
+        ValueDisposition.FIELD,
+        "content.goods.packages, summed over the packagings",
+    ),
+    ElementMapping(f"{ITEM}/Packaging/SequenceNumeric", ValueDisposition.CHECK, _SEQUENCE),
+    ElementMapping(
+        f"{ITEM}/Packaging/MarksNumbersID",
+        ValueDisposition.NOWHERE,
+        "the ledger counts packages; their marks are on the papers",
+    ),
+    ElementMapping(
+        f"{ITEM}/Packaging/TypeCode",
+        ValueDisposition.NOWHERE,
+        "the ledger counts packages; their marks are on the papers",
+    ),
+    ElementMapping(f"{ITEM}/GovernmentProcedure/CurrentCode", ValueDisposition.NOWHERE, _NATIONAL),
+    ElementMapping(f"{ITEM}/GovernmentProcedure/PreviousCode", ValueDisposition.NOWHERE, _NATIONAL),
+    ElementMapping(f"{ITEM}/TransactionNatureCode", ValueDisposition.NOWHERE, "for statistics"),
+    ElementMapping(f"{ITEM}/AdditionalInformation/StatementCode", ValueDisposition.NOWHERE, _NATIONAL),
+    ElementMapping(f"{ITEM}/AdditionalInformation/StatementDescription", ValueDisposition.NOWHERE, _NATIONAL),
+    ElementMapping(
+        f"{ITEM}/PreviousDocument/…", ValueDisposition.NOWHERE, "previous documents concern only the home authority"
+    ),
     # Values.
-    Row("InvoiceAmount", Fate.COMMERCIAL, "content.value, in the smallest unit of the currency"),
-    Row("InvoiceAmount@currencyID", Fate.COMMERCIAL, "content.value"),
-    Row(f"{ITEM}/Commodity/InvoiceLine/ItemChargeAmount", Fate.COMMERCIAL, "content.goods.value"),
-    Row(f"{ITEM}/Commodity/InvoiceLine/ItemChargeAmount@currencyID", Fate.COMMERCIAL, "content.goods.value"),
-    Row(f"{ITEM}/StatisticalValueAmount", Fate.COMMERCIAL, "content.goods.value, if there is no invoice line"),
-    Row(f"{ITEM}/StatisticalValueAmount@currencyID", Fate.COMMERCIAL, "content.goods.value"),
+    ElementMapping("InvoiceAmount", ValueDisposition.COMMERCIAL, "content.value, in the smallest unit of the currency"),
+    ElementMapping("InvoiceAmount@currencyID", ValueDisposition.COMMERCIAL, "content.value"),
+    ElementMapping(
+        f"{ITEM}/Commodity/InvoiceLine/ItemChargeAmount", ValueDisposition.COMMERCIAL, "content.goods.value"
+    ),
+    ElementMapping(
+        f"{ITEM}/Commodity/InvoiceLine/ItemChargeAmount@currencyID", ValueDisposition.COMMERCIAL, "content.goods.value"
+    ),
+    ElementMapping(
+        f"{ITEM}/StatisticalValueAmount",
+        ValueDisposition.COMMERCIAL,
+        "content.goods.value, if there is no invoice line",
+    ),
+    ElementMapping(f"{ITEM}/StatisticalValueAmount@currencyID", ValueDisposition.COMMERCIAL, "content.goods.value"),
     # Documents.
     *_documents(),
-    Row(f"{ITEM}/AdditionalDocument/Name", Fate.NOWHERE, "the file itself contains it"),
-    Row(f"{ITEM}/AdditionalDocument/LPCOExemptionCode", Fate.NOWHERE, _NATIONAL),
-    Row(f"{ITEM}/AdditionalDocument/WriteOff/…", Fate.NOWHERE, "written off where the document was issued"),
+    ElementMapping(f"{ITEM}/AdditionalDocument/Name", ValueDisposition.NOWHERE, "the file itself contains it"),
+    ElementMapping(f"{ITEM}/AdditionalDocument/LPCOExemptionCode", ValueDisposition.NOWHERE, _NATIONAL),
+    ElementMapping(
+        f"{ITEM}/AdditionalDocument/WriteOff/…", ValueDisposition.NOWHERE, "written off where the document was issued"
+    ),
 )
 UNNAMED = "the ledger has no field for it"
 
@@ -204,7 +310,7 @@ _EXACT = {row.pattern: row for row in ROWS if not row.pattern.endswith("/…")}
 _BELOW = {row.pattern.removesuffix("…"): row for row in ROWS if row.pattern.endswith("/…")}
 
 
-def row_of(pattern: str) -> Row | None:
+def row_of(pattern: str) -> ElementMapping | None:
     """Return the row for a pattern: the exact match, or else the nearest wildcard row above it."""
     row = _EXACT.get(pattern)
     at = pattern.rfind("/")

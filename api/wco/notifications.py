@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from typing import Any, cast
 from xml.sax.saxutils import escape
 
-from comity.api.history import History, Recorded
+from comity.api.history import History, RecordedStatement
 from comity.contracts.declaration.v3.payloads import IMPORT_SCHEMAS
 
 RESPONSE_NAMESPACE = "urn:wco:datamodel:WCO:RES-DMS:2"
@@ -35,7 +35,7 @@ Node = tuple[str, "str | list[Node]"]
 
 
 @dataclass(frozen=True, slots=True)
-class Row:
+class ResponseType:
     """The WCO response for one kind of decision: its function code, its name in the profile, and extra fields."""
 
     function: str
@@ -45,30 +45,30 @@ class Row:
     code: str = ""  # the result, for a recognition decision
 
 
-ROWS: dict[str, Row] = {
-    "register": Row("02", "DMSRCV"),
-    "accept": Row("01", "DMSACC", date="AcceptanceDateTime"),
-    "reject": Row("03", "DMSREJ", date="RejectionDateTime"),
-    "control": Row("05", "DMSCTL"),
-    "control_result": Row("07", "DMSRES"),
-    "refuse": Row("03", "DMSREJ", date="RejectionDateTime"),
-    "accept_amendment": Row("11", "DMSREQ", status=GRANTED),
-    "refuse_amendment": Row("11", "DMSREQ", status=DENIED),
-    "correct": Row("07", "DMSRES"),
-    "correct_number": Row("11", "DMSREQ", status=GRANTED),
-    "reopen": Row("11", "DMSREQ", status=GRANTED),
-    "release": Row("08", "DMSROG"),
-    "clear": Row("09", "DMSCLE"),
-    "refuse_invalidation": Row("11", "DMSREQ", status=DENIED),
-    "invalidate": Row("10", "DMSINV", date="CancellationDateTime"),
-    "recognise": Row("11", "DMSREQ", status=GRANTED, code="RECOGNISED"),
-    "refuse_recognition": Row("11", "DMSREQ", status=DENIED, code="NOT_RECOGNISED"),
-    "suspend_recognition": Row("11", "DMSREQ", status=DENIED, code="SUSPENDED"),
-    "resume_recognition": Row("11", "DMSREQ", status=GRANTED, code="RECOGNISED"),
-    "withdraw_recognition": Row("11", "DMSREQ", status=DENIED, code="WITHDRAWN"),
+ROWS: dict[str, ResponseType] = {
+    "register": ResponseType("02", "DMSRCV"),
+    "accept": ResponseType("01", "DMSACC", date="AcceptanceDateTime"),
+    "reject": ResponseType("03", "DMSREJ", date="RejectionDateTime"),
+    "control": ResponseType("05", "DMSCTL"),
+    "control_result": ResponseType("07", "DMSRES"),
+    "refuse": ResponseType("03", "DMSREJ", date="RejectionDateTime"),
+    "accept_amendment": ResponseType("11", "DMSREQ", status=GRANTED),
+    "refuse_amendment": ResponseType("11", "DMSREQ", status=DENIED),
+    "correct": ResponseType("07", "DMSRES"),
+    "correct_number": ResponseType("11", "DMSREQ", status=GRANTED),
+    "reopen": ResponseType("11", "DMSREQ", status=GRANTED),
+    "release": ResponseType("08", "DMSROG"),
+    "clear": ResponseType("09", "DMSCLE"),
+    "refuse_invalidation": ResponseType("11", "DMSREQ", status=DENIED),
+    "invalidate": ResponseType("10", "DMSINV", date="CancellationDateTime"),
+    "recognise": ResponseType("11", "DMSREQ", status=GRANTED, code="RECOGNISED"),
+    "refuse_recognition": ResponseType("11", "DMSREQ", status=DENIED, code="NOT_RECOGNISED"),
+    "suspend_recognition": ResponseType("11", "DMSREQ", status=DENIED, code="SUSPENDED"),
+    "resume_recognition": ResponseType("11", "DMSREQ", status=GRANTED, code="RECOGNISED"),
+    "withdraw_recognition": ResponseType("11", "DMSREQ", status=DENIED, code="WITHDRAWN"),
 }
 # A documentary control requests documents, and has a different code from a physical control.
-DOCUMENTARY_CONTROL = Row("06", "DMSDOC")
+DOCUMENTARY_CONTROL = ResponseType("06", "DMSDOC")
 NEW_VERSION = ("accept_amendment", "correct")
 
 
@@ -110,7 +110,7 @@ def notifications_document(ucr: str, history: History) -> bytes:
     return "\n".join([*lines, "</md:MetaData>", ""]).encode()
 
 
-def _follow(declaration: _Declaration, recorded: Recorded, history: History) -> Row | None:
+def _follow(declaration: _Declaration, recorded: RecordedStatement, history: History) -> ResponseType | None:
     """Apply one entry, and return its response type if it is an authority's decision."""
     contract, _, event = recorded.statement.kind.partition(".")
     if contract != CONTRACT or event in IMPORT_SCHEMAS:
@@ -135,7 +135,9 @@ def _follow(declaration: _Declaration, recorded: Recorded, history: History) -> 
     return ROWS.get(event)
 
 
-def _response(declaration: _Declaration, recorded: Recorded, row: Row, history: History) -> list[Node]:
+def _response(
+    declaration: _Declaration, recorded: RecordedStatement, row: ResponseType, history: History
+) -> list[Node]:
     """Return the children of one Response, in schema order."""
     statement = recorded.statement
     event = statement.kind.partition(".")[2]
@@ -163,7 +165,7 @@ def _response(declaration: _Declaration, recorded: Recorded, row: Row, history: 
     return nodes
 
 
-def _information(event: str, payload: Mapping[str, Any], row: Row, authority: str) -> Iterator[list[Node]]:
+def _information(event: str, payload: Mapping[str, Any], row: ResponseType, authority: str) -> Iterator[list[Node]]:
     def comment(code: str, text: str) -> list[Node]:
         described: list[Node] = [("StatementDescription", text)] if text else []
         return [("StatementCode", code), *described, ("StatementTypeCode", STATEMENT_TYPE)]

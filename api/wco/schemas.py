@@ -61,7 +61,7 @@ def _parser(folder: Path, encoding: str | None = None) -> etree.XMLParser:
     return parser
 
 
-class Schemas:
+class SchemaValidator:
     """The XML Schemas of a folder, selected by the namespaces of a document's root and declaration."""
 
     def __init__(self, folder: Path) -> None:

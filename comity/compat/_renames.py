@@ -208,8 +208,147 @@ MODULES: Final[dict[str, str]] = {
 
 # Current module -> released name -> current name, as `name` in the same module or as `module:name`.
 NAMES: Final[dict[str, dict[str, str]]] = {
+    "api.bridge.alerts": {
+        "ANSWER_S": "RESPONSE_TIMEOUT_S",
+        "Calling": "LaneAlerter",
+        "PERSON_TOLD_EVERY_S": "ALERT_INTERVAL_S",
+        "Row": "LaneAlert",
+        "Tell": "AlertPublisher",
+        "WHY": "HALT_REASONS",
+        "answered": "with_timeout",
+    },
+    "api.bridge.barrier": {
+        "ANSWER_S": "RESPONSE_TIMEOUT_S",
+        "ByMessage": "MqttBarrier",
+        "ByRequest": "HttpBarrier",
+        "ByVariable": "OpcUaBarrier",
+    },
+    "api.bridge.config": {
+        "Ledger": "LedgerConfig",
+    },
+    "api.bridge.counters": {
+        "Counts": "BridgeCounters",
+        "TOLD_MAX": "MAX_LOGGED_TEXTS",
+    },
+    "api.bridge.fleet": {
+        "HELD_AT_ONCE": "HELD_BATCH_SIZE",
+        "NEVER_SET_MS": "UNSET_CLOCK_LAG_MS",
+        "OVER_ASKED_MS": "ENDED_RECHECK_MS",
+        "Signing": "InboxSigner",
+        "Source": "MessageSource",
+        "Truck": "TruckConfig",
+    },
+    "api.bridge.fleet_runner": {
+        "ASK_EVERY_S": "QUERY_INTERVAL_S",
+        "LOOK_S": "POLL_INTERVAL_S",
+        "Sending": "OutboxSender",
+    },
+    "api.bridge.inbox": {
+        "FORGET_EVERY": "PRUNE_EVERY_MESSAGES",
+        "PutOff": "SigningDeferred",
+        "REMEMBERED_FACTS_S": "FACT_RETENTION_S",
+        "REMEMBERED_FIXES_MS": "FIX_RETENTION_MS",
+        "REMEMBERED_MESSAGES": "RETAINED_DIGESTS",
+        "Signed": "SignedEntry",
+        "Taken": "ProcessedMessage",
+        "Unsigned": "UnsignedEntry",
+    },
+    "api.bridge.intake": {
+        "Intake": "ReadingReceiver",
+        "NOT_NOW": "SERVICE_UNAVAILABLE",
+        "Server": "ReadingServer",
+    },
+    "api.bridge.intervals": {
+        "HOLE_MS": "GAP_MS",
+        "STRETCHES_MAX": "MAX_INTERVALS",
+        "Stretch": "ConditionInterval",
+        "Stretches": "ConditionIntervals",
+        "around": "values_around",
+        "lasted": "mark_lasting_condition",
+        "put": "insert_report",
+    },
+    "api.bridge.lane": {
+        "AGAIN_S": "RETRY_DELAY_S",
+        "ASK_EVERY_S": "QUERY_INTERVAL_S",
+        "AWAY_HOLDS_S": "OUTAGE_VALID_S",
+        "LOOK_S": "POLL_INTERVAL_S",
+        "OFF_S": "SAME_VEHICLE_S",
+        "REFUSED_S": "REFUSAL_RETRY_S",
+    },
+    "api.bridge.local_map": {
+        "PointsDoNotFit": "ReferencePointError",
+    },
+    "api.bridge.mqtt": {
+        "AGAIN_S": "RETRY_DELAY_S",
+        "GATHER_S": "BATCH_DELAY_S",
+        "Listener": "MqttListener",
+    },
+    "api.bridge.offline_passages": {
+        "Gone": "RefusedPassage",
+        "LetThrough": "OfflinePassageLog",
+        "TOLD_FOR_MS": "ALERT_DURATION_MS",
+    },
+    "api.bridge.passage": {
+        "Seen": "LaneReadings",
+        "Standing": "MovementStatus",
+        "WAITED_FOR": "EXPECTING_STATES",
+        "missing": "missing_readings",
+        "passed": "has_passed_lane",
+    },
+    "api.bridge.pictures": {
+        "AGAIN_MS": "RETRY_DELAY_MS",
+        "Pictures": "PhotoStore",
+    },
+    "api.bridge.presence": {
+        "CLEARS_S": "CLEARANCE_S",
+        "NOTED_MS": "PRESENCE_REFRESH_MS",
+        "Presence": "VehicleTracker",
+        "alike": "plates_are_similar",
+    },
+    "api.bridge.readings": {
+        "Read": "DeviceReading",
+        "Reading": "ReaderConfig",
+        "together": "merge_readings",
+    },
+    "api.bridge.recording": {
+        "ANSWER_S": "ACK_TIMEOUT_S",
+        "NotARecording": "InvalidRecording",
+        "Recorded": "RecordedMessage",
+        "UNANSWERED": "PUBLISH_WINDOW",
+    },
+    "api.bridge.report": {
+        "moment_ms": "parse_time_ms",
+        "object_of": "parse_json_object",
+    },
+    "api.bridge.seals": {
+        "Fields": "SealFieldPaths",
+    },
+    "api.bridge.synthetic": {
+        "Vehicle": "SyntheticVehicle",
+    },
+    "api.bridge.truck": {
+        "ANSWER_HOLDS_MS": "ASSIGNMENT_VALID_MS",
+        "CLOCK_OFF_MS": "CLOCK_LAG_MS",
+        "Fact": "PendingStatement",
+        "Outcome": "ReportResult",
+        "Remembered": "TruckState",
+        "Rules": "FleetRules",
+        "take": "process_report",
+    },
     "api.bridge.weighbridge": {
+        "AGAIN_S": "RETRY_DELAY_S",
+        "ANSWER_S": "RESPONSE_TIMEOUT_S",
+        "LOOK_S": "POLL_INTERVAL_S",
+        "Line": "WeighbridgeLine",
+        "Lines": "TcpLineSource",
+        "OpcUa": "OpcUaSource",
         "mass_in": "compat._removed:mass_in",
+    },
+    "api.epcis.crossing": {
+        "Crossing": "MovementTracker",
+    },
+    "api.epcis.mapping": {
+        "Row": "EventMapping",
     },
     "api.gateway.core": {
         "STATEMENT_ID_BYTES": "api.gateway._queries:STATEMENT_ID_BYTES",
@@ -222,6 +361,53 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "api.gateway.upstream.channel": {
         "task_is_cancelled": "api.gateway.supervisor:task_is_cancelled",
+    },
+    "api.history": {
+        "Recorded": "RecordedStatement",
+    },
+    "api.runtime.connection_errors": {
+        "TOLD_AGAIN_S": "LOG_INTERVAL_S",
+        "Unreachable": "ReachabilityTracker",
+        "in_words": "explain_connection_error",
+    },
+    "api.runtime.gc": {
+        "leave_out_what_is_loaded": "freeze_gc",
+    },
+    "api.runtime.log_output": {
+        "LAST_LINES_S": "FLUSH_TIMEOUT_S",
+    },
+    "api.runtime.logs": {
+        "everything_logged": "capture_python_logs",
+    },
+    "api.runtime.spans": {
+        "Facts": "SpanAttributes",
+    },
+    "api.tokens": {
+        "TAKEN_NAMES": "ACCEPTED_ALGORITHM_NAMES",
+    },
+    "api.wco.content": {
+        "identified": "checked_identifier",
+    },
+    "api.wco.field_locations": {
+        "SEVERAL": "REPEATABLE_ELEMENTS",
+    },
+    "api.wco.import_report": {
+        "Leaves": "ValueTracker",
+    },
+    "api.wco.importer": {
+        "Given": "WcoImportOptions",
+        "Imported": "WcoImportResult",
+        "undeclared": "unused_file_problems",
+    },
+    "api.wco.mapping": {
+        "Fate": "ValueDisposition",
+        "Row": "ElementMapping",
+    },
+    "api.wco.notifications": {
+        "Row": "ResponseType",
+    },
+    "api.wco.schemas": {
+        "Schemas": "SchemaValidator",
     },
     "compat._finder": {
         "OldNames": "CompatFinder",

@@ -19,7 +19,7 @@ from paho.mqtt.enums import CallbackAPIVersion
 
 from comity.api.bridge.local_map import LocalMap, ReferencePoint
 from comity.api.bridge.report import Place
-from comity.api.bridge.synthetic import Vehicle
+from comity.api.bridge.synthetic import SyntheticVehicle
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 from comity.nodes.demo.broker import mosquitto_program
@@ -48,7 +48,7 @@ class SpeakingTrucks:
 
     def __init__(self, port: int) -> None:
         self._map = LocalMap(*POINTS)
-        self._vehicles: dict[str, Vehicle] = {}
+        self._vehicles: dict[str, SyntheticVehicle] = {}
         self._client = Client(CallbackAPIVersion.VERSION2)
         self._client.connect("127.0.0.1", port)
         self._client.loop_start()
@@ -57,7 +57,7 @@ class SpeakingTrucks:
         self, truck: str, movement: str, latitude_udeg: int, longitude_udeg: int, *, at_border: bool = False
     ) -> None:
         """Where a truck is, and perhaps that it stands at the border."""
-        vehicle = self._vehicles.setdefault(truck, Vehicle(MAKER, _serial(truck), MAP))
+        vehicle = self._vehicles.setdefault(truck, SyntheticVehicle(MAKER, _serial(truck), MAP))
         x, y = self._map.metres(Place(latitude_udeg, longitude_udeg))
         at_ms = time.time_ns() // 1_000_000
         state = vehicle.state(at_ms, x, y, speed=8.0, order=movement, reached=BORDER if at_border else "")

@@ -28,7 +28,7 @@ import grpc
 import structlog
 
 from comity.api.gateway.supervisor import task_is_cancelled
-from comity.api.runtime.connection_errors import Unreachable, detail_of
+from comity.api.runtime.connection_errors import ReachabilityTracker, detail_of
 from comity.api.runtime.proxies import WITHOUT_PROXY
 from comity.nodes.clock import Clock, SystemClock
 from comity.nodes.config import PeerEntry, ValidatorConfig
@@ -153,7 +153,7 @@ class PeerTransport:
         self._log = structlog.get_logger().bind(part="peers")
         self._certificate = config.certificate.read_bytes()
         self._key = config.certificate_key.read_bytes()
-        self._unreachable = Unreachable(self._log)
+        self._unreachable = ReachabilityTracker(self._log)
         self._server: grpc.aio.Server | None = None
         self._outgoing: dict[str, _Outgoing] = {}
         self._last_received_s: dict[str, float] = {}

@@ -9,7 +9,7 @@ from hashlib import sha256
 from pathlib import Path
 from typing import Any
 
-from comity.api.history import Authority, History, Recorded
+from comity.api.history import Authority, History, RecordedStatement
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import Statement, sign_statement
 from tests.contracts import corridor as c
@@ -44,7 +44,7 @@ def history(steps: Iterable[Step], subject: str) -> History:
     """Each statement in a block of its own, a second after it was signed; the first is entry 11."""
     statements = [signed(number, step, subject) for number, step in enumerate(steps)]
     entries = tuple(
-        Recorded(11 + 2 * number, statement.iat_s * 1000 + 1000, statement)
+        RecordedStatement(11 + 2 * number, statement.iat_s * 1000 + 1000, statement)
         for number, statement in enumerate(statements)
     )
     size = 13 + 2 * len(entries)

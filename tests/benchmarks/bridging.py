@@ -24,7 +24,7 @@ import psutil
 from paho.mqtt.client import Client
 from paho.mqtt.enums import CallbackAPIVersion
 
-from comity.api.bridge.synthetic import Vehicle
+from comity.api.bridge.synthetic import SyntheticVehicle
 from comity.contracts.telemetry import parse_telemetry
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import parse_statement
@@ -103,7 +103,7 @@ def drive(port: int, trucks: int, seconds: int) -> float:
     client.max_inflight_messages_set(1000)
     client.connect("127.0.0.1", port)
     client.loop_start()
-    vehicles = [Vehicle("ACME", str(number), "road") for number in range(trucks)]
+    vehicles = [SyntheticVehicle("ACME", str(number), "road") for number in range(trucks)]
     orders = [make_mrn(number + 1) for number in range(trucks)]
     began_s, sent, late_s = time.monotonic(), None, 0.0
     for number in range(seconds * trucks):

@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
-from comity.api.bridge.alerts import WHY
-from comity.api.bridge.passage import Seen
+from comity.api.bridge.alerts import HALT_REASONS
+from comity.api.bridge.passage import LaneReadings
 from comity.api.problems import PROBLEMS
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.escort.incidents import ABORTED, INCIDENTS
@@ -93,7 +93,7 @@ def test_every_problem_that_a_person_can_meet_is_told_in_every_language(node: st
 
 
 def test_a_gate_is_understood_in_every_language(node: str, tmp_path: Path) -> None:
-    seen = Seen(
+    seen = LaneReadings(
         vehicle="KZ/123ABC02",
         containers=("CSQU3054383",),
         seals={"HS1": "intact", "HS2": "broken"},
@@ -102,7 +102,7 @@ def test_a_gate_is_understood_in_every_language(node: str, tmp_path: Path) -> No
     )
     parts = [*seen.there(), "seal HS0000184", "container CSQU3054383", "seals", "vehicle", "pass"]
     calls = [[each, "deciding", "part", text] for each in OTHERS for text in parts]
-    calls += [[each, "speech", "word", "gate.why", why] for each in OTHERS for why in WHY]
+    calls += [[each, "speech", "word", "gate.why", why] for each in OTHERS for why in HALT_REASONS]
     about = ["held", "at_border", "mass_out_of_tolerance", "seal_readings_differ"]
     about.append("the proof of the movement does not hold")
     calls += [[each, "deciding", "about", text] for each in OTHERS for text in about]

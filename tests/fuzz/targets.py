@@ -19,7 +19,7 @@ from comity.api.formats.importing import ImportOptions, import_file
 from comity.api.formats.interface import InputFile, WriteOptions
 from comity.api.problems import Problem
 from comity.api.tokens import parse_token
-from comity.api.wco.importer import Given, import_declaration
+from comity.api.wco.importer import WcoImportOptions, import_declaration
 from comity.api.wco.xml_reader import XmlRefused
 from comity.contracts.declaration.commitments import SALT_BYTES, Opening, encode_openings, parse_openings
 from comity.contracts.documents.file_verifier import Context, verify_file
@@ -182,5 +182,5 @@ TARGETS: tuple[Target, ...] = (
     Target("token", _token_seeds, lambda data: parse_token(data.decode("latin-1")), (Problem,), 2048),
     Target("by-hand", _written_seeds, _written, (), 4096),
     Target("r055", _r055_seeds, _import_and_export, (FormatError,), 32 * 1024),
-    Target("wco", _wco_seeds, lambda data: import_declaration(data, Given()), (XmlRefused,), 32 * 1024),
+    Target("wco", _wco_seeds, lambda data: import_declaration(data, WcoImportOptions()), (XmlRefused,), 32 * 1024),
 )

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from comity.api.wco.importer import Given, import_declaration
+from comity.api.wco.importer import WcoImportOptions, import_declaration
 from comity.nodes.exit_status import EXIT_HOLDS
 from tests.api.wco.documents import lodged
 from tests.ledger.archives import write_archive
@@ -40,7 +40,7 @@ def test_the_page_can_be_followed_command_by_command(
 
 
 def test_the_example_is_the_declaration_that_the_tests_take_apart() -> None:
-    given = Given(home="kz-kgd", partner="cn-gacc")
+    given = WcoImportOptions(home="kz-kgd", partner="cn-gacc")
     ours, tested = import_declaration(EXAMPLE.read_bytes(), given), import_declaration(lodged(), given)
     assert (ours.ready, ours.subject, ours.payload, ours.counts) == (
         True,

@@ -8,10 +8,10 @@ from xml.etree import ElementTree
 import jsonschema
 import pytest
 
-from comity.api.epcis.crossing import Crossing
+from comity.api.epcis.crossing import MovementTracker
 from comity.api.epcis.document import NAMESPACES, movement_document
 from comity.api.epcis.hashing import event_hash_id
-from comity.api.history import Authority, History, Recorded
+from comity.api.history import Authority, History, RecordedStatement
 from comity.api.wco.notifications import ROWS, NothingToNotify, notifications_document
 from comity.contracts.declaration.record import load_declaration
 from comity.contracts.escort.record import Movement, load_movement
@@ -38,7 +38,7 @@ class Tales:
         return list(dict.fromkeys(s.sub for _, _, s in self.playing.accepted if s.kind.partition(".")[0] == contract))
 
     def history(self, subject: str) -> History:
-        entries = tuple(Recorded(*each) for each in self.playing.accepted if each[2].sub == subject)
+        entries = tuple(RecordedStatement(*each) for each in self.playing.accepted if each[2].sub == subject)
         return History("o", 2 * self.playing.height + 2, self.playing.now_ms, self.authorities, entries)
 
     def movement(self, mrn: str) -> Movement:
@@ -56,7 +56,7 @@ def test_every_movement_is_told_to_where_the_contract_has_it(tales: Tales) -> No
     assert len(tales.subjects("escort")) > 10
     for mrn in tales.subjects("escort"):
         history, record = tales.history(mrn), tales.movement(mrn)
-        crossing = Crossing(history)
+        crossing = MovementTracker(history)
         for recorded in history.entries:
             payload = {str(name): value for name, value in recorded.statement.payload.items()}
             crossing.take(recorded.statement.kind.partition(".")[2], recorded, payload)

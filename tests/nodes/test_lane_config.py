@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from comity.api.bridge.weighbridge import Lines
+from comity.api.bridge.weighbridge import TcpLineSource
 from comity.nodes.config import ConfigError
 from comity.nodes.lane_config import load_lane_config
 from tests.nodes.lane_config_support import written
@@ -17,10 +17,10 @@ def test_a_vehicle_stands_on_the_weighbridge_until_the_barrier_opens_unless_the_
 ) -> None:
     usual = load_lane_config(written(tmp_path))
     assert (usual.rules.weighed_until_open, usual.rules.unseen_s) == (True, 600)
-    assert usual.weighbridge == Lines("127.0.0.1", 4001, "Gross")
+    assert usual.weighbridge == TcpLineSource("127.0.0.1", 4001, "Gross")
     other = load_lane_config(written(tmp_path, "unseen_s = 60", 'until_open = false\nvalue = "Net"'))
     assert (other.rules.weighed_until_open, other.rules.unseen_s) == (False, 60)
-    assert other.weighbridge == Lines("127.0.0.1", 4001, "Net")
+    assert other.weighbridge == TcpLineSource("127.0.0.1", 4001, "Net")
 
 
 def test_a_tare_is_no_mass_to_sign(tmp_path: Path) -> None:

@@ -12,7 +12,13 @@ import grpc
 import pytest
 import structlog
 
-from comity.api.runtime.connection_errors import MAX_REASON_CHARS, TOLD_AGAIN_S, Unreachable, detail_of, in_words
+from comity.api.runtime.connection_errors import (
+    LOG_INTERVAL_S,
+    MAX_REASON_CHARS,
+    ReachabilityTracker,
+    detail_of,
+    explain_connection_error,
+)
 from comity.api.runtime.proxies import WITHOUT_PROXY
 from comity.nodes.transport.certificates import CertificateAuthority, create_authority, issue
 
@@ -32,8 +38,8 @@ async def why(target: str, ca: CertificateAuthority, name: str = "kz-kgd-1") -> 
         ask: Any = channel.unary_unary("/a/b")
         with pytest.raises(grpc.aio.AioRpcError) as error:
             await ask(b"", timeout=10)
-    assert str(target) not in in_words(detail_of(error.value))
-    return in_words(detail_of(error.value))
+    assert str(target) not in explain_connection_error(detail_of(error.value))
+    return explain_connection_error(detail_of(error.value))
 
 
 @contextlib.asynccontextmanager
@@ -84,20 +90,20 @@ async def test_who_does_not_believe_us_is_named_as_that(ca: CertificateAuthority
 
 def test_a_reason_is_told_at_first_when_it_is_new_and_once_a_minute() -> None:
     with structlog.testing.capture_logs() as lines:
-        unreachable = Unreachable(structlog.get_logger())
-        for second in range(int(TOLD_AGAIN_S) + 1):
+        unreachable = ReachabilityTracker(structlog.get_logger())
+        for second in range(int(LOG_INTERVAL_S) + 1):
             detail = "Connection refused" if second % 2 == 0 else "Deadline Exceeded"
             unreachable.failed("n", "a:1", detail, float(second))
         assert [each["detail"] for each in lines] == ["Connection refused", "Deadline Exceeded", "Connection refused"]
         unreachable.reached("n")
         assert unreachable.reasons == {}
-        unreachable.failed("n", "a:1", "Connection refused", TOLD_AGAIN_S + 2)
+        unreachable.failed("n", "a:1", "Connection refused", LOG_INTERVAL_S + 2)
         assert len(lines) == 4
 
 
 def test_whatever_a_peer_says_is_bounded_and_does_not_fill_the_log() -> None:
     with structlog.testing.capture_logs() as lines:
-        unreachable = Unreachable(structlog.get_logger())
+        unreachable = ReachabilityTracker(structlog.get_logger())
         for number in range(100):
             unreachable.failed("n", "a:1", "", 1.0, f"{number} {'x' * 5000}")
     assert len(unreachable.reasons["n"]) == MAX_REASON_CHARS
@@ -105,4 +111,4 @@ def test_whatever_a_peer_says_is_bounded_and_does_not_fill_the_log() -> None:
 
 
 def test_a_refusal_of_ours_is_said_in_its_own_words() -> None:
-    assert in_words("UNAUTHENTICATED: g2 is no gateway here") == "it refuses: g2 is no gateway here"
+    assert explain_connection_error("UNAUTHENTICATED: g2 is no gateway here") == "it refuses: g2 is no gateway here"

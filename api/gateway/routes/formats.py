@@ -40,7 +40,7 @@ from comity.api.gateway.routes.common import (
 )
 from comity.api.gateway.routes.subjects import MrnInPath, UcrInPath, check_sees_declaration, check_sees_movement
 from comity.api.gateway.upstream.feed import FeedPage
-from comity.api.history import MAX_HISTORY_ENTRIES, Authority, History, Recorded
+from comity.api.history import MAX_HISTORY_ENTRIES, Authority, History, RecordedStatement
 from comity.api.problems import Problem
 from comity.api.wco import notifications as wco
 from comity.contracts.catalogue import read_record
@@ -141,14 +141,14 @@ async def history_of(gateway: Gateway, subject: str) -> History:
     status, size = gateway.pool.best_status(), finality.size
     if status is None or size == 0:
         raise Problem("validators_unreachable", "no validator has said how far the ledger is", retry_after_ms=1_000)
-    entries: list[Recorded] = []
+    entries: list[RecordedStatement] = []
     position = 0
     while position < size:
         page: FeedPage = await gateway.feed.page(position, subject)
         if page.next <= position:
             raise Problem("validators_unreachable", "the validator that answers is behind", retry_after_ms=1_000)
         entries += [
-            Recorded(entry.index, entry.block_time_ms, entry.statement)
+            RecordedStatement(entry.index, entry.block_time_ms, entry.statement)
             for entry in page.entries
             if entry.index < size and entry.statement.sub == subject
         ]

@@ -35,7 +35,7 @@ from comity.api.gateway.upstream.traces import StatementTraces
 from comity.api.gateway.viewers import RECORDS_AT_ONCE
 from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire
-from comity.api.runtime.connection_errors import Unreachable, detail_of
+from comity.api.runtime.connection_errors import ReachabilityTracker, detail_of
 from comity.contracts.documents.crossing_pass import parse_pass
 
 if TYPE_CHECKING:  # OpenTelemetry is loaded only when tracing is configured
@@ -91,7 +91,7 @@ class ValidatorPool:
         tracer: Tracer | None = None,
     ) -> None:
         self.finality = Finality()
-        self.unreachable = Unreachable(log)
+        self.unreachable = ReachabilityTracker(log)
         self._lanes = [Lane(endpoint, channel_to(endpoint, credentials)) for endpoint in validators]
         self._request_timeout_s = request_timeout_s
         self._tasks: list[asyncio.Task[None]] = []

@@ -10,7 +10,7 @@ from comity.api.gateway.upstream.finality import Finality
 from comity.api.gateway.upstream.submit_results import Accepted, Answer, Refused, Rejected
 
 if TYPE_CHECKING:  # OpenTelemetry is loaded only when tracing is configured
-    from comity.api.runtime.spans import Facts, Tracer
+    from comity.api.runtime.spans import SpanAttributes, Tracer
 
 
 class StatementTraces:
@@ -37,11 +37,11 @@ class StatementTraces:
         else:
             self._end(statement_id, began_ns, facts)
 
-    def _end(self, statement_id: bytes, began_ns: int, facts: Facts) -> None:
+    def _end(self, statement_id: bytes, began_ns: int, facts: SpanAttributes) -> None:
         self._tracer.whole(statement_id, "statement", began_ns, time.time_ns(), facts)
 
 
-def _facts(answer: Answer) -> Facts:
+def _facts(answer: Answer) -> SpanAttributes:
     if isinstance(answer, Accepted):
         return {"comity.outcome": "accepted", "comity.index": answer.index, "comity.height": answer.height}
     if isinstance(answer, Rejected):

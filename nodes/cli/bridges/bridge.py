@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
     from comity.api.bridge.config import FleetConfig
-    from comity.api.bridge.inbox import Signed, Taken, Unsigned
+    from comity.api.bridge.inbox import ProcessedMessage, SignedEntry, UnsignedEntry
     from comity.api.client.onboard import OnboardDevice
 
 T = TypeVar("T")
@@ -298,16 +298,16 @@ async def _until_told(for_s: float | None) -> asyncio.Event:
 async def _run(config: FleetConfig, devices: dict[str, OnboardDevice], said: _Said, for_s: float | None) -> None:
     import sqlite3
 
-    from comity.api.bridge.counters import Counts
-    from comity.api.bridge.fleet import Fleet, Signing
-    from comity.api.bridge.fleet_runner import Bridge, Sending
+    from comity.api.bridge.counters import BridgeCounters
+    from comity.api.bridge.fleet import Fleet, InboxSigner
+    from comity.api.bridge.fleet_runner import Bridge, OutboxSender
     from comity.api.bridge.inbox import Inbox
-    from comity.api.bridge.mqtt import Listener
+    from comity.api.bridge.mqtt import MqttListener
     from comity.api.client.http import AsyncClient, TokenSigner
     from comity.nodes.cli.bridges.check import learn_ledger
 
     told = await _until_told(for_s)
-    counts = Counts(said.trouble)
+    counts = BridgeCounters(said.trouble)
     ledger = config.ledger
     try:
         inbox = Inbox(config.data / INBOX, fix_every_ms=config.fix_every_ms)
@@ -331,9 +331,9 @@ async def _run(config: FleetConfig, devices: dict[str, OnboardDevice], said: _Sa
             }
             trucks = Fleet(config.trucks, config.sources, config.rules, inbox, counts)
             topics = [topic for source in config.sources for topic in source.topics]
-            listener = Listener(config.broker, topics, trucks.take, said.trouble, not_now=(OSError, sqlite3.Error))
-            sending = Sending(devices, links, counts, trucks.is_over)
-            running = Bridge(trucks, Signing(inbox, devices, counts), sending, links, batch_s=config.batch_s)
+            listener = MqttListener(config.broker, topics, trucks.take, said.trouble, not_now=(OSError, sqlite3.Error))
+            sending = OutboxSender(devices, links, counts, trucks.is_over)
+            running = Bridge(trucks, InboxSigner(inbox, devices, counts), sending, links, batch_s=config.batch_s)
             report = _Report(said, counts.numbers, lambda: sending.waiting)
             listener.start()
             try:
@@ -367,17 +367,17 @@ class _Report:
 
 async def _rehearse(config: FleetConfig, said: _Said, for_s: float | None) -> None:
     """The same up to the signature, over a line that takes nothing from the bridge that may be running."""
-    from comity.api.bridge.counters import Counts
+    from comity.api.bridge.counters import BridgeCounters
     from comity.api.bridge.fleet import Fleet
     from comity.api.bridge.inbox import Inbox
-    from comity.api.bridge.mqtt import Listener
+    from comity.api.bridge.mqtt import MqttListener
 
-    def new_facts(truck: str, taken: Taken) -> None:
+    def new_facts(truck: str, taken: ProcessedMessage) -> None:
         for fact in taken.new:
             text = f"{truck}: {fact.kind} of {fact.movement}, because {fact.why}"
             said.result(text, truck=truck, kind=fact.kind, movement=fact.movement, payload=fact.payload, why=fact.why)
 
-    def track(unsigned: Unsigned) -> Signed | None:
+    def track(unsigned: UnsignedEntry) -> SignedEntry | None:
         if unsigned.fixes:
             first, last = unsigned.fixes[0], unsigned.fixes[-1]
             text = (
@@ -391,9 +391,9 @@ async def _rehearse(config: FleetConfig, said: _Said, for_s: float | None) -> No
     told = await _until_told(for_s)
     names = {truck.participant for truck in config.trucks}
     with closing(Inbox(None, fix_every_ms=config.fix_every_ms)) as inbox:
-        trucks = Fleet(config.trucks, config.sources, config.rules, inbox, Counts(said.trouble), new_facts)
+        trucks = Fleet(config.trucks, config.sources, config.rules, inbox, BridgeCounters(said.trouble), new_facts)
         topics = [topic for source in config.sources for topic in source.topics]
-        listener = Listener(config.broker, topics, trucks.take, said.trouble, keep_session=False)
+        listener = MqttListener(config.broker, topics, trucks.take, said.trouble, keep_session=False)
         listener.start()
         while not told.is_set():
             with suppress(TimeoutError):

@@ -20,7 +20,7 @@ from comity.nodes.cli.participant import stop
 from comity.nodes.exit_status import EXIT_MISUSE, EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:
-    from comity.api.bridge.config import FleetConfig, LaneConfig, Ledger
+    from comity.api.bridge.config import FleetConfig, LaneConfig, LedgerConfig
     from comity.api.bridge.mqtt import Broker
     from comity.api.client.http import AsyncClient
     from comity.api.client.onboard import OnboardDevice
@@ -71,7 +71,7 @@ def check_fleet(config: FleetConfig) -> list[Found]:
 
 def check_lane(config: LaneConfig) -> list[Found]:
     """The key, the gateway and what it knows of the terminal, broker and weighbridge. The barrier stays shut."""
-    from comity.api.bridge.weighbridge import Lines, try_weighbridge
+    from comity.api.bridge.weighbridge import TcpLineSource, try_weighbridge
 
     read_policy(config.policy)
     found = [Found(f"{config.path.name}: lane {config.rules.name}, which signs {', '.join(config.rules.signs)}")]
@@ -80,12 +80,12 @@ def check_lane(config: LaneConfig) -> list[Found]:
         found.append(check_broker(config.broker, list(config.topics)))
     if (source := config.weighbridge) is not None:
         trouble = asyncio.run(try_weighbridge(source))
-        where = f"{source.host}:{source.port}" if isinstance(source, Lines) else source.url
+        where = f"{source.host}:{source.port}" if isinstance(source, TcpLineSource) else source.url
         found.append(Found(f"weighbridge {where}", trouble, unavailable=bool(trouble)))
     return found
 
 
-def configured_ledger(ledger: Ledger) -> bytes | None:
+def configured_ledger(ledger: LedgerConfig) -> bytes | None:
     """Return the genesis hash that a bridge's `policy` names, if that is a trust file."""
     return None if ledger.policy is None else genesis_sha256_in_file(read_policy(ledger.policy))
 
@@ -97,7 +97,7 @@ async def learn_ledger(device: OnboardDevice, client: AsyncClient) -> None:
             await device.learn_ledger_async(client)
 
 
-def check_ledger(ledger: Ledger, keys: dict[str, PrivateKey]) -> list[Found]:
+def check_ledger(ledger: LedgerConfig, keys: dict[str, PrivateKey]) -> list[Found]:
     """Whether the gateway is the one that the file means, and knows the keys."""
     from comity.api.client import http
 
@@ -133,7 +133,7 @@ def check_ledger(ledger: Ledger, keys: dict[str, PrivateKey]) -> list[Found]:
     return found if troubles else [*found, Found(f"enrolled: all {len(keys)} keys")]
 
 
-def _trouble_of_key(ledger: Ledger, name: str, key: PrivateKey) -> str:
+def _trouble_of_key(ledger: LedgerConfig, name: str, key: PrivateKey) -> str:
     from comity.api.client import http
 
     signer = http.TokenSigner(key, participant=name, origin=ledger.log, authority=ledger.authority)

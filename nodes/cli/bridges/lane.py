@@ -21,11 +21,11 @@ from comity.nodes.cli.participant import stop
 from comity.nodes.exit_status import EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:
-    from comity.api.bridge.alerts import Row
+    from comity.api.bridge.alerts import LaneAlert
     from comity.api.bridge.barrier import Barrier
     from comity.api.bridge.config import LaneConfig
     from comity.api.bridge.lane import Signer
-    from comity.api.bridge.readings import Read
+    from comity.api.bridge.readings import DeviceReading
     from comity.api.client.http import AsyncClient
     from comity.api.client.onboard import Sent
 
@@ -105,10 +105,10 @@ def _own_folder(folder: Path) -> Iterator[None]:
 async def _run(
     config: LaneConfig, device: Signer, barrier: Barrier, folder: Path, told: asyncio.Event, said: Said
 ) -> None:
-    from comity.api.bridge.counters import Counts
-    from comity.api.bridge.intake import Intake, Server
+    from comity.api.bridge.counters import BridgeCounters
+    from comity.api.bridge.intake import ReadingReceiver, ReadingServer
     from comity.api.bridge.lane import Lane
-    from comity.api.bridge.mqtt import Listener
+    from comity.api.bridge.mqtt import MqttListener
     from comity.api.bridge.weighbridge import Weighbridge
     from comity.api.client.http import AsyncClient, Retry, TokenSigner
     from comity.api.client.onboard import OnboardDevice
@@ -125,28 +125,28 @@ async def _run(
         if isinstance(device, OnboardDevice):
             await learn_ledger(device, client)
 
-        async def tell(name: str, row: Row | None) -> None:
+        async def tell(name: str, row: LaneAlert | None) -> None:
             if not isinstance(device, _Rehearsed):
                 await client.ask_for_person(name, None if row is None else asdict(row))
 
         lane = Lane(config.rules, device, client, barrier, folder, policy, said.trouble, tell)
 
-        def keep(read: Read) -> None:  # what a dry run does not keep, the lane does not send
+        def keep(read: DeviceReading) -> None:  # what a dry run does not keep, the lane does not send
             lane.take(replace(read, photo=b"") if isinstance(device, _Rehearsed) else read)
 
-        intake = Intake(config.readings, keep, Counts(said.trouble))
+        intake = ReadingReceiver(config.readings, keep, BridgeCounters(said.trouble))
         tasks = [asyncio.create_task(lane.run(told))]
         listener = None
         if config.listen is not None:
             try:
-                server = Server(intake.app(), *config.listen)
+                server = ReadingServer(intake.app(), *config.listen)
             except OSError as error:
                 stop(f"{config.listen[0]}:{config.listen[1]}: {error.strerror or error}", EXIT_UNAVAILABLE)
             said.trouble(f"readings are taken at http://{config.listen[0]}:{server.port}/NAME")
             tasks.append(asyncio.create_task(server.run_until(told)))
         if config.broker is not None and config.topics:
             take = intake.listener(config.topics, asyncio.get_running_loop())
-            listener = Listener(config.broker, list(config.topics), take, said.trouble, keep_session=False)
+            listener = MqttListener(config.broker, list(config.topics), take, said.trouble, keep_session=False)
             listener.start()
         if config.weighbridge is not None:
             weighbridge = Weighbridge(config.weighbridge, lane.weighed, said.trouble, lane.unwatched)

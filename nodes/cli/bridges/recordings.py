@@ -13,14 +13,14 @@ from comity.nodes.exit_status import EXIT_MISUSE, EXIT_UNAVAILABLE
 if TYPE_CHECKING:
     from comity.api.bridge.config import FleetConfig
     from comity.api.bridge.mqtt import Broker
-    from comity.api.bridge.recording import Recorded
+    from comity.api.bridge.recording import RecordedMessage
 
 
 def write_made_up(config: FleetConfig, path: Path, orders: Sequence[str], minutes: float, every_s: float) -> int:
     """Returns how many messages there are. Ends the command where the file of the bridge says too little."""
     from comity.api.bridge.recording import drive
     from comity.api.bridge.report import Place
-    from comity.api.bridge.synthetic import Vehicle
+    from comity.api.bridge.synthetic import SyntheticVehicle
     from comity.nodes.bridge_config import VDA5050
 
     if not config.maps or not config.rules.route:
@@ -30,7 +30,7 @@ def write_made_up(config: FleetConfig, path: Path, orders: Sequence[str], minute
     vehicles = {}
     for number, truck in enumerate(each for each in config.trucks if VDA5050 in each.devices):
         manufacturer, _, serial = truck.devices[VDA5050].partition("/")
-        vehicle = Vehicle(manufacturer, serial, map_id, config.interface)
+        vehicle = SyntheticVehicle(manufacturer, serial, map_id, config.interface)
         vehicles[vehicle] = orders[number] if number < len(orders) else ""
     border_node = min(config.rules.border_nodes, default="")
     written = 0
@@ -68,8 +68,8 @@ def play_recording(broker: Broker, path: Path, speed: float) -> int:
         stop(f"broker {broker.host}:{broker.port}: {error}", EXIT_UNAVAILABLE)
 
 
-def _read(path: Path) -> Iterator[Recorded]:
-    from comity.api.bridge.recording import NotARecording, read_line
+def _read(path: Path) -> Iterator[RecordedMessage]:
+    from comity.api.bridge.recording import InvalidRecording, read_line
 
     try:
         with path.open(encoding="utf-8", errors="replace") as file:
@@ -77,7 +77,7 @@ def _read(path: Path) -> Iterator[Recorded]:
                 if line.strip():
                     try:
                         yield read_line(line)
-                    except NotARecording as error:
+                    except InvalidRecording as error:
                         stop(f"{path}, line {number}: {error}", EXIT_MISUSE)
     except OSError as error:
         stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)

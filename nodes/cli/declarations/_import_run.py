@@ -14,7 +14,7 @@ from comity.api.formats.errors import FormatError, MissingExtraError
 from comity.api.formats.importing import NATIONAL_CONTRACT_VERSION, WCO, ImportOptions, ImportResult, import_file
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile
 from comity.api.formats.lodging import Lodgement, differences, seal
-from comity.api.wco.importer import LODGE, undeclared
+from comity.api.wco.importer import LODGE, unused_file_problems
 from comity.api.wco.xml_reader import XmlRefused
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyPlace
@@ -89,7 +89,7 @@ def finish_reports(jobs: list[Job], options: ImportOptions) -> None:
     """Fill in the reports. A given document that no file declares is a problem of each, unless one was refused."""
     results = [job.result for job in jobs if job.result is not None]
     used = frozenset().union(*(result.used_documents for result in results))
-    unused = undeclared(options.documents, used) if options.with_others and len(results) == len(jobs) else []
+    unused = unused_file_problems(options.documents, used) if options.with_others and len(results) == len(jobs) else []
     for job in jobs:
         if job.result is not None:
             job.result = replace(job.result, problems=(*job.result.problems, *unused))

@@ -312,10 +312,10 @@ def _sha256(path: Path) -> bytes:
 def _schemas(folder: Path | None) -> Any:
     if folder is None:
         return None
-    from comity.api.wco.schemas import Schemas, SchemaUnusable
+    from comity.api.wco.schemas import SchemaUnusable, SchemaValidator
 
     try:
-        return Schemas(folder)
+        return SchemaValidator(folder)
     except SchemaUnusable as error:
         stop(f"--xsd: {error}", EXIT_MISUSE)
     except OSError as error:

@@ -317,7 +317,7 @@ def gateway_init(
 @click.option("--config", "path", required=True, type=click.Path(path_type=Path, dir_okay=False), help="gateway.toml")
 def gateway_run(path: Path) -> None:
     """Run one gateway until you stop it (SIGTERM, SIGINT, SIGHUP). Logs: standard error, JSON lines."""
-    from comity.api.runtime.logs import configure_logs, everything_logged, silence_grpc
+    from comity.api.runtime.logs import capture_python_logs, configure_logs, silence_grpc
 
     silence_grpc()
     from comity.api.gateway.files.store import DirectoryTaken
@@ -331,7 +331,7 @@ def gateway_run(path: Path) -> None:
         _misuse(str(error))
     configure_logs(config.log_level, gateway=config.name)
     try:
-        with everything_logged():
+        with capture_python_logs():
             run_gateway(config)
     except TableError as error:
         _misuse(f"{config.name} cannot read its reference tables: {error}")

@@ -15,13 +15,13 @@ from pathlib import Path
 import pytest
 
 from comity.api.bridge import vda5050
-from comity.api.bridge.counters import Counts
-from comity.api.bridge.fleet import Fleet, Signing, Source, Truck
+from comity.api.bridge.counters import BridgeCounters
+from comity.api.bridge.fleet import Fleet, InboxSigner, MessageSource, TruckConfig
 from comity.api.bridge.inbox import Inbox
 from comity.api.bridge.local_map import LocalMap, ReferencePoint
 from comity.api.bridge.mqtt import Broker
-from comity.api.bridge.synthetic import Vehicle
-from comity.api.bridge.truck import Rules
+from comity.api.bridge.synthetic import SyntheticVehicle
+from comity.api.bridge.truck import FleetRules
 from comity.api.client.exchange import Unreachable
 from comity.api.client.onboard import OnboardDevice
 from comity.contracts.telemetry import Fix, check_batch, parse_telemetry
@@ -33,8 +33,8 @@ from tests.contracts.corridor import make_mrn
 MRN = make_mrn(1)
 START_MS = 1_797_000_000_000
 MAPS = {"road": LocalMap(ReferencePoint(0, 0, 46.66, 82.75), ReferencePoint(1000, 0, 46.66, 82.763101))}
-SOURCE = Source("VDA 5050", vda5050.topics("uagv"), partial(vda5050.read, maps=MAPS))
-RULES = Rules(frozenset(("GATE",)), ((46_660_000, 82_750_000), (46_660_000, 82_800_000)), 200)
+SOURCE = MessageSource("VDA 5050", vda5050.topics("uagv"), partial(vda5050.read, maps=MAPS))
+RULES = FleetRules(frozenset(("GATE",)), ((46_660_000, 82_750_000), (46_660_000, 82_800_000)), 200)
 KEY = PrivateKey.generate()
 
 
@@ -89,12 +89,12 @@ def _sha256(data: bytes) -> bytes:
     return sha256(data).digest()
 
 
-def truck(number: int) -> Truck:
-    return Truck(f"kz/truck/t-{number:03}", {"VDA 5050": f"ACME/T-{number:03}"})
+def truck(number: int) -> TruckConfig:
+    return TruckConfig(f"kz/truck/t-{number:03}", {"VDA 5050": f"ACME/T-{number:03}"})
 
 
-def vehicle(number: int) -> Vehicle:
-    return Vehicle("ACME", f"T-{number:03}", "road")
+def vehicle(number: int) -> SyntheticVehicle:
+    return SyntheticVehicle("ACME", f"T-{number:03}", "road")
 
 
 class Parts:
@@ -102,7 +102,7 @@ class Parts:
 
     def __init__(self, folder: Path, trucks: int = 1) -> None:
         self.told: list[str] = []
-        self.counts = Counts(self.told.append)
+        self.counts = BridgeCounters(self.told.append)
         folder.mkdir(exist_ok=True)
         self.inbox = Inbox(folder / "inbox.sqlite")
         named = [truck(number) for number in range(trucks)]
@@ -110,7 +110,7 @@ class Parts:
         self.devices = {
             each.participant: OnboardDevice(each.participant, KEY, folder, clock_s=time.time) for each in named
         }
-        self.signing = Signing(self.inbox, self.devices, self.counts)
+        self.signing = InboxSigner(self.inbox, self.devices, self.counts)
 
     def send(self, gateway: Gateway) -> None:
         for device in self.devices.values():

@@ -10,10 +10,10 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from comity.api.bridge.alerts import Row
+from comity.api.bridge.alerts import LaneAlert
 from comity.api.bridge.barrier import BarrierFailed
 from comity.api.bridge.lane import Lane, LaneRules
-from comity.api.bridge.readings import Reading, read
+from comity.api.bridge.readings import ReaderConfig, read
 from comity.api.client.exchange import ClientError, RejectedStatement, Unreachable
 from comity.api.client.onboard import OnboardDevice
 from comity.api.gateway.access import Viewers, principal_of
@@ -28,9 +28,9 @@ from tests.contracts.proving import POLICY, SIGNERS, Proven
 VEHICLE = "fleet/BKT-0001"
 JPEG = b"\xff\xd8\xff\xe0 a picture"
 GATE, FAR_GATE = "kz/terminal/bakhty", "cn/terminal/baketu"
-PLATE = Reading("lpr", "vehicle", "plate")
-SEALS = Reading("rfid", "seals", "tags")
-PHOTO = Reading("camera", "photo")
+PLATE = ReaderConfig("lpr", "vehicle", "plate")
+SEALS = ReaderConfig("rfid", "seals", "tags")
+PHOTO = ReaderConfig("camera", "photo")
 
 
 @dataclass
@@ -133,9 +133,9 @@ class Gate:
         link.who = who
         self.barrier = Barrier()
         self.told: list[str] = []
-        self.rows: list[Row | None] = []
+        self.rows: list[LaneAlert | None] = []
         # What is told of vehicles that have passed.
-        self.gone: list[Row | None] = []
+        self.gone: list[LaneAlert | None] = []
         self.key = PrivateKey.generate()
         self.now_ms = int(time.time() * 1000)
         self.start()
@@ -150,7 +150,7 @@ class Gate:
     def _clock(self) -> int:
         return self.now_ms
 
-    async def _tell(self, lane: str, row: Row | None) -> None:
+    async def _tell(self, lane: str, row: LaneAlert | None) -> None:
         (self.rows if lane == self.rules.name else self.gone).append(row)
 
     def restart(self) -> None:
@@ -158,7 +158,7 @@ class Gate:
         self.device.close()
         self.start()
 
-    def see(self, *readings: tuple[Reading, Any]) -> None:
+    def see(self, *readings: tuple[ReaderConfig, Any]) -> None:
         for reading, value in readings:
             self.lane.take(read(reading, value if isinstance(value, bytes) else json.dumps(value).encode()))
 

@@ -16,9 +16,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from comity.api.bridge.counters import Counts
-from comity.api.bridge.fleet import Fleet, Truck
-from comity.api.bridge.fleet_runner import Bridge, Sending
+from comity.api.bridge.counters import BridgeCounters
+from comity.api.bridge.fleet import Fleet, TruckConfig
+from comity.api.bridge.fleet_runner import Bridge, OutboxSender
 from comity.api.bridge.inbox import Inbox
 from comity.api.bridge.mqtt import Message
 from comity.api.bridge.report import Report
@@ -149,7 +149,7 @@ def test_a_failed_disk_write_leaves_messages_unacknowledged(tmp_path: Path, monk
     with monkeypatch.context() as patched:
         patched.setattr(parts.inbox, "_add", full)
         patched.setattr(parts.inbox, "_prune", full)
-        patched.setattr("comity.api.bridge.inbox.FORGET_EVERY", 1)
+        patched.setattr("comity.api.bridge.inbox.PRUNE_EVERY_MESSAGES", 1)
         with pytest.raises(sqlite3.OperationalError):
             parts.fleet.take(messages)
     assert parts.counts.numbers["messages"] == 0
@@ -214,7 +214,11 @@ def test_a_parser_bug_on_one_message_does_not_affect_others(tmp_path: Path) -> N
 
     inbox, told = Inbox(None), []
     fleet = Fleet(
-        [Truck(TRUCK, {"VDA 5050": "ACME/T-000"})], [replace(SOURCE, read=read)], RULES, inbox, Counts(told.append)
+        [TruckConfig(TRUCK, {"VDA 5050": "ACME/T-000"})],
+        [replace(SOURCE, read=read)],
+        RULES,
+        inbox,
+        BridgeCounters(told.append),
     )
     fleet.take([Message("uagv/v2/ACME/T-000/state", b"odd", START_MS), *journey(3)])
     assert (fleet.counts.numbers["messages"], fleet.counts.numbers["faults"]) == (4, 1)
@@ -264,7 +268,7 @@ async def test_an_unavailable_key_does_not_block_the_movement_lookup_of_another_
             yield movement_of(self._name)
 
     links: Any = {name: Link(name) for name in (TRUCK, other)}
-    bridge = Bridge(parts.fleet, parts.signing, Sending(parts.devices, links, parts.counts), links, batch_s=60)
+    bridge = Bridge(parts.fleet, parts.signing, OutboxSender(parts.devices, links, parts.counts), links, batch_s=60)
     bridge._unassigned = {TRUCK, other}
     await bridge._look_up_movements(1000.0)
     assert parts.fleet._states[other].assigned == MRN
@@ -290,7 +294,7 @@ async def test_a_stale_order_id_is_ignored_once_the_journey_has_ended(
         async def put_attachment(self, media_type: str, data: bytes) -> bool:
             return gateway.put_attachment(media_type, data)
 
-    sending = Sending(parts.devices, {TRUCK: Link()}, parts.counts, parts.fleet.is_over)
+    sending = OutboxSender(parts.devices, {TRUCK: Link()}, parts.counts, parts.fleet.is_over)
     for start in (0, 10, 20):
         parts.fleet.take(journey(30, gate_at=99)[start : start + 10])
         sending.begin(parts.signing.sign([TRUCK]))

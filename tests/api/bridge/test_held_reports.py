@@ -14,13 +14,13 @@ import pytest
 
 from comity.api.bridge import fleet as fleet_module
 from comity.api.bridge import jt808, seals
-from comity.api.bridge.counters import Counts
-from comity.api.bridge.fleet import SEALS, Fleet, Signing, Source, Truck
-from comity.api.bridge.fleet_runner import Bridge, Sending
+from comity.api.bridge.counters import BridgeCounters
+from comity.api.bridge.fleet import SEALS, Fleet, InboxSigner, MessageSource, TruckConfig
+from comity.api.bridge.fleet_runner import Bridge, OutboxSender
 from comity.api.bridge.inbox import Inbox
 from comity.api.bridge.mqtt import Message
 from comity.api.bridge.report import Incident, Place, Report
-from comity.api.bridge.truck import Journey, Rules
+from comity.api.bridge.truck import FleetRules, Journey
 from comity.api.client.exchange import Unreachable
 from tests.api.bridge.fleets import SOURCE, vehicle
 from tests.contracts.corridor import make_mrn
@@ -31,8 +31,8 @@ NOW_MS = 1_797_000_000_000
 DAY_MS = 86_400_000
 SOURCES = [
     SOURCE,
-    Source("JT/T 808", ("jt808/#",), jt808.read),
-    Source(SEALS, ("seals/#",), partial(seals.read, fields=seals.Fields("id", "code", "time"))),
+    MessageSource("JT/T 808", ("jt808/#",), jt808.read),
+    MessageSource(SEALS, ("seals/#",), partial(seals.read, fields=seals.SealFieldPaths("id", "code", "time"))),
 ]
 
 
@@ -42,14 +42,14 @@ class Bridged:
     def __init__(self, folder: Path, **devices: str) -> None:
         self.folder = folder
         known = {"jt808": ("JT/T 808", "1"), "vda": ("VDA 5050", "ACME/T-001")}
-        self.truck = Truck(TRUCK, dict(known[name] for name in devices), {"42": "KZE0000001"})
+        self.truck = TruckConfig(TRUCK, dict(known[name] for name in devices), {"42": "KZE0000001"})
         self.start()
 
     def start(self) -> None:
         self.said: list[str] = []
-        self.counts = Counts(self.said.append)
+        self.counts = BridgeCounters(self.said.append)
         self.inbox = Inbox(self.folder / "inbox.sqlite")
-        self.fleet = Fleet([self.truck], SOURCES, Rules(), self.inbox, self.counts)
+        self.fleet = Fleet([self.truck], SOURCES, FleetRules(), self.inbox, self.counts)
 
     def restart(self) -> None:
         self.inbox.close()
@@ -173,8 +173,8 @@ async def test_the_gateway_query_is_retried_until_it_succeeds(tmp_path: Path) ->
             yield {**about, "mrn": B, "state": "started", "journey_ended_ms": None}
 
     link: Any = Link()
-    signing = Signing(bridged.inbox, {}, bridged.counts)
-    bridge = Bridge(bridged.fleet, signing, Sending({}, {}, bridged.counts), {TRUCK: link}, batch_s=60)
+    signing = InboxSigner(bridged.inbox, {}, bridged.counts)
+    bridge = Bridge(bridged.fleet, signing, OutboxSender({}, {}, bridged.counts), {TRUCK: link}, batch_s=60)
     bridged.fleet.take([broken(NOW_MS)])
     bridge._unassigned = bridged.fleet.nameless()
     await bridge._look_up_movements(1000.0)
@@ -198,8 +198,8 @@ async def test_an_unfinished_journey_takes_no_reports_from_the_next_one(tmp_path
             yield {**about, "mrn": A, "state": "overdue", "planned": {"time_ms": NOW_MS - DAY_MS}}
 
     link: Any = Link()
-    sending = Sending({}, {}, bridged.counts)
-    bridge = Bridge(bridged.fleet, Signing(bridged.inbox, {}, bridged.counts), sending, {TRUCK: link}, batch_s=60)
+    sending = OutboxSender({}, {}, bridged.counts)
+    bridge = Bridge(bridged.fleet, InboxSigner(bridged.inbox, {}, bridged.counts), sending, {TRUCK: link}, batch_s=60)
     bridged.fleet.take([position(NOW_MS - DAY_MS // 2, NOW_MS), position(NOW_MS), broken(NOW_MS)])
     bridge._unassigned = bridged.fleet.nameless()
     await bridge._look_up_movements(1000.0)
@@ -244,8 +244,8 @@ async def test_a_truck_that_is_sent_back_reports_its_way_home(tmp_path: Path) ->
     link: Any = Link()
     bridge = Bridge(
         bridged.fleet,
-        Signing(bridged.inbox, {}, bridged.counts),
-        Sending({}, {}, bridged.counts),
+        InboxSigner(bridged.inbox, {}, bridged.counts),
+        OutboxSender({}, {}, bridged.counts),
         {TRUCK: link},
         batch_s=60,
     )

@@ -7,13 +7,13 @@ import errno
 import httpx
 import pytest
 
-from comity.api.bridge.counters import Counts
-from comity.api.bridge.intake import Intake
-from comity.api.bridge.passage import Seen
-from comity.api.bridge.readings import Read, Reading, read
+from comity.api.bridge.counters import BridgeCounters
+from comity.api.bridge.intake import ReadingReceiver
+from comity.api.bridge.passage import LaneReadings
+from comity.api.bridge.readings import DeviceReading, ReaderConfig, read
 from comity.api.bridge.report import Unreadable
 
-READINGS = (Reading("plates", "vehicle", "plate"), Reading("photo", "photo"))
+READINGS = (ReaderConfig("plates", "vehicle", "plate"), ReaderConfig("photo", "photo"))
 
 
 @pytest.mark.parametrize(
@@ -26,8 +26,8 @@ READINGS = (Reading("plates", "vehicle", "plate"), Reading("photo", "photo"))
     ],
 )
 async def test_the_response_reports_the_result_of_a_reading(path: str, body: bytes, status: int, says: str) -> None:
-    taken: list[Read] = []
-    app = Intake(READINGS, taken.append, Counts(lambda _: None)).app()
+    taken: list[DeviceReading] = []
+    app = ReadingReceiver(READINGS, taken.append, BridgeCounters(lambda _: None)).app()
     async with httpx.AsyncClient(transport=httpx.ASGITransport(app), base_url="http://lane") as device:
         answer = await device.post(path, content=body)
     assert (answer.status_code, says in answer.text, len(taken)) == (status, True, int(status == 204))
@@ -41,22 +41,22 @@ async def test_the_response_reports_the_result_of_a_reading(path: str, body: byt
     ],
 )
 async def test_a_pallet_tag_does_not_hide_seal_readings(kind: str, texts: list[str], seen: dict[str, object]) -> None:
-    taken: list[Read] = []
+    taken: list[DeviceReading] = []
     told: list[str] = []
-    app = Intake([Reading("reader", kind, "tags")], taken.append, Counts(told.append)).app()
+    app = ReadingReceiver([ReaderConfig("reader", kind, "tags")], taken.append, BridgeCounters(told.append)).app()
     async with httpx.AsyncClient(transport=httpx.ASGITransport(app), base_url="http://lane") as device:
         for _ in range(2):
             assert (await device.post("/reader", json={"tags": texts})).status_code == 204
-    assert taken[0].seen == Seen(**seen)
+    assert taken[0].seen == LaneReadings(**seen)
     assert len(told) == 1
     assert "skipped" in told[0]
 
 
 async def test_a_reading_that_cannot_be_stored_gets_a_retryable_error() -> None:
-    def full(_: Read) -> None:
+    def full(_: DeviceReading) -> None:
         raise OSError(errno.ENOSPC, "No space left on device")
 
-    app = Intake(READINGS, full, Counts(lambda _: None)).app()
+    app = ReadingReceiver(READINGS, full, BridgeCounters(lambda _: None)).app()
     async with httpx.AsyncClient(transport=httpx.ASGITransport(app), base_url="http://lane") as device:
         answer = await device.post("/plates", content=b'{"plate": "KZ/123ABC02"}')
     assert (answer.status_code, answer.text) == (503, "reading not stored: No space left on device\n")
@@ -66,6 +66,6 @@ async def test_a_reading_that_cannot_be_stored_gets_a_retryable_error() -> None:
 def test_the_error_for_non_utf8_json_names_the_required_encoding(encoding: str) -> None:
     plate = {"gbk": "京A12345", "cp1251": "А123ВС"}[encoding]
     with pytest.raises(Unreadable, match="is JSON, but not in UTF-8: set the device to UTF-8"):
-        read(Reading("plates", "vehicle", "plate", "CN"), f'{{"plate": "{plate}"}}'.encode(encoding))
+        read(ReaderConfig("plates", "vehicle", "plate", "CN"), f'{{"plate": "{plate}"}}'.encode(encoding))
     with pytest.raises(Unreadable, match="is not valid JSON"):
-        read(Reading("plates", "vehicle", "plate", "CN"), b"\xff\xd8\xff\xe0")
+        read(ReaderConfig("plates", "vehicle", "plate", "CN"), b"\xff\xd8\xff\xe0")

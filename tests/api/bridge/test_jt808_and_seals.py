@@ -12,12 +12,12 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from comity.api.bridge import jt808, seals
-from comity.api.bridge.counters import Counts
-from comity.api.bridge.fleet import SEALS, Fleet, Signing, Source, Truck
+from comity.api.bridge.counters import BridgeCounters
+from comity.api.bridge.fleet import SEALS, Fleet, InboxSigner, MessageSource, TruckConfig
 from comity.api.bridge.inbox import Inbox
 from comity.api.bridge.mqtt import Message
 from comity.api.bridge.report import Incident, Place, Report, Unreadable
-from comity.api.bridge.truck import Rules
+from comity.api.bridge.truck import FleetRules
 from comity.api.client.onboard import OnboardDevice
 from comity.nodes.bridge_config import load_fleet_config
 from comity.nodes.config import ConfigError
@@ -27,7 +27,7 @@ from tests.api.bridge.jt808_and_seals_support import FILE
 TOPIC = "jt808/c1/013900000001/up"
 AT_MS = 1_797_714_900_000  # 2026-12-19 21:15 UTC
 TRUCK = "cn/truck/t-001"
-FIELDS = seals.Fields("seal.id", "event", "time", ZoneInfo("Asia/Almaty"))
+FIELDS = seals.SealFieldPaths("seal.id", "event", "time", ZoneInfo("Asia/Almaty"))
 
 
 def located(second: int = 0, *, alarm: int = 0, status: int = 0b11) -> dict[str, Any]:
@@ -135,15 +135,15 @@ def test_a_seal_code_is_read_from_the_configured_path() -> None:
 
 
 def test_a_truck_signs_its_track_each_alarm_once_and_its_seal_events(tmp_path: Path) -> None:
-    named = Truck(TRUCK, {"JT/T 808": "13900000001"}, {"42": "KZE0000001"})
+    named = TruckConfig(TRUCK, {"JT/T 808": "13900000001"}, {"42": "KZE0000001"})
     sources = [
-        Source("JT/T 808", ("jt808/+/+/up",), jt808.read),
-        Source(SEALS, ("seals/#",), partial(seals.read, fields=FIELDS)),
+        MessageSource("JT/T 808", ("jt808/+/+/up",), jt808.read),
+        MessageSource(SEALS, ("seals/#",), partial(seals.read, fields=FIELDS)),
     ]
     inbox, told = Inbox(tmp_path / "inbox.sqlite"), list[str]()
-    fleet = Fleet([named], sources, Rules(), inbox, Counts(told.append))
+    fleet = Fleet([named], sources, FleetRules(), inbox, BridgeCounters(told.append))
     device = OnboardDevice(TRUCK, KEY, tmp_path, clock_s=time.time)
-    signing, gateway = Signing(inbox, {TRUCK: device}, Counts(told.append)), Gateway()
+    signing, gateway = InboxSigner(inbox, {TRUCK: device}, BridgeCounters(told.append)), Gateway()
 
     fleet.take([Message(TOPIC, message(0x0200, located()), AT_MS)])
     assert fleet.nameless() == {TRUCK}  # no order names its movement: the gateway is asked
@@ -170,7 +170,7 @@ def test_the_configuration_names_terminals_and_seals(tmp_path: Path) -> None:
     file = tmp_path / "fleet.toml"
     file.write_text(FILE)
     config = load_fleet_config(file)
-    assert config.trucks == (Truck(TRUCK, {"JT/T 808": "13900000001"}, {"42": "KZE0000001"}),)
+    assert config.trucks == (TruckConfig(TRUCK, {"JT/T 808": "13900000001"}, {"42": "KZE0000001"}),)
     assert [source.name for source in config.sources] == ["JT/T 808", SEALS]
     for wrong, says in (
         (FILE.replace("Asia/Almaty", "Asia/Bakhty"), "zone: expected a time zone"),

@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from comity.api.bridge import alerts
-from comity.api.bridge.readings import Reading, read
+from comity.api.bridge.readings import ReaderConfig, read
 from comity.api.bridge.report import Unreadable
-from comity.api.bridge.weighbridge import Lines, Weighbridge
+from comity.api.bridge.weighbridge import TcpLineSource, Weighbridge
 from comity.api.client.exchange import ClientError, Unreachable, error_of
 from comity.ledger.keys.token import KeyUnavailable
 from tests.api.bridge.lane_support import (
@@ -154,7 +154,7 @@ async def test_offline_the_pass_decides_and_readings_are_signed_and_sent_later(
     gate.now_ms += 6_000
     await gate.go()
     assert gate.barrier.opened == 0
-    gate.see((Reading("qr", "pass"), crossing_pass))
+    gate.see((ReaderConfig("qr", "pass"), crossing_pass))
     await gate.go()
     assert (gate.barrier.opened, link.said) == (1, [])
     (line,) = (tmp_path / "let-through.jsonl").read_text().splitlines()
@@ -162,7 +162,7 @@ async def test_offline_the_pass_decides_and_readings_are_signed_and_sent_later(
     # The same pass again, on the next vehicle that says it is this one.
     gate.now_ms += 20_000
     gate.see_all()
-    gate.see((Reading("qr", "pass"), crossing_pass))
+    gate.see((ReaderConfig("qr", "pass"), crossing_pass))
     gate.now_ms += 91_000
     await gate.go()
     assert gate.barrier.opened == 1
@@ -224,14 +224,14 @@ async def test_the_backlog_also_waits_for_an_unavailable_key(tmp_path: Path, mon
 
 
 async def test_a_silently_dropped_connection_delays_no_vehicle(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(alerts, "ANSWER_S", 0.02)
+    monkeypatch.setattr(alerts, "RESPONSE_TIMEOUT_S", 0.02)
     ledger = c.at("at_border", 3)
     link = Link(ledger, cut=True)
     now_s = int(time.time())
     gate = Gate(tmp_path, link, ("offer",))
     gate.now_ms = now_s * 1000 + 5_000
     gate.see_all()  # its photo cannot leave either
-    gate.see((Reading("qr", "pass"), signed(Proven(ledger.state.records).facts(at_s=now_s)).encode()))
+    gate.see((ReaderConfig("qr", "pass"), signed(Proven(ledger.state.records).facts(at_s=now_s)).encode()))
     async with asyncio.timeout(120):
         await gate.go(1)
         assert gate.barrier.opened == 0
@@ -239,7 +239,7 @@ async def test_a_silently_dropped_connection_delays_no_vehicle(tmp_path: Path, m
         await gate.go(1)
         assert gate.barrier.opened == 1
         # What it signed waits for an answer, and the next vehicle does not.
-        monkeypatch.setattr(alerts, "ANSWER_S", 3600)
+        monkeypatch.setattr(alerts, "RESPONSE_TIMEOUT_S", 3600)
         gate.lane._changed.clear()
         sending = asyncio.create_task(gate.lane.step())
         await asyncio.sleep(0.01)
@@ -271,7 +271,7 @@ async def test_the_next_vehicle_is_weighed_while_the_previous_one_leaves(tmp_pat
 async def test_a_gateway_working_through_a_backlog_does_not_count_as_offline(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(alerts, "ANSWER_S", 0.02)
+    monkeypatch.setattr(alerts, "RESPONSE_TIMEOUT_S", 0.02)
     ledger = c.at("at_border", 3)
     link = Link(ledger)
     gate = Gate(tmp_path, link, ("offer",))
@@ -288,11 +288,11 @@ async def test_a_gateway_working_through_a_backlog_does_not_count_as_offline(
 
     monkeypatch.setattr(link, "submit", slowly)
     now_s = gate.now_ms // 1000
-    gate.see((Reading("qr", "pass"), signed(Proven(ledger.state.records).facts(at_s=now_s)).encode()))
+    gate.see((ReaderConfig("qr", "pass"), signed(Proven(ledger.state.records).facts(at_s=now_s)).encode()))
     gate.see_all()
     await gate.go(1)
     assert gate.barrier.opened == 0
-    monkeypatch.setattr(alerts, "ANSWER_S", 60)
+    monkeypatch.setattr(alerts, "RESPONSE_TIMEOUT_S", 60)
     await gate.go()
     assert (link.said, gate.barrier.opened) == (["offer"], 1)
     assert not (tmp_path / "let-through.jsonl").exists()
@@ -302,7 +302,7 @@ async def test_a_gateway_working_through_a_backlog_does_not_count_as_offline(
 async def test_a_vehicle_on_its_way_out_is_not_weighed_for_the_next_one(tmp_path: Path, lingers_ms: int) -> None:
     link = Link(c.at("at_border", 3))
     gate = Gate(tmp_path, link, ("offer",))
-    bridge = Weighbridge(Lines("127.0.0.1", 1), gate.lane.weighed, lambda _: None)
+    bridge = Weighbridge(TcpLineSource("127.0.0.1", 1), gate.lane.weighed, lambda _: None)
     gate.see((PLATE, {"plate": "fleet/BKT-0009"}))
     bridge._take(c.MASS + 10_000)
     passage = gate.lane._presence.passage
@@ -323,7 +323,7 @@ async def test_a_vehicle_on_its_way_out_is_not_weighed_for_the_next_one(tmp_path
 
 def test_a_vehicle_rocking_on_the_weighbridge_changes_nothing(tmp_path: Path) -> None:
     gate = Gate(tmp_path, Link(c.at("at_border", 3)), ("offer",))
-    bridge = Weighbridge(Lines("127.0.0.1", 1), gate.lane.weighed, lambda _: None)
+    bridge = Weighbridge(TcpLineSource("127.0.0.1", 1), gate.lane.weighed, lambda _: None)
     gate.see((PLATE, {"plate": VEHICLE}))
     bridge._take(c.MASS)
     passage = gate.lane._presence.passage
@@ -335,7 +335,7 @@ def test_a_vehicle_rocking_on_the_weighbridge_changes_nothing(tmp_path: Path) ->
 
 
 async def test_run_repeats_the_steps(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("comity.api.bridge.lane.LOOK_S", 0.01)
+    monkeypatch.setattr("comity.api.bridge.lane.POLL_INTERVAL_S", 0.01)
     gate = Gate(tmp_path, Link(c.at("at_border", 3)), ("offer",))
     stop = asyncio.Event()
     running = asyncio.create_task(gate.lane.run(stop))
@@ -348,9 +348,9 @@ async def test_run_repeats_the_steps(tmp_path: Path, monkeypatch: pytest.MonkeyP
 
 
 def test_devices_may_use_any_usual_spelling_of_identifiers() -> None:
-    kz = Reading("lpr", "vehicle", "result.0.plate", "KZ")
+    kz = ReaderConfig("lpr", "vehicle", "result.0.plate", "KZ")
     assert read(kz, b'{"result": [{"plate": "123 abc 02", "score": 0.97}]}').seen.vehicle == "KZ/123ABC02"
-    seals = read(Reading("r", "seals", "t"), b'{"t": ["hs0000184", {"id": "HS2", "state": "broken"}]}').seen.seals
+    seals = read(ReaderConfig("r", "seals", "t"), b'{"t": ["hs0000184", {"id": "HS2", "state": "broken"}]}').seen.seals
     assert seals == {"HS0000184": "intact", "HS2": "broken"}
 
 
@@ -367,7 +367,7 @@ def test_devices_may_use_any_usual_spelling_of_identifiers() -> None:
     ],
 )
 def test_a_plate_may_be_written_as_it_is_printed(country: str, plate: str, vehicle: str) -> None:
-    found = read(Reading("lpr", "vehicle", "plate", country), json.dumps({"plate": plate}).encode())
+    found = read(ReaderConfig("lpr", "vehicle", "plate", country), json.dumps({"plate": plate}).encode())
     assert found.seen.vehicle == vehicle
 
 
@@ -375,7 +375,7 @@ def test_a_plate_may_be_written_as_it_is_printed(country: str, plate: str, vehic
 @pytest.mark.parametrize("plate", ["", "unknown", "No Plate", "无车牌", "N-A", "-"])
 def test_a_cameras_no_read_placeholder_is_not_a_plate(country: str, plate: str) -> None:
     with pytest.raises(Unreadable):
-        read(Reading("lpr", "vehicle", "plate", country), json.dumps({"plate": plate}).encode())
+        read(ReaderConfig("lpr", "vehicle", "plate", country), json.dumps({"plate": plate}).encode())
 
 
 @pytest.mark.parametrize(
@@ -387,14 +387,14 @@ def test_a_cameras_no_read_placeholder_is_not_a_plate(country: str, plate: str) 
         (PLATE, b'{"plate": "?"}'),
         (SEALS, b'{"tags": [{"id": "HS1", "state": "fine"}]}'),
         (PHOTO, b"GIF89a"),
-        (Reading("qr", "pass"), b"no pass"),
+        (ReaderConfig("qr", "pass"), b"no pass"),
     ],
 )
-def test_invalid_readings_are_refused(reading: Reading, payload: bytes) -> None:
+def test_invalid_readings_are_refused(reading: ReaderConfig, payload: bytes) -> None:
     with pytest.raises(Unreadable):
         read(reading, payload)
 
 
 def test_the_console_has_a_sentence_for_each_reason() -> None:
     words = (Path(__file__).resolve().parents[3] / "api/verify/words.js").read_text()
-    assert [why for why in alerts.WHY if f'"gate.why.{why}": [' not in words] == []
+    assert [why for why in alerts.HALT_REASONS if f'"gate.why.{why}": [' not in words] == []

@@ -11,13 +11,13 @@ from typing import Any
 import pytest
 
 from comity.api.bridge.pictures import PICTURES_MAX
-from comity.api.bridge.readings import Reading
+from comity.api.bridge.readings import ReaderConfig
 from comity.api.client.exchange import Unreachable, error_of
 from tests.api.bridge.lane_support import FAR_GATE, GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Answer, Gate, Link
 from tests.contracts import corridor as c
 from tests.contracts.proving import Proven, signed
 
-PASS = Reading("qr", "pass")
+PASS = ReaderConfig("qr", "pass")
 
 
 def pass_of(link: Link, now_s: int) -> bytes:

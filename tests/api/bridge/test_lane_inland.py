@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 
 from comity.api.bridge import lane as lane_module
-from comity.api.bridge.readings import Reading
+from comity.api.bridge.readings import ReaderConfig
 from tests.api.bridge.lane_support import FAR_GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Gate, Link
 from tests.contracts import corridor as c
 
 INLAND_GATE = "cn/terminal/tacheng"
-BOXES = Reading("containers", "containers", "numbers")
+BOXES = ReaderConfig("containers", "containers", "numbers")
 
 
 async def settle(gate: Gate) -> None:

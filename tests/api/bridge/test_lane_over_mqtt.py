@@ -17,7 +17,7 @@ from click.testing import CliRunner
 from paho.mqtt.client import Client
 from paho.mqtt.enums import CallbackAPIVersion
 
-from comity.api.bridge.barrier import BarrierFailed, ByMessage
+from comity.api.bridge.barrier import BarrierFailed, MqttBarrier
 from comity.api.client import http
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.cli import comity
@@ -177,10 +177,10 @@ async def test_a_broker_that_refuses_the_connection_keeps_the_barrier_shut_and_g
         settings.write_text(settings.read_text().replace("allow_anonymous true", "allow_anonymous false"))
         broker.start()
         with pytest.raises(BarrierFailed, match="refused the connection: Not authorized"):
-            await ByMessage(broker.broker, BARRIER).open()
+            await MqttBarrier(broker.broker, BARRIER).open()
         broker.stop()
         with pytest.raises(BarrierFailed, match="refused"):
-            await ByMessage(broker.broker, BARRIER).open()
+            await MqttBarrier(broker.broker, BARRIER).open()
 
 
 async def test_check_tests_a_broker_that_only_the_barrier_uses(tmp_path: Path) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import queue
 from pathlib import Path
 
-from comity.api.bridge.mqtt import Listener, Message
+from comity.api.bridge.mqtt import Message, MqttListener
 from tests.api.bridge.fleet_runner_support import publish
 from tests.api.bridge.fleets import Mosquitto, mosquitto
 
@@ -19,7 +19,7 @@ class Bridge:
         self.heard: queue.Queue[bytes] = queue.Queue()
         self.said: queue.Queue[str] = queue.Queue()
         self._full = full
-        self.listener = Listener(broker.broker, ["trucks/#"], self._take, self.said.put)
+        self.listener = MqttListener(broker.broker, ["trucks/#"], self._take, self.said.put)
         self.listener.start()
         while "connected" not in self.said.get(timeout=PATIENCE_S):
             pass

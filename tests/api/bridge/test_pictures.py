@@ -6,7 +6,7 @@ from hashlib import sha256
 from pathlib import Path
 from typing import Any, cast
 
-from comity.api.bridge.pictures import Pictures
+from comity.api.bridge.pictures import PhotoStore
 from comity.api.client.exchange import ProblemError
 from comity.api.client.http import AsyncClient
 
@@ -31,7 +31,7 @@ class Gateway:
 async def test_a_permanently_deleted_picture_does_not_block_others(tmp_path: Path) -> None:
     photos = sorted((b"one", b"two"), key=lambda photo: sha256(photo).digest())
     said: list[str] = []
-    pictures = Pictures(tmp_path / "photos", said.append, lambda: 1_790_000_000_000)
+    pictures = PhotoStore(tmp_path / "photos", said.append, lambda: 1_790_000_000_000)
     for photo in photos:
         pictures.keep(sha256(photo).digest(), photo)
         pictures.name(sha256(photo).digest())
@@ -43,7 +43,7 @@ async def test_a_permanently_deleted_picture_does_not_block_others(tmp_path: Pat
 
 async def test_a_picture_waits_while_the_gateway_is_full(tmp_path: Path) -> None:
     said: list[str] = []
-    pictures = Pictures(tmp_path / "photos", said.append, lambda: 1_790_000_000_000)
+    pictures = PhotoStore(tmp_path / "photos", said.append, lambda: 1_790_000_000_000)
     pictures.keep(sha256(b"one").digest(), b"one")
     pictures.name(sha256(b"one").digest())
     await pictures.send(cast(AsyncClient, cast(Any, Gateway({b"one": "attachments_full"}))))

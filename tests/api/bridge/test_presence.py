@@ -7,9 +7,9 @@ from typing import Any
 
 import pytest
 
-from comity.api.bridge.passage import Seen
-from comity.api.bridge.presence import Presence, alike
-from comity.api.bridge.readings import Read
+from comity.api.bridge.passage import LaneReadings
+from comity.api.bridge.presence import VehicleTracker, plates_are_similar
+from comity.api.bridge.readings import DeviceReading
 from tests.api.bridge.lane_support import FAR_GATE, JPEG, PHOTO, PLATE, SEALS, VEHICLE, Gate, Link
 from tests.contracts import corridor as c
 
@@ -219,21 +219,21 @@ async def test_a_photo_that_cannot_be_stored_is_not_signed(tmp_path: Path, monke
 
 
 def test_plates_that_a_camera_confuses_are_similar() -> None:
-    assert alike("fleet/BKT-000I", "fleet/BKT-0001")
-    assert alike("KZ/123ABC02", "KZ/I23A8CO2")
-    assert not alike("fleet/BKT-0002", "fleet/BKT-0001")
+    assert plates_are_similar("fleet/BKT-000I", "fleet/BKT-0001")
+    assert plates_are_similar("KZ/123ABC02", "KZ/I23A8CO2")
+    assert not plates_are_similar("fleet/BKT-0002", "fleet/BKT-0001")
 
 
 @pytest.mark.parametrize(("other_has_movement", "seals"), [(False, {"HS1": "intact"}), (True, {})])
 def test_the_seals_of_the_next_vehicle_in_the_queue_are_not_attributed_to_this_one(
     other_has_movement: bool, seals: dict[str, str]
 ) -> None:
-    here = Presence(None, lambda _: None, unseen_s=600, weighed_until_open=True)
+    here = VehicleTracker(None, lambda _: None, unseen_s=600, weighed_until_open=True)
     for second, plate in enumerate(("KZ/1AB02", "KZ/2AB02", "KZ/1AB02")):
-        here.take(Read(Seen(vehicle=plate)), second * 1000)
+        here.take(DeviceReading(LaneReadings(vehicle=plate)), second * 1000)
         assert here.passage is not None
         if second == 1:
-            here.take(Read(Seen(seals={"HS1": "intact"})), second * 1000)
+            here.take(DeviceReading(LaneReadings(seals={"HS1": "intact"})), second * 1000)
         if second == 0 or other_has_movement:
             here.passage.movement = c.make_mrn(second + 1)
     assert here.passage is not None

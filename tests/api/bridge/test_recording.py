@@ -13,16 +13,16 @@ from paho.mqtt.client import Client, MQTTMessageInfo
 from paho.mqtt.enums import CallbackAPIVersion, MQTTErrorCode
 
 from comity.api.bridge.mqtt import BrokerRefused
-from comity.api.bridge.recording import NotARecording, Recorded, _wait_for_ack, drive, play, read_line
-from comity.api.bridge.report import moment_ms
-from comity.api.bridge.synthetic import Vehicle
+from comity.api.bridge.recording import InvalidRecording, RecordedMessage, _wait_for_ack, drive, play, read_line
+from comity.api.bridge.report import parse_time_ms
+from comity.api.bridge.synthetic import SyntheticVehicle
 from comity.nodes.cli import comity
 from tests.api.bridge.fleets import MRN, mosquitto
 from tests.api.bridge.jt808_and_seals_support import FILE
 
 
-def an_hour(every_s: float = 60) -> list[Recorded]:
-    vehicles = {Vehicle("ACME", "1", "road"): MRN, Vehicle("ACME", "2", "road"): ""}
+def an_hour(every_s: float = 60) -> list[RecordedMessage]:
+    vehicles = {SyntheticVehicle("ACME", "1", "road"): MRN, SyntheticVehicle("ACME", "2", "road"): ""}
     return list(drive(vehicles, [(0, 0), (3000, 0), (3000, 4000)], minutes=60, every_s=every_s, border_node="GATE"))
 
 
@@ -39,7 +39,7 @@ def test_a_recording_is_read_as_it_was_written() -> None:
     assert [read_line(each.line()) for each in recorded] == recorded
     assert read_line(f"\ufeff{recorded[0].line()}") == recorded[0]  # saved by an editor
     for line in ("", "7", "{}", '{"after_ms": -1, "topic": "t", "message": {}}', '{"after_ms": 1, "topic": 2}'):
-        with pytest.raises(NotARecording):
+        with pytest.raises(InvalidRecording):
             read_line(line)
 
 
@@ -59,7 +59,7 @@ def test_a_recording_is_replayed_in_order_with_shifted_times(tmp_path: Path) -> 
         messages = [json.loads(heard.get(timeout=30)) for _ in recorded]
         client.disconnect()
         client.loop_stop()
-    times = [moment_ms(message["timestamp"]) for message in messages]
+    times = [parse_time_ms(message["timestamp"]) for message in messages]
     assert times == sorted(times)
     assert max(times) <= time.time() * 1000
     assert max(times) - min(times) == pytest.approx(3_600_000, abs=10)
@@ -83,5 +83,5 @@ def test_a_connection_lost_during_replay_is_reported_as_such() -> None:
 
 
 def test_a_recording_that_spans_years_is_invalid() -> None:
-    with pytest.raises(NotARecording):
+    with pytest.raises(InvalidRecording):
         read_line(json.dumps({"after_ms": 10**20, "topic": "t", "message": {}}))

@@ -10,23 +10,25 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.api.bridge.report import Incident, Place, Report
-from comity.api.bridge.truck import Fact, Remembered, Rules, movement_in, take
+from comity.api.bridge.truck import FleetRules, PendingStatement, TruckState, movement_in, process_report
 from tests.contracts.corridor import make_mrn
 
 MRN, OTHER = make_mrn(1), make_mrn(2)
 START_MS = 1_797_000_000_000
 ON_THE_ROAD, IN_THE_FIELD = Place(46_660_000, 82_755_000), Place(46_670_000, 82_755_000)
-RULES = Rules(frozenset(("GATE",)), ((46_660_000, 82_750_000), (46_660_000, 82_760_000)), corridor_m=200, outside_s=60)
+RULES = FleetRules(
+    frozenset(("GATE",)), ((46_660_000, 82_750_000), (46_660_000, 82_760_000)), corridor_m=200, outside_s=60
+)
 
 
 def drive(
-    reports: list[tuple[int, Place | None]], before: Remembered | None = None, order: str = MRN
-) -> tuple[Remembered, list[Fact]]:
+    reports: list[tuple[int, Place | None]], before: TruckState | None = None, order: str = MRN
+) -> tuple[TruckState, list[PendingStatement]]:
     """Reports at these seconds; every fact by its name once, as the inbox has it."""
-    now, facts = before or Remembered(), {}
+    now, facts = before or TruckState(), {}
     for second, place in reports:
         at_ms = START_MS + second * 1000
-        outcome = take(RULES, now, Report("T", at_ms, place, order=order), at_ms + 50)
+        outcome = process_report(RULES, now, Report("T", at_ms, place, order=order), at_ms + 50)
         now = outcome.remembered
         facts.update({fact.once: fact for fact in outcome.facts if fact.once not in facts})
     return now, list(facts.values())
@@ -66,18 +68,18 @@ def test_a_gap_or_another_movement_restarts_the_minute() -> None:
 
 def test_a_report_that_comes_late_changes_nothing_but_its_own_track() -> None:
     now, _ = drive([(0, ON_THE_ROAD), (30, ON_THE_ROAD)], order=OTHER)
-    late = take(RULES, now, Report("T", START_MS + 10_000, IN_THE_FIELD, order=MRN), START_MS + 31_000)
+    late = process_report(RULES, now, Report("T", START_MS + 10_000, IN_THE_FIELD, order=MRN), START_MS + 31_000)
     assert (late.remembered.movement, late.remembered.newest_ms) == (OTHER, START_MS + 30_000)
     assert late.track == MRN
 
 
 def test_a_clock_an_hour_ahead_that_is_corrected_blocks_nothing() -> None:
-    hour_ms, now = 3_600_000, Remembered()
+    hour_ms, now = 3_600_000, TruckState()
     for second, ahead_ms in ((0, hour_ms), (10, hour_ms), (20, 0)):
         came_ms = START_MS + second * 1000
-        now = take(RULES, now, Report("T", came_ms + ahead_ms, IN_THE_FIELD, order=MRN), came_ms).remembered
+        now = process_report(RULES, now, Report("T", came_ms + ahead_ms, IN_THE_FIELD, order=MRN), came_ms).remembered
     assert now.outside[0].from_ms == START_MS
-    found = take(RULES, now, Report("T", START_MS + 61_000, IN_THE_FIELD, order=MRN), START_MS + 61_000)
+    found = process_report(RULES, now, Report("T", START_MS + 61_000, IN_THE_FIELD, order=MRN), START_MS + 61_000)
     assert [fact.payload["code"] for fact in found.facts] == ["03"]
 
 
@@ -88,12 +90,12 @@ def test_a_clock_that_is_set_back_an_hour_is_followed() -> None:
 
 def alarms_of(reports: list[tuple[int, str]]) -> list[tuple[int, str]]:
     """When incidents began, of reports that come in this order: the second, and the codes that last."""
-    now, found = Remembered(assigned=MRN), []
+    now, found = TruckState(assigned=MRN), []
     for second, codes in reports:
         at_ms = START_MS + second * 1000
         lasting = tuple(Incident(code, "alarm") for code in codes.split())
-        outcome = take(RULES, now, Report("T", at_ms, ON_THE_ROAD, lasting=lasting), START_MS + 10_000_000)
-        now = Remembered.decode(outcome.remembered.encode())
+        outcome = process_report(RULES, now, Report("T", at_ms, ON_THE_ROAD, lasting=lasting), START_MS + 10_000_000)
+        now = TruckState.decode(outcome.remembered.encode())
         found += [(second, fact.payload["code"]) for fact in outcome.facts]
     return found
 
@@ -125,7 +127,9 @@ def test_the_number_of_alarms_does_not_depend_on_arrival_order(said: list[str], 
 def test_the_border_is_reached_once_for_each_movement() -> None:
     def at_gate(order: str, second: int) -> list[str]:
         report = Report("T", START_MS + second, None, order=order, reached="GATE")
-        return [f"{fact.kind} {fact.once}" for fact in take(RULES, Remembered(), report, START_MS + second).facts]
+        return [
+            f"{fact.kind} {fact.once}" for fact in process_report(RULES, TruckState(), report, START_MS + second).facts
+        ]
 
     assert at_gate(MRN, 1) == at_gate(MRN, 2) == [f"escort.reach_border {MRN}/reach_border"]
     assert at_gate(OTHER, 3) == [f"escort.reach_border {OTHER}/reach_border"]
@@ -134,7 +138,7 @@ def test_the_border_is_reached_once_for_each_movement() -> None:
 def test_no_statement_is_dated_in_the_future() -> None:
     left = (Incident("03", "left"),)
     report = Report("T", START_MS + 3_600_000, IN_THE_FIELD, order=MRN, reached="GATE", incidents=left)
-    facts = take(RULES, Remembered(), report, START_MS).facts
+    facts = process_report(RULES, TruckState(), report, START_MS).facts
     assert [(fact.kind, fact.payload["fix"]["at_ms"]) for fact in facts] == [
         ("escort.incident", START_MS),
         ("escort.reach_border", START_MS),
@@ -143,13 +147,13 @@ def test_no_statement_is_dated_in_the_future() -> None:
 
 def test_reports_without_a_movement_produce_nothing() -> None:
     report = Report("T", START_MS, IN_THE_FIELD, reached="GATE", incidents=(Incident("06", "lost"),))
-    outcome = take(RULES, Remembered(), report, START_MS)
+    outcome = process_report(RULES, TruckState(), report, START_MS)
     assert (outcome.track, outcome.facts) == ("", ())
-    assigned = take(RULES, Remembered(assigned=MRN), report, START_MS)
+    assigned = process_report(RULES, TruckState(assigned=MRN), report, START_MS)
     assert [fact.movement for fact in assigned.facts] == [MRN, MRN]
 
 
 def test_an_incident_names_the_seal_that_it_is_about() -> None:
     report = Report("T", START_MS, incidents=(Incident("01", "seal broken", "0042"),))
-    outcome = take(RULES, Remembered(movement=MRN), report, START_MS, {"0042": "HS0000042"})
+    outcome = process_report(RULES, TruckState(movement=MRN), report, START_MS, {"0042": "HS0000042"})
     assert outcome.facts[0].payload == {"code": "01", "seal": "HS0000042"}

@@ -12,9 +12,9 @@ from hypothesis import strategies as st
 from vda5050.validation import SchemaValidator
 
 from comity.api.bridge import vda5050
-from comity.api.bridge.local_map import LocalMap, PointsDoNotFit, ReferencePoint
+from comity.api.bridge.local_map import LocalMap, ReferencePoint, ReferencePointError
 from comity.api.bridge.report import Incident, Place, Report, Unreadable
-from comity.api.bridge.synthetic import VERSION_2, VERSION_3, Vehicle
+from comity.api.bridge.synthetic import VERSION_2, VERSION_3, SyntheticVehicle
 
 NOW_MS = 1_797_000_000_123
 # 1 km to the east, and the map is turned by a quarter: its y goes west.
@@ -29,7 +29,7 @@ def changed(payload: bytes, change: Callable[[dict[str, Any]], Any]) -> bytes:
 
 @pytest.mark.parametrize("version", [VERSION_2, VERSION_3])
 def test_a_state_message_gives_position_speed_order_and_last_node(version: str) -> None:
-    vehicle = Vehicle("ACME", "T-17", "yard", version=version)
+    vehicle = SyntheticVehicle("ACME", "T-17", "yard", version=version)
     topic, payload = vehicle.state(NOW_MS, 0.0, -500.0, speed=8.25, order="26KZ000000000001J9", reached="GATE")
     assert topic == f"uagv/v{version[0]}/ACME/T-17/state"
     report = vda5050.read(topic, payload, MAPS)
@@ -40,14 +40,14 @@ def test_a_state_message_gives_position_speed_order_and_last_node(version: str) 
 
 @pytest.mark.parametrize("version", [VERSION_2, VERSION_3])
 def test_a_broken_connection_is_two_missed_reports(version: str) -> None:
-    vehicle = Vehicle("ACME", "T-17", "yard", version=version)
+    vehicle = SyntheticVehicle("ACME", "T-17", "yard", version=version)
     assert vda5050.read(*vehicle.connection(NOW_MS), MAPS).incidents == ()
     lost = vda5050.read(*vehicle.connection(NOW_MS, broken=True), MAPS)
     assert lost.incidents == (Incident("06", "the vehicle's connection broke"),)
 
 
 def test_a_node_of_the_previous_order_is_not_reached_again() -> None:
-    topic, payload = Vehicle("ACME", "T-17", "yard").state(NOW_MS, 0, 0, order="new", reached="GATE")
+    topic, payload = SyntheticVehicle("ACME", "T-17", "yard").state(NOW_MS, 0, 0, order="new", reached="GATE")
     assert vda5050.read(topic, payload, MAPS).reached == "GATE"
     ahead = {"nodeId": "GATE", "sequenceId": 6, "released": True}
     for change in (
@@ -58,7 +58,7 @@ def test_a_node_of_the_previous_order_is_not_reached_again() -> None:
 
 
 def test_synthetic_messages_are_valid_under_the_published_schemas() -> None:
-    vehicle = Vehicle("ACME", "T-17", "yard")
+    vehicle = SyntheticVehicle("ACME", "T-17", "yard")
     messages = {
         "state": vehicle.state(NOW_MS, 1, 2, order="o", reached="n"),
         "visualization": vehicle.visualization(NOW_MS, 1, 2),
@@ -69,7 +69,7 @@ def test_synthetic_messages_are_valid_under_the_published_schemas() -> None:
 
 
 def test_a_time_without_a_zone_is_utc_and_one_with_another_zone_is_converted() -> None:
-    topic, payload = Vehicle("ACME", "T-17", "yard").state(NOW_MS, 0, 0)
+    topic, payload = SyntheticVehicle("ACME", "T-17", "yard").state(NOW_MS, 0, 0)
     utc = json.loads(payload)["timestamp"]
     for text in (utc.removesuffix("Z"), utc.replace("Z", "+00:00")):
         said = changed(payload, lambda message, text=text: message.update(timestamp=text))
@@ -79,21 +79,21 @@ def test_a_time_without_a_zone_is_utc_and_one_with_another_zone_is_converted() -
 
 
 def test_a_vehicle_that_does_not_know_where_it_is_has_no_place() -> None:
-    topic, payload = Vehicle("ACME", "T-17", "yard").state(NOW_MS, 0, 0, reached="GATE")
+    topic, payload = SyntheticVehicle("ACME", "T-17", "yard").state(NOW_MS, 0, 0, reached="GATE")
     lost = changed(payload, lambda message: message["agvPosition"].update(positionInitialized=False))
     report = vda5050.read(topic, lost, MAPS)
     assert (report.place, report.reached, report.remark) == (None, "GATE", "")
 
 
 def test_a_state_on_an_unconfigured_map_is_used_without_its_position() -> None:
-    topic, payload = Vehicle("ACME", "T-17", "hall 3").state(NOW_MS, 0, 0, reached="GATE")
+    topic, payload = SyntheticVehicle("ACME", "T-17", "hall 3").state(NOW_MS, 0, 0, reached="GATE")
     report = vda5050.read(topic, payload, MAPS)
     assert (report.place, report.reached) == (None, "GATE")
     assert "'hall 3' has no reference points" in report.remark
 
 
 def test_unknown_fields_are_ignored() -> None:
-    topic, payload = Vehicle("ACME", "T-17", "yard").state(NOW_MS, 0, 0)
+    topic, payload = SyntheticVehicle("ACME", "T-17", "yard").state(NOW_MS, 0, 0)
     more = changed(payload, lambda message: message.update(vendorSpecific={"x": [1]}, maps="?"))
     assert vda5050.read(topic, more, MAPS) == vda5050.read(topic, payload, MAPS)
 
@@ -113,14 +113,14 @@ def test_unknown_fields_are_ignored() -> None:
     ],
 )
 def test_the_error_names_the_invalid_field(change: Callable[[dict[str, Any]], Any], reason: str) -> None:
-    topic, payload = Vehicle("ACME", "T-17", "yard").state(NOW_MS, 0, 0)
+    topic, payload = SyntheticVehicle("ACME", "T-17", "yard").state(NOW_MS, 0, 0)
     with pytest.raises(Unreadable, match=reason):
         vda5050.read(topic, changed(payload, change), MAPS)
 
 
 @pytest.mark.parametrize("speed", [1e6, 1e306, 1.7e308])
 def test_an_implausible_speed_does_not_discard_the_position(speed: float) -> None:
-    topic, payload = Vehicle("ACME", "T-17", "yard").state(NOW_MS, 0, 0)
+    topic, payload = SyntheticVehicle("ACME", "T-17", "yard").state(NOW_MS, 0, 0)
     report = vda5050.read(topic, changed(payload, lambda message: message.update(velocity={"vx": speed})), MAPS)
     assert (report.place is not None, report.speed_mm_s) == (True, None)
 
@@ -137,7 +137,7 @@ def test_arbitrary_input_raises_only_unreadable(payload: bytes) -> None:
 
 
 def test_reference_points_that_contradict_each_other_are_refused() -> None:
-    with pytest.raises(PointsDoNotFit, match="100 m apart on the map, and 1000 m on the ground"):
+    with pytest.raises(ReferencePointError, match="100 m apart on the map, and 1000 m on the ground"):
         LocalMap(ReferencePoint(0, 0, 46.66, 82.75), ReferencePoint(100, 0, 46.66, 82.763101))
-    with pytest.raises(PointsDoNotFit, match="at least 1 m apart"):
+    with pytest.raises(ReferencePointError, match="at least 1 m apart"):
         LocalMap(ReferencePoint(0, 0, 46.66, 82.75), ReferencePoint(0, 0, 46.66, 82.75))

@@ -12,8 +12,8 @@ import pytest
 from asyncua import Server, ua
 
 from comity.api.bridge import weighbridge
-from comity.api.bridge.barrier import BarrierFailed, ByRequest, ByVariable
-from comity.api.bridge.weighbridge import Lines, OpcUa, Weighbridge, try_weighbridge
+from comity.api.bridge.barrier import BarrierFailed, HttpBarrier, OpcUaBarrier
+from comity.api.bridge.weighbridge import OpcUaSource, TcpLineSource, Weighbridge, try_weighbridge
 from comity.compat._removed import mass_in
 from tests.api.bridge.fleets import free_port
 
@@ -68,14 +68,14 @@ async def until(condition: Callable[[], object]) -> None:
 
 @pytest.fixture(autouse=True)
 def sooner(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(weighbridge, "LOOK_S", 0.02)
-    monkeypatch.setattr(weighbridge, "AGAIN_S", 0.05)
+    monkeypatch.setattr(weighbridge, "POLL_INTERVAL_S", 0.02)
+    monkeypatch.setattr(weighbridge, "RETRY_DELAY_S", 0.05)
 
 
 async def test_a_real_server_gives_stable_masses_and_opens_a_barrier() -> None:
     async with scale() as server:
         masses: list[int] = []
-        source = OpcUa(server.url, server.node)
+        source = OpcUaSource(server.url, server.node)
         await server.show(38_000, stable=False)
         bridge = Weighbridge(source, masses.append, lambda _: None)
         reading = asyncio.create_task(bridge.run())
@@ -90,10 +90,10 @@ async def test_a_real_server_gives_stable_masses_and_opens_a_barrier() -> None:
         reading.cancel()
         assert masses == [38_420_000, 0, 38_420_000]
 
-        await ByVariable(server.url, server.barrier).open()
+        await OpcUaBarrier(server.url, server.barrier).open()
         assert await server.server.get_node(server.barrier).read_value() is True
         assert await try_weighbridge(source) == ""
-        assert "BadNodeIdUnknown" in await try_weighbridge(OpcUa(server.url, "ns=2;s=nothing"))
+        assert "BadNodeIdUnknown" in await try_weighbridge(OpcUaSource(server.url, "ns=2;s=nothing"))
 
 
 @pytest.mark.parametrize(
@@ -125,7 +125,7 @@ async def test_a_mass_read_while_unstable_is_ignored(
 
 async def test_a_barrier_that_does_not_answer_is_not_open() -> None:
     port = free_port()
-    for barrier in (ByRequest(f"http://127.0.0.1:{port}/open"), ByVariable(f"opc.tcp://127.0.0.1:{port}", "i=1")):
+    for barrier in (HttpBarrier(f"http://127.0.0.1:{port}/open"), OpcUaBarrier(f"opc.tcp://127.0.0.1:{port}", "i=1")):
         with pytest.raises(BarrierFailed):
             await barrier.open()
 
@@ -138,7 +138,7 @@ async def test_a_loopback_barrier_is_not_contacted_through_a_proxy(monkeypatch: 
 
     monkeypatch.setenv("http_proxy", f"http://127.0.0.1:{free_port()}")
     server = await asyncio.start_server(controller, "127.0.0.1", 0)
-    await ByRequest(f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}/open").open()
+    await HttpBarrier(f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}/open").open()
     server.close()
 
 
@@ -180,7 +180,7 @@ def test_the_lane_configuration_selects_gross_or_net_mass() -> None:
 
 
 @asynccontextmanager
-async def indicator_of(data: bytes) -> AsyncIterator[Lines]:
+async def indicator_of(data: bytes) -> AsyncIterator[TcpLineSource]:
     """Sends this again and again, until nobody listens."""
 
     async def sends(_: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -192,7 +192,7 @@ async def indicator_of(data: bytes) -> AsyncIterator[Lines]:
 
     server = await asyncio.start_server(sends, "127.0.0.1", 0)
     try:
-        yield Lines("127.0.0.1", server.sockets[0].getsockname()[1])
+        yield TcpLineSource("127.0.0.1", server.sockets[0].getsockname()[1])
     finally:
         server.close()
 
@@ -229,12 +229,12 @@ async def test_check_detects_a_weighbridge_with_an_unknown_format(data: bytes, t
 
 async def test_check_detects_a_silent_weighbridge(monkeypatch: pytest.MonkeyPatch) -> None:
     async def silent(_: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        monkeypatch.setattr(weighbridge, "ANSWER_S", 0.05)  # from here on: nobody waits longer
+        monkeypatch.setattr(weighbridge, "RESPONSE_TIMEOUT_S", 0.05)  # from here on: nobody waits longer
         await asyncio.sleep(60)
 
     server = await asyncio.start_server(silent, "127.0.0.1", 0)
     port = server.sockets[0].getsockname()[1]
-    assert await try_weighbridge(Lines("127.0.0.1", port)) == "is connected, but sends no mass"
+    assert await try_weighbridge(TcpLineSource("127.0.0.1", port)) == "is connected, but sends no mass"
     server.close()
 
 
@@ -265,7 +265,7 @@ async def test_an_indicator_that_falls_silent_counts_as_disconnected(
         await asyncio.sleep(60)
 
     server = await asyncio.start_server(indicator, "127.0.0.1", 0)
-    source = Lines("127.0.0.1", server.sockets[0].getsockname()[1])
+    source = TcpLineSource("127.0.0.1", server.sockets[0].getsockname()[1])
     bridge = Weighbridge(source, told.append, said.append, lambda: told.append("unwatched"))
     reading = asyncio.create_task(bridge.run())
     await until(lambda: 44_000_000 in told)
@@ -304,7 +304,7 @@ async def test_a_dropped_connection_is_reopened() -> None:
 
     server = await asyncio.start_server(indicator, "127.0.0.1", 0)
     port = server.sockets[0].getsockname()[1]
-    reading = asyncio.create_task(Weighbridge(Lines("127.0.0.1", port), masses.append, said.append).run())
+    reading = asyncio.create_task(Weighbridge(TcpLineSource("127.0.0.1", port), masses.append, said.append).run())
     await until(lambda: len(masses) >= 4)
     reading.cancel()
     server.close()

@@ -11,7 +11,7 @@ import jsonschema
 import pytest
 
 from comity.api.epcis import mapping
-from comity.api.epcis.crossing import Crossing
+from comity.api.epcis.crossing import MovementTracker
 from comity.api.epcis.document import NAMESPACES, movement_document, movement_events
 from comity.api.epcis.hashing import event_hash_id
 from comity.contracts.catalogue import contract_of
@@ -209,7 +209,7 @@ def test_the_tracked_state_matches_the_contract(name: str) -> None:
     version = 3 if name in TALES_3 else 2
     ledger = c.to_declaration(c.Ledger.of_corridor().under("escort", version), "recognise")
     history = tales.history(TALES[name], c.MRN)
-    crossing = Crossing(history)
+    crossing = MovementTracker(history)
     for (kind, iss, payload), recorded in zip(TALES[name], history.entries, strict=True):
         assert ledger.send(kind, iss, c.MRN, payload) is Outcome.ACCEPTED, (kind, ledger.detail)
         crossing.take(kind.partition(".")[2], recorded, payload)

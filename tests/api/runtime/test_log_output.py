@@ -20,7 +20,7 @@ import structlog
 
 from comity.api.runtime import logs
 from comity.api.runtime.log_output import LogOutput
-from comity.api.runtime.logs import configure_logs, everything_logged
+from comity.api.runtime.logs import capture_python_logs, configure_logs
 
 
 @pytest.fixture
@@ -142,7 +142,7 @@ def test_python_warnings_and_uncaught_errors_are_logged_as_json(lines: Callable[
     def fail() -> None:
         raise RuntimeError("nobody catches it")
 
-    with everything_logged():
+    with capture_python_logs():
         thread = threading.Thread(target=fail, name="t")
         thread.start()
         thread.join()

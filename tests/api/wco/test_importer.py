@@ -10,14 +10,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity.api.wco.importer import AMEND, INVALIDATE, LODGE, Given, Imported, import_declaration
-from comity.api.wco.mapping import ROWS, Fate, row_of
+from comity.api.wco.importer import AMEND, INVALIDATE, LODGE, WcoImportOptions, WcoImportResult, import_declaration
+from comity.api.wco.mapping import ROWS, ValueDisposition, row_of
 from comity.api.wco.xml_reader import XmlRefused
 from comity.contracts.payloads import validate_payload
 from tests.api.wco.documents import CLOSED, DATA, LODGED, SAMPLES, SHIPMENT, UNCLOSED, lodged, request
 from tests.api.wco.importer_support import ITEM, many
 
-SIDES = Given(home="kz-kgd", partner="cn-gacc")
+SIDES = WcoImportOptions(home="kz-kgd", partner="cn-gacc")
 
 
 def leaves_counted_otherwise(raw: bytes) -> int:
@@ -26,11 +26,11 @@ def leaves_counted_otherwise(raw: bytes) -> int:
     return sum(len(element) == 0 for element in elements) + sum(len(element.attrib) for element in elements)
 
 
-def problems_of(*changes: tuple[str, str], given: Given = SIDES) -> list[str]:
+def problems_of(*changes: tuple[str, str], given: WcoImportOptions = SIDES) -> list[str]:
     return [str(problem) for problem in import_declaration(lodged(*changes), given).problems]
 
 
-def fate_of(imported: Imported, pattern: str) -> tuple[Fate, str]:
+def fate_of(imported: WcoImportResult, pattern: str) -> tuple[ValueDisposition, str]:
     (leaf,) = [leaf for leaf in imported.leaves if leaf.pattern == pattern]
     return leaf.fate, leaf.to or leaf.why
 
@@ -73,12 +73,15 @@ def test_every_leaf_and_attribute_has_one_disposition() -> None:
 
 def test_unmapped_elements_are_reported_as_dropped() -> None:
     imported = import_declaration(lodged(("<Consignment>", "<Consignment><Depth>9</Depth>")), SIDES)
-    assert fate_of(imported, "GoodsShipment/Consignment/Depth") == (Fate.NOWHERE, "the ledger has no field for it")
+    assert fate_of(imported, "GoodsShipment/Consignment/Depth") == (
+        ValueDisposition.NOWHERE,
+        "the ledger has no field for it",
+    )
 
 
 def test_a_dropped_national_subdivision_of_a_tariff_code_is_reported() -> None:
     (leaf,) = [leaf for leaf in import_declaration(lodged(), SIDES).leaves if leaf.value == "1001990000"]
-    assert (leaf.fate, leaf.to) == (Fate.FIELD, "content.goods[0].hs")
+    assert (leaf.fate, leaf.to) == (ValueDisposition.FIELD, "content.goods[0].hs")
     assert leaf.why == "the first 6 digits; 0000 is a national subdivision"
 
 
@@ -168,7 +171,7 @@ def two_items(*of_each: str) -> tuple[tuple[str, str], ...]:
     return (ITEM, "".join(items)), ("<GoodsItemQuantity>1", "<GoodsItemQuantity>2")
 
 
-def content_of(*changes: tuple[str, str], given: Given = SIDES) -> dict[str, Any]:
+def content_of(*changes: tuple[str, str], given: WcoImportOptions = SIDES) -> dict[str, Any]:
     imported = import_declaration(lodged(*changes), given)
     assert imported.problems == ()
     content: dict[str, Any] = imported.payload["content"]
@@ -230,7 +233,7 @@ def test_a_seal_that_is_named_at_the_shipment_and_at_an_item_is_one() -> None:
 
 
 def test_a_document_of_the_shipment_or_of_several_items_is_kept_once() -> None:
-    given = Given("kz-kgd", "cn-gacc", documents={"PH-77": PH_77})
+    given = WcoImportOptions("kz-kgd", "cn-gacc", documents={"PH-77": PH_77})
     kept = [{"kind": "N851", "number": "PH-77", "sha256": PH_77}]
     assert (
         content_of((DOCUMENT, ""), ("<GoodsShipment>", f"<GoodsShipment>{DOCUMENT}"), given=given)["documents"] == kept
@@ -318,7 +321,7 @@ def test_as_many_items_as_a_customs_declaration_may_have_are_read() -> None:
 def test_an_invalid_leaf_has_the_disposition_fault() -> None:
     imported = import_declaration(lodged(("CSQU3054383", "CSQU3054384")), SIDES)
     assert imported.counts["fault"] == 1
-    assert fate_of(imported, "GoodsShipment/Consignment/TransportEquipment/ID")[0] is Fate.FAULT
+    assert fate_of(imported, "GoodsShipment/Consignment/TransportEquipment/ID")[0] is ValueDisposition.FAULT
     assert not imported.ready
 
 
@@ -361,31 +364,31 @@ def test_the_consignment_s_own_reference_comes_before_that_of_the_trader() -> No
 
 
 def test_the_user_must_give_both_authorities() -> None:
-    assert problems_of(given=Given()) == [
+    assert problems_of(given=WcoImportOptions()) == [
         "home: expected the name of an authority, got none: WCO documents do not contain it",
         "partner: expected the name of an authority, got none: WCO documents do not contain it",
     ]
-    assert problems_of(given=Given("KZ-KGD", "cn-gacc ")) == [
+    assert problems_of(given=WcoImportOptions("KZ-KGD", "cn-gacc ")) == [
         "home: expected the name of an authority, using a-z, 0-9, hyphens and dots, got 'KZ-KGD'",
         "partner: expected the name of an authority, using a-z, 0-9, hyphens and dots, got 'cn-gacc '",
     ]
-    assert problems_of(given=Given("kz-kgd", "cn-gacc", fields={"partner": "kz-kgd"})) == [
+    assert problems_of(given=WcoImportOptions("kz-kgd", "cn-gacc", fields={"partner": "kz-kgd"})) == [
         "partner: expected another authority than home, got kz-kgd twice"
     ]
-    carried = import_declaration(lodged(), Given(home="a", partner="b", carrier="kz/carrier/steppe"))
+    carried = import_declaration(lodged(), WcoImportOptions(home="a", partner="b", carrier="kz/carrier/steppe"))
     assert carried.payload["carrier"] == "kz/carrier/steppe"
 
 
 def test_an_override_replaces_an_invalid_value_and_both_are_reported() -> None:
     fields = {"content": {"containers": [], "goods": {"1": {"description": "Wheat"}}}}
     imported = import_declaration(
-        lodged(("CSQU3054383", "bad"), ("Wheat, in bulk", " ")), Given("kz-kgd", "cn-gacc", fields=fields)
+        lodged(("CSQU3054383", "bad"), ("Wheat, in bulk", " ")), WcoImportOptions("kz-kgd", "cn-gacc", fields=fields)
     )
     assert imported.problems == ()
     assert imported.payload["content"]["containers"] == []
     assert imported.payload["content"]["goods"][0]["description"] == "Wheat"
     assert fate_of(imported, "GoodsShipment/Consignment/TransportEquipment/ID") == (
-        Fate.NOWHERE,
+        ValueDisposition.NOWHERE,
         "overridden by the user",
     )
     assert "content.containers: given by the user" in imported.notes
@@ -407,19 +410,19 @@ def test_an_override_replaces_an_invalid_value_and_both_are_reported() -> None:
     ids=str,
 )
 def test_fields_that_do_not_fit_are_a_problem(fields: dict[str, Any]) -> None:
-    assert not import_declaration(lodged(), Given("kz-kgd", "cn-gacc", fields=fields)).ready
+    assert not import_declaration(lodged(), WcoImportOptions("kz-kgd", "cn-gacc", fields=fields)).ready
 
 
 def test_a_document_is_kept_with_the_hash_of_its_file_and_otherwise_not() -> None:
     sha256 = bytes(range(32))
-    with_file = import_declaration(lodged(), Given("kz-kgd", "cn-gacc", documents={"PH-77": sha256}))
+    with_file = import_declaration(lodged(), WcoImportOptions("kz-kgd", "cn-gacc", documents={"PH-77": sha256}))
     assert with_file.payload["content"]["documents"] == [{"kind": "N851", "number": "PH-77", "sha256": sha256}]
     assert with_file.as_dict()["payload"]["content"]["documents"][0]["sha256"] == {"hex": sha256.hex()}
     without = import_declaration(lodged(), SIDES)
     assert "documents" not in without.payload["content"]
     pattern = "GoodsShipment/GovernmentAgencyGoodsItem/AdditionalDocument/ID"
-    assert fate_of(without, pattern)[0] is Fate.NOWHERE
-    unknown = import_declaration(lodged(), Given("kz-kgd", "cn-gacc", documents={"PH-78": sha256}))
+    assert fate_of(without, pattern)[0] is ValueDisposition.NOWHERE
+    unknown = import_declaration(lodged(), WcoImportOptions("kz-kgd", "cn-gacc", documents={"PH-78": sha256}))
     assert [problem.field for problem in unknown.problems] == ["content.documents"]
 
 
@@ -431,9 +434,9 @@ REASON = (
 
 def test_a_request_to_invalidate_needs_the_ucr_of_the_number_it_names() -> None:
     raw = request("INV", REASON)
-    (problem,) = import_declaration(raw, Given()).problems
+    (problem,) = import_declaration(raw, WcoImportOptions()).problems
     assert problem.message == "expected a UCR, got none: give the UCR of the declaration of number 19GBCKKCQSXV2FGVA8"
-    imported = import_declaration(raw, Given(ucr="KZ-AGRO-2026/77"))
+    imported = import_declaration(raw, WcoImportOptions(ucr="KZ-AGRO-2026/77"))
     assert (imported.kind, imported.subject, imported.payload) == (
         INVALIDATE,
         "KZ-AGRO-2026/77",
@@ -444,22 +447,22 @@ def test_a_request_to_invalidate_needs_the_ucr_of_the_number_it_names() -> None:
 
 def test_a_reason_code_is_the_fallback_for_a_missing_reason_text() -> None:
     raw = request("INV", "<Amendment><ChangeReasonCode>1</ChangeReasonCode></Amendment>")
-    assert import_declaration(raw, Given(ucr="X")).payload == {"reason": "reason code 1"}
-    assert not import_declaration(request("INV", ""), Given(ucr="X")).ready
+    assert import_declaration(raw, WcoImportOptions(ucr="X")).payload == {"reason": "reason code 1"}
+    assert not import_declaration(request("INV", ""), WcoImportOptions(ucr="X")).ready
 
 
 def test_an_amendment_carries_the_whole_content() -> None:
     for function in ("4", "5"):
         raw = lodged(("<FunctionCode>9</FunctionCode>", f"<FunctionCode>{function}</FunctionCode>{REASON}"))
-        imported = import_declaration(raw, Given())
+        imported = import_declaration(raw, WcoImportOptions())
         assert (imported.kind, imported.problems) == (AMEND, ())
         assert imported.payload["reason"] == "Twice sent"
         validate_payload(imported.kind, imported.payload)
     exporter = "<Exporter><ID>KZ990000000001</ID></Exporter>"
-    corrected = import_declaration(request("COR", exporter + REASON + SHIPMENT), Given())
+    corrected = import_declaration(request("COR", exporter + REASON + SHIPMENT), WcoImportOptions())
     assert corrected.problems == ()
     assert corrected.payload["content"]["consignor"] == "KZ990000000001"
-    partial = import_declaration(request("COR", REASON), Given(ucr="X"))
+    partial = import_declaration(request("COR", REASON), WcoImportOptions(ucr="X"))
     assert [problem.field for problem in partial.problems] == ["content"]
 
 
@@ -485,15 +488,19 @@ def test_an_amendment_with_only_the_item_that_changes_is_not_taken_for_the_whole
     pointed: int, shipment: str, says: str
 ) -> None:
     exporter = "<Exporter><ID>KZ990000000001</ID></Exporter>"
-    part = import_declaration(request("COR", exporter + REASON + POINTER.format(pointed) + shipment), Given())
+    part = import_declaration(
+        request("COR", exporter + REASON + POINTER.format(pointed) + shipment), WcoImportOptions()
+    )
     assert any(problem.field == "content.goods" and says in problem.message for problem in part.problems)
     quantity = "<GoodsItemQuantity>1</GoodsItemQuantity>"
-    whole = import_declaration(request("COR", quantity + exporter + REASON + POINTER.format(1) + SHIPMENT), Given())
+    whole = import_declaration(
+        request("COR", quantity + exporter + REASON + POINTER.format(1) + SHIPMENT), WcoImportOptions()
+    )
     assert whole.problems == ()
 
 
 def test_a_request_of_an_unknown_type_is_a_problem() -> None:
-    assert not import_declaration(request("QRY", REASON), Given(ucr="X")).ready
+    assert not import_declaration(request("QRY", REASON), WcoImportOptions(ucr="X")).ready
 
 
 @pytest.mark.parametrize(
@@ -551,14 +558,16 @@ class TestThePublishedSamples:
         for leaf in imported.leaves:
             row = row_of(leaf.pattern)
             assert row is not None, f"no row for {leaf.pattern}"
-            assert leaf.fate in (row.fate, Fate.NOWHERE, Fate.FAULT), leaf
+            assert leaf.fate in (row.fate, ValueDisposition.NOWHERE, ValueDisposition.FAULT), leaf
             assert leaf.to or leaf.why, leaf
 
     @pytest.mark.parametrize("path", SAMPLES, ids=lambda path: path.stem)
     def test_each_is_ready_to_sign_once_what_it_lacks_is_given(self, path: Path) -> None:
         raw = path.read_bytes().replace(UNCLOSED, CLOSED)
         cancellation = path.stem.endswith("Cancellation")
-        given = Given("kz-kgd", "cn-gacc", ucr="U-1" if cancellation else "", fields={} if cancellation else LACKING)
+        given = WcoImportOptions(
+            "kz-kgd", "cn-gacc", ucr="U-1" if cancellation else "", fields={} if cancellation else LACKING
+        )
         imported = import_declaration(raw, given)
         assert imported.problems == ()
         validate_payload(imported.kind, imported.payload)

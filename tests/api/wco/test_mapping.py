@@ -8,11 +8,11 @@ import pytest
 
 from comity.api.wco.field_locations import DOCUMENTS
 from comity.api.wco.import_report import Leaf
-from comity.api.wco.importer import Given, import_declaration
-from comity.api.wco.mapping import ROWS, Fate, Row, row_of
+from comity.api.wco.importer import WcoImportOptions, import_declaration
+from comity.api.wco.mapping import ROWS, ElementMapping, ValueDisposition, row_of
 from tests.api.wco.documents import LODGED
 
-SIDES = Given(home="kz-kgd", partner="cn-gacc")
+SIDES = WcoImportOptions(home="kz-kgd", partner="cn-gacc")
 DEC, MD = "urn:wco:datamodel:WCO:DEC-DMS:2", "urn:wco:datamodel:WCO:DocumentMetaData-DMS:2"
 ITEM = "GoodsShipment/GovernmentAgencyGoodsItem"
 CONSIGNMENT = "GoodsShipment/Consignment"
@@ -139,7 +139,7 @@ def document_with(pattern: str) -> bytes:
     return ElementTree.tostring(root)
 
 
-def leaf_of(row: Row) -> Leaf:
+def leaf_of(row: ElementMapping) -> Leaf:
     pattern = row.pattern.replace("/…", "/Something/ID")
     imported = import_declaration(document_with(pattern), SIDES)
     found = [leaf for leaf in imported.leaves if leaf.pattern == pattern]
@@ -148,10 +148,10 @@ def leaf_of(row: Row) -> Leaf:
 
 
 @pytest.mark.parametrize("row", ROWS, ids=[row.pattern for row in ROWS])
-def test_every_row_is_exercised_and_gives_its_stated_disposition(row: Row) -> None:
+def test_every_row_is_exercised_and_gives_its_stated_disposition(row: ElementMapping) -> None:
     leaf = leaf_of(row)
     assert row_of(leaf.pattern) == row
-    expected = Fate.NOWHERE if row.pattern in ONLY_ELSEWHERE else row.fate
+    expected = ValueDisposition.NOWHERE if row.pattern in ONLY_ELSEWHERE else row.fate
     assert leaf.fate is expected, (leaf.fate, leaf.to, leaf.why)
-    assert bool(leaf.to) == (expected is not Fate.NOWHERE)
+    assert bool(leaf.to) == (expected is not ValueDisposition.NOWHERE)
     assert leaf.why or leaf.to

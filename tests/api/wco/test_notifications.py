@@ -16,7 +16,7 @@ from comity.api.wco.notifications import (
     NothingToNotify,
     notifications_document,
 )
-from comity.api.wco.schemas import Schemas
+from comity.api.wco.schemas import SchemaValidator
 from comity.contracts.catalogue import contract_of
 from comity.contracts.kernel.outcome import Outcome
 from tests.api import tales
@@ -207,7 +207,7 @@ def test_documents_are_valid_against_the_data_types_of_the_profile(name: str, tm
     shutil.copytree(DATA / "xsd", tmp_path / "xsd", copy_function=shutil.copyfile)
     (tmp_path / "xsd").chmod(0o755)
     shutil.copyfile(Path(__file__).with_name("response.xsd"), tmp_path / "xsd" / "response.xsd")
-    Schemas(tmp_path / "xsd").check(notifications_document(c.UCR, tales.history(TALES[name], c.UCR)))
+    SchemaValidator(tmp_path / "xsd").check(notifications_document(c.UCR, tales.history(TALES[name], c.UCR)))
 
 
 @pytest.mark.skipif(not DATA.exists(), reason=f"no sample notifications in {DATA}")

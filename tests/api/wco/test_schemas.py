@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from comity.api.wco.schemas import Schemas, SchemaUnusable
+from comity.api.wco.schemas import SchemaUnusable, SchemaValidator
 from comity.api.wco.xml_reader import DECLARATION_NAMESPACE, METADATA_NAMESPACE, XmlRefused
 from tests.api.wco.documents import CLOSED, DATA, HEAD, ROOT, SAMPLES, UNCLOSED
 
@@ -34,7 +34,7 @@ def document(function: str) -> bytes:
 
 
 def test_a_valid_document_passes_and_an_invalid_one_says_the_line(tmp_path: Path) -> None:
-    schemas = Schemas(folder_of(tmp_path))
+    schemas = SchemaValidator(folder_of(tmp_path))
     schemas.check(document("9"))
     with pytest.raises(XmlRefused, match=r"line 2: .*FunctionCode"):
         schemas.check(document("nine"))
@@ -49,7 +49,7 @@ def test_the_folder_of_the_schemas_may_have_any_name(tmp_path: Path, name: str) 
     (folder / "more" / "Types.xsd").write_text(
         f'<xs:schema xmlns:xs="http://www.w3.org/2001/XMLSchema" targetNamespace="{DECLARATION_NAMESPACE}"/>'
     )
-    Schemas(folder).check(document("9"))
+    SchemaValidator(folder).check(document("9"))
 
 
 @pytest.mark.parametrize(
@@ -62,7 +62,7 @@ def test_a_schema_outside_the_folder_is_neither_read_nor_fetched(tmp_path: Path,
     with socket.create_server(("127.0.0.1", 0)) as server:
         server.setblocking(False)
         address = location.format(port=server.getsockname()[1])
-        schemas = Schemas(folder_of(tmp_path, f'<xs:import namespace="a" schemaLocation="{address}"/>'))
+        schemas = SchemaValidator(folder_of(tmp_path, f'<xs:import namespace="a" schemaLocation="{address}"/>'))
         with pytest.raises(SchemaUnusable, match="Failed to parse the XML resource"):
             schemas.check(document("9"))
         with pytest.raises(BlockingIOError):
@@ -71,17 +71,17 @@ def test_a_schema_outside_the_folder_is_neither_read_nor_fetched(tmp_path: Path,
 
 def test_a_folder_without_the_schemas_needed_is_unusable(tmp_path: Path) -> None:
     with pytest.raises(SchemaUnusable, match="expected 1 to"):
-        Schemas(tmp_path)
+        SchemaValidator(tmp_path)
     (folder_of(tmp_path) / "Declaration.xsd").unlink()
     with pytest.raises(SchemaUnusable, match="no schema has the target namespace"):
-        Schemas(tmp_path / "schemas").check(document("9"))
+        SchemaValidator(tmp_path / "schemas").check(document("9"))
     (tmp_path / "schemas" / "Declaration.xsd").write_text("<nonsense")
     with pytest.raises(SchemaUnusable, match=r"Declaration\.xsd"):
-        Schemas(tmp_path / "schemas")
+        SchemaValidator(tmp_path / "schemas")
 
 
 @pytest.mark.skipif(not SAMPLES, reason=f"no sample declarations in {DATA}")
 def test_the_published_samples_are_valid_against_their_schemas() -> None:
-    schemas = Schemas(DATA / "xsd")
+    schemas = SchemaValidator(DATA / "xsd")
     for path in SAMPLES:
         schemas.check(path.read_bytes().replace(UNCLOSED, CLOSED))

@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.api.wco import xml_reader
-from comity.api.wco.importer import Given, import_declaration
+from comity.api.wco.importer import WcoImportOptions, import_declaration
 from comity.api.wco.xml_reader import XmlRefused, read_document
 from tests.api.wco.documents import LODGED, ROOT, lodged
 
@@ -187,7 +187,7 @@ def test_text_in_character_data_and_references_is_text() -> None:
 
 def read_or_refuse(raw: bytes) -> None:
     try:
-        imported = import_declaration(raw, Given(home="kz-kgd", partner="cn-gacc"))
+        imported = import_declaration(raw, WcoImportOptions(home="kz-kgd", partner="cn-gacc"))
     except XmlRefused:
         return
     assert sum(imported.counts.values()) == len(imported.leaves)

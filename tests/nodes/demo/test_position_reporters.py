@@ -13,13 +13,13 @@ from typing import Any
 import pytest
 
 from comity.api.bridge import vda5050
-from comity.api.bridge.counters import Counts
-from comity.api.bridge.fleet import Fleet, Signing, Source, Truck
+from comity.api.bridge.counters import BridgeCounters
+from comity.api.bridge.fleet import Fleet, InboxSigner, MessageSource, TruckConfig
 from comity.api.bridge.inbox import Inbox
 from comity.api.bridge.mqtt import Message
 from comity.api.bridge.report import Place
-from comity.api.bridge.synthetic import Vehicle
-from comity.api.bridge.truck import Rules
+from comity.api.bridge.synthetic import SyntheticVehicle
+from comity.api.bridge.truck import FleetRules
 from comity.api.client.exchange import Unreachable
 from comity.api.client.onboard import OnboardDevice
 from comity.contracts.escort.record import decode_movement
@@ -43,19 +43,19 @@ class Bridge:
 
     def __init__(self, folder: Path, keys: dict[str, PrivateKey], ledger: MemoryLedger) -> None:
         self.folder, self.keys, self.ledger = folder, keys, ledger
-        self.vehicles = {name: Vehicle("ACME", name.replace("/", "-"), "road") for name in keys}
+        self.vehicles = {name: SyntheticVehicle("ACME", name.replace("/", "-"), "road") for name in keys}
         self.now_ms = itertools.count(time.time_ns() // 1_000_000 - 3_600_000, 1000)
         self.start()
 
     def start(self) -> None:
         self.inbox = Inbox(self.folder / "inbox.sqlite", fix_every_ms=1)
-        named = [Truck(name, {"VDA 5050": f"ACME/{name.replace('/', '-')}"}) for name in self.keys]
-        source = Source("VDA 5050", vda5050.topics("uagv"), partial(vda5050.read, maps=MAPS))
-        self.fleet = Fleet(named, [source], Rules(frozenset(("BORDER",))), self.inbox, Counts(pytest.fail))
+        named = [TruckConfig(name, {"VDA 5050": f"ACME/{name.replace('/', '-')}"}) for name in self.keys]
+        source = MessageSource("VDA 5050", vda5050.topics("uagv"), partial(vda5050.read, maps=MAPS))
+        self.fleet = Fleet(named, [source], FleetRules(frozenset(("BORDER",))), self.inbox, BridgeCounters(pytest.fail))
         self.devices = {
             name: OnboardDevice(name, key, self.folder, clock_s=time.time) for name, key in self.keys.items()
         }
-        self.signing = Signing(self.inbox, self.devices, Counts(pytest.fail))
+        self.signing = InboxSigner(self.inbox, self.devices, BridgeCounters(pytest.fail))
 
     def say(
         self, truck: str, movement: str, latitude_udeg: int, longitude_udeg: int, *, at_border: bool = False

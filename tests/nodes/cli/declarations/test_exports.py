@@ -8,7 +8,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from comity.api.history import History, Recorded, authorities_of, read_archive
+from comity.api.history import History, RecordedStatement, authorities_of, read_archive
 from comity.ledger.errors import Untrue
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 from tests.api import tales
@@ -120,4 +120,4 @@ def test_authorities_are_found_by_name_and_by_country() -> None:
         "",
     ]
     assert (history.country_of("cn-gacc"), history.country_of("xx")) == ("CN", "")
-    assert Recorded(1, 2, STATEMENTS[0]).index == 1
+    assert RecordedStatement(1, 2, STATEMENTS[0]).index == 1

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from comity.api.wco.importer import Given, import_declaration
+from comity.api.wco.importer import WcoImportOptions, import_declaration
 from comity.nodes.demo.checks.formats import SHIPPED_COUNTRY, SHIPPED_DOCUMENT
 
 
 def test_the_document_of_the_demo_is_ready_and_each_value_of_it_has_a_fate() -> None:
-    imported = import_declaration(SHIPPED_DOCUMENT.read_bytes(), Given(home="kz-kgd", partner="cn-gacc"))
+    imported = import_declaration(SHIPPED_DOCUMENT.read_bytes(), WcoImportOptions(home="kz-kgd", partner="cn-gacc"))
     assert imported.ready, imported.problems
     assert imported.payload["content"]["origin"] == SHIPPED_COUNTRY
     assert sum(imported.counts.values()) == len(imported.leaves) > 30
