@@ -1,11 +1,10 @@
-"""The table of everything that can go wrong at the gateway, as RFC 9457 problem documents.
+"""The table of all gateway errors, as RFC 9457 problem documents.
 
-The gateway answers from this table, the OpenAPI description lists it, and the clients raise exceptions from it. A code
-is the name that `ledger` and the validators use; the type is the same words in a URN.
+The gateway's responses, the OpenAPI description and the clients' exceptions all use this table. A code is the name that
+`ledger` and the validators use, and its type is the same words as a URN.
 
-Promises: a type never changes. You may add a row. If you change one, programs that look for it break.
-
-Does not: tell whether something exists that the caller may not see. In both cases the answer is `not_found` (404).
+Guarantees: a type never changes, because programs match on it. New rows may be added. Hidden and missing data both give
+`not_found` (404).
 """
 
 from __future__ import annotations
@@ -19,7 +18,7 @@ CONTENT_TYPE = "application/problem+json"
 
 
 class ProblemType(NamedTuple):
-    """One row of the table."""
+    """The HTTP status, title and description of one problem code."""
 
     status: int
     title: str
@@ -38,7 +37,7 @@ PROBLEMS: dict[str, ProblemType] = {
     "method_not_allowed": ProblemType(405, "This path does not support this method"),
     "too_large": ProblemType(413, "The body or a statement in it is larger than allowed"),
     "body_too_slow": ProblemType(408, "The body did not arrive in time"),
-    "too_many": ProblemType(413, "The sequence holds more statements than allowed"),
+    "too_many": ProblemType(413, "The sequence has more statements than allowed"),
     "not_found": ProblemType(404, "There is nothing here that you may see"),
     "no_decision_yet": ProblemType(404, "No authority has decided anything about it yet"),
     "not_final": ProblemType(
@@ -51,7 +50,7 @@ PROBLEMS: dict[str, ProblemType] = {
     ),
     "may_not_pass": ProblemType(409, "This movement cannot get a pass now", "`detail` says why."),
     "not_further_cosigned": ProblemType(
-        409, "The statement is final, but the further cosigners have not yet cosigned a checkpoint that includes it"
+        409, "The statement is final, but the extra cosigners have not yet cosigned a checkpoint that includes it"
     ),
     # The bytes of a statement.
     "malformed_statement": ProblemType(400, "The bytes are not a statement"),
@@ -68,10 +67,10 @@ PROBLEMS: dict[str, ProblemType] = {
     "bad_kid": ProblemType(400, "The kid is not a key thumbprint"),
     "bad_claims": ProblemType(400, "The CWT claims are not those of a statement"),
     "bad_signature_spelling": ProblemType(400, "The signature is not in its canonical form"),
-    # Claims that do not hold.
+    # Failed verification.
     "untrue_statement": ProblemType(422, "The statement claims something that is not true"),
     "bad_signature": ProblemType(422, "The signature does not verify"),
-    # What the contracts said: the fields outcome and outcome_code say which rule.
+    # Rejections by the contracts. The fields `outcome` and `outcome_code` name the rule.
     "rejected": ProblemType(422, "The contracts rejected the statement", "Nothing was appended to the ledger."),
     "unknown_kind": ProblemType(422, "No contract accepts statements of this kind"),
     "payload_refused": ProblemType(422, "The payload is not valid for statements of this kind"),
@@ -93,7 +92,7 @@ PROBLEMS: dict[str, ProblemType] = {
     "cti_reused": ProblemType(409, "The issuer has used this cti for another statement"),
     "bound_to_other_ledger": ProblemType(422, "The statement was signed for another ledger"),
     "ledger_binding_required": ProblemType(422, "The issuer must bind its statements to this ledger"),
-    # Who asks.
+    # Authentication.
     "token_missing": ProblemType(401, "A bearer token is needed here"),
     "token_malformed": ProblemType(401, "The bearer token does not have the form that this ledger uses"),
     "token_expired": ProblemType(401, "The bearer token has expired, or is not valid yet"),
@@ -105,7 +104,7 @@ PROBLEMS: dict[str, ProblemType] = {
         "Add the claim `genesis_sha256`, or upgrade the program that signs the token.",
     ),
     "token_untrusted": ProblemType(401, "The bearer token is not signed by a valid key"),
-    # Not now.
+    # Temporary failures.
     "overloaded": ProblemType(429, "The gateway is overloaded: send it again later"),
     "too_many_streams": ProblemType(429, "Too many event streams are open"),
     "authority_unreachable": ProblemType(
@@ -123,7 +122,7 @@ PROBLEMS: dict[str, ProblemType] = {
         "No majority of the validators has confirmed the leader in time. Ask again, or without "
         "`consistency=linearizable`.",
     ),
-    # What statements refer to by hash.
+    # Attachments.
     "bad_attachment": ProblemType(400, "The bytes are not an attachment of the type that the request names"),
     "attachment_differs": ProblemType(422, "The bytes do not have the hash in the request's path"),
     "envelope_missing": ProblemType(
@@ -180,11 +179,13 @@ PROBLEMS: dict[str, ProblemType] = {
         409, "The sealed file does not contain what its statement says", "Ask the sender to seal it again."
     ),
     "range_not_satisfiable": ProblemType(416, "The range begins after the end of the file"),
-    "bad_erasure": ProblemType(400, "The bytes are no request for an erasure, and no record of one"),
+    "bad_erasure": ProblemType(400, "The bytes are neither an erasure request nor a response to one"),
     "not_erased": ProblemType(
-        409, "What is said to be erased is not", "Delete it first: `comity erase` does both, in this order."
+        409,
+        "A file that is reported as erased has not been deleted",
+        "Delete the file first. `comity erase` deletes the files and then reports it.",
     ),
-    "bad_hold": ProblemType(400, "The bytes are no legal hold, and do not lift one"),
+    "bad_hold": ProblemType(400, "The bytes neither place nor lift a legal hold"),
     "held": ProblemType(
         409,
         "A legal hold is in force: nothing about the subject is deleted",
@@ -193,13 +194,14 @@ PROBLEMS: dict[str, ProblemType] = {
     "holds_differ": ProblemType(
         409,
         "The lift does not name the holds that are in force on the subject",
-        "Look at them again: `comity hold --list`.",
+        "List the current holds with `comity hold --list`, and try again.",
     ),
     "attachments_not_kept": ProblemType(404, "This gateway keeps no attachments"),
     "not_printed": ProblemType(
         404,
         "This gateway prints no certificates",
-        "`comity crossing pdf` does. Here it needs `policy` in gateway.toml, and `comity[certificate]`.",
+        "Use `comity crossing pdf`. To print at the gateway, set `policy` in gateway.toml and install "
+        "`comity[certificate]`.",
     ),
     # Changes of the membership.
     "change_refused": ProblemType(409, "The change of the membership was refused", "`detail` begins with the reason."),
@@ -213,7 +215,7 @@ PROBLEMS: dict[str, ProblemType] = {
     "internal": ProblemType(500, "The gateway failed; the ledger is not affected"),
 }
 
-# Outcomes of the contracts that have a problem of their own: who signed, when and in what form, not what is said.
+# Contract outcomes with their own problem type: those about the signer, the time or the form, not the content.
 OUTCOME_PROBLEMS: dict[str, str] = {
     "cti_reused": "cti_reused",
     "bound_to_other_ledger": "bound_to_other_ledger",
@@ -239,23 +241,23 @@ OUTCOME_PROBLEMS: dict[str, str] = {
 
 
 def type_of(code: str) -> str:
-    """The URN of a problem code."""
+    """Return the URN of a problem code."""
     return TYPE_PREFIX + code.replace("_", "-")
 
 
 def code_of(type_uri: str) -> str:
-    """The code of a problem URN; the unknown stays recognisable as it came."""
+    """Return the code of a problem URN. It does not have to be in the table."""
     return type_uri.removeprefix(TYPE_PREFIX).replace("-", "_")
 
 
 def retry_after_s(retry_after_ms: int) -> int:
-    """What goes into `Retry-After`: whole seconds, at least one, never sooner than asked."""
+    """Return the value for `Retry-After`: whole seconds, rounded up, and at least one."""
     return max(1, -(-retry_after_ms // 1000))
 
 
 @dataclass(slots=True, eq=False)
 class Problem(Exception):
-    """A problem on its way to the caller."""
+    """An error that the gateway returns to the caller as an RFC 9457 problem document."""
 
     code: str
     detail: str = ""
@@ -275,11 +277,11 @@ class Problem(Exception):
 
     @property
     def is_for_later(self) -> bool:
-        """Whether nothing was decided: the same request may succeed later."""
+        """Whether the failure is temporary, so that the same request may succeed later."""
         return self.row.status == 429 or self.row.status >= 500
 
     def document(self, instance: str | None = None) -> dict[str, Any]:
-        """The members of the problem document, extensions only where they say something."""
+        """Return the problem document. Extension members are included only if they have a value."""
         row = self.row
         document: dict[str, Any] = {"type": type_of(self.code), "title": row.title, "status": row.status}
         if self.detail:
@@ -301,7 +303,7 @@ class Problem(Exception):
         return document
 
     def headers(self) -> dict[str, str]:
-        """Headers the status asks for."""
+        """Return the HTTP headers that the status requires: `Retry-After` or `WWW-Authenticate`."""
         headers = {}
         if self.retry_after_ms or self.row.status in (429, 503):
             headers["Retry-After"] = str(retry_after_s(self.retry_after_ms))
@@ -312,20 +314,20 @@ class Problem(Exception):
 
 
 def of_malformed(code: str, detail: str) -> Problem:
-    """The problem of bytes that `ledger` refused; a code newer than this table falls back to the general one."""
+    """Convert a `Malformed` error into a Problem. An unknown code becomes `malformed_statement`."""
     if code in PROBLEMS:
         return Problem(code, detail)
     return Problem("malformed_statement", f"{code}: {detail}")
 
 
 def of_untrue(code: str, detail: str) -> Problem:
-    """The problem of a claim that does not hold."""
+    """Convert a verification failure (`Untrue`) into a Problem. An unknown code becomes `untrue_statement`."""
     if code in PROBLEMS:
         return Problem(code, detail)
     return Problem("untrue_statement", f"{code}: {detail}")
 
 
 def of_rejection(outcome_code: int, outcome: str, detail: str = "") -> Problem:
-    """The problem of a statement that the contracts rejected; `detail` is what they said beside the outcome."""
+    """Convert a contract's rejection into a Problem. `detail` is the contract's explanation, if any."""
     code = OUTCOME_PROBLEMS.get(outcome, "rejected")
     return Problem(code, detail or outcome.replace("_", " "), outcome_code=outcome_code, outcome=outcome)

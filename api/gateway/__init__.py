@@ -1,6 +1,6 @@
-"""The gateway of one authority: HTTP and gRPC for people and programs, and connections to the authority's validators.
+"""The gateway of one authority: HTTP and gRPC interfaces in front of that authority's validators.
 
-Promises: shows each caller only what that caller may see, and gives proofs, so that nobody need trust it.
+Guarantees: each caller sees only what it is allowed to see, and can get proofs, so nobody has to trust the gateway.
 
-Does not: store anything that the ledger needs.
+A gateway stores nothing that the ledger needs.
 """

@@ -1,4 +1,4 @@
-"""Decides whether an HTTP request gets one of the gateway's places (`api.gateway.capacity`)."""
+"""Admission control for HTTP requests: decides whether a request gets a slot (`api.gateway.capacity`)."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from comity.api.gateway.core import Gateway
 from comity.api.gateway.fast_path import Message, Receive, Scope
 from comity.ledger.statement import MAX_STATEMENT_BYTES
 
-# How long a request without a place may take to prove that it is from customs.
+# How long a request without a slot may take to prove that it is from customs.
 _PROOF_TIMEOUT_S = 2.0
 _STATEMENTS = "/v1/statements"
 _READS = ("GET", "HEAD")
@@ -29,14 +29,14 @@ def needs_place(scope: Scope) -> bool:
 
 
 class RequestAdmission:
-    """The places for open requests."""
+    """Assigns slots to open HTTP requests, with a reserve for customs."""
 
     def __init__(self, gateway: Gateway) -> None:
         self._gateway = gateway
         self.places = Places()
 
     async def admit(self, scope: Scope, receive: Receive, total: int) -> tuple[Hashable | None, Receive]:
-        """Take a place. Return its holder, or None if there is no place, and what to read the body from."""
+        """Take a slot. Return its holder, or None if no slot is free, and the `receive` to read the body from."""
         # Slow uploads from an address must not stop the reads from it.
         holder: Hashable = (client_of(scope), scope["method"] in _READS)
         if not self.places.has_room(holder, total, self._gateway.config.limits.address_share_percent):

@@ -1,25 +1,25 @@
-"""Who asks the gateway, and what they may see.
+"""Authenticates callers of the gateway and decides what they may see.
 
-Customs and auditors see everything, whichever authority they belong to. Everybody else sees what is their own:
+Customs and auditors of either authority see everything. Everybody else sees only their own data:
 
 - a declaration: its declarant, the declarant's successors, and its carrier;
 - a movement: its carrier, receiver, trucks and electronic seals, the terminals that took part, and the declarants of
-  its goods. While it waits for a terminal, or is at the border, every terminal of the side concerned sees it too: an
-  offer has to be seen before it is accepted;
+  its goods. While it waits for a terminal or is at the border, every terminal of that side sees it too, because a
+  terminal must see an offer to accept it;
 - a participant: itself;
-- a record of another contract: those whom the contract's `visible_to` names;
-- a statement: its issuer, and those who may see the record that it is about. Everybody may see a statement that
-  publishes an envelope key.
+- a record of another contract: the participants that the contract's `visible_to` names;
+- a statement: its issuer, and those who may see its subject's record. Everybody may see a statement that publishes an
+  envelope key.
 
 A terminal that sees a movement does not see its declarations or envelopes.
 
-What somebody signed for an authority belongs to the authority. Former officers see neither the movements that they
-decided about nor what they signed then. A terminal continues to see what it took part in. So does a truck or an
-electronic seal, as long as it has the same key: a new owner gets a new key, and sees no journey that ended before.
+Statements signed on behalf of an authority belong to that authority, so former officers see neither those statements
+nor the movements that they decided on. A terminal keeps access to what it took part in. So does a truck or an
+electronic seal while it has the same key: a new owner gets a new key and sees no earlier journey.
 
-Promises: if you may not see something, the gateway answers as if it did not exist. Keys and rights are remembered for
-at most `REMEMBERED_S` seconds. So a revoked key is refused within that time. Who may see an entry of the log is judged
-by a state that takes the entry in: a stream does not come back to what it has passed.
+Guarantees: the gateway responds to hidden data as if it did not exist. Keys and rights are cached for at most
+`REMEMBERED_S` seconds, so a revoked key is refused within that time. Access to a log entry is decided on a state that
+includes the entry, because a stream never returns to an entry that it has skipped.
 """
 
 from __future__ import annotations
@@ -52,14 +52,14 @@ from comity.ledger.statement import is_participant_id
 
 REMEMBERED_S = 2.0
 REMEMBERED_MAX = 4_096
-# To which key an envelope must be sealed, everybody who seals one has to be able to prove.
+# Everybody who seals an envelope must be able to verify the recipient's key.
 OPEN_KINDS = frozenset({"registry.publish_envelope_key"})
 SEES_ALL_PREFIX = "customs."
 SEES_ALL_ROLES = frozenset({"auditor"})
 
 
 def _signers() -> dict[str, frozenset[str]]:
-    """By kind of statement the roles that may sign it, in any version of its contract."""
+    """Return the roles that may sign each kind of statement, in any version of its contract."""
     roles: dict[str, set[str]] = {}
     for (name, _), contract in CONTRACTS.items():
         for machine in contract.machines:
@@ -75,7 +75,7 @@ V = TypeVar("V")
 
 
 class ShortMemory(Generic[V]):
-    """A bounded map whose values are forgotten after a while."""
+    """A size-limited cache whose entries expire after a fixed time."""
 
     def __init__(self, seconds: float, maximum: int, clock: Callable[[], float]) -> None:
         self._seconds = seconds
@@ -87,7 +87,7 @@ class ShortMemory(Generic[V]):
         found = self._values.get(key)
         if found is None:
             return None
-        # Also where the clock was set back since: what was to last for a moment would last for as long as it went back.
+        # Also expire if the clock was set back, which would otherwise extend the entry's lifetime.
         if not found[0] - self._seconds <= self._clock() < found[0]:
             del self._values[key]
             return None
@@ -101,43 +101,43 @@ class ShortMemory(Generic[V]):
             self._values.popitem(last=False)
 
 
-class _Answer(Generic[V]):
-    """A question that is asked when its answer is first needed. All who need it share it, unless it has failed."""
+class _SharedQuery(Generic[V]):
+    """A query that runs on first use and shares its result between callers. A failed query is retried."""
 
     def __init__(self, ask: Callable[[], Awaitable[V]]) -> None:
         self._ask = ask
-        self._asked: asyncio.Future[V] | None = None
+        self._future: asyncio.Future[V] | None = None
 
     async def get(self) -> V:
-        asked = self._asked
-        if asked is None or (asked.done() and (asked.cancelled() or asked.exception() is not None)):
-            asked = self._asked = asyncio.ensure_future(self._ask())
-        # One who leaves must not take the answer away from the others.
-        return await asyncio.shield(asked)
+        query = self._future
+        if query is None or (query.done() and (query.cancelled() or query.exception() is not None)):
+            query = self._future = asyncio.ensure_future(self._ask())
+        # A cancelled caller must not cancel the query for the others.
+        return await asyncio.shield(query)
 
 
-class _Whose(NamedTuple):
-    """Whose own a record is: those whom it names itself, and the ids of `others`, which stand in other records."""
+class _RecordViewers(NamedTuple):
+    """Who may see a record: participants that it names, and `others` that must be looked up in other records."""
 
     named: Viewers
-    others: _Answer[frozenset[str]] | None = None
+    others: _SharedQuery[frozenset[str]] | None = None
 
     async def include(self, principal: Principal) -> bool:
-        """Most who ask are named, and cost no further question."""
+        """Return whether the caller is a viewer. Most callers are named directly and need no extra query."""
         if self.named.include(principal):
             return True
-        return self.others is not None and _and(self.named, await self.others.get()).include(principal)
+        return self.others is not None and _with_ids(self.named, await self.others.get()).include(principal)
 
 
-class _Asked(NamedTuple):
-    """A question after the viewers of a record; `size`: what was final before it."""
+class _CachedViewers(NamedTuple):
+    """A cached query for the viewers of a record. `size` is the final log size when it was created."""
 
     size: int
-    whose: _Answer[_Whose]
+    whose: _SharedQuery[_RecordViewers]
 
 
 class Access:
-    """Answers from the registry and the records, by way of `records`; `wall_clock` gives seconds since the epoch."""
+    """Authenticates callers and checks what they may see, using ledger records read through `records`."""
 
     def __init__(
         self,
@@ -151,16 +151,20 @@ class Access:
         genesis_sha256: Callable[[], bytes | None] | None = None,
         count_without_ledger: Callable[[str], None] = lambda _role: None,
     ) -> None:
-        """`authority`: whose gateway this is; tokens for the other's are refused. `unbound_tokens`: whether those that
-        name the log alone are taken. `final_size`: of the log; what `records` answers is no older.
-        `genesis_sha256`: returns the ledger's identity once it is known; without it, no token's ledger is checked.
-        `count_without_ledger`: called with each role of a caller whose token is bound to no ledger.
+        """Create the access control of one gateway.
+
+        - `wall_clock` returns seconds since the epoch.
+        - `authority` owns this gateway. Tokens for another authority are refused.
+        - `unbound_tokens` allows tokens whose audience names only the log.
+        - `final_size` returns the final log size. `records` must return a state at least that new.
+        - `genesis_sha256` returns the ledger's identity once it is known. Without it, no token's ledger is checked.
+        - `count_without_ledger` is called with each role of a caller whose token is bound to no ledger.
         """
         if authority is None and not unbound_tokens:
             raise Misuse("expected the authority to which tokens are bound")
         bound = audience_of(origin, authority)
         self._audiences = tuple(dict.fromkeys((bound, origin))) if unbound_tokens else (bound,)
-        # How many tokens were taken that name the log alone: when there are none, they can be refused.
+        # Accepted tokens that name only the log. If this stays at zero, such tokens can be disabled.
         self.unbound_taken = 0
         self._records = records
         self._genesis_sha256 = genesis_sha256
@@ -168,32 +172,32 @@ class Access:
         self._clock = wall_clock
         self._principals: ShortMemory[Principal] = ShortMemory(REMEMBERED_S, REMEMBERED_MAX, wall_clock)
         self._final_size = final_size
-        self._viewers: ShortMemory[_Asked] = ShortMemory(REMEMBERED_S, REMEMBERED_MAX, wall_clock)
+        self._viewers: ShortMemory[_CachedViewers] = ShortMemory(REMEMBERED_S, REMEMBERED_MAX, wall_clock)
 
     @property
     def now_s(self) -> float:
-        """Seconds since the epoch, by the clock that keys are held against."""
+        """Seconds since the epoch, by the clock that is used to check key validity."""
         return self._clock()
 
-    # ---- who asks
+    # ---- authentication
 
     async def authenticate(self, authorization: str | None) -> Principal:
-        """The participant that an `Authorization` header proves; a `token_*` Problem otherwise."""
+        """Return the participant that an `Authorization` header authenticates. Raises a `token_*` Problem."""
         if not authorization:
             raise Problem("token_missing", "send Authorization: Bearer with a token signed by an enrolled key")
         scheme, _, text = authorization.partition(" ")
         text = text.strip()
         if scheme.lower() != "bearer" or not text:
             raise Problem("token_malformed", "expected the Bearer scheme")
-        remembered = self._principals.get(text)
-        if remembered is not None:
-            return remembered
+        cached = self._principals.get(text)
+        if cached is not None:
+            return cached
         token = parse_token(text)
         participant, records = await self._participant_with(token.issuer, REQUIRED_ROLES_KEYS)
         key = None if participant is None else participant.key(token.kid)
         now_s = self._clock()
         if participant is None or key is None:
-            # One answer for both: who is enrolled is not for strangers to find out.
+            # The same error for both cases, so that strangers cannot find out who is enrolled.
             raise Problem("token_untrusted", "no such key of such a participant")
         public = PublicKey.from_cose_key(key.cose_key)
         ends_s, audience = verify_token(token, public, audiences=self._audiences, now_s=now_s)
@@ -222,7 +226,7 @@ class Access:
                 raise Problem("token_wrong_audience", detail)
 
     async def still(self, principal: Principal) -> Principal:
-        """The same caller as the ledger knows it now, for streams that outlive a token; raises once its key is out."""
+        """Return the caller with its current rights, for long-lived streams. Raises a Problem if its key is invalid."""
         participant = await self._participant(principal.id)
         key = None if participant is None else participant.key(principal.kid)
         if participant is None or key_refusal(key, int(self._clock() * 1000)) is not None:
@@ -230,12 +234,12 @@ class Access:
         return principal_of(participant, principal.kid)
 
     async def principal(self, participant_id: str, kid: bytes) -> Principal | None:
-        """Whoever holds this key; None if nobody is enrolled under this id."""
+        """Return the principal for a participant id and key id, or None if the participant is not enrolled."""
         participant = await self._participant(participant_id)
         return None if participant is None else principal_of(participant, kid)
 
     async def key_of(self, participant_id: str, kid: bytes) -> PublicKey | None:
-        """A key of a participant, in force or not."""
+        """Return a participant's key, whether or not it is currently valid, or None if it is unknown."""
         participant = await self._participant(participant_id)
         key = None if participant is None else participant.key(kid)
         return None if key is None else PublicKey.from_cose_key(key.cose_key)
@@ -259,59 +263,65 @@ class Access:
         participant: Participant | None = None if raw is None else read_record("registry", raw)[1]
         return participant, records
 
-    # ---- what they may see
+    # ---- authorisation
 
     async def may_see_statement(
         self, principal: Principal, kind: str, issuer: str, subject: str, index: int = -1
     ) -> bool:
-        """Whether `principal` may see a statement of this kind, issuer and subject; `index`: its entry, if final."""
+        """Return whether `principal` may see a statement. `index` is its log index, if it is final."""
         if principal.sees_all or kind in OPEN_KINDS:
             return True
         contract = kind_parts(kind)[0]
         if issuer == principal.id and principal.roles & SIGNERS.get(kind, principal.roles):
             is_sold = bool(principal.roles & SOLD) and contract == "escort"
-            return not is_sold or not (await self._whose(contract, subject, index)).named.were_before(principal)
+            return not is_sold or not (await self._record_viewers(contract, subject, index)).named.were_before(
+                principal
+            )
         return contract_of(contract) is not None and await self.may_see_record(principal, contract, subject, index)
 
     async def may_see_record(self, principal: Principal, contract: str, subject: str, index: int = -1) -> bool:
-        """Whether `principal` may see the record of a subject of a contract that there is, once entry `index` is in."""
+        """Return whether `principal` may see a record of a known contract, in a state that includes entry `index`."""
         if principal.sees_all:
             return True
         if contract == "registry":  # no look-up: a participant is visible to itself alone
             return subject == principal.id
-        return await (await self._whose(contract, subject, index)).include(principal)
+        return await (await self._record_viewers(contract, subject, index)).include(principal)
 
     async def may_see_declaration(self, principal: Principal, ucr: str) -> bool:
         return await self.may_see_record(principal, "declaration", ucr)
 
     async def acts_for(self, principal: Principal, participant: str) -> bool:
-        """Whether the caller is this participant, or one of its successors."""
+        """Return whether the caller is this participant or one of its successors."""
         return principal.id == participant or principal.id in await self._successors_of_one(participant)
 
     async def may_see_movement(self, principal: Principal, mrn: str) -> bool:
         return await self.may_see_record(principal, "escort", mrn)
 
-    async def _whose(self, contract: str, subject: str, index: int) -> _Whose:
-        """Those whose own it is, by a state that has entry `index`."""
+    async def _record_viewers(self, contract: str, subject: str, index: int) -> _RecordViewers:
+        """Return the viewers of a record, in a state that includes entry `index`."""
         key = f"{contract}/{subject}"
-        asked = self._viewers.get(key)
-        if asked is None or asked.size <= index:
-            asked = _Asked(self._final_size(), _Answer(partial(self._ask_whose, contract, subject)))
-            self._viewers.put(key, asked)
-        return await asked.whose.get()
+        query = self._viewers.get(key)
+        if query is None or query.size <= index:
+            query = _CachedViewers(self._final_size(), _SharedQuery(partial(self._fetch_viewers, contract, subject)))
+            self._viewers.put(key, query)
+        return await query.whose.get()
 
-    async def _ask_whose(self, contract: str, subject: str) -> _Whose:
+    async def _fetch_viewers(self, contract: str, subject: str) -> _RecordViewers:
         key = f"{contract}/{subject}"
         raw = (await self._records([key])).get(key)
         if raw is None:
-            return _Whose(Viewers())
+            return _RecordViewers(Viewers())
         record_type, record = read_record(contract, raw)
-        # Only names are kept for later: thousands are remembered, and a record may be large.
+        # Cache only ids: the cache has thousands of entries, and a record may be large.
         if contract == "escort":
-            return _Whose(_named_by_movement(record), _Answer(partial(self._declarants_of_one, record.came_with())))
+            return _RecordViewers(
+                _named_by_movement(record), _SharedQuery(partial(self._declarants_of_one, record.came_with()))
+            )
         if contract == "declaration":
-            return _Whose(_named_by_declaration(record), _Answer(partial(self._successors_of_one, record.declarant)))
-        return _Whose(Viewers(record_type.visible_to(record)))
+            return _RecordViewers(
+                _named_by_declaration(record), _SharedQuery(partial(self._successors_of_one, record.declarant))
+            )
+        return _RecordViewers(Viewers(record_type.visible_to(record)))
 
     async def _declarants_of_one(self, ucrs: Sequence[str]) -> frozenset[str]:
         return (await self._declarants([ucrs]))[0]
@@ -320,7 +330,7 @@ class Access:
         return (await self._successors([participant]))[participant]
 
     async def _successors(self, participants: Iterable[str]) -> dict[str, frozenset[str]]:
-        """Who acts for each of these participants: their successors, and those of them, in few questions."""
+        """Return the direct and indirect successors of each participant, using batched queries."""
         last = {each: each for each in participants}
         found: dict[str, frozenset[str]] = {each: frozenset() for each in last}
         for _ in range(MAX_SUCCESSIONS):
@@ -337,21 +347,21 @@ class Access:
         return found
 
     async def declarations_viewers(self, declarations: Sequence[Declaration]) -> list[Viewers]:
-        """Of each its declarant, who acts in the declarant's place, and its carrier."""
+        """Return the viewers of each declaration: its declarant, the declarant's successors and its carrier."""
         successors = await self._successors({each.declarant for each in declarations})
-        return [_and(_named_by_declaration(each), successors[each.declarant]) for each in declarations]
+        return [_with_ids(_named_by_declaration(each), successors[each.declarant]) for each in declarations]
 
     async def movement_viewers(self, movement: Movement) -> Viewers:
-        """The parties of a movement, the declarants of what it carries or carried, and the terminals it waits for."""
+        """Return the viewers of a movement: its parties, the declarants of its goods and the terminals it waits for."""
         return (await self.movements_viewers([movement]))[0]
 
     async def movements_viewers(self, movements: Sequence[Movement]) -> list[Viewers]:
-        """The same for many, in few questions."""
+        """Return the viewers of each movement, using batched queries."""
         declarants = await self._declarants([each.came_with() for each in movements])
-        return [_and(_named_by_movement(each), ids) for each, ids in zip(movements, declarants, strict=True)]
+        return [_with_ids(_named_by_movement(each), ids) for each, ids in zip(movements, declarants, strict=True)]
 
     async def _declarants(self, loads: Sequence[Sequence[str]]) -> list[frozenset[str]]:
-        """For each list of UCRs, their declarants and who acts in the place of these."""
+        """Return, for each list of UCRs, the declarants and their successors."""
         keys = sorted({f"declaration/{ucr}" for ucrs in loads for ucr in ucrs})
         declarants: dict[str, str] = {}
         for start in range(0, len(keys), RECORDS_AT_ONCE):
@@ -362,7 +372,7 @@ class Access:
         return [own.union(*(successors[each] for each in own)) for own in owners]
 
 
-def _and(viewers: Viewers, ids: frozenset[str]) -> Viewers:
+def _with_ids(viewers: Viewers, ids: frozenset[str]) -> Viewers:
     return replace(viewers, ids=viewers.ids | ids)
 
 
@@ -376,12 +386,12 @@ def _named_by_declaration(declaration: Declaration) -> Viewers:
 
 
 def declaration_viewers(raw: bytes) -> Viewers:
-    """Declarant and carrier, without who acts in the declarant's place: that stands in other records."""
+    """Return the declarant and carrier of an encoded declaration. Successors are not included."""
     return _named_by_declaration(read_record("declaration", raw)[1])
 
 
 def principal_of(participant: Participant, kid: bytes) -> Principal:
-    """What the ledger says of a participant, as far as seeing goes."""
+    """Build the `Principal` for a participant that uses the key `kid`."""
     roles = frozenset(participant.roles)
     sees_all = bool(roles & SEES_ALL_ROLES) or any(role.startswith(SEES_ALL_PREFIX) for role in roles)
     key = participant.key(kid)

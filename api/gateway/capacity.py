@@ -1,7 +1,7 @@
-"""Divides a gateway's places among callers, so that no caller can take them all and customs always find one.
+"""Divides a gateway's slots among callers, so that no caller can take them all and customs can always get one.
 
-Of all places, one address may hold a configured share. The last quarter is held back: one half of it for addresses that
-hold few places, the other for customs, who prove who they are by a token or by the signature of a statement.
+One address may hold a configured share of all slots. The last quarter is reserved: half for addresses that hold few
+slots, and half for customs, who authenticate with a token or with the signature of a statement.
 """
 
 from __future__ import annotations
@@ -49,20 +49,20 @@ def is_customs(principal: Principal) -> bool:
 
 
 class Places:
-    """Counts who holds how many places of one kind."""
+    """Counts the slots of one kind that each caller holds."""
 
     def __init__(self) -> None:
         self.used = 0
         self._held: Counter[Hashable] = Counter()
 
     def has_room(self, holder: Hashable, total: int, share_percent: int) -> bool:
-        """Whether an ordinary caller may take another place."""
+        """Return whether an ordinary caller may take another slot."""
         held, reserve = self._held[holder], total // RESERVE_DIVISOR
         kept_free = reserve if held < _FEW_PLACES else 2 * reserve
         return self.used < total - kept_free and held < max(_FEW_PLACES, total * share_percent // 100)
 
     def has_reserve(self, holder: Hashable, total: int) -> bool:
-        """Whether a customs participant may take a place although an ordinary caller could not."""
+        """Return whether a customs participant may take a reserved slot."""
         return self.used < total and self._held[holder] < max(1, total // RESERVE_DIVISOR // _CUSTOMS_SHARE_DIVISOR)
 
     def take(self, holder: Hashable) -> None:
@@ -77,7 +77,7 @@ class Places:
 
 
 class CustomsCheck:
-    """Finds out whether a token or a statement is from customs. It is asked only when places are scarce."""
+    """Checks whether a token or a statement is from customs. It is used only when slots are scarce."""
 
     def __init__(self, access: Access) -> None:
         self._access = access

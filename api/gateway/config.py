@@ -1,6 +1,6 @@
-"""What a gateway must be told before it starts. Plain values: reading them from a file is the work of `nodes`.
+"""The configuration of a gateway, as plain values. `nodes` reads them from a file.
 
-Every limit is checked before the bytes it limits are parsed.
+Every size limit is checked before the input is parsed.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ class TlsPaths:
 
 @dataclass(frozen=True, slots=True)
 class PublicTlsPaths:
-    """PEM files for the gateway's own front, where nothing before it ends TLS."""
+    """PEM files for the gateway's public listeners, if no proxy terminates TLS."""
 
     certificate: Path
     private_key: Path
@@ -43,7 +43,7 @@ class PublicTlsPaths:
 
 @dataclass(frozen=True, slots=True)
 class RequestLimits:
-    """Bounds on what one caller, or all of them together, may ask for."""
+    """Limits on requests, per caller and in total."""
 
     sequence_max_bytes: int = 1024 * 1024
     sequence_max_statements: int = 512
@@ -62,7 +62,7 @@ class RequestLimits:
 
 @dataclass(frozen=True, slots=True)
 class AttachmentLimits:
-    """Where attachments are kept, how many bytes of them, and for how long."""
+    """The attachments folder, its quotas and its retention times."""
 
     directory: Path
     quota_bytes: int = 8 * 1024**3
@@ -91,7 +91,7 @@ class CopySettings:
 
 @dataclass(frozen=True, slots=True)
 class ReferenceFiles:
-    """The operator's tables of places and goods, and whether what is not in them is refused or only reported."""
+    """The operator's tables of places and goods, and whether unlisted codes are refused or only reported."""
 
     unlocode: tuple[Path, ...] = ()
     hs: Path | None = None
@@ -100,15 +100,15 @@ class ReferenceFiles:
 
 @dataclass(frozen=True, slots=True)
 class GatewayConfig:
-    """One gateway. A port of 0 lets the system choose; `serve_gateway` reports which it chose.
+    """The configuration of one gateway. Port 0 lets the system choose, and `serve_gateway` reports the chosen port.
 
-    `/metrics` is served at `metrics_port` alone, to whoever reaches it; without one, nowhere: how much a border post
-    does, and how its validators are, is not for the public.
+    `/metrics` is served only at `metrics_port`, without authentication, and not at all if that is None: traffic figures
+    and validator health are not public.
 
-    `tls` is None only where validators and gateway share a process, as in tests: a validator of the network answers
-    nobody without a certificate.
+    `tls` is None only if validators and gateway share a process, as in tests. Real validators require a client
+    certificate.
 
-    Without `attachments` the gateway keeps none, and takes no statement that refers to an envelope.
+    Without `attachments`, the gateway stores no files and accepts no statement that refers to an envelope.
     """
 
     name: str
@@ -126,10 +126,10 @@ class GatewayConfig:
     limits: RequestLimits = field(default_factory=RequestLimits)
     attachments: AttachmentLimits | None = None
     reference: ReferenceFiles | None = None
-    # Whether tokens are taken that name the log alone, and not the authority: those of clients of before.
+    # Whether to accept tokens from older clients that name only the log and not the authority.
     unbound_tokens: bool = True
     log_level: str = "info"
-    # The policy file by which a certificate has to hold before it is printed; without one none is.
+    # The policy file that a crossing certificate must pass before it is printed. Without it, printing is off.
     policy: Path | None = None
     # Whether `/console/` is served.
     console: bool = True
@@ -139,7 +139,7 @@ class GatewayConfig:
     copying: CopySettings | None = None
     # A folder of code tables that replace the built-in ones of national formats.
     code_tables: Path | None = None
-    # Addresses or networks whose `X-Forwarded-For` is believed.
+    # Addresses or networks whose `X-Forwarded-For` is trusted.
     trusted_proxies: tuple[str, ...] = LOOPBACK
     # Web origins whose pages may call the gateway from a browser.
     cors_origins: tuple[str, ...] = ()

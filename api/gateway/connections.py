@@ -1,12 +1,12 @@
-"""HTTP connections that cost more than they ask for: heads without an end, and callers who send or read nothing.
+"""Protects the HTTP server from oversized request heads, stalled clients and connection floods.
 
-uvicorn ends a connection that is idle between two requests, and nothing else. Here one that has not said what it wants
-within `HEAD_TIMEOUT_S`, or says it in more than `HEAD_MAX_BYTES`, is ended, and one whose caller takes nothing of what
-is written to it for `STALLED_TIMEOUT_S`: it would hold the place of a request, or of an event stream, for ever.
+uvicorn only closes connections that are idle between requests. This module also closes a connection if its request head
+takes longer than `HEAD_TIMEOUT_S` or exceeds `HEAD_MAX_BYTES`, or if the client reads nothing for `STALLED_TIMEOUT_S`.
+Such a connection would otherwise hold a request or stream slot indefinitely.
 
-Promises: whoever reads or sends, however slowly, is not cut off by this; bodies have limits of their own
-(`api.gateway.routes.common`). When the connections reach their limit, the address that has most of them loses one on
-which no admitted request is running. So a flood of connections displaces only itself.
+Guarantees: a slow client that keeps reading or sending a body is not disconnected here; bodies have their own limits
+(`api.gateway.routes.common`). At the connection limit, the address with the most connections loses one that has no
+admitted request, so a flood displaces only itself.
 """
 
 from __future__ import annotations
@@ -74,8 +74,8 @@ class BoundedConnection(HttpToolsProtocol):
 
     @property
     def is_admitted(self) -> bool:
-        """Whether a request that holds one of the gateway's places is running."""
-        return self._answers() and ADMITTED in self.cycle.scope.get("state", ())
+        """Whether a request that holds one of the gateway's slots is running."""
+        return self._is_responding() and ADMITTED in self.cycle.scope.get("state", ())
 
     def connection_lost(self, exc: Exception | None) -> None:
         if self._table is not None:
@@ -84,7 +84,7 @@ class BoundedConnection(HttpToolsProtocol):
         self.resume_writing()
         super().connection_lost(exc)
 
-    # ---- what comes in
+    # ---- input
 
     def data_received(self, data: bytes) -> None:
         self._head_bytes += len(data)
@@ -92,15 +92,15 @@ class BoundedConnection(HttpToolsProtocol):
         if self.transport.is_closing():
             return
         if self._in_head and self._head_bytes > HEAD_MAX_BYTES:
-            if self._answers():
+            if self._is_responding():
                 self.transport.close()
             else:
                 self.send_400_response(f"The head of a request has at most {HEAD_MAX_BYTES} bytes.")
-        elif self._head_timer is None and not self._answers():
-            # Part of a head, or of a body that nobody waits for any more.
+        elif self._head_timer is None and not self._is_responding():
+            # Part of a request head, or of a body whose response has already been sent.
             self._head_timer = self.loop.call_later(HEAD_TIMEOUT_S, self.transport.close)
 
-    def _answers(self) -> bool:
+    def _is_responding(self) -> bool:
         return self.cycle is not None and not self.cycle.response_complete
 
     def on_headers_complete(self) -> None:
@@ -119,11 +119,11 @@ class BoundedConnection(HttpToolsProtocol):
             self._head_timer.cancel()
             self._head_timer = None
 
-    # ---- what goes out
+    # ---- output
 
     def pause_writing(self) -> None:
         super().pause_writing()
-        self._look_again()
+        self._schedule_stall_check()
 
     def resume_writing(self) -> None:
         if self._stalled_timer is not None:
@@ -131,13 +131,13 @@ class BoundedConnection(HttpToolsProtocol):
             self._stalled_timer = None
         super().resume_writing()
 
-    def _look_again(self) -> None:
+    def _schedule_stall_check(self) -> None:
         unread_bytes = self.transport.get_write_buffer_size()
-        self._stalled_timer = self.loop.call_later(STALLED_TIMEOUT_S, self._look, unread_bytes)
+        self._stalled_timer = self.loop.call_later(STALLED_TIMEOUT_S, self._check_stalled, unread_bytes)
 
-    def _look(self, before_bytes: int) -> None:
-        """Nothing is written while too much is unread: if that has not become less, nobody reads."""
+    def _check_stalled(self, before_bytes: int) -> None:
+        """Abort the connection if its write buffer has not shrunk, because the client has stopped reading."""
         if self.transport.get_write_buffer_size() >= before_bytes:
             self.transport.abort()
         else:
-            self._look_again()
+            self._schedule_stall_check()

@@ -1,9 +1,10 @@
-"""The gateway behind its two interfaces, HTTP and gRPC: its validators, who may see what, and the log as it grows.
+"""The core of a gateway, shared by its HTTP and gRPC interfaces: validator connections, access control and event
+streams.
 
-Promises: an event stream has no gap and no repetition.
+Guarantees: an event stream has no gaps and no duplicates.
 
-Does not: keep anything on the disk but attachments, requests for erasures, legal holds, and what gates and people have
-told it (`api.gateway.files.notices`). Everything else comes from the validators.
+The gateway stores only attachments, erasure requests, legal holds, and notices from gates and people
+(`api.gateway.files.notices`). Everything else comes from the validators.
 """
 
 from __future__ import annotations
@@ -53,12 +54,12 @@ from comity.ledger.statement import MAX_STATEMENT_BYTES, Statement, parse_statem
 from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.tiles import ENTRIES
 
-# Documents made of a whole history, or of a whole declaration: each is memory, and a thread that takes a core.
+# Concurrent documents built from a complete history or declaration. Each needs memory and a CPU-bound thread.
 DOCUMENTS_AT_ONCE = 2
 HEARTBEAT_S = 15.0
-RECHECK_S = 30.0  # of who listens and is shown nothing; before anything is shown, it is `REMEMBERED_S`
+RECHECK_S = 30.0  # how often an idle stream rechecks its caller; before it sends an event, `REMEMBERED_S` applies
 LAGGING_PAUSE_S = 0.05
-# Of the event streams that may be open, one participant has at most this part.
+# One participant may hold at most one in this many of the allowed event streams.
 STREAMS_SHARE = 8
 STATE_RETRY_AFTER_MS = 1_000
 STATUS_PROOF_TYPE = "application/vnd.comity.status-proof+cbor"
@@ -66,7 +67,7 @@ STATUS_PROOF_TYPE = "application/vnd.comity.status-proof+cbor"
 
 @dataclass(frozen=True, slots=True)
 class Event:
-    """A final statement, or (statement None) only how far the stream has come."""
+    """An item of an event stream: a final statement or, if `statement` is None, only the stream's position."""
 
     index: int
     height: int = 0
@@ -74,8 +75,8 @@ class Event:
     statement: Statement | None = None
 
 
-def _own_endings(config: GatewayConfig) -> list[Ending]:
-    """The ends of the certificates that the gateway presents and believes."""
+def _own_expiries(config: GatewayConfig) -> list[Ending]:
+    """Return the expiry times of the certificates that the gateway presents and trusts."""
     files = []
     if config.tls is not None:
         files.append((f"certificate of {config.name}", config.tls.certificate))
@@ -86,7 +87,7 @@ def _own_endings(config: GatewayConfig) -> list[Ending]:
 
 
 class Gateway:
-    """One authority's front: its validators, who may see what, and the log as it grows."""
+    """One authority's gateway: creates its components and provides the operations that HTTP and gRPC share."""
 
     def __init__(
         self, config: GatewayConfig, pool: ValidatorPool, *, wall_clock: Callable[[], float] = time.time
@@ -108,7 +109,7 @@ class Gateway:
         self.given_proofs: GivenProofs[wire.ProofReply] = GivenProofs()
         self.given_receipts: GivenProofs[wire.ReceiptsReply] = GivenProofs()
         self._known_signers = self._log_keys = b""
-        self._looked_at = pool.finality.checkpoint
+        self._parsed_checkpoint = pool.finality.checkpoint
         self.given_tiles = GivenTiles()
         self.counts = Counts(pool)
         # The store comes first: it creates the folder and locks other gateways out.
@@ -123,8 +124,8 @@ class Gateway:
         self.erasing = Erasing(config, pool=pool, access=access, binding=binding, store=store, holds=self.holding)
         self.code_tables = CodeTables(config.code_tables)
         self.refusals = Refusals(pool, access)
-        # Read at the start, as TLS reads them.
-        self.endings = _own_endings(config)
+        # Read once at startup, as TLS does.
+        self.endings = _own_expiries(config)
         self.metrics = GatewayMetrics(
             pool, store, self.endings, lambda: self.access.unbound_taken, self.erasing.open_requests
         )
@@ -169,7 +170,9 @@ class Gateway:
     # ---- statements
 
     def signed(self, raw: bytes) -> Signed:
-        """Parses a statement far enough to know that it is one; its signature is for the validators to check."""
+        """Parse a submitted statement and collect the files and codes that it refers to. Validators check the
+        signature.
+        """
         if len(raw) > MAX_STATEMENT_BYTES:
             detail = f"statement is too large: expected at most {MAX_STATEMENT_BYTES} bytes, got {len(raw)}"
             raise Problem("too_large", detail)
@@ -187,7 +190,9 @@ class Gateway:
         )
 
     async def require(self, signed: Signed) -> None:
-        """Raise unless everything is here that must be before a statement is handed on."""
+        """Raise a Problem unless the statement may be forwarded: right ledger, files present, codes listed, capacity
+        free.
+        """
         # An old entry whose random cti looks bound still gets its receipt.
         if signed.is_for_other_ledger and not await self._is_on_log(signed.id):
             raise self.binding.other_ledger_problem(signed.id)
@@ -197,7 +202,7 @@ class Gateway:
             raise Problem("overloaded", "too many statements are waiting for their answer", retry_after_ms=1_000)
 
     def _only_reserve_in_flight(self) -> bool:
-        """Whether the room that is left for unanswered statements is reserved for customs."""
+        """Return whether the remaining capacity for in-flight statements is reserved for customs."""
         limits, streams = self.config.limits, self.pool.streams
         used = (
             (streams.in_flight, limits.in_flight_max_statements),
@@ -210,66 +215,68 @@ class Gateway:
 
     @staticmethod
     def id_of(raw: bytes) -> bytes:
-        """What a caller knows its bytes by, be they a statement or not."""
+        """Return the id by which a caller identifies submitted bytes, even if they are not a valid statement."""
         return leaf_hash(raw)
 
     async def visible_statement(
         self, principal: Principal, statement_id: bytes, *, linearizable: bool = False
     ) -> wire.StatementInfo:
-        """A statement on the log that the caller may see; Problem("not_found") for all else."""
+        """Return a statement on the log. Raises Problem("not_found") if it is absent or the caller may not see it."""
         return await fetch_visible_statement(self.pool, self.access, principal, statement_id, linearizable=linearizable)
 
     async def visible_proof(
         self, principal: Principal, statement_id: bytes, *, further: bool = False
     ) -> wire.ProofReply:
-        """The proof of a final statement that the caller may see; `further`: with further cosignatures too."""
-        asked = self._signers() + statement_id
-        reply = None if further else self.given_proofs.get(asked)
+        """Return the proof of a final statement that the caller may see. `further` adds the extra cosignatures."""
+        cache_key = self._signers() + statement_id
+        reply = None if further else self.given_proofs.get(cache_key)
         if reply is None:
             reply = await self.pool.proof(statement_id, further=further)
             if not further:
-                self.given_proofs.keep(asked, reply)
+                self.given_proofs.keep(cache_key, reply)
         if not reply.found or not await self.may_see(principal, reply.statement):
             raise Problem("not_found")
         if not reply.final:
-            raise Problem("not_final", "both authorities have not cosigned it yet", retry_after_ms=1_000)
+            raise Problem("not_final", "it has not been cosigned by both authorities yet", retry_after_ms=1_000)
         if not reply.proof:
             raise Problem("not_further_cosigned", "see /v1/further for who has cosigned what", retry_after_ms=30_000)
         return reply
 
     def _signers(self) -> bytes:
-        """Who votes and which log keys sign, in as many bytes as a key needs; as was said last, if nobody speaks."""
-        said = [lane.status for lane in self.pool.lanes if lane.status is not None]
-        if said:
-            newest = max(said, key=lambda status: status.commit_index)
+        """Return a cache key prefix that identifies the current voters and log keys, as last reported by a
+        validator.
+        """
+        statuses = [lane.status for lane in self.pool.lanes if lane.status is not None]
+        if statuses:
+            newest = max(statuses, key=lambda status: status.commit_index)
             sides = [(*each.validators_reachable, *each.validators_missing) for each in newest.authorities]
             self._known_signers = sha256("\n".join(sorted(name for names in sides for name in names)).encode()).digest()
         checkpoint = self.pool.finality.checkpoint
-        if checkpoint is not self._looked_at:
-            self._looked_at = checkpoint
+        if checkpoint is not self._parsed_checkpoint:
+            self._parsed_checkpoint = checkpoint
             note = parse_note(checkpoint)
             origin = note.text.partition("\n")[0]
             self._log_keys = b"".join(sorted(line.key_id for line in note.signatures if line.name == origin))
         return self._known_signers + self._log_keys
 
     async def visible_receipt(self, principal: Principal, statement_id: bytes, authority: str) -> bytes:
-        """A final statement that the caller may see, with its receipts; or the receipt of one authority."""
-        # Another membership signs otherwise, and whose key counts no longer convinces nobody who has the new policy.
-        asked = self._signers() + statement_id + authority.encode()
-        reply = self.given_receipts.get(asked)
+        """Return a final statement with its receipts, or only the receipt of `authority`, if the caller may see it."""
+        # The signers are part of the cache key: a receipt by a replaced key fails under the new policy.
+        cache_key = self._signers() + statement_id + authority.encode()
+        reply = self.given_receipts.get(cache_key)
         if reply is None:
             reply = await self.pool.receipts(statement_id, authority)
-            self.given_receipts.keep(asked, reply)
+            self.given_receipts.keep(cache_key, reply)
         if not reply.found or not await self.may_see(principal, reply.statement):
             raise Problem("not_found")
         if not reply.final:
-            raise Problem("not_final", "both authorities have not cosigned it yet", retry_after_ms=1_000)
+            raise Problem("not_final", "it has not been cosigned by both authorities yet", retry_after_ms=1_000)
         if not reply.document:
-            raise self._unsigned(reply.refused, reply.detail, reply.missing_authorities)
+            raise self._signing_problem(reply.refused, reply.detail, reply.missing_authorities)
         return reply.document
 
     async def tile(self, path: str, level: int, index: int, width: int) -> bytes | None:
-        """What stands at the path of a tile, which the newest final checkpoint covers; None if no validator has it."""
+        """Return a tile that the newest final checkpoint covers, or None if no validator has it."""
         if level == ENTRIES:
             return await self.pool.tile(path)
         tile = self.given_tiles.get(level, index, width)
@@ -280,22 +287,22 @@ class Gateway:
         return tile
 
     async def status_proof(self, key: str) -> bytes:
-        """The proof of a record as it stands, or that there is none. Who may have it, the caller has decided."""
+        """Return a proof of a record's current value or of its absence. The caller must check access first."""
         reply = await self.pool.status_proof(key)
         if not reply.proof:
             raise Problem("state_not_final", retry_after_ms=STATE_RETRY_AFTER_MS)
         return reply.proof
 
     async def crossing_pass(self, mrn: str) -> bytes:
-        """A crossing pass. Who may have it, the caller has decided."""
+        """Return a crossing pass for a movement. The caller must check access first."""
         reply = await self.pool.crossing_pass(mrn)
         if not reply.crossing_pass:
-            raise self._unsigned(reply.refused, reply.detail, reply.missing_authorities)
+            raise self._signing_problem(reply.refused, reply.detail, reply.missing_authorities)
         return reply.crossing_pass
 
     @staticmethod
-    def _unsigned(refused: str, detail: str, missing: Sequence[str]) -> Problem:
-        """Why validators did not sign: said so, or not there to be asked."""
+    def _signing_problem(refused: str, detail: str, missing: Sequence[str]) -> Problem:
+        """Return the problem that explains why validators did not sign: they refused, or were unreachable."""
         if refused in ("may_not_pass", "not_found"):
             return Problem(refused, detail)
         if refused in ("unknown_authority", "too_large"):
@@ -307,22 +314,22 @@ class Gateway:
         return Problem("state_not_final", detail, retry_after_ms=STATE_RETRY_AFTER_MS)
 
     async def may_see(self, principal: Principal, raw: bytes) -> bool:
-        """Whether the caller may see an entry."""
+        """Return whether the caller may see a log entry."""
         return await may_see_entry(self.access, principal, raw)
 
-    # ---- the log as it grows
+    # ---- event streams
 
     async def events(self, principal: Principal, first: int, subject: str = "") -> AsyncIterator[Event]:
-        """Final statements that the caller may see, from `first` on, without a gap and without a repetition.
+        """Yield the final statements that the caller may see, from index `first`, without gaps or duplicates.
 
-        Between them, at least every `heartbeat_s`, an event without a statement says how far the stream has come. Who
-        begins where there is nothing yet is told so at once.
+        At least every `heartbeat_s`, an event without a statement reports the stream's position. A stream that starts
+        at the end of the log gets such an event immediately.
         """
         position = first
         finality = self.pool.finality
         clock_s = asyncio.get_running_loop().time
-        checked_s = said_s = clock_s()
-        caller_size = 0  # the log when the caller was looked up
+        checked_s = reported_s = clock_s()
+        caller_size = 0  # log size when the caller's rights were last read
         is_changed = False
         if 0 < finality.size <= position:
             yield Event(position - 1)
@@ -335,19 +342,19 @@ class Gateway:
                     async with asyncio.timeout(self.heartbeat_s):
                         await finality.beyond(position)
                 except TimeoutError:
-                    said_s = clock_s()
+                    reported_s = clock_s()
                     yield Event(position - 1)
                 continue
             page = await self.feed.page(position, subject)
             if page.next <= position:
-                # The validator that answers is behind the one that told us.
+                # The responding validator is behind the one that reported the checkpoint.
                 await asyncio.sleep(LAGGING_PAUSE_S)
                 continue
             shown = position - 1
             for entry in page.entries:
                 statement = entry.statement
-                # What follows a statement about the caller is for who the caller is since. A stream of one subject does
-                # not pass such statements.
+                # After a statement about the caller, its new rights apply. A stream filtered by subject does not see
+                # such statements, so it rechecks whenever the log has grown.
                 if is_changed or (subject and entry.index >= caller_size):
                     caller_size = finality.size
                     principal = await self.access.still(principal)
@@ -361,16 +368,16 @@ class Gateway:
                     checked_s = clock_s()
                     if not await self.access.may_see_statement(principal, *about):
                         continue
-                shown, said_s = entry.index, clock_s()
+                shown, reported_s = entry.index, clock_s()
                 yield Event(entry.index, entry.height, entry.block_time_ms, statement)
             position = page.next
-            # Not of each page: where one ends depends on who else listened, and when.
-            if shown != position - 1 and (position >= finality.size or clock_s() - said_s >= self.heartbeat_s):
-                said_s = clock_s()
+            # Do not report every page: page boundaries depend on other listeners and would leak their activity.
+            if shown != position - 1 and (position >= finality.size or clock_s() - reported_s >= self.heartbeat_s):
+                reported_s = clock_s()
                 yield Event(position - 1)
 
     def admit_stream(self, principal: Principal, address: str = "") -> None:
-        """Raise unless there is a place for another event stream of this participant from this address."""
+        """Raise a Problem unless this participant may open another event stream from this address."""
         self._stream_holder(principal, address)
 
     def _stream_holder(self, principal: Principal, address: str) -> tuple[str, str]:
@@ -380,7 +387,7 @@ class Gateway:
         if self.event_streams >= limit:
             raise Problem("too_many_streams", f"{limit} event streams are open", retry_after_ms=5_000)
         if self._streams_of[principal.id] >= own_limit:
-            detail = f"{own_limit} event streams of {principal.id} are open: close those that are not read"
+            detail = f"{own_limit} event streams of {principal.id} are open: close the unused ones"
             raise Problem("too_many_streams", detail, retry_after_ms=5_000)
         ordinary, reserved = ("address", address or principal.id), ("customs", principal.id)
         if self._stream_places.has_room(ordinary, limit, limits.address_share_percent):
@@ -392,7 +399,7 @@ class Gateway:
 
     @contextmanager
     def listening(self, principal: Principal, address: str = "") -> Iterator[None]:
-        """Hold a place for an event stream. Raises if the last one was taken since `admit_stream`."""
+        """Reserve a slot for an event stream. Raises a Problem if the last slot was taken since `admit_stream`."""
         holder = self._stream_holder(principal, address)
         self._stream_places.take(holder)
         self.event_streams += 1
@@ -408,12 +415,12 @@ class Gateway:
                 del self._streams_of[principal.id]
 
     def stop_streams(self) -> None:
-        """Ends the event streams; those who listen resume elsewhere from where they are."""
+        """Stop the event streams. Listeners can resume at another gateway from their last position."""
         self.stopping.set()
         self.pool.finality.wake()
 
     async def close(self) -> None:
-        """Ends the streams, then lets go of the validators and of the disk."""
+        """Stop the event streams, then close the validator connections and the files on disk."""
         self.stop_streams()
         await self.pool.close()
         self.erasing.close()

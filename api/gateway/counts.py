@@ -1,7 +1,7 @@
-"""How many movements and declarations stand where now, counted once for everybody who asks at about the same time.
+"""Counts movements and declarations by state, and shares the result between concurrent callers.
 
-Promises: figures as of at most `KEPT_S` ago. Every open console asks for them all day, and each state is a question of
-its own to a validator.
+Guarantees: the counts are at most `KEPT_S` old. They are cached because every open console polls them, and each state
+needs its own query to a validator.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ _WAITING = (LODGED, REGISTERED, ACCEPTED, UNDER_CONTROL)
 
 
 class Counts:
-    """See the module."""
+    """A short-lived cache of the number of movements and declarations in each state."""
 
     def __init__(self, pool: ValidatorPool) -> None:
         self._pool = pool
@@ -29,20 +29,20 @@ class Counts:
         self._since_s = 0.0
 
     async def now(self) -> dict[str, Any]:
-        """Raises Problem, as the pool does."""
+        """Return the counts by state. Raises Problem if the validators cannot be queried."""
         clock_s = asyncio.get_running_loop().time()
         counting = self._counting
-        is_over = counting is None or (
+        is_stale = counting is None or (
             counting.done() and (clock_s - self._since_s > KEPT_S or counting.cancelled() or bool(counting.exception()))
         )
-        if counting is None or is_over:
+        if counting is None or is_stale:
             self._since_s = clock_s
             counting = self._counting = asyncio.create_task(self._count())
-        return await asyncio.shield(counting)  # whoever asked first may be gone before the answer
+        return await asyncio.shield(counting)  # the first caller may be cancelled while others still wait
 
     async def _count(self) -> dict[str, Any]:
-        movements = [self._of(MOVEMENTS, ((ALL,), (state,))) for state in UNDER_WAY]
-        declarations = [self._of(DECLARATIONS, ((ALL,), (), (), (status,), ())) for status in _WAITING]
+        movements = [self._count_list(MOVEMENTS, ((ALL,), (state,))) for state in UNDER_WAY]
+        declarations = [self._count_list(DECLARATIONS, ((ALL,), (), (), (status,), ())) for status in _WAITING]
         found = await asyncio.gather(*movements, *declarations)
         return {
             "movements": dict(zip(UNDER_WAY, found, strict=False)),
@@ -50,5 +50,5 @@ class Counts:
             "counted_to": COUNTED_TO,
         }
 
-    async def _of(self, name: str, facets: tuple[tuple[str, ...], ...]) -> int:
+    async def _count_list(self, name: str, facets: tuple[tuple[str, ...], ...]) -> int:
         return (await self._pool.listed(name, facets, count_to=COUNTED_TO)).count

@@ -1,8 +1,8 @@
-"""Who asks to be enrolled: public keys made in browsers, kept for a registrar to compare and to enrol.
+"""Stores enrolment requests: public keys created in browsers, which wait for a registrar.
 
-Promises: nobody is enrolled by it. A request is a public key and what its maker says of himself, and counts for nothing
-until a registrar has compared its digits with the person and signed. Kept on the disk (`api.gateway.files.notices`),
-for an hour, bounded in number in all and for each address, so that one who floods takes his own places only.
+A request enrols nobody. It contains a public key and unverified claims, and has no effect until a registrar has checked
+the thumbprint with the person and signed an enrolment. Requests are stored on disk (`api.gateway.files.notices`) for an
+hour. Their number is limited in total and per address, so a flood fills only its own quota.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ MAX_OF_ADDRESS = 32
 
 @dataclass(frozen=True, slots=True)
 class Asked:
-    """One request, as its maker wrote it."""
+    """An enrolment request as it was submitted. Its claims are unverified."""
 
     participant: str
     key: PublicKey
@@ -32,7 +32,7 @@ class Asked:
 
 
 class Asking:
-    """See the module. `clock`: seconds since the epoch. Calls block on the disk."""
+    """The queue of pending enrolment requests. `clock` returns seconds since the epoch. Calls block on the disk."""
 
     def __init__(self, clock: Callable[[], float] = time.time, notices: Notices | None = None) -> None:
         self._clock = clock
@@ -40,37 +40,37 @@ class Asking:
 
     @property
     def _rules(self) -> Rules:
-        too_many = "too many ask to be enrolled: ask again later"
+        too_many = "too many enrolment requests are pending: try again later"
         return Rules("enrolment", KEPT_S, MAX_ASKED, MAX_OF_ADDRESS, too_many)
 
     def ask(
         self, participant: str, key: PublicKey, roles: tuple[str, ...], description: str | None, address: str
     ) -> None:
-        """Keep a request; the same key again takes the place of its first. It is on the disk when this returns.
+        """Store an enrolment request durably, replacing any earlier one for the same key.
 
-        Raises Problem("overloaded").
+        Raises Problem("overloaded") if there are too many.
         """
-        said = {"participant": participant, "key": key.cose_key.hex(), "roles": roles, "description": description}
-        self._notices.put(self._rules, Notice(key.kid.hex(), address, self._clock(), said))
+        content = {"participant": participant, "key": key.cose_key.hex(), "roles": roles, "description": description}
+        self._notices.put(self._rules, Notice(key.kid.hex(), address, self._clock(), content))
 
     def waiting(self) -> list[Asked]:
-        """Those that are not forgotten yet, the oldest first."""
+        """Return the unexpired requests, oldest first."""
         return [
             Asked(
-                said["participant"],
-                PublicKey.from_canonical_cose_key(bytes.fromhex(said["key"])),
-                tuple(said["roles"]),
-                said["description"],
+                content["participant"],
+                PublicKey.from_canonical_cose_key(bytes.fromhex(content["key"])),
+                tuple(content["roles"]),
+                content["description"],
                 address,
                 at_s,
             )
-            for _, address, at_s, said in self._notices.all(self._rules, self._clock())
+            for _, address, at_s, content in self._notices.all(self._rules, self._clock())
         ]
 
     def settle(self, kid: bytes) -> None:
-        """The key is enrolled: nobody has to be asked any more."""
+        """Remove the request for a key that has been enrolled."""
         self._notices.take_down(self._rules, kid.hex())
 
     def sweep(self) -> None:
-        """Delete those that are forgotten: they name people."""
+        """Delete expired requests, because they contain personal names."""
         self._notices.sweep(self._rules, self._clock())

@@ -1,4 +1,4 @@
-"""Examples of the gateway's answers, for its OpenAPI description. All are about the same crossing.
+"""Example responses for the gateway's OpenAPI description. All are about the same crossing.
 
 A test checks each example against its model in `api.gateway.models`.
 """

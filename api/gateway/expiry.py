@@ -1,7 +1,7 @@
-"""What ends by itself: certificates and keys, and how near their end is.
+"""Warns about certificates and keys that will expire soon.
 
-An operator hears of it 90, 30 and 7 days ahead, and once it has ended: in the status, in what `/readyz` says, and in
-`/metrics`. Nothing here stops anything: what has ended is refused where it is used.
+Warnings appear 90, 30 and 7 days ahead and after expiry: in the status, in `/readyz` and in `/metrics`. This module
+only reports. An expired certificate or key is refused where it is used.
 """
 
 from __future__ import annotations
@@ -21,13 +21,15 @@ MAX_TOLD = 3
 
 @dataclass(frozen=True, slots=True)
 class Ending:
-    """Something with an end: `certificate of kz-kgd-1`, `key of kz-kgd/registrar`. `ends_ms` is Unix time."""
+    """The expiry time of a certificate or key, such as `certificate of kz-kgd-1`. `ends_ms` is Unix time."""
 
     what: str
     ends_ms: int
 
     def within_days(self, now_ms: int) -> int | None:
-        """The nearest of the warned days that it ends within; 0 once it has ended, None if it is far off."""
+        """Return the smallest warning period, in days, that includes the expiry; 0 if expired; None if it is far
+        off.
+        """
         left_ms = self.ends_ms - now_ms
         if left_ms <= 0:
             return 0
@@ -36,18 +38,18 @@ class Ending:
     def in_words(self, now_ms: int) -> str:
         date = datetime.datetime.fromtimestamp(self.ends_ms // 1000, datetime.UTC).date().isoformat()
         if self.ends_ms <= now_ms:
-            return f"{self.what} has ended on {date}"
-        return f"{self.what} ends in {(self.ends_ms - now_ms) // DAY_MS} days, on {date}"
+            return f"{self.what} expired on {date}"
+        return f"{self.what} expires in {(self.ends_ms - now_ms) // DAY_MS} days, on {date}"
 
 
 def certificate_endings(what: str, pem: bytes) -> list[Ending]:
-    """The end of every certificate of a file. Raises ValueError if it holds none."""
+    """Return the expiry of every certificate in PEM data. Raises ValueError if there is none."""
     certificates = x509.load_pem_x509_certificates(pem)
     return [Ending(what, int(each.not_valid_after_utc.timestamp()) * 1000) for each in certificates]
 
 
 def file_endings(files: Iterable[tuple[str, Path]]) -> list[Ending]:
-    """The ends of certificates on the disk; what cannot be read here is told where it is used."""
+    """Return the expiries of certificate files. Unreadable files are skipped: they are reported where they are used."""
     found = []
     for what, path in files:
         try:
@@ -58,30 +60,30 @@ def file_endings(files: Iterable[tuple[str, Path]]) -> list[Ending]:
 
 
 def nearing(endings: Iterable[Ending], now_ms: int) -> list[Ending]:
-    """Those that an operator is to be told of, the nearest first."""
+    """Return the expiries that need a warning, earliest first."""
     near = [each for each in endings if each.within_days(now_ms) is not None]
     return sorted(near, key=lambda each: (each.ends_ms, each.what))
 
 
 def warning(near: list[Ending], now_ms: int) -> str:
-    """All of them in one line; empty if there is none."""
-    told = "; ".join(each.in_words(now_ms) for each in near[:MAX_TOLD])
-    return told + (f"; and {len(near) - MAX_TOLD} more" if len(near) > MAX_TOLD else "")
+    """Format expiry warnings as one line, which is empty if there are none."""
+    line = "; ".join(each.in_words(now_ms) for each in near[:MAX_TOLD])
+    return line + (f"; and {len(near) - MAX_TOLD} more" if len(near) > MAX_TOLD else "")
 
 
 class EndingGauges:
-    """The same for Prometheus: when each ends, and how many are within each of the warned days."""
+    """Prometheus gauges for each expiry time, and for the number of expiries within each warning period."""
 
     def __init__(self, prefix: str, registry: CollectorRegistry) -> None:
         self._ends = Gauge(
             f"{prefix}_ends_timestamp_seconds",
-            "Unix time at which a certificate or key ends",
+            "Unix time at which a certificate or key expires",
             ["what"],
             registry=registry,
         )
         self._within = Gauge(
             f"{prefix}_ends_within_days",
-            "Certificates and keys that end within so many days, or have ended",
+            "Certificates and keys that expire within this many days, or have expired",
             ["days"],
             registry=registry,
         )

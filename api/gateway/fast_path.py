@@ -1,11 +1,10 @@
-"""The few requests that come by the thousand, answered past the framework: proofs, tiles, the checkpoint.
+"""Serves the most frequent requests without FastAPI's routing: proofs, tiles and the checkpoint.
 
-Finding the route among eighty and working out what its function wants takes the framework three quarters of such a
-request. Here the path decides at once, and the same function that the framework would call is called.
+Routing and dependency resolution take three quarters of the time of such a request. This module matches the path
+directly and calls the same handler.
 
-Promises: an answer is, header by header, the one that the framework's way gives; a test holds the two against each
-other. Only what is plainly such a request comes this way: GET, no query, and a path that this module knows. All else,
-and whatever is unusual about these, goes on to the framework, which decides.
+Guarantees: the response is identical to FastAPI's, including all headers; a test compares the two. Only plain GET
+requests without a query string take the fast path. Everything else goes to FastAPI.
 """
 
 from __future__ import annotations
@@ -39,7 +38,7 @@ _match_proof = re.compile(r"/v1/statements/([0-9a-f]{64})/proof", re.ASCII).full
 
 @dataclass(frozen=True, slots=True)
 class Operation:
-    """What is measured of a request, as the framework's routes have it."""
+    """A fast-path handler, with the operation id that labels its metrics."""
 
     operation_id: str
     answer: Answer
@@ -59,7 +58,7 @@ _PROOF = Operation("getProof", _proof)
 
 
 def operation_of(scope: Scope) -> tuple[Operation, str] | None:
-    """Which of them a request is, and about what; None: the framework may know."""
+    """Return the fast-path operation of a request and its path argument, or None if FastAPI should handle it."""
     if scope["type"] != "http" or scope["method"] != "GET" or scope["query_string"] or scope.get("root_path"):
         return None
     path: str = scope["path"]
@@ -72,7 +71,7 @@ def operation_of(scope: Scope) -> tuple[Operation, str] | None:
 
 
 class Frequent:
-    """In front of the framework's router, behind what measures."""
+    """ASGI middleware that serves frequent requests directly, bypassing FastAPI's router."""
 
     def __init__(self, app: App, gateway: Gateway) -> None:
         self._app = app

@@ -1,8 +1,8 @@
-"""Vehicles at gates that need a person, as the gates say: kept for the officers of this authority.
+"""Stores alerts from gates about vehicles that need a person, for the officers of this authority.
 
-Promises: nothing on the ledger follows from it. A gate tells it again while it lasts; what it tells no more is
-forgotten after two minutes. Bounded: one row a lane, and so many lanes for each terminal. All gateways that share their
-notices (`api.gateway.files.notices`) show the same rows.
+Alerts do not affect the ledger. A gate repeats its alert while it applies, and an alert expires after two minutes
+otherwise. There is one alert per lane, and a limited number of lanes per terminal. Gateways that share their notices
+(`api.gateway.files.notices`) show the same alerts.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ MAX_LANES = 1_024
 
 
 class Attended:
-    """See the module. `clock`: seconds since the epoch. Calls block on the disk."""
+    """The active alerts of gate lanes. `clock` returns seconds since the epoch. Calls block on the disk."""
 
     def __init__(self, clock: Callable[[], float] = time.time, notices: Notices | None = None) -> None:
         self._clock = clock
@@ -27,24 +27,24 @@ class Attended:
 
     @property
     def _rules(self) -> Rules:
-        too_many = "too many lanes need a person: tell it again later"
+        too_many = "too many lanes need a person: report it again later"
         return Rules("gate", KEPT_S, MAX_LANES, MAX_LANES_OF_TERMINAL, too_many)
 
     def tell(self, terminal: str, lane: str, row: dict[str, Any]) -> None:
-        """What a lane needs a person for, in the place of what it said before. Raises Problem("overloaded")."""
-        said = {"terminal": terminal, "lane": lane, **row}
-        self._notices.put(self._rules, Notice(_name(terminal, lane), terminal, self._clock(), said))
+        """Store the alert of a lane, replacing its previous one. Raises Problem("overloaded") if there are too many."""
+        content = {"terminal": terminal, "lane": lane, **row}
+        self._notices.put(self._rules, Notice(_name(terminal, lane), terminal, self._clock(), content))
 
     def settle(self, terminal: str, lane: str) -> None:
-        """The lane goes on by itself."""
+        """Clear the alert of a lane that no longer needs a person."""
         self._notices.take_down(self._rules, _name(terminal, lane))
 
     def sweep(self) -> None:
-        """Delete what is forgotten."""
+        """Delete expired alerts."""
         self._notices.sweep(self._rules, self._clock())
 
     def rows(self) -> list[dict[str, Any]]:
-        """The longest waiting first."""
+        """Return the active alerts, oldest first."""
         found = [notice.content for notice in self._notices.all(self._rules, self._clock())]
         return sorted(found, key=lambda row: int(row["since_ms"]))
 

@@ -1,10 +1,10 @@
-"""The gateway's gRPC service: for devices and for high volume.
+"""The gateway's gRPC service, for devices and high-volume clients.
 
-Promises: every statement that comes in on a submit stream is answered, in batches, by id; one that was to be answered
-as committed is answered once more when it is final. A stream that has too many statements unanswered, or not final yet,
-or answers not fetched, is not read from until there are fewer: back-pressure reaches the sender through HTTP/2.
+Guarantees: every statement on a submit stream gets a response, identified by id and sent in batches. A statement
+reported as committed is reported again when it is final. A stream is not read while it has too many statements that are
+unanswered or not final, or too many unread responses. HTTP/2 flow control then slows the sender.
 
-Submitting needs no token, since a statement carries its own signature; status and events do, as over HTTP.
+Submitting needs no token, because a statement is signed. Status and events need one, as over HTTP.
 """
 
 from __future__ import annotations
@@ -34,9 +34,9 @@ REQUEST_MAX_STATEMENTS = 1_024
 TAKE_AT_ONCE_STATEMENTS = 256
 MESSAGE_MAX_BYTES = 4 * 1024 * 1024
 HALF_CLOSED_PATIENCE_S = 30.0
-# A caller that fetches nothing for so long gives up its place. What it sent stays sent, and it may ask again.
+# A caller that reads nothing for this long loses its stream. Its statements stay submitted.
 UNFETCHED_PATIENCE_S = 120.0
-# Each is a kilobyte and a half of memory, and it costs nobody a name to have them made.
+# Each unread status takes 1.5 kB of memory, and an anonymous caller can cause them.
 UNFETCHED_MAX_STATUSES = 1_024
 FAULT_RETRY_AFTER_MS = 5_000
 
@@ -51,7 +51,7 @@ STATUS_CODES = {
     405: grpc.StatusCode.UNIMPLEMENTED,
     408: grpc.StatusCode.DEADLINE_EXCEEDED,
     409: grpc.StatusCode.FAILED_PRECONDITION,
-    # Not RESOURCE_EXHAUSTED, which clients take for "again, later".
+    # Not RESOURCE_EXHAUSTED, which clients treat as retryable.
     413: grpc.StatusCode.INVALID_ARGUMENT,
     415: grpc.StatusCode.INVALID_ARGUMENT,
     422: grpc.StatusCode.INVALID_ARGUMENT,
@@ -63,7 +63,7 @@ STATUS_CODES = {
 
 
 class SubmitSession:
-    """One submit stream: what came in, what is still owed, what waits to be written."""
+    """The state of one gRPC submit stream: pending statements, and responses that wait to be written."""
 
     def __init__(self, gateway: Gateway, unanswered_max: int) -> None:
         self._gateway = gateway
@@ -79,10 +79,10 @@ class SubmitSession:
         self._closed = False
 
     async def take(self, request: wire.SubmitRequest) -> None:
-        """Takes in one message, waiting for room first and, where it is long, on the way."""
+        """Submit the statements of one message, pausing whenever the stream has too many pending."""
         until_final = request.wait == wire.WAIT_FINAL
         total = len(request.statements)
-        too_many = f"message holds too many statements: expected at most {REQUEST_MAX_STATEMENTS}, got {total}"
+        too_many = f"message has too many statements: expected at most {REQUEST_MAX_STATEMENTS}, got {total}"
         for position, raw in enumerate(request.statements):
             if position % TAKE_AT_ONCE_STATEMENTS == 0:
                 await self._room_for_more()
@@ -95,7 +95,7 @@ class SubmitSession:
             except Problem as problem:
                 self._push(_refusal(self._gateway.id_of(raw), problem))
                 continue
-            except Exception:  # a fault of ours over one statement: those after it wait for their answers, too
+            except Exception:  # an internal error on one statement must not block the rest
                 log.exception("statement_not_taken", statement=self._gateway.id_of(raw).hex())
                 fault = Problem("internal", "send it again later", retry_after_ms=FAULT_RETRY_AFTER_MS)
                 self._push(_refusal(self._gateway.id_of(raw), fault))
@@ -104,18 +104,18 @@ class SubmitSession:
             self._gateway.refusals.submit(signed.id, raw, partial(self._answered, signed.id, until_final))
 
     async def _room_for_more(self) -> None:
-        """Lets others run, then waits until little enough is owed."""
+        """Yield to other tasks, then wait until the stream has capacity for more statements."""
         await asyncio.sleep(0)
         self._measure_room()
         await self._room.wait()
 
     def _measure_room(self) -> None:
-        """A caller that sends without reading is not read from either: what it has not fetched counts as well.
+        """Pause or resume reading, depending on the number of pending statements and unread responses.
 
-        So does what is committed and not final: each is remembered until it is answered for the second time.
+        Committed statements count as pending until they are final, because they get a second response.
         """
-        owed = max(self._unanswered, len(self._finals))
-        if owed < self._unanswered_max and len(self._outbox) < min(UNFETCHED_MAX_STATUSES, self._unanswered_max):
+        pending = max(self._unanswered, len(self._finals))
+        if pending < self._unanswered_max and len(self._outbox) < min(UNFETCHED_MAX_STATUSES, self._unanswered_max):
             self._room.set()
         else:
             self._room.clear()
@@ -125,7 +125,7 @@ class SubmitSession:
         self._wake.set()
 
     def close(self) -> None:
-        """The caller is gone: whoever still waits, waits no more."""
+        """Cancel all waits for finality, because the caller has disconnected."""
         self._closed = True
         for waiting in self._finals.values():
             waiting.cancel()
@@ -159,18 +159,18 @@ class SubmitSession:
         self._outbox.append(status)
         self._wake.set()
 
-    def _owes(self) -> bool:
+    def _has_pending(self) -> bool:
         return self._unanswered > 0 or bool(self._finals)
 
     async def replies(self) -> AsyncIterator[wire.SubmitReply]:
-        """What is to be written, until the input has ended and nothing is owed."""
+        """Yield batches of responses until the input has ended and no response is pending."""
         outbox = self._outbox
         while True:
             while outbox:
                 statuses = [outbox.popleft() for _ in range(min(len(outbox), REPLY_MAX_STATUSES))]
                 yield wire.SubmitReply(statuses=statuses)
             self._measure_room()
-            if self._input_ended and not self._owes():
+            if self._input_ended and not self._has_pending():
                 return
             try:
                 async with asyncio.timeout(HALF_CLOSED_PATIENCE_S if self._input_ended else None):
@@ -181,13 +181,13 @@ class SubmitSession:
 
 
 class DeviceService(service.GatewayServicer):
-    """`comity.gateway.v1.Gateway`."""
+    """The implementation of the gRPC service `comity.gateway.v1.Gateway`."""
 
     def __init__(self, gateway: Gateway) -> None:
         self._gateway = gateway
 
     async def Submit(self, request_iterator: AsyncIterator[wire.SubmitRequest], context: Any) -> None:
-        """Statements in, statuses out."""
+        """Receive a stream of statements and write their statuses."""
         session = SubmitSession(self._gateway, self._gateway.config.limits.stream_unanswered_max_statements)
 
         async def read() -> None:
@@ -201,7 +201,7 @@ class DeviceService(service.GatewayServicer):
             reader = asyncio.create_task(read())
             try:
                 async for reply in session.replies():
-                    if not await _written(context, reply):
+                    if not await _try_write(context, reply):
                         return
             finally:
                 session.close()
@@ -209,7 +209,7 @@ class DeviceService(service.GatewayServicer):
                 await asyncio.gather(reader, return_exceptions=True)
 
     async def GetStatus(self, request: wire.StatusRequest, context: Any) -> wire.StatementStatus:
-        """What is known of one statement that the caller may see."""
+        """Return the status of one statement that the caller may see."""
         try:
             principal = await self._gateway.access.authenticate(_authorization(context))
             info = await self._gateway.visible_statement(principal, request.id)
@@ -234,7 +234,7 @@ class DeviceService(service.GatewayServicer):
         return wire.Ledger(genesis_sha256=genesis_sha256)
 
     async def Events(self, request: wire.EventsRequest, context: Any) -> None:
-        """Final statements that the caller may see, from an index on, for as long as the caller listens."""
+        """Stream the final statements that the caller may see, starting at a log index."""
         try:
             principal = await self._gateway.access.authenticate(_authorization(context))
             with self._gateway.listening(principal, _address(context, self._gateway.config.trusted_proxies)):
@@ -248,23 +248,23 @@ class DeviceService(service.GatewayServicer):
                         height=event.height,
                         block_time_ms=event.block_time_ms,
                     )
-                    if not await _written(context, message):
+                    if not await _try_write(context, message):
                         return
         except Problem as problem:
             await _abort(context, problem)
 
 
-async def _written(context: Any, message: wire.SubmitReply | wire.Event) -> bool:
-    """Waits until the caller has room for it. False: it fetches nothing, and the stream is to end.
+async def _try_write(context: Any, message: wire.SubmitReply | wire.Event) -> bool:
+    """Write a message. Return False if the caller reads nothing in time, in which case the stream must end.
 
-    `context.abort` would wait for the caller, too.
+    `context.abort` is not used, because it would also wait for the caller.
     """
     try:
         async with asyncio.timeout(UNFETCHED_PATIENCE_S):
             await context.write(message)
     except TimeoutError:
         context.set_code(grpc.StatusCode.DEADLINE_EXCEEDED)
-        context.set_details("nobody fetched the answers")
+        context.set_details("the client did not read the responses in time")
         return False
     return True
 
@@ -312,7 +312,7 @@ def _accepted(statement_id: bytes, answer: Accepted, final: bool) -> wire.Statem
 def _status(statement_id: bytes, answer: Rejected | Refused | Unavailable) -> wire.StatementStatus:
     problem = problem_of(answer)
     if problem is None:
-        raise TypeError(f"an answer that is no problem: {answer}")
+        raise TypeError(f"expected a failed submission result, got {answer}")
     if isinstance(answer, Rejected):
         return wire.StatementStatus(
             id=statement_id,

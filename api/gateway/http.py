@@ -1,9 +1,9 @@
-"""The HTTP application of the gateway: it puts the routes together, measures requests, and limits how many are open.
+"""Builds the gateway's HTTP application: routes, request metrics and the limit on open requests.
 
-Promises: every error is an RFC 9457 problem document, also the errors of the framework. Health is answered even if too
-many requests are open.
+Guarantees: every error is an RFC 9457 problem document, including FastAPI's own errors. Health checks are served even
+when too many requests are open.
 
-Does not: open a port. `api.gateway.serve` does.
+`api.gateway.serve` opens the ports.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ from comity.api.gateway.routes import (
 from comity.api.gateway.routes.common import NO_STORE, instance_of, problem_response
 from comity.api.problems import Problem
 
-# In the order in which they are asked.
+# In matching order.
 ROUTES = (
     statements,
     attachments,
@@ -65,7 +65,7 @@ ROUTES = (
     documents,
     certificates,
     proofs,
-    formats,  # before the records: a UCR may have slashes, and then anything follows it
+    formats,  # before `records`: a UCR may contain slashes, so those routes match any suffix
     inbound,
     work,
     records,
@@ -85,7 +85,7 @@ ROUTES = (
     console,
 )
 ALL_ROUTES = [route for module in ROUTES for route in module.router.routes if isinstance(route, Route)]
-# Those that spare themselves what only the body needs.
+# Routes with their own HEAD handler, which avoids building the body.
 HEAD_ROUTES = [route for route in ALL_ROUTES if "HEAD" in (route.methods or ())]
 API_VERSION = "1"
 REQUESTS_MAX = 1_024
@@ -110,9 +110,10 @@ Every `GET` also works as `HEAD`. `OPTIONS` lists the methods of an address.
 
 
 class Measured:
-    """Times requests up to the start of their answer, by operation: never by path, which callers choose.
+    """ASGI middleware that limits open requests and measures the time until each response starts.
 
-    Takes no more than `REQUESTS_MAX` at a time, divided as `api.gateway.capacity` says. The others get 429.
+    Metrics are labelled by operation, never by path, which callers control. At most `REQUESTS_MAX` requests run at
+    once, divided as `api.gateway.capacity` describes. The others get 429.
     """
 
     def __init__(self, app: App, gateway: Gateway) -> None:
@@ -152,7 +153,7 @@ class Measured:
         except ClientDisconnect:
             raise
         except Exception:
-            # Who answers it stands before us. One in the middle of an answer is a fault as well.
+            # An outer middleware sends the response. An error in the middle of a response counts too.
             observe(500)
             raise
         finally:
@@ -161,7 +162,7 @@ class Measured:
 
 
 def _without_body(scope: Scope, receive: Receive, send: Send) -> tuple[Scope, Receive, Send]:
-    """HEAD as GET whose answer ends with its headers (RFC 9110 section 9.3.2), a stream's, too."""
+    """Turn a HEAD request into a GET whose response ends after its headers (RFC 9110 section 9.3.2)."""
     answered = False
 
     async def receive_until_answered() -> Message:
@@ -180,14 +181,14 @@ def _without_body(scope: Scope, receive: Receive, send: Send) -> tuple[Scope, Re
 
 
 def methods_of(scope: Scope) -> list[str]:
-    """Every method that the address of a request takes, whichever route has it."""
+    """Return all HTTP methods that the path of a request supports."""
     found = (route.methods or () for route in ALL_ROUTES if route.matches(scope)[0] is not Match.NONE)
     methods = {method for methods in found for method in methods}
     return sorted(methods | {"OPTIONS"} | ({"HEAD"} if "GET" in methods else set()))
 
 
 def create_app(gateway: Gateway) -> FastAPI:
-    """The application; whoever calls this starts and closes the gateway."""
+    """Create the HTTP application. The caller starts and closes the gateway."""
     app = FastAPI(
         title="Comity gateway",
         version=API_VERSION,
@@ -237,7 +238,7 @@ def create_app(gateway: Gateway) -> FastAPI:
 
     @app.exception_handler(Exception)
     async def on_failure(request: Request, error: Exception) -> Response:
-        # The route and not the address, which names declarations, movements and people.
+        # Log the route, not the path, which names declarations, movements and people.
         route = getattr(request.scope.get("route"), "path", "")
         logger.error("request_failed", method=request.method, route=route, exc_info=error)
         return problem_response(Problem("internal"), instance_of(request.scope))
@@ -247,7 +248,7 @@ def create_app(gateway: Gateway) -> FastAPI:
 
 
 def create_metrics_app(gateway: Gateway) -> Starlette:
-    """What Prometheus scrapes, and nothing else: for a listener of its own."""
+    """Create an application that serves only `/metrics`, for a separate listener."""
 
     async def metrics(request: Request) -> Response:
         return Response(gateway.metrics.exposition(), headers={"Content-Type": CONTENT_TYPE_LATEST})
@@ -256,7 +257,7 @@ def create_metrics_app(gateway: Gateway) -> Starlette:
 
 
 def _describe_security(app: FastAPI) -> None:
-    """Adds the bearer scheme to the description, on the operations that answer 401."""
+    """Add the bearer scheme to the OpenAPI description of every operation that can return 401."""
     build = app.openapi
 
     def openapi() -> dict[str, Any]:
@@ -270,7 +271,7 @@ def _describe_security(app: FastAPI) -> None:
                     # FastAPI describes its own validation errors; here they are problem documents like all others.
                     operation["responses"].pop("422", None) if _is_framework_422(operation) else None
                     if "401" in operation["responses"]:
-                        # Of tiles, those of hashes are open.
+                        # Hash tiles need no token.
                         open_too: list[dict[str, list[str]]] = [{}] if operation["operationId"] == "getTile" else []
                         operation["security"] = [*open_too, {"participant": []}]
             schemas = schema["components"]["schemas"]

@@ -1,4 +1,4 @@
-"""Pages of the lists that validators keep of their records (`contracts.queries.lists`), for those who may see them."""
+"""Reads pages of the validators' record lists (`contracts.queries.lists`), filtered for the caller."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ from comity.contracts.kernel.machine import DECLARANT, TERMINAL
 from comity.contracts.queries.lists import ALL, all_terminals
 from comity.contracts.registry.succession import MAX_SUCCESSIONS, successor_in_row, successor_key
 
-# Problems by which a gateway knows that its validators have no lists: being made, or of an older release.
+# Problems that mean the validators have no lists: they are still building them, or run an older release.
 NO_LISTS = ("index_incomplete", "validators_unreachable")
-# Records looked at for one page, however few of them are what is asked for.
+# The maximum number of records scanned for one page, however few of them match.
 LOOKED_AT_MAX = 2_000
 MORE_AT_ONCE_MAX = 500
 SUCCESSORS = successor_key("")
@@ -24,7 +24,7 @@ SUCCESSIONS_LOOKED_AT = 10_000
 
 @dataclass(frozen=True, slots=True)
 class ListedPage:
-    """Views of records, and the position behind which the next page begins; None at the end."""
+    """A page of record views, and the position after which the next page starts (None on the last page)."""
 
     views: list[dict[str, Any]]
     next: str | None
@@ -32,23 +32,23 @@ class ListedPage:
 
 @dataclass(frozen=True, slots=True)
 class ListedRecords:
-    """The same before they are shown: key, record and view of each."""
+    """A page of listed records, each as key, decoded record and view."""
 
     found: list[tuple[str, Any, dict[str, Any]]]
     next: str | None
 
 
 async def viewers_of(gateway: Gateway, caller: Principal) -> tuple[str, ...]:
-    """Under whom the records stand that a caller may see."""
+    """Return the viewer ids under which the caller's records are listed."""
     if caller.sees_all:
         return (ALL,)
     terminals = (all_terminals(caller.authority),) if TERMINAL in caller.roles else ()
-    taken_over = await _taken_over(gateway, caller.id) if DECLARANT in caller.roles else ()
+    taken_over = await _predecessors(gateway, caller.id) if DECLARANT in caller.roles else ()
     return (caller.id, *terminals, *taken_over)
 
 
-async def _taken_over(gateway: Gateway, successor: str) -> tuple[str, ...]:
-    """The companies in whose place a declarant acts: records stand under the id under which they were made."""
+async def _predecessors(gateway: Gateway, successor: str) -> tuple[str, ...]:
+    """Return the companies that a declarant has succeeded. Their records are listed under their original ids."""
     rows: dict[str, str] = {}
     after, more = "", True
     while more and len(rows) < SUCCESSIONS_LOOKED_AT:
@@ -72,11 +72,11 @@ async def listed_records(
     *,
     newest_first: bool = False,
 ) -> ListedRecords:
-    """A page of a list, without what `keep` refuses. It may hold fewer than `limit` while there are more."""
+    """Return a page of the records that pass `keep`. It may have fewer than `limit` even if there are more."""
     found: list[tuple[str, Any, dict[str, Any]]] = []
-    looked_at, at, asked = 0, after.encode("latin-1"), limit
+    scanned, at, batch_size = 0, after.encode("latin-1"), limit
     while True:
-        reply = await gateway.pool.listed(name, facets, after=at, limit=asked, newest_first=newest_first)
+        reply = await gateway.pool.listed(name, facets, after=at, limit=batch_size, newest_first=newest_first)
         for position, listed in enumerate(reply.records, 1):
             at = listed.position
             contract = listed.key.partition("/")[0]
@@ -86,12 +86,12 @@ async def listed_records(
                 if len(found) == limit:
                     more = reply.more or position < len(reply.records)
                     return ListedRecords(found, at.decode("latin-1") if more else None)
-        looked_at += len(reply.records)
+        scanned += len(reply.records)
         if not reply.more:
             return ListedRecords(found, None)
-        if looked_at >= LOOKED_AT_MAX:
+        if scanned >= LOOKED_AT_MAX:
             return ListedRecords(found, at.decode("latin-1"))
-        asked = min(2 * asked, MORE_AT_ONCE_MAX)
+        batch_size = min(2 * batch_size, MORE_AT_ONCE_MAX)
 
 
 async def listed_page(
@@ -104,6 +104,6 @@ async def listed_page(
     *,
     newest_first: bool = False,
 ) -> ListedPage:
-    """The same, as it is shown."""
+    """Return a page of a list as JSON views. The arguments are those of `listed_records`."""
     page = await listed_records(gateway, name, facets, after, limit, keep, newest_first=newest_first)
     return ListedPage([view for _, _, view in page.found], page.next)

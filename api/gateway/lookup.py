@@ -1,14 +1,14 @@
-"""Look-up: from any identifier to the records whose statements mention it.
+"""Finds the records whose statements mention an identifier.
 
-The validators' index leads from an identifier to records (docs/design.md#look-up-and-dwell-times). Each record is then
-read from the state, and shown with all its identifiers: a declaration with its UCR, national numbers and containers; a
-movement with its MRN, declarations, containers, seals and vehicle. From a national number, the look-up goes on to the
-movements of the declaration.
+The validators' index maps identifiers to records (docs/design.md#look-up-and-dwell-times). Each record is then read
+from the state and returned with all its identifiers: a declaration with its UCR, national numbers and containers; a
+movement with its MRN, declarations, containers, seals and vehicle. A national number also finds the movements of its
+declaration.
 
-Promises: the caller gets only the records that it may see. The others are left out as if they did not exist, so a page
-may be shorter than asked for.
+Guarantees: the caller gets only records that it may see. Others are omitted as if they did not exist, so a page may be
+shorter than requested.
 
-Does not: know validators or tokens. `comity find --archive` uses it with an archive, on the light install.
+This module does not depend on validators or tokens, so `comity find --archive` can use it on the light install.
 """
 
 from __future__ import annotations
@@ -27,10 +27,10 @@ from comity.contracts.identify import KINDS, identify
 from comity.contracts.kernel.machine import RecordType
 from comity.contracts.views import declaration_view, movement_view
 
-# Records looked at for one page, however few of them are the caller's to see.
+# The maximum number of records scanned for one page, however few of them the caller may see.
 SCAN_MAX_RECORDS = 1_000
 NUMBER = "number"
-# What people call identifiers, and what each is in the index.
+# Maps the identifier names that users give to the kinds in the index.
 ASKED: dict[str, str] = {
     "ucr": "ucr",
     "number": NUMBER,
@@ -59,7 +59,7 @@ class FoundRecord(Protocol):
 
 
 class FoundRecords(Protocol):
-    """A page of them, of a log of this size."""
+    """A page of index matches, from a log of `size` entries."""
 
     @property
     def found(self) -> Sequence[FoundRecord]: ...
@@ -70,14 +70,14 @@ class FoundRecords(Protocol):
 
 
 class Ledger(Protocol):
-    """Where records are found and read: the validators, or an archive."""
+    """A source in which records are found and read: the validators or an archive."""
 
     async def find(self, kind: str, identifier: str, after: bytes, limit: int) -> FoundRecords: ...
     async def records(self, keys: Iterable[str]) -> dict[str, bytes]: ...
 
 
 class Rights(Protocol):
-    """Who may see what: `api.gateway.access.Access`, or that of an archive, whose reader has it all."""
+    """Decides who may see records: `api.gateway.access.Access`, or an archive, whose reader sees everything."""
 
     async def may_see_declaration(self, principal: Principal, ucr: str) -> bool: ...
     async def declarations_viewers(self, declarations: Sequence[Declaration]) -> list[Viewers]: ...
@@ -86,7 +86,7 @@ class Rights(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Question:
-    """An identifier of a kind of the index, in its canonical spelling."""
+    """A query for one identifier, in canonical form, of one index kind."""
 
     kind: str
     identifier: str
@@ -97,7 +97,7 @@ class Question:
 
 @dataclass(frozen=True, slots=True)
 class Position:
-    """Where a page begins: in the answer to which question, behind what."""
+    """The start of a page of results: which query, and after which index position."""
 
     question: int = 0
     after: bytes = b""
@@ -119,11 +119,11 @@ class Page:
 
 
 def questions_of(asked: Mapping[str, str], text: str) -> tuple[Question, ...]:
-    """What to look for: the identifiers that were named, or all that `text` may be. Raises Problem."""
+    """Build queries for the named identifiers, or for every kind that `text` may be. Raises Problem."""
     if bool(asked) == bool(text):
         raise Problem("bad_request", f"expected q, or one of {', '.join(ASKED)}")
     if text:
-        return _guessed(text)
+        return _guess_queries(text)
     questions = []
     for name, identifier in asked.items():
         form = KINDS["participant" if name == "truck" else name] if name != NUMBER else None
@@ -136,7 +136,7 @@ def questions_of(asked: Mapping[str, str], text: str) -> tuple[Question, ...]:
     return tuple(questions)
 
 
-def _guessed(text: str) -> tuple[Question, ...]:
+def _guess_queries(text: str) -> tuple[Question, ...]:
     found = identify(text)
     names = [(reading.kind.name, text) for reading in found.readings]
     names += [(kind.name, spelled) for kind, spelled in found.meant]
@@ -146,19 +146,19 @@ def _guessed(text: str) -> tuple[Question, ...]:
         questions[Question(NUMBER, text)] = None
     if not questions:
         nearest = "; ".join(str(error) for _, error in found.errors[:2])
-        raise Problem("bad_identifier", f"q: is no identifier that is looked up here: {nearest}")
+        raise Problem("bad_identifier", f"q: not an identifier that can be looked up: {nearest}")
     return tuple(questions)
 
 
 async def look_up(
     pool: Ledger, access: Rights, caller: Principal, asked: Sequence[Question], start: Position, limit: int
 ) -> Page:
-    """A page of what the caller may see, newest first for each identifier."""
-    questions = await _followed(pool, access, caller, asked)
+    """Return a page of the matching records that the caller may see, newest first for each identifier."""
+    questions = await _resolve_numbers(pool, access, caller, asked)
     found: list[dict[str, Any]] = []
     seen: set[str] = set()
     at, scanned, size = start, 0, 0
-    # Where most is hidden from the caller, a page of one would otherwise ask a validator for each record by itself.
+    # Grow the batch size, or a small page over mostly hidden records would need one query per record.
     width = min(limit + 1, RECORDS_AT_ONCE)
     full: Position | None = None
     while at.question < len(questions):
@@ -166,7 +166,7 @@ async def look_up(
         reply = await pool.find(question.kind, question.identifier, at.after, min(width, SCAN_MAX_RECORDS - scanned))
         width = min(2 * width, RECORDS_AT_ONCE)
         size = max(size, reply.size)
-        shown = await _shown(pool, access, caller, question, reply.found)
+        shown = await _visible_documents(pool, access, caller, question, reply.found)
         for each, document in zip(reply.found, shown, strict=True):
             if document is not None and each.key not in seen:
                 if full is not None:
@@ -174,7 +174,7 @@ async def look_up(
                 seen.add(each.key)
                 found.append(document)
                 if len(found) == limit:
-                    # Looked on until there is another for this caller: `next` must not tell of what is hidden.
+                    # Scan on to the next visible record: `next` must not reveal that hidden ones exist.
                     full = Position(at.question, each.position)
             at = Position(at.question, each.position)
             scanned += 1
@@ -185,17 +185,17 @@ async def look_up(
     return Page(found, at if at.question < len(questions) else None, size)
 
 
-async def _followed(pool: Ledger, access: Rights, caller: Principal, asked: Iterable[Question]) -> list[Question]:
-    """National numbers followed on to the UCR, by which the declaration and its movements are found; for those who may
-    see that declaration: to others the number says nothing.
-    """
+async def _resolve_numbers(
+    pool: Ledger, access: Rights, caller: Principal, asked: Iterable[Question]
+) -> list[Question]:
+    """Replace each national number by the UCR of its declaration, if the caller may see that declaration."""
     questions: dict[Question, None] = {}
     for question in asked:
         if question.kind != NUMBER:
             questions[question] = None
             continue
         reply = await pool.find(question.kind, question.identifier, b"", RECORDS_AT_ONCE)
-        if not reply.found:  # asked like one that is hidden, and so answered like it
+        if not reply.found:  # handle an unknown number exactly like a hidden one
             questions[question] = None
         for each in reply.found:
             name, _, subject = each.key.partition("/")
@@ -204,15 +204,15 @@ async def _followed(pool: Ledger, access: Rights, caller: Principal, asked: Iter
     return list(questions)
 
 
-async def _shown(
+async def _visible_documents(
     pool: Ledger, access: Rights, caller: Principal, question: Question, found: Sequence[FoundRecord]
 ) -> list[dict[str, Any] | None]:
-    """Each record found as a document, None in the place of those that are not the caller's to see."""
+    """Return a JSON document for each match, or None for a record that the caller may not see."""
     if not found:
         return []
     raw = await pool.records([each.key for each in found])
     records: dict[str, Any] = {}
-    # The type of the version that wrote the record: another version's may know nothing of its fields.
+    # Use the record type of the contract version that wrote it: other versions may lack its fields.
     types: dict[str, RecordType[Any]] = {}
     for key, value in raw.items():
         name = key.partition("/")[0]
@@ -245,7 +245,7 @@ def _document(
     question: Question,
     declarations: Mapping[str, Declaration],
 ) -> dict[str, Any]:
-    """`declarations`: those that the caller may see, by their keys."""
+    """Return the JSON document of one match. `declarations` has those that the caller may see, by key."""
     name, _, subject = each.key.partition("/")
     contract = contract_of(name)
     state = record.state if isinstance(record, Movement) else getattr(record, "status", getattr(record, "state", None))
@@ -270,20 +270,20 @@ def _document(
 
 
 def _began_ms(record: Any) -> int | None:
-    """When the record came to be, where it says so."""
+    """Return the creation time of a record, or None if it has none."""
     if isinstance(record, Movement):
         return record.plan.planned_ms
     return getattr(record, "lodged_ms", None)
 
 
 def declaration_identifiers(record: Declaration) -> dict[str, Any]:
-    """All by which a declaration is known."""
+    """Return all identifiers of a declaration."""
     view = declaration_view(record)
     return {"ucr": record.ucr, "numbers": view["numbers"], "containers": view["content"]["containers"]}
 
 
 def movement_identifiers(record: Movement, declarations: Mapping[str, Declaration]) -> dict[str, Any]:
-    """All by which a movement is known; the numbers of its declarations where these are the caller's to see."""
+    """Return all identifiers of a movement. National numbers are included only for the given `declarations`."""
     view = movement_view(record)
     carried = []
     for each in view["declarations"]:

@@ -19,7 +19,7 @@ LATENCY_BUCKETS_S = (0.002, 0.005, 0.01, 0.02, 0.04, 0.06, 0.1, 0.2, 0.3, 0.5, 1
 
 
 class GatewayMetrics:
-    """Counters that the routes and streams touch; gauges that are read from the pool when asked for."""
+    """A gateway's Prometheus metrics. Routes and streams update the counters; gauges are read at each scrape."""
 
     def __init__(
         self,
@@ -32,7 +32,7 @@ class GatewayMetrics:
         self._pool = pool
         self._store = attachments
         self._unbound = unbound_tokens
-        self._asked = erasures_asked
+        self._open_erasures = erasures_asked
         self.registry = CollectorRegistry()
         self._endings = endings
         self._ending_gauges = EndingGauges("comity_gateway", self.registry)
@@ -90,7 +90,7 @@ class GatewayMetrics:
         )
         self._log_lines_dropped = Gauge(
             "comity_gateway_log_lines_dropped",
-            "Lines of the log that nobody took: its disk is full, or its reader hangs",
+            "Log lines that were dropped because the disk is full or the reader is blocked",
             registry=self.registry,
         )
         self._attachments = Gauge("comity_gateway_attachments", "Attachments kept", ["kind"], registry=self.registry)
@@ -104,7 +104,7 @@ class GatewayMetrics:
         )
         self._erasures_asked = Gauge(
             "comity_gateway_erasures_asked",
-            "Erasures that somebody asked this authority for and nobody here has carried out",
+            "Erasure requests that this authority has not answered yet",
             registry=self.registry,
         )
 
@@ -124,7 +124,7 @@ class GatewayMetrics:
 
     @contextmanager
     def stream(self, kind: str) -> Iterator[None]:
-        """Counts a stream while it is open."""
+        """Count a stream for as long as it is open."""
         gauge = self._streams.labels(kind)
         gauge.inc()
         try:
@@ -133,7 +133,7 @@ class GatewayMetrics:
             gauge.dec()
 
     def exposition(self) -> bytes:
-        """The text that Prometheus scrapes."""
+        """Update the gauges and return all metrics in the Prometheus text format."""
         pool = self._pool
         self._ending_gauges.set(self._endings, time.time_ns() // 1_000_000)
         self._in_flight.set(pool.streams.in_flight)
@@ -150,7 +150,7 @@ class GatewayMetrics:
                 self._attachments.labels(kind).set(number)
                 self._attachment_bytes.labels(kind).set(size_bytes)
             self._attachments_damaged.set(self._store.damaged)
-        self._erasures_asked.set(self._asked())
+        self._erasures_asked.set(self._open_erasures())
         status = pool.best_status()
         if status is not None:
             for authority in status.authorities:

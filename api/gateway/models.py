@@ -1,8 +1,8 @@
-"""The JSON documents of the gateway, as models for its OpenAPI description and for tests.
+"""Models of the gateway's JSON documents, used for its OpenAPI description and in tests.
 
-Names of times end in their unit. Bytes are lower-case hex, or base64 in `statement`.
+Time fields end in their unit. Bytes are lower-case hex, or base64 in `statement`.
 
-Does not: write the answers. The routes do that themselves, and tests compare the answers with these models.
+The routes build their responses directly, and tests check them against these models.
 """
 
 from __future__ import annotations
@@ -15,13 +15,13 @@ Hex32 = Annotated[str, Field(pattern=r"^[0-9a-f]{64}$")]
 
 
 class Model(BaseModel):
-    """Nothing beyond what is described."""
+    """The base of response models. It forbids undeclared fields."""
 
     model_config = ConfigDict(extra="forbid")
 
 
 class ProblemDocument(BaseModel):
-    """RFC 9457. `type` never changes; branch on it, not on the words."""
+    """An RFC 9457 problem document. `type` is stable: branch on it, not on the text."""
 
     model_config = ConfigDict(extra="allow")
 
@@ -57,7 +57,7 @@ class StatementResult(Model):
 
 
 class FailedResult(Model):
-    """A statement of a sequence that is not on the log, and why."""
+    """The result for a statement of a sequence that was not accepted, with the reason."""
 
     id: Hex32
     state: Literal["rejected", "refused", "unavailable"]
@@ -71,7 +71,7 @@ class SequenceResult(Model):
 
 
 class StatementRecord(Model):
-    """A statement as it stands on the log."""
+    """A statement on the log, with its position and finality."""
 
     id: Hex32
     state: Literal["committed", "final"]
@@ -89,7 +89,7 @@ class StatementRecord(Model):
 
 
 class RecordDocument(Model):
-    """What the ledger's state says of one thing, as of `size` entries."""
+    """The current record of one subject, in the state after `size` entries."""
 
     key: str
     size: int
@@ -109,20 +109,20 @@ class PlaceDocument(Model):
 
 
 class GoodsLine(Model):
-    """A goods code and what it stands for."""
+    """A goods code and its description."""
 
     code: str
     description: str
 
 
 class GoodsDocument(GoodsLine):
-    """A goods code, and what it stands under, the chapter first."""
+    """A goods code with its parent headings, the chapter first."""
 
     under: list[GoodsLine]
 
 
 class DwellFigure(Model):
-    """Of one interval: how often it ended, and how long it took."""
+    """The number of completed passages through one interval, and their durations."""
 
     count: int
     p50_ms: int
@@ -131,13 +131,13 @@ class DwellFigure(Model):
 
 
 class DwellDay(DwellFigure):
-    """The same, of one day."""
+    """The dwell time figures of one interval on one day."""
 
     day: str
 
 
 class DwellInterval(Model):
-    """One interval at one side of one post, over all days and day by day."""
+    """The dwell times of one interval at one side of a post, in total and by day."""
 
     post: str
     side: Literal["departure", "destination"]
@@ -147,19 +147,19 @@ class DwellInterval(Model):
 
 
 class DwellTimes(Model):
-    """Of the first `size` entries of the log."""
+    """Dwell time statistics, computed from the first `size` entries of the log."""
 
     origin: str
     size: int
     first: str = Field(alias="from")
     to: str
-    utc_offset_min: int = Field(default=0, description="As asked for; not there if it is 0.")
+    utc_offset_min: int = Field(default=0, description="As requested; omitted if it is 0.")
     post: str | None
     figures: list[DwellInterval]
 
 
 class PassageTime(Model):
-    """How long one movement took, and the entry that showed the interval to have ended."""
+    """The time that one movement spent in an interval, and the statement that ended the interval."""
 
     post: str
     mrn: str
@@ -169,7 +169,7 @@ class PassageTime(Model):
 
 
 class PassageTimes(Model):
-    """A page of what one figure counts, the longest first; `count`: of all pages."""
+    """A page of the passages behind one dwell time figure, longest first. `count` covers all pages."""
 
     size: int
     first: str = Field(alias="from")
@@ -201,7 +201,9 @@ class FoundRecord(Model):
 
 
 class LookupPage(Model):
-    """Newest first for each identifier; ask again with `next` until it is null. A page may be short or empty."""
+    """A page of look-up results, newest first for each identifier. It may be short or empty: follow `next` until
+    null.
+    """
 
     looked_for: list[LookedFor]
     found: list[FoundRecord]
@@ -210,7 +212,7 @@ class LookupPage(Model):
 
 
 class ImportProblem(Model):
-    """Something for which a document cannot be signed as it is."""
+    """A problem that must be fixed before the imported document can be signed."""
 
     field: str = Field(description="Field of the payload; empty if the problem is in the document as a whole.")
     path: str = Field(description="Element with the problem; empty if something is missing.")
@@ -219,7 +221,7 @@ class ImportProblem(Model):
 
 
 class ImportedElement(Model):
-    """A leaf element or attribute, and what became of it."""
+    """A leaf element or attribute of the imported file, and how it was used."""
 
     path: str
     line: int
@@ -240,7 +242,7 @@ class GoodsItems(Model):
 
 
 class ImportReport(Model):
-    """A document as a payload to sign, and what became of everything in it."""
+    """The payload made from an imported file, and a report on how each of its values was used."""
 
     ready: bool = Field(description="The contract accepts the payload.")
     kind: str = Field(description="The kind of statement; empty if the document does not say it.")
@@ -276,28 +278,28 @@ class NationalDraft(Model):
 
 
 class MovementPage(Model):
-    """Movements in the order of their MRN; ask again with `next` until it is null."""
+    """A page of movements, sorted by MRN. Follow `next` until it is null."""
 
     movements: list[dict[str, Any]]
     next: str | None
 
 
 class DeclarationPage(Model):
-    """Declarations, the longest unchanged first; ask again with `next` until it is null."""
+    """A page of declarations, least recently changed first. Follow `next` until it is null."""
 
     declarations: list[dict[str, Any]]
     next: str | None
 
 
 class Refusal(Model):
-    """An outcome of the contracts; `/v1/outcomes/{outcome_code}` has what it means and what to do."""
+    """A contract outcome that rejects a statement. `/v1/outcomes/{outcome_code}` explains it."""
 
     outcome_code: int
     outcome: str
 
 
 class PossibleEvent(Model):
-    """What the caller may sign about a record now."""
+    """A kind of statement that the caller may sign about a record now."""
 
     kind: str
     schema_: str = Field(alias="schema", description="Path at this gateway: the JSON Schema of its payload.")
@@ -308,7 +310,7 @@ class PossibleEvent(Model):
 
 
 class PossibleDocument(Model):
-    """A record, and what the caller may sign about it."""
+    """A record, and the statements that the caller may sign about it."""
 
     key: str
     size: int
@@ -317,13 +319,13 @@ class PossibleDocument(Model):
 
 
 class BeginningsDocument(Model):
-    """What the caller may sign about something that there is not yet."""
+    """The statements with which the caller may create a new record."""
 
     possible: list[PossibleEvent]
 
 
 class Work(Model):
-    """Something that waits for the caller; what it waits for stands in `pending` of the record."""
+    """A record that needs an action by the caller. `pending` in the record names the action."""
 
     key: str
     contract: str
@@ -334,14 +336,14 @@ class Work(Model):
 
 
 class WorkPage(Model):
-    """What waits for the caller, the longest waiting first; ask again with `next` until it is null."""
+    """A page of records that need an action by the caller, oldest first. Follow `next` until it is null."""
 
     work: list[Work]
     next: str | None
 
 
 class CountsDocument(Model):
-    """How many records stand where now; `more` names those that are counted no further."""
+    """The number of records in each state. Counting stops at `counted_to`."""
 
     movements: dict[str, int]
     declarations: dict[str, int]
@@ -349,7 +351,7 @@ class CountsDocument(Model):
 
 
 class Asked(Model):
-    """Somebody who has made a key and asks for it to be enrolled; all but the key is his own word."""
+    """A request to enrol a key. Everything but the key is an unverified claim."""
 
     participant: str
     thumbprint: Hex32 = Field(description="RFC 9679. Compare it with the person before you enrol the key.")
@@ -363,13 +365,13 @@ class Asked(Model):
 
 
 class EnrolmentRequests(Model):
-    """Who asks, the longest waiting first."""
+    """The pending enrolment requests, oldest first."""
 
     asked: list[Asked]
 
 
 class TradeFigure(Model):
-    """One heading of the Harmonized System in one month and direction, as both services have it."""
+    """The trade totals of one Harmonized System heading, for one month and direction."""
 
     month: str = Field(description="Month of lodging (UTC).")
     heading: str = Field(description="`several` for goods lists with more than one: their items are not on the log.")
@@ -382,7 +384,7 @@ class TradeFigure(Model):
 
 
 class TradeStatistics(Model):
-    """By month, heading and direction; the same bytes at every gateway whose validators stand at this size."""
+    """Trade totals by month, heading and direction. Every gateway returns the same bytes for the same `size`."""
 
     origin: str
     size: int
@@ -392,7 +394,7 @@ class TradeStatistics(Model):
 
 
 class ParticipantPage(Model):
-    """Participants in the order of their ids; ask again with `next` until it is null."""
+    """A page of participants, sorted by id. Follow `next` until it is null."""
 
     participants: list[dict[str, Any]]
     next: str | None

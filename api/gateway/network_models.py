@@ -1,4 +1,4 @@
-"""What the gateway answers about the network: its status, members, evidence, and what both authorities have decided."""
+"""Response models for the network: its status, members, evidence and governance."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from comity.api.gateway.models import Hex32, Model
 
 
 class AuthorityHealth(Model):
-    """One authority as this gateway's validators see it."""
+    """The health of one authority, as this gateway's validators see it."""
 
     name: str
     country: str
@@ -22,7 +22,7 @@ class AuthorityHealth(Model):
 
 
 class ValidatorHealth(Model):
-    """One of this gateway's own validators."""
+    """The health of one of this gateway's own validators."""
 
     name: str
     reachable: bool
@@ -31,11 +31,11 @@ class ValidatorHealth(Model):
     size: int
     final_size: int
     halted: str
-    state: str = Field(default="", description="How it is, in its own words; empty if it does not answer.")
+    state: str = Field(default="", description="Its state as a sentence; empty if it does not respond.")
 
 
 class ProtocolSpoken(Model):
-    """Which versions of the protocol between validators one of them speaks; 0 to 0 if it has not been heard."""
+    """The range of peer protocol versions that a validator supports; 0 to 0 if it is not known yet."""
 
     validator: str
     lowest: int
@@ -45,11 +45,11 @@ class ProtocolSpoken(Model):
 
 
 class EndingDocument(Model):
-    """A certificate or key that ends within 90, 30 or 7 days; 0 if it has ended."""
+    """A certificate or key that expires within 90, 30 or 7 days. `within_days` is 0 if it has expired."""
 
     what: str
     code: str = Field(
-        description="What ends, as a code for programs: `certificate`, `ca_certificate`, `key` and others."
+        description="What expires, as a code for programs: `certificate`, `ca_certificate`, `key` and others."
     )
     whose: str
     ends_ms: int
@@ -57,20 +57,18 @@ class EndingDocument(Model):
 
 
 class FurtherCosigner(Model):
-    """One of those whose cosignature makes nothing final, and may be demanded all the same."""
+    """An extra cosigner. Finality does not need its cosignature, but a verifier may require it."""
 
-    name: str = Field(description="Its name in the policy for further cosignatures.")
+    name: str = Field(description="Its name in the policy for extra cosignatures.")
     size: int = Field(description="The largest size that it is known to have cosigned; 0 if none.")
     time_s: int = Field(description="Its own time when it signed, Unix seconds; 0 if it did not state one.")
     trouble: str = Field(description="Its last problem, in words; empty if it has none.")
 
 
 class FurtherHealth(Model):
-    """How far behind those are whose cosignatures make nothing final; `/v1/further` has the note."""
+    """How far the extra cosigners are behind. `/v1/further` has their checkpoint."""
 
-    size: int = Field(
-        description="Entries in the newest checkpoint that satisfies the policy for further cosignatures."
-    )
+    size: int = Field(description="Entries in the newest checkpoint that satisfies the policy for extra cosignatures.")
     lag_ms: int = Field(
         description="How long the oldest final entry that it does not include has been waiting; 0 if none."
     )
@@ -112,7 +110,7 @@ StateCode = Literal[
 
 
 class NetworkStatus(Model):
-    """`state` says in plain words what works now."""
+    """The status of the network. `state` describes it in a sentence."""
 
     origin: str
     gateway: str
@@ -134,14 +132,14 @@ class NetworkStatus(Model):
     validators: list[ValidatorHealth]
     protocol_effective: int = Field(description="The highest protocol version that every validator knows.")
     protocols: list[ProtocolSpoken]
-    endings: list[EndingDocument] = Field(description="Certificates and keys that end soon, the next one first.")
+    endings: list[EndingDocument] = Field(description="Certificates and keys that expire soon, the earliest first.")
     evidence: list[str] = Field(
         description="Signatures that contradict each other, in words; `/v1/evidence` has the bundles."
     )
-    releases_needed: list[str] = Field(description="Coming contracts that the validator's program does not have.")
-    further: FurtherHealth | None = Field(
-        description="How far behind the further cosigners are; null if there are none."
+    releases_needed: list[str] = Field(
+        description="Upcoming contract versions that the validator's release does not have."
     )
+    further: FurtherHealth | None = Field(description="How far the extra cosigners are behind; null if there are none.")
     unreachable: list[UnreachableValidator] = Field(description="Validators to which there is no connection, and why.")
 
 
@@ -155,7 +153,7 @@ class CheckpointDocument(Model):
 
 
 class FurtherDocument(Model):
-    """The further cosigners, and the newest checkpoint that satisfies the policy that names them."""
+    """The extra cosigners, and the newest checkpoint that satisfies their policy."""
 
     size: int
     note: str | None = Field(
@@ -165,7 +163,9 @@ class FurtherDocument(Model):
 
 
 class EvidenceRow(Model):
-    """One bundle of evidence. `words` are the validators' own; `comity evidence verify` believes nobody."""
+    """One bundle of evidence. `words` is the validators' description; `comity evidence verify` checks it
+    independently.
+    """
 
     id: Hex32
     claim: str
@@ -181,21 +181,19 @@ class EvidenceList(Model):
 
 
 class Health(Model):
-    """Whether the process lives (`/healthz`) or can serve (`/readyz`)."""
+    """Whether the process is alive (`/healthz`) or ready to serve (`/readyz`)."""
 
     status: Literal["ok", "unavailable"]
     detail: str
 
 
 class MemberDocument(Model):
-    """A member of the order."""
+    """A member of the Raft cluster."""
 
     name: str
     party: str = Field(description="An authority, or a neutral party.")
     role: Literal["voter", "witness", "observer"]
-    address: str = Field(
-        description="Empty for a member from the beginning: its address is in each operator's configuration."
-    )
+    address: str = Field(description="Empty for a founding member: its address is in each operator's configuration.")
     reachable: bool
     leader: bool
     size: int = Field(description="Entries that it has executed, by its last report.")
@@ -203,7 +201,7 @@ class MemberDocument(Model):
 
 
 class MembershipDocument(Model):
-    """Who belongs to the order."""
+    """The current membership of the Raft cluster, with its signed changes."""
 
     number: int = Field(description="Number of changes since the beginning.")
     digest: Hex32
@@ -215,7 +213,7 @@ class MembershipDocument(Model):
 
 
 class SinceDocument(Model):
-    """What brought something into force."""
+    """The proposal and block that brought a setting into force."""
 
     proposal: str
     height: int
@@ -237,14 +235,14 @@ class ParameterDocument(Model):
 
 
 class ParametersDocument(Model):
-    """All of them, as of a size of the log."""
+    """All governed parameters, in the state after `size` entries."""
 
     size: int
     parameters: list[ParameterDocument]
 
 
 class ContractInForce(Model):
-    """A contract of this network."""
+    """A contract of this network, and the version in force."""
 
     name: str
     version: int
@@ -254,23 +252,23 @@ class ContractInForce(Model):
 
 
 class LegalBasisDate(Model):
-    """From which day a legal basis holds, and the first on which it no longer does."""
+    """The first day on which a legal basis applies, and the first day on which it no longer does."""
 
     effective: str
     until: str | None = None
 
 
 class LegalBasisDocument(Model):
-    """An entry of the register of legal bases. One that was taken off has no date."""
+    """An entry in the register of legal bases. A removed entry has no date."""
 
     agreement: str
     article: str
-    effective: str | None = None  # the latest that nothing follows
+    effective: str | None = None  # the latest start date without an end date
     dates: list[LegalBasisDate] = Field([])
 
 
 class AuthorityKeyDocument(Model):
-    """A log key, or the SHA-256 of a CA certificate, and where it counts."""
+    """A log key or the SHA-256 of a CA certificate, with its period of validity."""
 
     authority: str
     kind: Literal["log_key", "ca"]
@@ -283,7 +281,7 @@ class AuthorityKeyDocument(Model):
 
 
 class FurtherCosigners(Model):
-    """The further cosigners that both authorities have agreed on."""
+    """The extra cosigners that both authorities have agreed on."""
 
     cosigners: list[str] = Field(description="Their names in the text.")
     text: str = Field(description="`witness`, `group` and `quorum` lines of a C2SP policy.")
@@ -292,7 +290,7 @@ class FurtherCosigners(Model):
 
 
 class GovernanceDocument(Model):
-    """What is proposed, approved and in force."""
+    """The open and approved proposals, and the contracts, legal bases and keys in force."""
 
     size: int
     authorities: list[str]
@@ -308,7 +306,7 @@ class GovernanceDocument(Model):
 
 
 class ChangeReply(Model):
-    """What became of a change of the membership."""
+    """The result of a membership change."""
 
     state: Literal["committed", "proposed"]
     number: int

@@ -1,7 +1,7 @@
-"""A gateway's reference tables at work: what is not listed is refused or reported; files that change are read again.
+"""Checks submitted statements against the reference tables, and reloads the tables when their files change.
 
-Does not touch what is on the ledger already: a statement that was accepted is answered as ever, whatever the tables say
-by now.
+An unlisted code is refused or only reported, as configured. A statement that is already on the ledger gets its usual
+response, whatever the tables now contain.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ log = structlog.get_logger("comity.api.gateway.reference_check")
 
 
 class Listing:
-    """See the module. `is_on_log`: whether a statement of this id is on the ledger."""
+    """Checks the codes in statements against the reference tables. `is_on_log` tests a statement id."""
 
     def __init__(
         self,
@@ -33,7 +33,7 @@ class Listing:
         is_on_log: Callable[[bytes], Awaitable[bool]],
         registry: CollectorRegistry,
     ) -> None:
-        """Raises TableError: a gateway that was told to refuse by a table does not start without it."""
+        """Load the tables. Raises TableError, so that a gateway does not start without a configured table."""
         self._files = files
         self._is_on_log = is_on_log
         self._seen = self._stamps()
@@ -45,7 +45,7 @@ class Listing:
         for how in ("refused", "reported"):
             self._count.labels(how)
         Gauge(
-            "comity_gateway_reference_fault", "1 while a reference table cannot be read again", registry=registry
+            "comity_gateway_reference_fault", "1 while a changed reference table cannot be reloaded", registry=registry
         ).set_function(lambda: float(bool(self.fault)))
 
     async def require(self, signed: Signed) -> None:
@@ -63,13 +63,13 @@ class Listing:
         raise Problem("not_listed", named, statement_id=signed.id.hex(), field=signed.unlisted[0].path)
 
     async def keep_fresh(self) -> None:
-        """Read the files again when they have changed, for as long as the gateway runs."""
+        """Reload the tables whenever their files change, until cancelled."""
         while self._files is not None:
             await asyncio.sleep(CHECK_FILES_S)
             await self.refresh()
 
     async def refresh(self) -> None:
-        """Read the files again if they have changed; what was there before stays if they cannot be used."""
+        """Reload the tables if their files have changed. If the new files are invalid, keep the previous tables."""
         if self._files is None:
             return
         stamps = await asyncio.to_thread(self._stamps)
@@ -80,7 +80,7 @@ class Listing:
             self.tables = await asyncio.to_thread(read_tables, self._files.unlocode, self._files.hs)
         except TableError as error:
             self.fault = str(error)
-            log.error("reference_not_read", error=self.fault, instead="what was read before")
+            log.error("reference_not_read", error=self.fault, instead="keeping the previous tables")
             return
         self.fault = ""
         log.info("reference_read", places=len(self.tables.locodes), goods=len(self.tables.goods))
@@ -93,7 +93,7 @@ class Listing:
 
 
 def _stamp(path: Path) -> tuple[int, int, int] | None:
-    """What changes when a file is replaced or written."""
+    """Return a file's modification time, size and inode, or None if it is inaccessible."""
     try:
         found = path.stat()
     except OSError:

@@ -53,7 +53,7 @@ _LOCODE_ORDER = (
     "coordinates",
     "remarks",
 )
-# How the columns are headed, in small letters without blanks and signs.
+# Column headings, in lower case without spaces or punctuation.
 _LOCODE_HEADINGS = {name: (name,) for name in _LOCODE_ORDER} | {"plain": ("namewodiacritics", "plain")}
 _GOODS_HEADINGS = {
     "code": ("hscode", "code", "кодтнвэд", "код", "商品编码", "税则号列"),
@@ -61,17 +61,17 @@ _GOODS_HEADINGS = {
 }
 GOODS_DIGITS = (2, 4, 6, 8, 10, 13)
 _SUBDIVIDED_DIGITS = (6, 8, 10)
-# Marks of a row that UNECE takes out of the table, and of one that only points to another name.
+# Change marks for a row that UNECE has removed, and for a row that is only an alias.
 LOCODE_REMOVED, LOCODE_ALIAS = "X", "="
 
 
 class TableError(Exception):
-    """A table that cannot be used: which file, which line, what was expected."""
+    """A reference table is unreadable or invalid. The message names the file, the line and what was expected."""
 
 
 @dataclass(frozen=True, slots=True)
 class Locode:
-    """A place that has a UN/LOCODE. `function` as UNECE spells it: 1 port, 2 rail, 3 road, 4 airport, B border."""
+    """A place that has a UN/LOCODE. `function` uses UNECE's codes: 1 port, 2 rail, 3 road, 4 airport, B border."""
 
     code: str
     name: str
@@ -94,7 +94,7 @@ class Locode:
 
 @dataclass(frozen=True, slots=True)
 class Goods:
-    """A line of the Harmonized System, or a country's own below it."""
+    """A line of the Harmonized System or of a national tariff: a goods code and its description."""
 
     code: str
     description: str
@@ -102,7 +102,7 @@ class Goods:
 
 @dataclass(frozen=True, slots=True)
 class Unlisted:
-    """A field of a payload whose code is in no table that speaks of it."""
+    """A payload field whose code is missing from the reference table that should list it."""
 
     path: str
     code: str
@@ -114,7 +114,7 @@ class Unlisted:
 
 @dataclass(frozen=True, slots=True)
 class Tables:
-    """What was read. An empty table judges nothing."""
+    """The loaded tables of places and goods codes. An empty table accepts every code."""
 
     locodes: Mapping[str, Locode] = field(default_factory=dict)
     goods: Mapping[str, Goods] = field(default_factory=dict)
@@ -129,12 +129,12 @@ class Tables:
         object.__setattr__(self, "_refined", refined)
 
     def lists_place(self, text: str) -> bool:
-        """Whether a place is listed, or is of no country that the table speaks of."""
+        """Return whether a place is listed, or is in a country that the table does not cover."""
         place = parse_place(text)
         return place.latitude_udeg is not None or place.country not in self._countries or place.code in self.locodes
 
     def lists_goods(self, text: str) -> bool:
-        """Whether a goods code is listed, or is of a chapter that is each country's own and not in the table."""
+        """Return whether a goods code is listed, or is in a national chapter that the table does not cover."""
         if not self.goods or text in self.goods or text in self._refined:
             return True
         hs = parse_hs(text)
@@ -150,13 +150,13 @@ class Tables:
         return next((prefix for prefix in prefixes if prefix in self.goods and prefix not in self._refined), "")
 
     def line_of(self, code: str) -> list[Goods]:
-        """A code and all above it, the chapter first; empty if it is not listed."""
+        """Return the line of a code and its parent headings, the chapter first; empty if it is not listed."""
         if not self.goods or code not in self.goods:
             return []
         return [self.goods[code[:width]] for width in GOODS_DIGITS if width <= len(code) and code[:width] in self.goods]
 
     def unlisted(self, kind: str, payload: Mapping[Any, Any]) -> tuple[Unlisted, ...]:
-        """The places and goods codes of a payload that are not listed. What has not their form is not judged here."""
+        """Return the unlisted places and goods codes of a payload. Malformed codes are left to the contracts."""
         walk = _WALKS.get(kind)
         if walk is None or not (self.locodes or self.goods):
             return ()
@@ -173,7 +173,7 @@ class Tables:
         return tuple(found)
 
 
-# ---- where the codes stand in a payload
+# ---- finding the codes in a payload
 
 _Walk = Callable[[str, Any], Iterator[tuple[str, Callable[[str], object], str]]]
 
@@ -225,7 +225,7 @@ _WALKS: dict[str, _Walk] = {
 
 
 def read_tables(locode_paths: Iterable[Path], goods_path: Path | None) -> Tables:
-    """Raises TableError."""
+    """Read the UN/LOCODE files and the goods table. Raises TableError."""
     locodes: dict[str, Locode] = {}
     for path in locode_paths:
         locodes.update(read_locodes(path))
@@ -233,7 +233,7 @@ def read_tables(locode_paths: Iterable[Path], goods_path: Path | None) -> Tables
 
 
 def read_locodes(path: Path) -> dict[str, Locode]:
-    """The places of one file of UN/LOCODE. Raises TableError."""
+    """Read the places in one UN/LOCODE file. Raises TableError."""
     found: dict[str, Locode] = {}
     for line, row in _rows(path, _LOCODE_HEADINGS, ("country", "location", "name"), _LOCODE_ORDER):
         country, location, name = row["country"], row["location"], row["name"]
@@ -257,10 +257,10 @@ def read_locodes(path: Path) -> dict[str, Locode]:
 
 
 def _position(text: str) -> tuple[int | None, int | None]:
-    """`4752N 08807E`: degrees and minutes, as micro-degrees to the nearest.
+    """Convert degrees and minutes, such as `4752N 08807E`, to the nearest micro-degrees.
 
-    None and None for what is no position: the published table has some, such as 75 minutes, and the place is listed all
-    the same.
+    Return (None, None) for an invalid position. The published table has some, such as 75 minutes, and those places are
+    still listed.
     """
     latitude, _, longitude = " ".join(text.upper().split()).partition(" ")
     angles = _angle(latitude, 4, "NS", 90), _angle(longitude, 5, "EW", 180)
@@ -279,7 +279,7 @@ def _angle(text: str, digits: int, signs: str, most_degrees: int) -> int | None:
 
 
 def read_goods(path: Path) -> dict[str, Goods]:
-    """The Harmonized System from one file. Raises TableError."""
+    """Read the goods codes in one Harmonized System file. Raises TableError."""
     found: dict[str, Goods] = {}
     for line, row in _rows(path, _GOODS_HEADINGS, ("code", "description")):
         if not any(map(str.isdigit, row["code"])):
@@ -304,7 +304,7 @@ def read_goods(path: Path) -> dict[str, Goods]:
 def _rows(
     path: Path, headings: Mapping[str, tuple[str, ...]], needed: tuple[str, ...], order: tuple[str, ...] = ()
 ) -> Iterator[Row]:
-    """The rows of a table with the line on which each ends. Raises TableError."""
+    """Yield the rows of a table, each with the number of its last line. Raises TableError."""
     try:
         with path.open("rb") as file:
             data = file.read(MAX_TABLE_BYTES + 1)

@@ -1,8 +1,9 @@
-"""What a refusal may tell: who signs about what is not his to see is answered as if it were not there.
+"""Prevents rejections from revealing records that the signer may not see.
 
-Validators say `side_not_allowed` of a record that is there and `declaration_unknown` of one that is not: whoever has an
-enrolled key could ask for any UCR or MRN by signing about it. Here both become one answer, by the same way; who may see
-the record is told what is wrong. That a new declaration's UCR is taken cannot be hidden from who lodges it.
+Validators return `side_not_allowed` for an existing record and `declaration_unknown` for a missing one, so anybody with
+an enrolled key could probe for a UCR or MRN by signing a statement about it. This module gives the same response in
+both cases, after the same look-ups. A signer who may see the record gets the real reason. It cannot hide from a
+declarant that the UCR of a new declaration is taken.
 """
 
 from __future__ import annotations
@@ -21,44 +22,46 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.statement import Statement, parse_statement
 
 _UNKNOWN = {name: contract.unknown for name in CONTRACT_NAMES if (contract := contract_of(name)) is not None}
-_TELLING = frozenset((int(Outcome.SIDE_NOT_ALLOWED), *map(int, _UNKNOWN.values())))
+_REVEALING_OUTCOMES = frozenset((int(Outcome.SIDE_NOT_ALLOWED), *map(int, _UNKNOWN.values())))
 
 
 class Refusals:
-    """Hands statements on to the validators, and looks at what they refuse."""
+    """Forwards statements to the validators and masks rejections that would reveal a hidden record."""
 
     def __init__(self, pool: ValidatorPool, access: Access) -> None:
         self._pool = pool
         self._access = access
-        self._looking: set[asyncio.Task[None]] = set()
+        self._tasks: set[asyncio.Task[None]] = set()
 
     def submit(self, statement_id: bytes, raw: bytes, callback: Callback) -> None:
-        """As `SubmitStreams.submit`: `callback` is called exactly once, from the event loop."""
+        """Submit a statement. As with `SubmitStreams.submit`, `callback` is called exactly once, from the event
+        loop.
+        """
         self._pool.streams.submit(statement_id, raw, partial(self._answered, raw, callback))
 
     def _answered(self, raw: bytes, callback: Callback, answer: Answer) -> None:
-        if not isinstance(answer, Rejected) or answer.code not in _TELLING:
+        if not isinstance(answer, Rejected) or answer.code not in _REVEALING_OUTCOMES:
             callback(answer)
             return
-        looking = asyncio.create_task(self._look(parse_statement(raw), callback, answer))
-        self._looking.add(looking)
-        looking.add_done_callback(self._looking.discard)
+        task = asyncio.create_task(self._mask(parse_statement(raw), callback, answer))
+        self._tasks.add(task)
+        task.add_done_callback(self._tasks.discard)
 
-    async def _look(self, statement: Statement, callback: Callback, answer: Rejected) -> None:
-        there = answer.code == Outcome.SIDE_NOT_ALLOWED
-        # This stays where nobody can be asked who may see it.
-        told: Answer = _refused(_UNKNOWN[kind_parts(statement.kind)[0]])
+    async def _mask(self, statement: Statement, callback: Callback, answer: Rejected) -> None:
+        exists = answer.code == Outcome.SIDE_NOT_ALLOWED
+        # The fallback if access cannot be checked.
+        response: Answer = _refused(_UNKNOWN[kind_parts(statement.kind)[0]])
         try:
-            # Both are looked up in either case: the time that it takes tells nothing either.
+            # Always do both look-ups, so that the response time reveals nothing.
             absent, seen = await self._as_if_absent(statement), await self._may_see(statement)
-            told = _refused(absent) if there and not seen else answer
+            response = _refused(absent) if exists and not seen else answer
         except Problem:
             pass
         finally:
-            callback(told)
+            callback(response)
 
     async def _may_see(self, statement: Statement) -> bool:
-        """The signature was checked before anything else was said of the statement."""
+        """Return whether the signer may see the record. Validators have already verified the signature."""
         access = self._access
         principal = await access.principal(statement.iss, statement.kid)
         return principal is not None and await access.may_see_record(
@@ -66,7 +69,7 @@ class Refusals:
         )
 
     async def _as_if_absent(self, statement: Statement) -> Outcome:
-        """What validators find first where there is no such record: the statement's age, and then that."""
+        """Return the outcome that validators would give if the record did not exist. They check the age first."""
         age_s = self._access.now_s - statement.iat_s
         skew_s = await fetch_skew_hard_s(self._pool)
         if abs(age_s) > skew_s:

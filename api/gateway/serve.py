@@ -1,8 +1,7 @@
 """The gateway process: it serves HTTP, gRPC and metrics, and connects to its authority's validators.
 
-Promises: when it is told to stop, it first reports not ready and ends the event streams. Then it lets open requests
-finish. What still has no answer after half of the time for that is answered as unavailable, so that the sender tries
-again.
+On shutdown it first reports not ready and ends the event streams, and then lets open requests finish. A statement that
+has no response after half of the grace period is answered as unavailable, so that the sender retries.
 """
 
 from __future__ import annotations
@@ -64,7 +63,7 @@ log = structlog.get_logger("comity.api.gateway.serve")
 
 
 class Listening(NamedTuple):
-    """Where a gateway listens, ports of 0 replaced by what the system chose."""
+    """The addresses that a gateway listens on, with the ports that the system chose."""
 
     http_host: str
     http_port: int
@@ -79,7 +78,7 @@ class _HttpServer(uvicorn.Server):
 
     @contextmanager
     def capture_signals(self) -> Iterator[None]:
-        """Left to `serve_gateway`."""
+        """Install no signal handlers: `serve_gateway` does that."""
         yield
 
 
@@ -90,9 +89,9 @@ async def serve_gateway(
     on_listening: Callable[[Listening], None] | None = None,
     handle_signals: bool = True,
 ) -> None:
-    """Runs one gateway until a signal tells it to stop, or `stop`.
+    """Run one gateway until a stop signal arrives or `stop` is set.
 
-    Raises OSError if an address cannot be had, DirectoryTaken if another gateway has its attachments' folder.
+    Raises OSError if an address cannot be bound, and DirectoryTaken if another gateway uses the attachments folder.
     """
     stop = stop or asyncio.Event()
     limits = config.limits
@@ -107,7 +106,7 @@ async def serve_gateway(
         tracer=tracer,
     )
     gateway = Gateway(config, pool)
-    fronts = _http_fronts(config, gateway)
+    fronts = _http_listeners(config, gateway)
     try:
         grpc_server, grpc_port = await _grpc_server(config, gateway)
     except BaseException:
@@ -145,7 +144,7 @@ async def serve_gateway(
         rereading.cancel()
         for front in fronts:
             front.server.should_exit = True
-        # What is on the way gets half of the time to be answered; then its senders are told to come again.
+        # In-flight statements get half of the grace period. After that, their senders are asked to retry.
         end_waits = loop.call_later(GRACE_S / 2, pool.end_waits)
         await asyncio.gather(grpc_server.stop(GRACE_S), *serving)
         end_waits.cancel()
@@ -164,9 +163,9 @@ async def serve_gateway(
 
 
 async def _sweep_attachments(gateway: Gateway) -> None:
-    """Deletes what has been kept for long enough, for as long as the gateway runs."""
+    """Delete expired attachments periodically, until cancelled."""
     while gateway.attaching.kept is not None:
-        await gateway.pool.finality.beyond(0)  # what is final says what time it is
+        await gateway.pool.finality.beyond(0)  # a final checkpoint provides the agreed time
         try:
             await gateway.attaching.sweep()
         except (OSError, Problem) as error:
@@ -175,16 +174,16 @@ async def _sweep_attachments(gateway: Gateway) -> None:
 
 
 async def _sweep_notices(gateway: Gateway) -> None:
-    """Deletes what nobody is shown any more, for as long as the gateway runs."""
+    """Delete expired enrolment requests and gate alerts periodically, until cancelled."""
     while True:
-        for told in (gateway.asking, gateway.attended):
-            with suppress(Problem):  # logged where it arose
-                await asyncio.to_thread(told.sweep)
+        for notices in (gateway.asking, gateway.attended):
+            with suppress(Problem):  # already logged
+                await asyncio.to_thread(notices.sweep)
         await asyncio.sleep(SWEEP_INTERVAL_S)
 
 
 def run_gateway(config: GatewayConfig) -> None:
-    """Runs one gateway in this process, on uvloop, until a signal ends it."""
+    """Run one gateway in this process, on uvloop, until a signal stops it."""
     # The usual soft limit of 1,024 open files is less than the gateway's own limits allow.
     with suppress(ValueError, OSError):
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
@@ -192,9 +191,9 @@ def run_gateway(config: GatewayConfig) -> None:
 
 
 def _bind(host: str, port: int) -> socket.socket:
-    """A bound socket, so that the port is known before anything is said of it."""
+    """Bind a socket, so that its port is known before it is reported."""
     family = socket.AF_INET6 if ":" in host else socket.AF_INET
-    # Named TCP, or asyncio leaves Nagle's algorithm on and every answer waits 40 ms for an acknowledgement.
+    # Specify TCP explicitly, or asyncio leaves Nagle's algorithm on and each response is delayed by 40 ms.
     sock = socket.socket(family, socket.SOCK_STREAM, socket.IPPROTO_TCP)
     try:
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
@@ -205,17 +204,17 @@ def _bind(host: str, port: int) -> socket.socket:
     return sock
 
 
-class _Front(NamedTuple):
-    """An HTTP server and the socket that it is to serve."""
+class _HttpListener(NamedTuple):
+    """An HTTP server and its listening socket."""
 
     server: _HttpServer
     sock: socket.socket
 
 
-def _http_fronts(config: GatewayConfig, gateway: Gateway) -> list[_Front]:
-    """The public one, then the one for metrics if there is to be one. Raises OSError and leaves nothing bound."""
+def _http_listeners(config: GatewayConfig, gateway: Gateway) -> list[_HttpListener]:
+    """Bind the public listener and, if configured, the metrics listener. On OSError nothing stays bound."""
     server = _http_server(create_app(gateway), config.public_tls, _connections_limit(config), config.trusted_proxies)
-    public = _Front(server, _bind(config.http_host, config.http_port))
+    public = _HttpListener(server, _bind(config.http_host, config.http_port))
     if config.metrics_port is None:
         return [public]
     try:
@@ -223,17 +222,17 @@ def _http_fronts(config: GatewayConfig, gateway: Gateway) -> list[_Front]:
     except OSError:
         public.sock.close()
         raise
-    return [public, _Front(_http_server(create_metrics_app(gateway), None), sock)]
+    return [public, _HttpListener(_http_server(create_metrics_app(gateway), None), sock)]
 
 
-def _listening(config: GatewayConfig, fronts: list[_Front], grpc_port: int) -> Listening:
+def _listening(config: GatewayConfig, fronts: list[_HttpListener], grpc_port: int) -> Listening:
     public, *metrics = (front.sock.getsockname()[1] for front in fronts)
     listening = Listening(config.http_host, public, config.grpc_host, grpc_port)
     return listening._replace(metrics_host=config.metrics_host, metrics_port=metrics[0]) if metrics else listening
 
 
 def _connections_limit(config: GatewayConfig) -> int:
-    """The configured limit, but no more than half of the files that the process may open."""
+    """Return the configured connection limit, capped at half of the process's open file limit."""
     files = resource.getrlimit(resource.RLIMIT_NOFILE)[0]
     wanted = config.limits.connections_max
     return wanted if files == resource.RLIM_INFINITY else min(wanted, files // 2)
@@ -255,7 +254,7 @@ def _http_server(
             log_config=None,
             access_log=False,
             server_header=False,
-            # A trusted proxy says whose request it hands on; nobody else is believed.
+            # Only trusted proxies may name the client's address.
             proxy_headers=True,
             forwarded_allow_ips=list(proxies),
             backlog=BACKLOG,
@@ -267,8 +266,8 @@ def _http_server(
     )
 
 
-async def _serve_http(front: _Front) -> None:
-    # uvicorn leaves by SystemExit when it cannot start.
+async def _serve_http(front: _HttpListener) -> None:
+    # uvicorn raises SystemExit when it cannot start.
     with suppress(SystemExit):
         await front.server.serve([front.sock])
 
@@ -286,10 +285,10 @@ def grpc_options(streams_max: int) -> list[tuple[str, int]]:
         ("grpc.max_receive_message_length", MESSAGE_MAX_BYTES),
         ("grpc.max_concurrent_streams", streams_max),
         ("grpc.so_reuseport", 0),
-        # What may arrive on a stream before it is read: gRPC would let that grow with the speed of the line.
+        # Fix the receive window of a stream. By default gRPC lets it grow with the bandwidth.
         ("grpc.http2.bdp_probe", 0),
         ("grpc.http2.lookahead_bytes", LOOKAHEAD_BYTES),
-        # Devices on unreliable links ask whether the line is still there.
+        # Devices on unreliable links send keep-alive pings.
         ("grpc.http2.min_ping_interval_without_data_ms", 10_000),
         ("grpc.keepalive_time_ms", 30_000),
         ("grpc.keepalive_timeout_ms", 10_000),

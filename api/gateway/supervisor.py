@@ -1,7 +1,6 @@
-"""The parts of a gateway that run for as long as it does.
+"""Supervises a gateway's background tasks.
 
-Promises: none of them ends alone. Without one, a gateway that answers `/healthz` would only seem to work: whatever a
-part fails of is logged, and the part begins again.
+A task that fails is logged and restarted. Otherwise a gateway could pass `/healthz` without working.
 """
 
 from __future__ import annotations
@@ -24,7 +23,7 @@ def task_is_cancelled() -> bool:
 
 
 async def keep_running(run: Callable[[], Awaitable[None]], part: str) -> None:
-    """Run a part until it has nothing more to do, or this task is cancelled."""
+    """Run a background task until it returns or is cancelled, and restart it after any error."""
     while True:
         try:
             await run()

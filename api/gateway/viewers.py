@@ -1,4 +1,4 @@
-"""Who asks, and whose own a record is: without the tokens that prove it, so that the light install can use it."""
+"""Callers and the viewers of records. This module needs no token library, so the light install can use it."""
 
 from __future__ import annotations
 
@@ -11,16 +11,16 @@ from comity.contracts.escort.v1_2.late_reports import UNDER_WAY
 from comity.contracts.kernel.machine import ESEAL, TERMINAL, TRUCK
 
 RECORDS_AT_ONCE = 200
-# What these say they say for themselves, for as long as there are records of it.
+# These roles sign for themselves, so they keep access to the records that they signed about.
 DEVICES = frozenset({TERMINAL, TRUCK, ESEAL})
-# What is sold, with its computer, and gets a new key then: it sees nothing of what was over before its key began.
+# These devices can be sold and then get a new key. They see nothing that ended before that key became valid.
 SOLD = frozenset({TRUCK, ESEAL})
-_LASTS = frozenset({*NOT_STARTED, *UNDER_WAY, SENT_BACK})
+_ONGOING_STATES = frozenset({*NOT_STARTED, *UNDER_WAY, SENT_BACK})
 
 
 @dataclass(frozen=True, slots=True)
 class Principal:
-    """Who asks, as the ledger knows them; `since_ms`: from when on the key is valid that they ask with."""
+    """An authenticated caller, as the ledger knows it. `since_ms` is when the caller's key became valid."""
 
     id: str
     authority: str
@@ -30,15 +30,15 @@ class Principal:
     since_ms: int = 0
 
     def came_after(self, time_ms: int) -> bool:
-        """Whether this is a truck or an electronic seal with a key that began after a time."""
+        """Return whether the caller is a truck or electronic seal whose key became valid after `time_ms`."""
         return bool(self.roles & SOLD) and self.since_ms > time_ms
 
 
 @dataclass(frozen=True, slots=True)
 class Viewers:
-    """Whose own a record is: participants by their id, all terminals of some authorities, and devices that spoke.
+    """Who may see a record: participants by id, all terminals of some authorities, and devices that signed about it.
 
-    `parted`: until when trucks and electronic seals had a part in it that have none any more.
+    `parted` has the time at which each former truck or electronic seal stopped taking part.
     """
 
     ids: frozenset[str] = frozenset()
@@ -47,7 +47,7 @@ class Viewers:
     parted: Mapping[str, int] = field(default_factory=dict)
 
     def were_before(self, principal: Principal) -> bool:
-        """Whether the caller's part was over before it got its key: it was another holder's."""
+        """Return whether the caller's part in the record ended before its key became valid, under a previous owner."""
         return principal.id in self.parted and principal.came_after(self.parted[principal.id])
 
     def include(self, principal: Principal) -> bool:
@@ -59,11 +59,11 @@ class Viewers:
 
 
 def parted(movement: Movement) -> dict[str, int]:
-    """The trucks and electronic seals whose part in a movement is over, and since when."""
+    """Return the trucks and electronic seals that no longer take part in a movement, with the time each stopped."""
     until = {truck: until_ms for truck, until_ms in movement.former_trucks if truck != movement.truck}
     # The first version of the contract does not note when a journey ended.
-    lasts = movement.state in _LASTS
-    ended_ms = movement.journey_ended_ms or (None if lasts else movement.since_ms)
+    is_ongoing = movement.state in _ONGOING_STATES
+    ended_ms = movement.journey_ended_ms or (None if is_ongoing else movement.since_ms)
     if ended_ms is not None:
         until |= {name: ended_ms for name in (movement.truck, *(seal.device for seal in movement.seals)) if name}
     return until

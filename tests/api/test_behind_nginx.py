@@ -110,7 +110,7 @@ async def test_batches_events_and_devices_come_through(running: Running, nginx: 
     address = serve(documented())
     await until_there(address)
     async with client_of(running, address, ca) as client:
-        # More than this gateway keeps for one truck: it is the gateway that says so.
+        # Larger than one truck's quota, so the error must come from the gateway.
         with pytest.raises(ProblemError) as refused:
             await client.put_attachment(TELEMETRY.media_type, bytes(2_500_000))
         assert refused.value.document["type"] != "about:blank"
@@ -124,7 +124,7 @@ async def test_batches_events_and_devices_come_through(running: Running, nginx: 
             break
 
 
-async def test_with_the_defaults_of_nginx_the_client_names_who_refuses(
+async def test_with_nginx_defaults_the_client_reports_which_server_refused(
     running: Running, nginx: tuple[Serve, bytes]
 ) -> None:
     serve, ca = nginx

@@ -1,4 +1,4 @@
-"""Crossing certificates from a gateway: those of the archive, for whom the movement is, with what they may see."""
+"""Crossing certificates from a gateway: identical to an archive's, and limited to what the caller may see."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ async def test_a_gateway_s_certificate_is_that_of_the_archive(
     assert certificate_of_archive(tmp_path / "archive", POLICY, c.MRN) == answer.content
 
 
-async def test_where_validators_have_the_record_at_hand_it_is_in_it_and_shows_that_nothing_is_left_out(
+async def test_the_certificate_includes_the_record_if_available_which_proves_it_complete(
     running: Running, told: RealLedger
 ) -> None:
     running.ledger.status_proof = told.status_proof
@@ -73,7 +73,7 @@ async def test_where_validators_have_the_record_at_hand_it_is_in_it_and_shows_th
     assert b"Tacheng Flour Mill" not in truck.content
 
 
-async def test_who_may_see_the_movement_and_not_its_declaration_gets_it_without(
+async def test_a_caller_who_may_not_see_the_declaration_gets_a_certificate_without_it(
     running: Running, told: RealLedger
 ) -> None:
     path = f"/v1/movements/{c.MRN}/certificate"
@@ -87,7 +87,7 @@ async def test_who_may_see_the_movement_and_not_its_declaration_gets_it_without(
     assert check_certificate(POLICY, truck.content).holds
 
 
-async def test_it_is_for_whom_the_movement_is_and_for_nobody_else(running: Running, told: RealLedger) -> None:
+async def test_only_callers_who_may_see_the_movement_get_its_certificate(running: Running, told: RealLedger) -> None:
     path = f"/v1/movements/{c.MRN}/certificate"
     assert (await running.http.get(path)).status_code == 401
     for who, where in ((STRANGER, path), (OFFICER, f"/v1/movements/{c.make_mrn(2)}/certificate")):
@@ -117,7 +117,7 @@ async def test_both_clients_fetch_it(running: Running, told: RealLedger) -> None
     assert await asyncio.to_thread(blocking) == verified(POLICY, raw)
 
 
-async def test_a_certificate_is_printed_in_two_languages_if_it_holds_by_the_gateway_s_policy(
+async def test_a_certificate_is_printed_in_two_languages_if_it_is_valid_under_the_gateways_policy(
     running: Running, told: RealLedger, tmp_path: Path
 ) -> None:
     path, gateway = f"/v1/movements/{c.MRN}/certificate", running.gateway

@@ -1,4 +1,4 @@
-"""The console as the gateway serves it, the way to it, and asking to be enrolled."""
+"""Serving the console, the redirect to it, and enrolment requests."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ async def test_the_page_and_all_that_it_refers_to_is_served(running: Running) ->
     assert seen == set(pages_of("console")), "a file that nothing refers to, or one that is missing"
 
 
-async def test_the_page_may_speak_to_its_own_gateway_alone_and_makes_nothing_of_markup(running: Running) -> None:
+async def test_the_page_may_call_only_its_own_gateway_and_cannot_inject_markup(running: Running) -> None:
     policy = (await running.http.get("/console/")).headers["content-security-policy"]
     assert policy.startswith("default-src 'none'; script-src 'self'; style-src 'self';")
     assert "connect-src 'self'" in policy
@@ -48,7 +48,7 @@ async def test_the_page_may_speak_to_its_own_gateway_alone_and_makes_nothing_of_
         ), name
 
 
-async def test_who_opens_the_plain_address_gets_to_the_console(running: Running) -> None:
+async def test_the_root_path_redirects_a_browser_to_the_console(running: Running) -> None:
     answer = await running.http.get("/", headers={"accept": "text/html,*/*;q=0.8"})
     assert (answer.status_code, answer.headers["location"]) == (307, "console/")
     program = await running.http.get("/")
@@ -61,7 +61,7 @@ async def test_who_opens_the_plain_address_gets_to_the_console(running: Running)
     assert not re.search(r'(?:src|href)="?https?://', described.text)
 
 
-async def test_an_operator_can_take_the_console_away(running: Running) -> None:
+async def test_an_operator_can_disable_the_console(running: Running) -> None:
     running.gateway.config = replace(running.gateway.config, console=False)
     assert (await running.http.get("/console/")).json()["type"] == type_of("not_found")
     assert (await running.http.get("/", headers={"accept": "text/html"})).status_code == 404
@@ -71,7 +71,7 @@ def request(made: PrivateKey, **changes: object) -> dict[str, object]:
     return {"participant": PERSON, "key": made.public.cose_key.hex(), "roles": ["customs.officer"], **changes}
 
 
-async def test_who_asks_is_shown_to_the_registrar_alone_until_the_key_is_enrolled(running: Running) -> None:
+async def test_an_enrolment_request_is_shown_only_to_the_registrar_until_the_key_is_enrolled(running: Running) -> None:
     key = PrivateKey.generate(ES256)
     answer = await running.http.post("/v1/enrolments", json=request(key, description="A. Omarova"))
     assert answer.json() == {"thumbprint": key.public.kid.hex()}
@@ -96,7 +96,7 @@ async def test_who_asks_is_shown_to_the_registrar_alone_until_the_key_is_enrolle
     assert [(each["participant"], each["enrolled"]) for each in found.json()["asked"]] == [(PERSON, True)]
 
 
-async def test_what_is_no_request_is_refused(running: Running) -> None:
+async def test_an_invalid_enrolment_request_is_refused(running: Running) -> None:
     key = PrivateKey.generate(ES256)
     refused: list[object] = [
         request(key, participant="Not An Id"),
@@ -112,7 +112,7 @@ async def test_what_is_no_request_is_refused(running: Running) -> None:
         assert answer.status_code == 400, wrong
 
 
-def test_one_who_floods_takes_no_places_but_his_own_and_all_are_forgotten(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_flood_fills_only_its_own_quota_and_all_requests_expire(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(enrolments, "MAX_OF_ADDRESS", 2)
     now_s = 1000.0
     waiting = Asking(lambda: now_s)

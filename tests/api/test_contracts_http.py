@@ -57,7 +57,7 @@ async def test_a_record_is_for_customs_auditors_and_those_whom_its_contract_name
     assert (await running.http.get(PATH)).status_code == 401
 
 
-async def test_whom_a_record_does_not_name_cannot_tell_whether_it_is_there(running: Running) -> None:
+async def test_a_participant_that_a_record_does_not_name_cannot_tell_whether_it_exists(running: Running) -> None:
     put_certificate(running, declarant="kz/declarant/other")
     caller = running.auth("kz/declarant/astyk")
     hidden = await running.http.get(PATH, headers=caller)
@@ -66,7 +66,7 @@ async def test_whom_a_record_does_not_name_cannot_tell_whether_it_is_there(runni
     assert {**hidden.json(), "instance": ""} == {**absent.json(), "instance": ""}
 
 
-async def test_declarations_and_movements_are_shown_as_at_their_own_addresses(running: Running) -> None:
+async def test_declarations_and_movements_are_shown_as_on_their_own_routes(running: Running) -> None:
     put_declaration(running.ledger, declaration())
     put_movement(running.ledger, movement(MRNS[0]))
     officer, truck = running.auth("kz-kgd/officer"), running.auth("kz/truck/t-001")
@@ -83,7 +83,7 @@ async def test_declarations_and_movements_are_shown_as_at_their_own_addresses(ru
                 assert one.json() == other.json()
 
 
-async def test_what_is_no_contract_and_no_subject_is_said(running: Running) -> None:
+async def test_an_unknown_contract_or_invalid_subject_gets_a_specific_error(running: Running) -> None:
     officer = running.auth("kz-kgd/officer")
     for path, code in (
         ("/v1/records/weather/KZ", "not_found"),
@@ -125,7 +125,7 @@ async def test_every_kind_has_its_schema_and_the_description_has_them_all(runnin
     assert (await running.http.get("/v1/schemas/escort.fly")).status_code == 404
 
 
-def test_a_record_that_no_version_can_read_is_told_and_not_guessed() -> None:
+def test_an_unreadable_record_is_reported_and_not_guessed() -> None:
     with pytest.raises(UnreadableRecord):
         read_record("phytosanitary", declaration().encode())
 

@@ -1,4 +1,4 @@
-"""The event stream: nothing missing, nothing twice, nothing that is not one's own, whatever is cut where."""
+"""The event stream has no gaps, duplicates or hidden statements, wherever it is interrupted."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ async def listen(
     return events[:count], parser
 
 
-async def test_what_was_final_before_and_what_becomes_final_after_come_in_one_order(running: Running) -> None:
+async def test_past_and_new_statements_arrive_in_log_order(running: Running) -> None:
     raws = [signed_statement().raw for _ in range(300)]
     for raw in raws[:280]:
         running.ledger.append(raw)
@@ -82,12 +82,12 @@ async def test_resuming_after_any_event_gives_exactly_the_rest(running: Running)
         assert [event.raw for event in events] == rest
         events, _ = await listen(running, len(raws[seen:]), first=index)
         assert [event.raw for event in events] == raws[seen:]
-    # What a reconnecting listener says counts more than where it once began.
+    # Last-Event-ID takes priority over `from`.
     events, _ = await listen(running, 1, first=0, last_id="13")
     assert events[0].index == 15
 
 
-async def test_what_is_not_final_is_not_shown(running: Running) -> None:
+async def test_statements_that_are_not_final_are_not_sent(running: Running) -> None:
     running.ledger.append(signed_statement().raw)
     running.ledger.finalise_at_once = False
     late = signed_statement().raw
@@ -100,7 +100,7 @@ async def test_what_is_not_final_is_not_shown(running: Running) -> None:
     assert events[1].raw == late
 
 
-async def test_one_sees_ones_own_and_still_moves_on(running: Running) -> None:
+async def test_a_caller_gets_only_its_own_statements_and_the_position_still_advances(running: Running) -> None:
     mine = [signed_statement(sub="26KZAAAAAAAAAAAAK4") for _ in range(3)]
     for statement in mine:
         running.ledger.append(statement.raw)
@@ -111,8 +111,10 @@ async def test_one_sees_ones_own_and_still_moves_on(running: Running) -> None:
     assert parser.resume_at > events[-1].index
 
 
-async def test_who_came_to_see_a_movement_misses_no_statement_since(running: Running) -> None:
-    """A terminal of the other side sees a movement once it is at the border. The gateway was asked about it before."""
+async def test_a_caller_who_gains_access_to_a_movement_misses_no_later_statement(running: Running) -> None:
+    """A terminal of the other side sees a movement once it is at the border, although its viewers were cached
+    before.
+    """
     gate, ledger, mrn = "cn/terminal/gate-101", running.ledger, MRNS[0]
     put_declaration(ledger, declaration())
     put_movement(ledger, movement(mrn))
@@ -131,7 +133,7 @@ async def test_who_came_to_see_a_movement_misses_no_statement_since(running: Run
 
 
 @pytest.mark.parametrize("subject", ["", "26KZAAAAAAAAAAAAK4"])
-async def test_who_got_a_role_sees_all_that_follows(running: Running, subject: str) -> None:
+async def test_a_new_role_applies_to_all_later_statements(running: Running, subject: str) -> None:
     who, ledger = "kz/declarant/other", running.ledger
     caller = await running.gateway.access.authenticate(running.auth(who)["authorization"])
     ledger.append(signed_statement(sub="26KZAAAAAAAAAAAAK4").raw)
@@ -153,7 +155,7 @@ async def _until(events: AsyncIterator[Any], index: int) -> AsyncIterator[Any]:
             return
 
 
-async def test_a_subject_can_be_asked_for_alone(running: Running) -> None:
+async def test_a_stream_can_be_filtered_by_subject(running: Running) -> None:
     about = [signed_statement(sub="26KZAAAAAAAAAAAAK4") for _ in range(2)]
     for statement in (signed_statement(), about[0], signed_statement(), about[1]):
         running.ledger.append(statement.raw)
@@ -168,7 +170,7 @@ async def test_a_subject_can_be_asked_for_alone(running: Running) -> None:
     assert [event.raw for event in events] == [statement.raw for statement in about]
 
 
-async def test_a_quiet_stream_says_that_it_lives_and_how_far_it_is(
+async def test_an_idle_stream_sends_heartbeats_with_its_position(
     running: Running, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     running.gateway.heartbeat_s = 0.05
@@ -183,7 +185,7 @@ async def test_a_quiet_stream_says_that_it_lives_and_how_far_it_is(
     assert text.startswith("retry: ")
 
 
-async def test_who_reads_on_where_nothing_is_new_is_told_so_at_once(running: Running) -> None:
+async def test_a_stream_that_starts_at_the_end_reports_its_position_immediately(running: Running) -> None:
     running.gateway.heartbeat_s = 3600.0
     running.ledger.append(signed_statement().raw)
     await until(lambda: running.gateway.pool.finality.size == 3)
@@ -199,7 +201,7 @@ async def test_who_reads_on_where_nothing_is_new_is_told_so_at_once(running: Run
                 break
 
 
-async def test_what_a_listener_who_left_could_not_be_given_is_read_anew_for_the_next(
+async def test_a_read_that_failed_after_its_listener_left_is_retried_for_the_next(
     running: Running, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     running.ledger.append(signed_statement().raw)
@@ -231,7 +233,7 @@ async def test_every_event_fits_its_model(running: Running) -> None:
     assert (data.index, data.id, data.iss) == (1, statement.id_hex, statement.iss)
 
 
-async def test_positions_that_are_no_index_are_refused(running: Running) -> None:
+async def test_invalid_positions_are_refused(running: Running) -> None:
     for last_id in ("-1", "x", "1.5", "9" * 20, "٣"):
         headers = running.auth(OFFICER) | {"last-event-id": last_id}
         response = await running.http.get("/v1/events", headers=[(k.encode(), v.encode()) for k, v in headers.items()])
@@ -242,7 +244,7 @@ async def test_positions_that_are_no_index_are_refused(running: Running) -> None
     assert (await running.http.get("/v1/events")).status_code == 401
 
 
-async def test_a_stream_ends_once_its_key_no_longer_counts(running: Running) -> None:
+async def test_a_stream_ends_when_its_key_becomes_invalid(running: Running) -> None:
     who = "kz/carrier/sary"
     running.gateway.recheck_s = running.gateway.heartbeat_s = 0.05
     running.gateway.pool.finality.advance(1, b"")
@@ -254,7 +256,7 @@ async def test_a_stream_ends_once_its_key_no_longer_counts(running: Running) -> 
     assert type_of("token_untrusted") in text
 
 
-async def test_streams_beyond_the_limit_are_told_to_come_later(
+async def test_streams_beyond_the_limit_are_asked_to_retry_later(
     running: Running, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     running.gateway.event_streams = running.gateway.config.limits.event_streams_max
@@ -263,12 +265,12 @@ async def test_streams_beyond_the_limit_are_told_to_come_later(
     assert response.headers["retry-after"] == "5"
 
 
-async def test_a_validator_that_lags_makes_no_gap(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_lagging_validator_causes_no_gap(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(core, "LAGGING_PAUSE_S", 0.01)
     raws = [signed_statement().raw for _ in range(3)]
     for raw in raws:
         running.ledger.append(raw)
-    # The gateway was told of 7 final entries; the one it asks knows of 3, then of all.
+    # The gateway knows of 7 final entries. The queried validator first has 3, then all.
     running.ledger.final_size = 3
     running.gateway.pool.finality.advance(7, b"note")
     listening = asyncio.create_task(listen(running, 3))
@@ -278,7 +280,7 @@ async def test_a_validator_that_lags_makes_no_gap(running: Running, monkeypatch:
     assert [event.raw for event in events] == raws
 
 
-async def test_one_participant_s_streams_leave_places_for_the_others(running: Running) -> None:
+async def test_one_participants_streams_leave_slots_for_others(running: Running) -> None:
     gateway, truck = running.gateway, "kz/truck/t-001"
     principal = await gateway.access.authenticate(running.auth(truck)["authorization"])
     with contextlib.ExitStack() as streams:
@@ -291,8 +293,8 @@ async def test_one_participant_s_streams_leave_places_for_the_others(running: Ru
     gateway.admit_stream(principal)
 
 
-async def test_nothing_is_shown_any_more_to_whoever_s_key_was_revoked(running: Running) -> None:
-    """However long the stream has been looked at last: before something is shown, it is looked at again."""
+async def test_no_event_is_sent_after_the_callers_key_is_revoked(running: Running) -> None:
+    """The caller is checked again before an event is sent, whatever the interval of the idle check."""
     who = "kz/truck/t-001"
     running.gateway.shown_recheck_s = 0.0
     running.gateway.pool.finality.advance(1, b"")
@@ -305,7 +307,7 @@ async def test_nothing_is_shown_any_more_to_whoever_s_key_was_revoked(running: R
     assert "escort.position" not in text
 
 
-async def test_a_page_that_another_listener_left_does_not_show(running: Running) -> None:
+async def test_a_page_cached_for_another_listener_is_not_revealed(running: Running) -> None:
     hidden, who = "26KZAAAAAAAAAAAAK4", "kz/declarant/other"
     running.ledger.append(signed_statement(sub=hidden).raw)
     await until(lambda: running.gateway.pool.finality.size >= 3)

@@ -27,7 +27,7 @@ async def test_customs_of_both_authorities_and_auditors_are_shown_evidence(seen:
     assert response.status_code == 200
     (row,) = EvidenceList.model_validate(response.json()).evidence
     assert (row.id, row.claim, row.size_bytes) == (BUNDLE.id, "two_roots", len(BUNDLE.encode()))
-    # Each of its validators was asked: one may know of a lie that another was not told.
+    # Every validator is queried, because each may have different evidence.
     assert len(row.validators) == 2
     raw = await seen.http.get(f"/v1/evidence/{BUNDLE.id}", headers=seen.auth(who))
     assert raw.headers["content-type"] == MEDIA_TYPE
@@ -35,26 +35,26 @@ async def test_customs_of_both_authorities_and_auditors_are_shown_evidence(seen:
 
 
 @pytest.mark.parametrize("who", ["kz/declarant/astyk", "kz/truck/t-001", "cn/carrier/receiver"])
-async def test_others_are_told_that_there_is_nothing(seen: Running, who: str) -> None:
+async def test_other_callers_get_not_found(seen: Running, who: str) -> None:
     for path in ("/v1/evidence", f"/v1/evidence/{BUNDLE.id}"):
         assert (await seen.http.get(path, headers=seen.auth(who))).status_code == 404
         assert (await seen.http.get(path)).status_code == 401
 
 
-async def test_what_is_not_there_and_what_is_no_id_are_no_answers(seen: Running) -> None:
+async def test_unknown_and_malformed_ids_are_errors(seen: Running) -> None:
     officer = seen.auth("kz-kgd/officer")
     assert (await seen.http.get(f"/v1/evidence/{'0' * 64}", headers=officer)).status_code == 404
     for bad in ("x", BUNDLE.id.upper(), "..%2f..%2fetc"):
         assert (await seen.http.get(f"/v1/evidence/{bad}", headers=officer)).status_code in (404, 422, 400)
 
 
-async def test_validators_of_an_older_release_have_none_and_that_is_an_answer(running: Running) -> None:
+async def test_validators_of_an_older_release_give_an_empty_list(running: Running) -> None:
     running.ledger.evidence = None
     response = await running.http.get("/v1/evidence", headers=running.auth("kz-kgd/officer"))
     assert response.json() == {"evidence": []}
 
 
-async def test_without_a_validator_nobody_says_that_there_is_none(seen: Running) -> None:
+async def test_without_a_validator_the_result_is_an_error_and_not_an_empty_list(seen: Running) -> None:
     officer = seen.auth("kz-kgd/officer")
     assert (await seen.http.get("/v1/evidence", headers=officer)).status_code == 200
     for validator in seen.validators:
@@ -63,7 +63,7 @@ async def test_without_a_validator_nobody_says_that_there_is_none(seen: Running)
     assert response.status_code == 503
 
 
-async def test_the_status_of_the_network_has_a_place_for_it(running: Running) -> None:
+async def test_the_network_status_has_a_field_for_evidence(running: Running) -> None:
     assert NetworkStatus.model_validate((await running.http.get("/v1/status")).json()).evidence == []
 
 

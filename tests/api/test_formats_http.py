@@ -1,4 +1,4 @@
-"""The field's formats over HTTP: whom they are for, which is asked for, and declarations that come in as XML."""
+"""Standard formats over HTTP: access, content negotiation, and importing declarations from XML."""
 
 from __future__ import annotations
 
@@ -75,11 +75,11 @@ async def tell(running: Running, held_back: int = 0) -> None:
         ("," * 5000 + EPCIS, JSON),
     ],
 )
-def test_the_callers_preference_decides_and_what_is_no_preference_does_not(accept: str, chosen: str) -> None:
+def test_the_accept_header_selects_the_format_and_invalid_values_are_ignored(accept: str, chosen: str) -> None:
     assert preferred(accept, (JSON, EPCIS, JSON_LD)) == chosen
 
 
-async def test_a_movement_is_given_as_events_where_that_is_asked_for(running: Running) -> None:
+async def test_a_movement_is_returned_as_epcis_events_on_request(running: Running) -> None:
     await tell(running)
     officer = running.auth(OFFICER)
     plain = await running.http.get(f"/v1/movements/{MRN}", headers=officer)
@@ -92,7 +92,7 @@ async def test_a_movement_is_given_as_events_where_that_is_asked_for(running: Ru
         assert own.content == events.content
 
 
-async def test_the_document_is_that_of_the_entries_up_to_what_is_final(running: Running) -> None:
+async def test_the_document_contains_only_final_entries(running: Running) -> None:
     await tell(running, held_back=4)
     history = await formats.history_of(running.gateway, MRN)
     assert (await running.http.get(f"/v1/movements/{MRN}/events", headers=running.auth(OFFICER))).content == (
@@ -101,7 +101,7 @@ async def test_the_document_is_that_of_the_entries_up_to_what_is_final(running: 
     assert all(recorded.index < history.size for recorded in history.entries)
 
 
-async def test_a_declarations_decisions_are_given_as_responses_where_that_is_asked_for(running: Running) -> None:
+async def test_a_declarations_decisions_are_returned_as_wco_responses_on_request(running: Running) -> None:
     await tell(running)
     officer = running.auth(OFFICER)
     asked = await running.http.get(f"/v1/declarations/{UCR}", headers=officer | {"accept": XML})
@@ -119,7 +119,7 @@ async def test_before_the_first_decision_there_is_a_problem_with_a_code_of_its_o
     assert (response.status_code, response.json()["type"]) == (404, type_of("no_decision_yet"))
 
 
-async def test_documents_are_for_those_whom_the_record_is_for(running: Running) -> None:
+async def test_documents_have_the_same_access_as_their_record(running: Running) -> None:
     await tell(running)
     stranger = running.auth("kz/declarant/other")
     for path in (f"/v1/movements/{MRN}", f"/v1/movements/{MRN}/events"):
@@ -132,7 +132,7 @@ async def test_documents_are_for_those_whom_the_record_is_for(running: Running) 
         assert (await running.http.get(path)).status_code == 401
 
 
-async def test_identifiers_of_no_form_are_refused(running: Running) -> None:
+async def test_malformed_identifiers_are_refused(running: Running) -> None:
     for path in ("/v1/movements/19GBCKKCQSXV2FGVA9/events", "/v1/declarations/lower/notifications"):
         response = await running.http.get(path, headers=running.auth(OFFICER))
         assert (response.status_code, response.json()["type"]) == (400, type_of("bad_identifier"))
@@ -149,7 +149,7 @@ async def test_a_declaration_in_xml_comes_back_as_a_payload_with_its_report(runn
     assert [problem.field for problem in ImportReport.model_validate(without.json()).problems] == ["home", "partner"]
 
 
-async def test_a_request_about_a_number_is_about_its_declaration_for_whoever_may_see_that(running: Running) -> None:
+async def test_a_national_number_resolves_to_its_declaration_if_the_caller_may_see_it(running: Running) -> None:
     put_declaration(running.ledger, declaration())
     running.ledger.records[number_key("KZ", "19GBCKKCQSXV2FGVA8")] = encode([UCR])
     raw = request("INV", REASON)
@@ -172,7 +172,7 @@ async def test_a_request_about_a_number_is_about_its_declaration_for_whoever_may
     ],
     ids=["doctype", "empty", "large", "json", "untyped"],
 )
-async def test_what_is_no_declaration_is_refused(
+async def test_a_file_that_is_not_a_declaration_is_refused(
     running: Running, raw: bytes, media_type: str, status: int, code: str
 ) -> None:
     headers = running.auth("kz/declarant/astyk") | {"content-type": media_type}
@@ -199,7 +199,7 @@ async def test_both_clients_give_the_same_documents_and_reports(running: Running
     assert blocking[0] == (await running.http.get(f"/v1/movements/{MRN}/events", headers=officer)).content
 
 
-async def test_who_sends_documents_slowly_holds_few_places_and_gives_them_back(running: Running) -> None:
+async def test_slow_document_uploads_hold_few_slots_and_release_them(running: Running) -> None:
     more = asyncio.Event()
     headers = running.auth("kz/declarant/astyk") | {"content-type": XML}
 
@@ -222,7 +222,7 @@ async def test_who_sends_documents_slowly_holds_few_places_and_gives_them_back(r
     assert await send(b"<a/>") == (400, "bad_document")
 
 
-async def test_no_more_documents_are_made_at_once_than_there_is_room_for(
+async def test_the_number_of_documents_built_concurrently_is_limited(
     running: Running, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     await tell(running)
@@ -275,7 +275,7 @@ async def test_the_gateway_gives_what_the_offline_export_writes_of_an_archive_by
     assert answers.content == notifications_document(UCR, read_archive(tmp_path, world.policy(), UCR))
 
 
-async def test_an_imported_declaration_is_sent_where_that_is_asked_for_and_a_rejection_ends_with_1(
+async def test_an_imported_declaration_is_submitted_on_request_and_a_rejection_exits_with_1(
     running: Running, tmp_path: Path
 ) -> None:
     (tmp_path / "wheat.xml").write_bytes(lodged())
@@ -293,7 +293,7 @@ async def test_an_imported_declaration_is_sent_where_that_is_asked_for_and_a_rej
     assert (refused.exit_code, report["state"], report["problem"]) == (1, "failed", "rejected")
 
 
-async def test_a_gateway_that_is_not_there_ends_an_import_with_3_and_leaves_what_was_signed(
+async def test_an_unreachable_gateway_makes_an_import_exit_with_3_and_keep_the_signed_statement(
     running: Running, tmp_path: Path
 ) -> None:
     (tmp_path / "wheat.xml").write_bytes(lodged())

@@ -16,7 +16,7 @@ NEED = {"since_ms": 5, "why": "incomplete", "detail": "", "movement": MRNS[0], "
 
 
 @pytest.mark.parametrize("lane", ["2", "2/in", "Полоса 2"])
-async def test_an_officer_sees_what_a_gate_cannot_decide_until_it_goes_on(running: Running, lane: str) -> None:
+async def test_an_officer_sees_a_gate_alert_until_it_is_cleared(running: Running, lane: str) -> None:
     signer = TokenSigner(running.people[GATE], participant=GATE, origin=ORIGIN)
     async with AsyncClient(running.url, signer=signer) as gate:
         await gate.ask_for_person(lane, NEED)
@@ -28,19 +28,19 @@ async def test_an_officer_sees_what_a_gate_cannot_decide_until_it_goes_on(runnin
 
 
 @pytest.mark.parametrize("who", ["kz/carrier/sary", "cn-gacc/system", "cn/terminal/gate-101"])
-async def test_it_concerns_nobody_else(running: Running, who: str) -> None:
+async def test_nobody_else_may_report_or_see_gate_alerts(running: Running, who: str) -> None:
     assert (await running.http.get("/v1/gates", headers=running.auth(who))).status_code == 404
     asked = await running.http.put("/v1/gates/2", headers=running.auth(who), json=NEED)
     assert asked.status_code == 404
 
 
-async def test_what_is_no_need_is_refused_with_the_field(running: Running) -> None:
+async def test_an_invalid_report_is_refused_with_the_field_name(running: Running) -> None:
     for wrong in ({"why": "because"}, NEED | {"since_ms": True}):
         asked = await running.http.put("/v1/gates/2", headers=running.auth(GATE), json=wrong)
         assert (asked.status_code, "since_ms" in asked.json()["detail"]) == (400, True)
 
 
-def test_what_is_told_no_more_is_forgotten_and_nobody_fills_the_list() -> None:
+def test_alerts_expire_and_their_number_is_limited() -> None:
     now_s = [0.0]
     attended = Attended(lambda: now_s[0])
     for lane in range(MAX_LANES_OF_TERMINAL):

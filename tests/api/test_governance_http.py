@@ -1,4 +1,4 @@
-"""Governance over HTTP: what is open, approved and in force, for anybody who asks."""
+"""Governance over HTTP: public data about open, approved and effective proposals."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def governed(running: Running) -> Governed:
     return ledger
 
 
-async def test_parameters_say_what_holds_since_when_and_what_waits(running: Running) -> None:
+async def test_parameters_show_their_value_since_when_and_any_pending_change(running: Running) -> None:
     ledger = governed(running)
     response = await running.http.get("/v1/parameters")
     found = {each.name: each for each in ParametersDocument.model_validate(response.json()).parameters}
@@ -37,7 +37,7 @@ async def test_parameters_say_what_holds_since_when_and_what_waits(running: Runn
     assert (posts.lowest, posts.since, posts.pending) == (None, None, None)
 
 
-async def test_what_is_open_and_what_waits_is_listed_and_which_release_is_missing(running: Running) -> None:
+async def test_open_and_approved_proposals_and_missing_releases_are_listed(running: Running) -> None:
     governed(running)
     document = GovernanceDocument.model_validate((await running.http.get("/v1/governance")).json())
     assert document.authorities == ["kz-kgd", "cn-gacc"]
@@ -57,7 +57,7 @@ async def test_a_proposal_is_shown_for_ever(running: Running) -> None:
     assert [each["authority"] for each in record["approvals"]] == ["kz-kgd", "cn-gacc"]
 
 
-async def test_a_proposal_that_is_not_there_or_has_no_form_is_a_problem(running: Running) -> None:
+async def test_an_unknown_or_malformed_proposal_id_is_a_problem(running: Running) -> None:
     for path, status, code in (
         ("/v1/governance/kz-kgd/nothing", 404, "not_found"),
         ("/v1/governance/KZ", 400, "bad_identifier"),

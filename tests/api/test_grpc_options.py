@@ -1,4 +1,4 @@
-"""An option whose name gRPC does not know is ignored without a word: each name is looked for in the library itself."""
+"""gRPC silently ignores unknown options, so these tests look for each option name in the library itself."""
 
 from __future__ import annotations
 
@@ -24,13 +24,13 @@ def test_every_option_that_is_set_is_one_that_the_library_reads() -> None:
     assert [name for name in sorted(names) if name.encode() + b"\0" not in library] == []
 
 
-def test_a_gateway_bears_the_questions_that_its_devices_ask() -> None:
+def test_a_gateway_permits_the_keep_alive_pings_of_its_devices() -> None:
     asked_ms = dict(CHANNEL_OPTIONS)["grpc.keepalive_time_ms"]
     borne_ms = dict(grpc_options(1))["grpc.http2.min_ping_interval_without_data_ms"]
     assert borne_ms < asked_ms
 
 
-async def test_what_is_not_read_does_not_pile_up_in_memory_however_fast_the_line_is() -> None:
+async def test_unread_data_does_not_accumulate_in_memory_on_a_fast_link() -> None:
     piece, read, unread = bytes(1024 * 1024), 60, 0
 
     async def take(request: AsyncIterator[bytes], context: Any) -> bytes:

@@ -1,4 +1,4 @@
-"""Checkpoint and tiles: what is open, what is not, and what no path reaches."""
+"""Checkpoint and tiles over HTTP: what is public, what needs a token, and which paths are refused."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ async def test_there_is_no_checkpoint_until_both_authorities_have_cosigned(runni
         assert (await running.http.get(path)).status_code == 404
 
 
-async def test_the_checkpoint_is_open_as_a_note_and_as_json(running: Running) -> None:
+async def test_the_checkpoint_is_public_as_a_note_and_as_json(running: Running) -> None:
     await grow(running, 1)
     note = await running.http.get("/log/checkpoint")
     document = CheckpointDocument.model_validate((await running.http.get("/v1/checkpoint")).json())
@@ -31,7 +31,7 @@ async def test_the_checkpoint_is_open_as_a_note_and_as_json(running: Running) ->
     assert note.headers["cache-control"] == "no-cache"
 
 
-async def test_hash_tiles_are_open_and_full_ones_may_be_kept_for_ever(running: Running) -> None:
+async def test_hash_tiles_are_public_and_full_ones_are_immutable(running: Running) -> None:
     await grow(running, 130)
     full = await running.http.get("/log/tile/0/000")
     assert (full.status_code, full.content) == (200, b"tile/0/000")
@@ -51,10 +51,10 @@ async def test_nothing_beyond_the_final_checkpoint_is_served(running: Running) -
     assert (await running.http.get("/log/tile/0/000")).status_code == 404
 
 
-async def test_what_the_status_names_is_not_there_yet_and_never_missing(running: Running) -> None:
-    """A validator says that more is final than the gateway has a checkpoint of."""
+async def test_a_tile_covered_by_the_status_is_reported_as_pending_and_never_as_missing(running: Running) -> None:
+    """A validator reports a larger final size than the gateway's checkpoint."""
     await grow(running, 2)
-    # The gateway asks each for its status now and then: that may be from before the last entries.
+    # The gateway polls the status, so it may predate the last entries.
     lanes = running.gateway.pool.lanes
     await until(lambda: all(lane.status is not None and lane.status.final_size == 5 for lane in lanes))
     running.gateway.pool.finality.size = 3
@@ -69,7 +69,7 @@ async def test_what_the_status_names_is_not_there_yet_and_never_missing(running:
 
 
 async def raw_get(running: Running, target: bytes) -> int:
-    """Asks for a path spelled as it is: an HTTP client would tidy it up."""
+    """Request a path exactly as written. An HTTP client would normalise it."""
     url = httpx.URL(running.url)
     reader, writer = await asyncio.open_connection(url.host, url.port)
     writer.write(b"GET " + target + b" HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
@@ -106,7 +106,7 @@ async def raw_get(running: Running, target: bytes) -> int:
         "x" * 5000,
     ],
 )
-async def test_paths_that_are_no_tile_reach_no_validator(running: Running, path: str) -> None:
+async def test_invalid_tile_paths_reach_no_validator(running: Running, path: str) -> None:
     await grow(running, 3)
     status = await raw_get(running, b"/log/tile/" + path.encode())
     assert status in (400, 404), path
@@ -125,7 +125,7 @@ async def test_entries_are_for_those_who_see_all_and_never_cached_for_others(run
     assert response.headers["cache-control"].startswith("private")
 
 
-async def test_who_has_a_checkpoint_or_a_tile_already_is_told_so_and_no_validator_is_asked(running: Running) -> None:
+async def test_revalidating_a_checkpoint_or_tile_needs_no_validator(running: Running) -> None:
     await grow(running, 130)
     for path in ("/log/checkpoint", "/log/tile/0/000", "/log/tile/0/000.p/5"):
         tag = (await running.http.get(path)).headers["etag"]
@@ -140,7 +140,7 @@ async def test_who_has_a_checkpoint_or_a_tile_already_is_told_so_and_no_validato
     assert (await running.http.get("/log/checkpoint", headers={"If-None-Match": tag})).status_code == 200
 
 
-async def test_a_tag_opens_nothing_that_is_closed(running: Running) -> None:
+async def test_an_entity_tag_does_not_bypass_access_control(running: Running) -> None:
     await grow(running, 130)
     path = "/log/tile/entries/000"
     tag = (await running.http.get(path, headers=running.auth("kz/auditor"))).headers["etag"]
@@ -173,7 +173,7 @@ async def test_head_gives_the_headers_of_get_and_nothing_else(running: Running) 
         ("", None),
     ],
 )
-async def test_entries_are_compressed_for_whoever_takes_gzip(
+async def test_entries_are_compressed_for_clients_that_accept_gzip(
     running: Running, accepted: str, encoding: str | None
 ) -> None:
     await grow(running, 130)
@@ -186,7 +186,7 @@ async def test_entries_are_compressed_for_whoever_takes_gzip(
     assert "content-encoding" not in hashes.headers
 
 
-async def test_what_is_compressed_has_a_tag_of_its_own_and_the_same_bytes_every_time(running: Running) -> None:
+async def test_a_compressed_bundle_has_its_own_entity_tag_and_is_deterministic(running: Running) -> None:
     await grow(running, 130)
     who = running.auth("kz/auditor")
     plain = await running.http.get("/log/tile/entries/000", headers=who | {"Accept-Encoding": "identity"})
@@ -195,7 +195,7 @@ async def test_what_is_compressed_has_a_tag_of_its_own_and_the_same_bytes_every_
     assert packed[0].headers["content-length"] == packed[1].headers["content-length"]
 
 
-async def test_further_cosignatures_are_told_of_only_where_they_are_collected(running: Running) -> None:
+async def test_extra_cosignatures_are_reported_only_if_they_are_collected(running: Running) -> None:
     await grow(running, 3)
     for path in ("/v1/further", "/log/further/checkpoint"):
         assert (await running.http.get(path)).status_code == 404
@@ -212,7 +212,7 @@ async def test_further_cosignatures_are_told_of_only_where_they_are_collected(ru
     assert same.content == (await running.http.get("/log/tile/0/000.p/5")).content
 
 
-async def test_a_further_proof_is_given_where_a_further_checkpoint_covers_the_statement(running: Running) -> None:
+async def test_a_proof_with_extra_cosignatures_needs_such_a_checkpoint_to_cover_the_statement(running: Running) -> None:
     statements = [signed_statement() for _ in range(2)]
     for statement in statements:
         running.ledger.append(statement.raw)

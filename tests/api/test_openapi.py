@@ -1,4 +1,4 @@
-"""The description of the interface: whole, with an example of everything, each of which is what its model says."""
+"""The OpenAPI description is complete, and every example matches its schema."""
 
 from __future__ import annotations
 
@@ -37,12 +37,12 @@ def operations(description: dict[str, Any]) -> list[tuple[str, str, dict[str, An
 
 
 def validate(value: Any, schema: dict[str, Any], description: dict[str, Any]) -> None:
-    """Holds a value against a schema of the description."""
+    """Validate a value against a schema of the description."""
     whole = {"components": description["components"], **schema}
     jsonschema.Draft202012Validator(whole).validate(value)
 
 
-async def test_every_example_is_what_its_schema_says(description: dict[str, Any]) -> None:
+async def test_every_example_matches_its_schema(description: dict[str, Any]) -> None:
     checked = 0
     for _, path, operation in operations(description):
         for status, response in operation["responses"].items():
@@ -63,7 +63,7 @@ async def test_every_example_is_what_its_schema_says(description: dict[str, Any]
     assert checked > 100
 
 
-async def test_a_client_can_be_generated_of_every_answer(description: dict[str, Any]) -> None:
+async def test_a_client_can_be_generated_for_every_response(description: dict[str, Any]) -> None:
     """Generators leave out an answer without a schema, and cannot tell apart several shapes of one answer."""
     for _, path, operation in operations(description):
         for status, response in operation["responses"].items():
@@ -119,7 +119,7 @@ async def test_no_page_is_served_that_would_load_scripts_from_elsewhere(running:
     assert "<script" not in (await running.http.get("/docs")).text
 
 
-async def test_metrics_are_at_their_own_address_alone(running: Running) -> None:
+async def test_metrics_are_served_only_at_their_own_address(running: Running) -> None:
     response = await running.http.get(running.metrics_url)
     assert response.status_code == 200
     assert "comity_gateway_in_flight_bytes 0.0" in response.text
@@ -130,7 +130,7 @@ async def test_metrics_are_at_their_own_address_alone(running: Running) -> None:
     assert (await running.http.post(running.metrics_url)).status_code == 405
 
 
-async def test_what_is_not_there_is_a_problem_document_too(running: Running) -> None:
+async def test_an_unknown_path_gives_a_problem_document(running: Running) -> None:
     for method, path, code in (
         ("GET", "/nothing", "not_found"),
         ("DELETE", "/v1/statements", "method_not_allowed"),
@@ -165,7 +165,7 @@ async def test_the_state_of_the_network_is_named_in_plain_words(running: Running
 @pytest.mark.parametrize(
     "files", ["", "?module-path=/usr/lib/hsm.so&pin-source=file:/etc/comity/pin", "?pin-source=/p"]
 )
-def test_strangers_are_not_told_where_a_pin_is(files: str) -> None:
+def test_the_public_status_hides_the_path_of_a_pin_file(files: str) -> None:
     told = "cosigns nothing until its key is back: pkcs11:token=kz;object=log{}: the token is not there; there is b"
     assert for_everybody(told.format(files)) == told.format("")
     assert for_everybody(f"away: pkcs11:token=kz{files}") == "away: pkcs11:token=kz"

@@ -1,4 +1,4 @@
-"""Receipts, status proofs and passes over HTTP: to whom, of what, and what is said where there is none."""
+"""Receipts, status proofs and passes over HTTP: access, content, and the errors when there is none."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ async def get(running: Running, path: str, who: str = "kz-kgd/officer") -> tuple
     return response.status_code, response.content, response.headers["content-type"]
 
 
-async def test_a_participant_whose_id_ends_like_an_address_has_its_record_and_its_proof(running: Running) -> None:
+async def test_a_participant_whose_id_ends_like_a_route_has_its_record_and_its_proof(running: Running) -> None:
     name = "kz/truck/status-proof"
     running.people[name] = PrivateKey.generate()
     enrol(running.ledger, participant(name, running.people[name], ("truck",)))
@@ -63,7 +63,7 @@ async def test_a_final_statement_comes_with_the_receipts_of_both_or_of_one(runni
     assert await get(running, f"{path}?authority=cn-gacc") == (200, b"receipt of cn-gacc", "application/cose")
 
 
-async def test_who_may_not_see_a_statement_gets_no_receipt_and_nobody_gets_one_that_is_not_there(
+async def test_hidden_and_missing_statements_have_no_receipt(
     running: Running,
 ) -> None:
     path = f"/v1/statements/{final_statement(running)}/receipt"
@@ -80,7 +80,7 @@ async def test_a_statement_that_is_not_final_has_no_receipt_yet(running: Running
 
 
 @pytest.mark.parametrize("path", ["statements", "pass"])
-async def test_an_authority_that_cannot_be_asked_is_named(running: Running, path: str) -> None:
+async def test_an_unreachable_authority_is_named(running: Running, path: str) -> None:
     put_movement(running.ledger, movement(MRN))
     statement = final_statement(running)
     running.ledger.missing = ("cn-gacc",)
@@ -103,7 +103,9 @@ async def test_an_authority_that_cannot_be_asked_is_named(running: Running, path
         ("clocks_apart", 503, "state_not_final"),
     ],
 )
-async def test_why_validators_do_not_sign_is_said(running: Running, refused: str, status: int, code: str) -> None:
+async def test_the_reason_why_validators_do_not_sign_is_reported(
+    running: Running, refused: str, status: int, code: str
+) -> None:
     put_movement(running.ledger, movement(MRN))
     for validator in running.validators:
         validator.refuses = refused
@@ -111,7 +113,7 @@ async def test_why_validators_do_not_sign_is_said(running: Running, refused: str
     assert (got, kind_of(content)) == (status, type_of(code))
 
 
-async def test_a_pass_from_a_state_older_than_what_is_known_to_be_final_is_not_taken(running: Running) -> None:
+async def test_a_pass_from_a_state_older_than_the_final_size_is_discarded(running: Running) -> None:
     put_movement(running.ledger, movement(MRN))
     final_statement(running)
     await running.gateway.pool.finality.beyond(1)
@@ -121,7 +123,7 @@ async def test_a_pass_from_a_state_older_than_what_is_known_to_be_final_is_not_t
     assert (status, content) == (200, pass_at(known))
 
 
-async def test_a_pass_is_for_who_may_see_the_movement(running: Running) -> None:
+async def test_a_pass_is_for_callers_who_may_see_the_movement(running: Running) -> None:
     put_movement(running.ledger, movement(MRN))
     final_statement(running)
     path = f"/v1/movements/{MRN}/pass"
@@ -135,7 +137,7 @@ async def test_a_pass_is_for_who_may_see_the_movement(running: Running) -> None:
 
 
 @pytest.mark.parametrize("path", RECORDS)
-async def test_a_record_is_proven_to_who_may_see_it(running: Running, path: str) -> None:
+async def test_a_record_is_proven_to_callers_who_may_see_it(running: Running, path: str) -> None:
     put_declaration(running.ledger, declaration())
     put_movement(running.ledger, movement(MRN))
     final_statement(running)
@@ -148,17 +150,15 @@ async def test_a_record_is_proven_to_who_may_see_it(running: Running, path: str)
 @pytest.mark.parametrize(
     "path", ["/v1/declarations/NOT-THERE/status-proof", "/v1/participants/kz/truck/nobody/status-proof"]
 )
-async def test_that_there_is_no_record_is_proven_to_those_who_see_all_and_to_nobody_else(
-    running: Running, path: str
-) -> None:
-    """Else a stranger would learn from the kind of answer what is there."""
+async def test_absence_of_a_record_is_proven_only_to_callers_who_see_all(running: Running, path: str) -> None:
+    """Otherwise the kind of response would show a stranger which records exist."""
     final_statement(running)
     status, content, _ = await get(running, path)
     assert (status, content.endswith(b": none")) == (200, True)
     assert (await get(running, path, "kz/truck/t-001"))[0] == 404
 
 
-async def test_without_a_final_state_at_hand_it_is_said_to_come_again(running: Running) -> None:
+async def test_without_a_final_state_the_caller_is_asked_to_retry(running: Running) -> None:
     put_declaration(running.ledger, declaration())
     running.ledger.finalise_at_once = False
     status, content, _ = await get(running, f"/v1/declarations/{UCR}/status-proof")

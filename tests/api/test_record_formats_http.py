@@ -1,7 +1,7 @@
-"""A later version of a contract may write its records in another format: a gateway reads those of every version.
+"""A later contract version may store its records in another format, and a gateway must read every version.
 
-The formats here are made up: the record of now in an envelope with one field more. While a contract is upgraded the
-state has records of both, for as long as nobody writes the old ones again.
+The format here is synthetic: the current record wrapped with one more field. After an upgrade the state has records of
+both formats until the old ones are rewritten.
 """
 
 from __future__ import annotations
@@ -60,7 +60,7 @@ def _decode(name: str, kind: type[Any], inner: Callable[[bytes], Any]) -> Callab
 def _later(
     name: str, kind: type[Any], inner: Callable[[bytes], Any], view: Callable[[Any], dict[str, Any]]
 ) -> Contract:
-    """A contract of a version to come, which shows one thing more of its records."""
+    """Return a future version of a contract, whose record view has one more field."""
     present = CONTRACTS[name, newest_versions()[name]]
     record = replace(
         present.record,
@@ -82,7 +82,7 @@ def upgraded(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def put_both(running: Running) -> None:
-    """Records of the version of now, and of the later one."""
+    """Add records of the current version and of the later one."""
     put_declaration(running.ledger, declaration())
     put_movement(running.ledger, movement(MRNS[0]))
     put_movement(running.ledger, movement(MRNS[1]))
@@ -111,7 +111,7 @@ async def test_each_record_is_shown_as_the_version_that_wrote_it_shows_it(runnin
 
 
 @pytest.mark.usefixtures("upgraded")
-async def test_a_list_may_hold_records_of_both(running: Running) -> None:
+async def test_a_list_may_contain_records_of_both_versions(running: Running) -> None:
     put_both(running)
     movements = (await running.http.get("/v1/movements", headers=running.auth(OFFICER))).json()["movements"]
     assert {each["mrn"]: each.get("note") for each in movements} == {MRNS[0]: None, MRNS[1]: NOTE}
@@ -120,7 +120,7 @@ async def test_a_list_may_hold_records_of_both(running: Running) -> None:
 
 
 @pytest.mark.usefixtures("upgraded")
-async def test_who_may_see_what_stays_as_it_is_and_so_does_who_they_are(running: Running) -> None:
+async def test_authentication_and_access_work_with_both_versions(running: Running) -> None:
     """The carrier's own record is of the later version, and so are the declaration and one of the movements."""
     put_both(running)
     for mrn in MRNS[:2]:
@@ -130,11 +130,11 @@ async def test_who_may_see_what_stays_as_it_is_and_so_does_who_they_are(running:
         assert other.status_code == 404
     declarant = declaration().declarant
     assert (await running.http.get(f"/v1/declarations/{UCR}", headers=running.auth(declarant))).status_code == 200
-    # The declarant of what it carries may see the movement: that stands in a record of the later version.
+    # The declarant may see the movement, according to a declaration record of the later version.
     assert (await running.http.get(f"/v1/movements/{MRNS[0]}", headers=running.auth(declarant))).status_code == 200
 
 
-async def test_a_record_of_a_version_that_this_program_lacks_is_no_answer_of_another(running: Running) -> None:
+async def test_a_record_of_an_unknown_version_is_never_read_as_another_version(running: Running) -> None:
     put_both(running)
     response = await running.http.get(f"/v1/movements/{MRNS[1]}", headers=running.auth(OFFICER))
     assert response.status_code == 500

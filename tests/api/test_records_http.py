@@ -42,7 +42,7 @@ async def test_a_declaration_shows_its_record_and_as_of_which_size(running: Runn
     assert response.status_code == 404
 
 
-async def test_identifiers_of_no_form_are_refused_before_anyone_is_asked(running: Running) -> None:
+async def test_malformed_identifiers_are_refused_before_any_query(running: Running) -> None:
     officer = running.auth("kz-kgd/officer")
     for path in (
         "/v1/declarations/lower-case",
@@ -59,7 +59,7 @@ async def test_identifiers_of_no_form_are_refused_before_anyone_is_asked(running
 
 
 @pytest.mark.parametrize("has_lists", [True, False])
-async def test_pages_hold_every_movement_once_in_order(
+async def test_pages_contain_every_movement_once_in_order(
     running: Running, monkeypatch: pytest.MonkeyPatch, has_lists: bool
 ) -> None:
     running.ledger.has_lists = has_lists
@@ -160,7 +160,7 @@ async def test_a_cursor_that_was_tampered_with_or_belongs_elsewhere_is_refused(r
 
 
 @pytest.mark.parametrize("path", ["movements", "participants", "declarations", "work", f"lookup?container={BOX}"])
-async def test_a_list_goes_on_after_a_restart_and_at_a_gateway_that_shares_the_folder(
+async def test_a_cursor_works_after_a_restart_and_at_a_gateway_that_shares_the_folder(
     running: Running, path: str
 ) -> None:
     for mrn in mrns(3):
@@ -175,14 +175,15 @@ async def test_a_list_goes_on_after_a_restart_and_at_a_gateway_that_shares_the_f
     second = (await running.http.get(query, headers=officer)).json()
     limits = running.gateway.config.attachments
     assert limits is not None
-    running.gateway.cursors = SecretBox(Notices(limits.directory, "kz-kgd").cursor_key)  # as one that starts now
+    # like a gateway that has just started
+    running.gateway.cursors = SecretBox(Notices(limits.directory, "kz-kgd").cursor_key)
     assert {**(await running.http.get(query, headers=officer)).json(), "next": ""} == {**second, "next": ""}
     running.gateway.cursors = SecretBox(Notices().cursor_key)
     refused = await running.http.get(query, headers=officer)
     assert refused.json()["type"] == type_of("bad_cursor")
 
 
-async def test_a_page_holds_what_the_gateway_is_configured_for(running: Running) -> None:
+async def test_the_page_size_follows_the_configuration(running: Running) -> None:
     for mrn in mrns(9):
         put_movement(running.ledger, movement(mrn))
     officer = running.auth("kz-kgd/officer")
@@ -199,7 +200,7 @@ async def test_a_page_holds_what_the_gateway_is_configured_for(running: Running)
     assert await page(RequestLimits(page_max_items=500), limit=500) == (200, 9)
 
 
-def test_a_cursor_is_of_one_query_tells_nothing_and_cannot_be_made() -> None:
+def test_a_cursor_is_bound_to_its_query_opaque_and_unforgeable() -> None:
     cursor = encode_cursor("escort/X", "f")
     assert decode_cursor(cursor, "f") == "escort/X"
     assert b"escort" not in base64.urlsafe_b64decode(cursor + "==")
@@ -210,8 +211,8 @@ def test_a_cursor_is_of_one_query_tells_nothing_and_cannot_be_made() -> None:
             decode_cursor(wrong, filters)
 
 
-async def test_next_does_not_tell_of_movements_that_the_caller_may_not_see(running: Running) -> None:
-    """With the lists that validators keep, and where they have none."""
+async def test_next_does_not_reveal_hidden_movements(running: Running) -> None:
+    """Both with the validators' lists and without them."""
     put_movement(running.ledger, movement(MRNS[0]))
     put_movement(running.ledger, replace(movement(MRNS[1]), truck="kz/truck/t-002"))
     for running.ledger.has_lists in (True, False):

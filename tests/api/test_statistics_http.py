@@ -18,7 +18,7 @@ MEASURED = [
 
 
 async def measure(running: Running) -> None:
-    """What the validators have measured, and a log that is long enough to speak of, as the gateway knows."""
+    """Give the validators measured passages and a long enough log, and wait until the gateway knows it."""
     running.ledger.append(signed_statement().raw)
     for figure in dwell.figures(MEASURED):
         running.ledger.dwell.append(
@@ -42,12 +42,12 @@ async def test_the_answer_is_the_document_that_is_computed_from_the_log(running:
     shown = DwellTimes.model_validate(response.json())
     assert (shown.figures[0].all.p95_ms, shown.figures[0].days[0].day) == (9_000, "2024-10-04")
     assert response.content == dwell.encoded(dwell.document(ORIGIN, 3, 19_994, 20_000, "", dwell.figures(MEASURED)))
-    # Another gateway of the other side asks its own validators and says the same.
+    # The other side's gateway queries its own validators and gives the same bytes.
     again = await running.http.get("/v1/statistics/dwell", params={"size": 3}, headers=running.auth("cn-gacc/system"))
     assert again.content == response.content
 
 
-async def test_days_post_and_size_are_handed_on(running: Running) -> None:
+async def test_days_post_and_size_are_passed_to_the_validator(running: Running) -> None:
     await measure(running)
     query: dict[str, Any] = {"post": "KZ/BAKHTY@46660000,82750000", "from": "2026-11-01", "to": "2026-11-30", "size": 2}
     response = await running.http.get("/v1/statistics/dwell", params=query, headers=running.auth("kz/auditor"))
@@ -60,14 +60,14 @@ async def test_days_post_and_size_are_handed_on(running: Running) -> None:
     )
 
 
-async def test_days_may_be_those_of_an_official_time(running: Running) -> None:
+async def test_days_may_use_a_utc_offset(running: Running) -> None:
     await measure(running)
     own = {"utc_offset_min": 300}
     response = await running.http.get("/v1/statistics/dwell", params=own, headers=running.auth(OFFICER))
     found = dwell.figures(MEASURED)
     assert response.content == dwell.encoded(dwell.document(ORIGIN, 3, 19_994, 20_000, "", found, 300))
     assert DwellTimes.model_validate(response.json()).utc_offset_min == 300
-    # Validators of before count UTC days, whatever they are asked: no such figure is passed off as another.
+    # Older validators ignore the offset, so their figures must not be returned.
     running.ledger.has_lists = False
     running.gateway.pool._request_timeout_s = 0.3
     response = await running.http.get("/v1/statistics/dwell", params=own, headers=running.auth(OFFICER))
@@ -75,7 +75,7 @@ async def test_days_may_be_those_of_an_official_time(running: Running) -> None:
     assert (await running.http.get("/v1/statistics/dwell", headers=running.auth(OFFICER))).status_code == 200
 
 
-async def test_a_figure_opens_the_movements_that_it_counts(running: Running) -> None:
+async def test_the_movements_behind_a_figure_can_be_listed(running: Running) -> None:
     await measure(running)
     running.ledger.passages = [
         wire.PassageFound(post="CNBKT", mrn=f"MRN{took}", statement=bytes(32), ended_ms=9, took_ms=took)
@@ -96,7 +96,7 @@ async def test_a_figure_opens_the_movements_that_it_counts(running: Running) -> 
         assert response.status_code == status, who
 
 
-async def test_how_busy_a_post_is_is_for_authorities_and_auditors(running: Running) -> None:
+async def test_only_customs_and_auditors_see_the_statistics(running: Running) -> None:
     for who in ("kz/declarant/astyk", "kz/carrier/sary", "kz/truck/t-001", "kz/terminal/gate-1"):
         response = await running.http.get("/v1/statistics/dwell", headers=running.auth(who))
         assert (response.status_code, response.json()["type"]) == (404, type_of("not_found")), who
@@ -104,7 +104,7 @@ async def test_how_busy_a_post_is_is_for_authorities_and_auditors(running: Runni
 
 
 NO_QUESTIONS: list[tuple[Any, ...]] = [
-    ({"from": "2026-11-01"}, "bad_request", "from and to go together"),
+    ({"from": "2026-11-01"}, "bad_request", "from and to must be given together"),
     ({"from": "2026-11-02", "to": "2026-11-01"}, "bad_request", "days: expected 1 to 92"),
     ({"from": "2026-01-01", "to": "2026-12-31"}, "bad_request", "got 365"),
     ({"from": "1969-12-31", "to": "1970-01-05"}, "bad_request", "from 1970-01-02 on"),
@@ -116,7 +116,7 @@ NO_QUESTIONS: list[tuple[Any, ...]] = [
 ]
 
 
-async def test_a_question_that_is_none_says_what_is_wrong(running: Running) -> None:
+async def test_an_invalid_query_gets_a_specific_error(running: Running) -> None:
     await measure(running)
     for query, code, detail in NO_QUESTIONS:
         response = await running.http.get("/v1/statistics/dwell", params=query, headers=running.auth(OFFICER))
@@ -124,7 +124,7 @@ async def test_a_question_that_is_none_says_what_is_wrong(running: Running) -> N
         assert detail in response.json()["detail"]
 
 
-async def test_while_the_index_is_made_the_caller_is_told_to_come_again(running: Running) -> None:
+async def test_while_the_index_is_built_the_caller_is_asked_to_retry(running: Running) -> None:
     for validator in running.validators:
         validator.indexed = 1
     response = await running.http.get("/v1/statistics/dwell", headers=running.auth(OFFICER))

@@ -48,7 +48,7 @@ async def test_a_statement_becomes_committed_then_final(running: Running) -> Non
     assert StatementResult.model_validate(again.json()) == result.model_copy(update={"duplicate": True})
 
 
-async def test_a_wait_for_finality_that_runs_out_says_committed_with_202(running: Running) -> None:
+async def test_a_time_out_before_finality_gives_committed_with_202(running: Running) -> None:
     running.ledger.finalise_at_once = False
     response = await post(running, signed_statement().raw, wait="final", timeout_ms=100)
     assert response.status_code == 202
@@ -56,7 +56,7 @@ async def test_a_wait_for_finality_that_runs_out_says_committed_with_202(running
     assert (result.state, result.missing_authorities) == ("committed", None)
 
 
-async def test_what_is_committed_and_cannot_become_final_says_who_is_missing(running: Running) -> None:
+async def test_a_committed_statement_that_cannot_become_final_names_the_missing_authority(running: Running) -> None:
     running.ledger.finalise_at_once = False
     waiting = asyncio.create_task(post(running, signed_statement().raw, wait="final", timeout_ms=3_000))
     while len(running.ledger.entries) < 2:  # noqa: ASYNC110
@@ -67,7 +67,7 @@ async def test_what_is_committed_and_cannot_become_final_says_who_is_missing(run
     assert response.json()["missing_authorities"] == ["cn-gacc"]
 
 
-async def test_a_wait_for_any_answer_that_runs_out_says_send_it_again(running: Running) -> None:
+async def test_a_time_out_without_any_response_asks_to_send_again(running: Running) -> None:
     for validator in running.validators:
         validator.silent = True
     response = await post(running, signed_statement().raw, timeout_ms=100)
@@ -99,9 +99,7 @@ def _spoiled() -> dict[str, bytes]:
 
 
 @pytest.mark.parametrize("code", sorted(_spoiled()))
-async def test_bytes_that_are_no_statement_are_each_refused_by_name_before_any_validator(
-    running: Running, code: str
-) -> None:
+async def test_malformed_statements_get_specific_errors_and_reach_no_validator(running: Running, code: str) -> None:
     raw = _spoiled()[code]
     assert_problem(await post(running, raw), code)
     assert running.ledger.submissions == []
@@ -116,7 +114,7 @@ async def test_garbage_emptiness_and_the_wrong_type_are_refused(running: Running
     assert_problem(await post(running, signed_statement().raw, timeout_ms=0), "bad_request")
 
 
-async def test_a_body_that_is_too_large_is_refused_whether_or_not_it_says_so(running: Running) -> None:
+async def test_an_oversized_body_is_refused_with_or_without_content_length(running: Running) -> None:
     raw = bytes(MAX_STATEMENT_BYTES + 1)
     assert_problem(await post(running, raw), "too_large")
 
@@ -162,13 +160,13 @@ async def test_a_rejection_says_which_field_was_wrong_where_the_contracts_do(run
     assert document["detail"] == "declaration not released"
 
 
-async def test_a_signature_that_does_not_verify_is_said_as_such(running: Running) -> None:
+async def test_an_invalid_signature_gets_its_own_problem_type(running: Running) -> None:
     refused = wire.Refused(reason=wire.Refused.UNTRUE, code="bad_signature", detail="no")
     running.ledger.decide = lambda raw: wire.Result(refused=refused)
     assert_problem(await post(running, signed_statement(KEYS[-7]).raw), "bad_signature")
 
 
-async def test_an_absent_authority_is_503_with_its_name_and_when_to_come_again(running: Running) -> None:
+async def test_an_unreachable_authority_is_503_with_its_name_and_a_retry_time(running: Running) -> None:
     running.ledger.missing = ("cn-gacc",)
     response = await post(running, signed_statement().raw)
     document = assert_problem(response, "authority_unreachable")
@@ -177,7 +175,7 @@ async def test_an_absent_authority_is_503_with_its_name_and_when_to_come_again(r
     assert "waiting for cn-gacc" in document["detail"]
 
 
-async def test_overload_is_429_with_when_to_come_again(running: Running) -> None:
+async def test_overload_is_429_with_a_retry_time(running: Running) -> None:
     for validator in running.validators:
         validator.overloaded = True
     response = await post(running, signed_statement().raw)
@@ -185,7 +183,7 @@ async def test_overload_is_429_with_when_to_come_again(running: Running) -> None
     assert response.headers["retry-after"] == "1"
 
 
-async def test_every_validator_gone_is_503(running: Running) -> None:
+async def test_no_reachable_validator_is_503(running: Running) -> None:
     for validator in running.validators:
         await validator.stop()
     response = await post(running, signed_statement().raw)
@@ -223,7 +221,7 @@ async def test_a_sequence_that_cannot_be_split_submits_nothing(running: Running)
     assert running.ledger.submissions == []
 
 
-async def test_a_sequence_with_items_to_send_again_says_when(running: Running) -> None:
+async def test_a_sequence_with_retryable_items_has_a_retry_time(running: Running) -> None:
     running.ledger.missing = ("cn-gacc",)
     body = signed_statement().raw + signed_statement().raw
     response = await post(running, body, SEQUENCE)
@@ -238,9 +236,7 @@ async def test_the_same_statement_twice_in_a_sequence_is_one_entry(running: Runn
     assert len(running.ledger.entries) == 3
 
 
-async def test_a_body_that_does_not_come_gives_its_place_back(
-    running: Running, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_a_body_that_never_arrives_releases_its_slot(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comity.api.gateway.routes.common.BODY_TIMEOUT_S", 0.1)
 
     async def never() -> AsyncIterator[bytes]:
@@ -251,7 +247,7 @@ async def test_a_body_that_does_not_come_gives_its_place_back(
     assert_problem(response, "body_too_slow")
 
 
-async def test_health_is_answered_when_nothing_else_is(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_health_checks_are_served_during_overload(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comity.api.gateway.http.REQUESTS_MAX", 0)
     assert (await running.http.get("/v1/checkpoint")).status_code == 429
     assert (await running.http.get("/healthz")).status_code == 200

@@ -1,4 +1,4 @@
-"""The verifying page as the gateway serves it: whole, open, and allowed nothing but its own files."""
+"""The verification page is served completely, is public, and may load only its own files."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ async def test_the_page_and_all_that_it_refers_to_is_served_with_its_type(runnin
     assert (moved.status_code, moved.headers["location"]) == (308, "verify/")
 
 
-async def test_nothing_but_its_own_files_is_allowed_to_the_page(running: Running) -> None:
+async def test_the_page_may_load_only_its_own_files(running: Running) -> None:
     answer = await running.http.get("/verify/")
     for policy in (
         answer.headers["content-security-policy"],
@@ -43,7 +43,7 @@ async def test_nothing_but_its_own_files_is_allowed_to_the_page(running: Running
         assert not re.search(r"https?://|fetch\(|XMLHttpRequest|WebSocket|innerHTML|eval\(|sendBeacon", text), name
 
 
-async def test_a_file_that_is_not_of_the_page_is_not_served(running: Running) -> None:
+async def test_files_outside_the_page_are_not_served(running: Running) -> None:
     for name in ("package.json", "../http.py", "..%2fhttp.py", "nothing.js", "tables.js/"):
         answer = await running.http.get(f"/verify/{name}")
         assert (answer.status_code, answer.json()["type"]) == (404, type_of("not_found")), name

@@ -1,4 +1,4 @@
-"""Lists that people work from, over HTTP: what waits for whom, declarations by status, and who sees which."""
+"""Work lists over HTTP: pending actions, declarations by status, and who sees which."""
 
 from __future__ import annotations
 
@@ -80,7 +80,7 @@ async def test_declarations_are_listed_by_status_recognition_and_side(running: R
     DeclarationPage.model_validate(await get(running, "/v1/declarations"))
 
 
-async def test_a_truck_that_stands_is_work_of_the_side_that_has_it_with_what_may_be_signed(running: Running) -> None:
+async def test_a_stopped_truck_is_work_for_the_side_that_has_it_with_the_allowed_actions(running: Running) -> None:
     fill(running)
     mrn, other = mrns(2)
     broken = IncidentReport("01", "held", "HS01", "kz/truck/t-001", 1, bytes(32), None)
@@ -105,7 +105,7 @@ async def test_a_truck_that_stands_is_work_of_the_side_that_has_it_with_what_may
     assert counts.declarations == {"lodged": 1, "registered": 0, "accepted": 1, "under_control": 0}
 
 
-async def test_what_is_possible_is_told_to_those_who_may_see_the_record(running: Running) -> None:
+async def test_allowed_actions_are_shown_to_callers_who_may_see_the_record(running: Running) -> None:
     fill(running)
     put_declaration(running.ledger, replace(declaration(), movements_open=1))
     found = PossibleDocument.model_validate(await get(running, f"/v1/possible/declaration/{UCR}"))
@@ -122,7 +122,9 @@ async def test_what_is_possible_is_told_to_those_who_may_see_the_record(running:
     assert (await running.http.get("/v1/statistics/now", headers=running.auth("kz/truck/t-001"))).status_code == 404
 
 
-async def test_lists_that_are_being_made_say_so(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_lists_that_are_being_built_are_reported_as_incomplete(
+    running: Running, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(running.gateway.pool, "_request_timeout_s", 0.3)
     for validator in running.validators:
         validator.indexed = 7
@@ -131,13 +133,13 @@ async def test_lists_that_are_being_made_say_so(running: Running, monkeypatch: p
     assert (await get(running, "/v1/movements"))["movements"] == [], "looked for among all records, as before"
 
 
-def test_what_can_be_asked_for_is_what_the_contract_has() -> None:
+def test_the_filter_values_match_the_contracts_states() -> None:
     status, recognition = DECLARATION.machines
     assert set(get_args(work.Status)) == set(status.states)
     assert set(get_args(work.RecognitionState)) == set(recognition.states)
 
 
-async def test_trade_is_told_to_customs_by_months_that_there_are(running: Running) -> None:
+async def test_trade_statistics_are_for_customs_and_need_valid_months(running: Running) -> None:
     found = TradeStatistics.model_validate(
         await get(running, "/v1/statistics/trade", **{"from": "2026-03", "to": "2026-05"})
     )
@@ -149,7 +151,7 @@ async def test_trade_is_told_to_customs_by_months_that_there_are(running: Runnin
     assert (await running.http.get("/v1/statistics/trade", headers=running.auth("kz/truck/t-001"))).status_code == 404
 
 
-async def test_a_figure_of_the_trade_opens_the_declarations_that_it_counts(running: Running) -> None:
+async def test_the_declarations_behind_a_trade_figure_can_be_listed(running: Running) -> None:
     wheat = replace(declaration().content, goods=(Goods("100199", "Wheat", 30_000_000, 0),))
     recognised = Recognition("recognised", 1, since_ms=50)
     for number in range(1, 4):
@@ -176,7 +178,7 @@ async def test_a_figure_of_the_trade_opens_the_declarations_that_it_counts(runni
         assert (response.status_code, response.json()["type"]) == (400, type_of("bad_request")), wrong
 
 
-async def test_who_may_begin_something_is_told_so_and_nobody_else(running: Running) -> None:
+async def test_creating_actions_are_shown_only_to_callers_who_may_sign_them(running: Running) -> None:
     fill(running)
     document = BeginningsDocument.model_validate(await get(running, "/v1/possible/escort"))
     assert [each.kind for each in document.possible] == ["escort.plan"]
@@ -184,7 +186,7 @@ async def test_who_may_begin_something_is_told_so_and_nobody_else(running: Runni
     assert (await running.http.get("/v1/possible/nothing", headers=running.auth(OFFICER))).status_code == 404
 
 
-async def test_the_next_to_be_late_are_found_without_reading_all_that_have_a_time_limit(running: Running) -> None:
+async def test_due_movements_are_found_without_reading_all_that_have_a_deadline(running: Running) -> None:
     now_s, numbers = int(time.time()), mrns(12)
     for number, mrn in enumerate(numbers):
         put_movement(running.ledger, replace(movement(mrn), deadline_s=now_s + 60 * number))
@@ -203,7 +205,7 @@ async def test_the_next_to_be_late_are_found_without_reading_all_that_have_a_tim
         assert len(asked) == questions
 
 
-async def test_whoever_follows_the_pages_finds_all_that_are_late_next(running: Running) -> None:
+async def test_following_the_pages_finds_all_due_movements(running: Running) -> None:
     now_s, numbers = int(time.time()), mrns(12)
     for number, mrn in enumerate(numbers):
         put_movement(running.ledger, replace(movement(mrn), deadline_s=now_s + 60 * number))

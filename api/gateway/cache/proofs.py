@@ -1,10 +1,9 @@
-"""Proofs and receipts that a gateway has given: the same bytes again, without asking a validator.
+"""Caches proofs and receipts, so that repeated requests need no validator.
 
-A proof of a final statement verifies for ever by the policy of its time, and so do its receipts: what was said once can
-be said again. Both are asked for anew when the membership or a log key has changed: by the policy that follows from
-that, what was signed before need not hold.
+A proof or receipt of a final statement stays valid under the policy of its time. Both are fetched again after the
+membership or a log key changes, because the old signatures may fail under the new policy.
 
-Promises: bounded in bytes, the longest unused go first. Does not: decide who may have one; that is decided each time.
+The cache is limited in bytes and evicts the least recently used entry. The caller checks access on every request.
 """
 
 from __future__ import annotations
@@ -15,7 +14,7 @@ from typing import Generic, TypeVar
 from comity.api.proto import validator_pb2 as wire
 
 GIVEN_MAX_BYTES = 32 * 1024 * 1024
-# Of an object and its keys, beside the bytes in it.
+# Estimated memory of an entry and its key, in addition to its content.
 OVERHEAD_BYTES = 512
 
 
@@ -23,7 +22,7 @@ Reply = TypeVar("Reply", wire.ProofReply, wire.ReceiptsReply)
 
 
 class GivenProofs(Generic[Reply]):
-    """Answers about final statements by the id of their statement, and whatever else was asked."""
+    """An LRU cache of proof or receipt replies, keyed by statement id and request options."""
 
     def __init__(self, max_bytes: int = GIVEN_MAX_BYTES) -> None:
         self._max_bytes = max_bytes
@@ -40,19 +39,19 @@ class GivenProofs(Generic[Reply]):
         return reply
 
     def keep(self, asked: bytes, reply: Reply) -> None:
-        """Remember a reply that gives something: any other may be different the next time."""
-        if not _given(reply) or asked in self._replies or (isinstance(reply, wire.ProofReply) and reply.provisional):
+        """Cache a reply that contains a proof or receipt. Other replies, and provisional proofs, may change."""
+        if not _content(reply) or asked in self._replies or (isinstance(reply, wire.ProofReply) and reply.provisional):
             return
         self._replies[asked] = reply
         self.size_bytes += _size(reply)
         while self.size_bytes > self._max_bytes:
-            _, gone = self._replies.popitem(last=False)
-            self.size_bytes -= _size(gone)
+            _, evicted = self._replies.popitem(last=False)
+            self.size_bytes -= _size(evicted)
 
 
-def _given(reply: wire.ProofReply | wire.ReceiptsReply) -> bytes:
+def _content(reply: wire.ProofReply | wire.ReceiptsReply) -> bytes:
     return reply.proof if isinstance(reply, wire.ProofReply) else reply.document
 
 
 def _size(reply: wire.ProofReply | wire.ReceiptsReply) -> int:
-    return len(_given(reply)) + len(reply.statement) + OVERHEAD_BYTES
+    return len(_content(reply)) + len(reply.statement) + OVERHEAD_BYTES

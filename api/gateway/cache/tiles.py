@@ -1,11 +1,13 @@
-"""Tiles of hashes that a gateway has been given: the same bytes again, without asking a validator.
+"""Caches hash tiles, so that repeated requests need no validator.
 
-A tile of a width is the same for ever, and the narrower ones of its place are its beginning (C2SP tlog-tiles). So one
-tile is kept for each place, the widest that was asked for; a narrower one is cut from it, and a wider one is asked for.
+A tile of a given width never changes, and a narrower tile at the same position is a prefix of it (C2SP tlog-tiles). So
+the cache keeps only the widest tile for each position, and serves narrower ones from it.
 
-Promises: bounded in bytes, the longest unused go first; what has not the length of its width is never kept, nor what
-contradicts what is kept: then neither is, and both are asked for again. Does not: say how wide a tile may be served,
-that is for the newest final checkpoint, each time; keep entries, which whoever reads them reads once.
+Guarantees: the cache is limited in bytes and evicts the least recently used tile. A tile of the wrong length is never
+cached. If two tiles contradict each other, both are dropped.
+
+The caller checks the width against the newest final checkpoint on every request. Entry bundles are not cached, because
+each reader fetches them once.
 """
 
 from __future__ import annotations
@@ -14,14 +16,14 @@ from collections import OrderedDict
 
 from comity.ledger.merkle import HASH_BYTES
 
-# Full tiles of a log of a million entries.
+# Enough for the full tiles of a log with a million entries.
 KEPT_MAX_BYTES = 36 * 1024 * 1024
-# Of an object and its key, beside the hashes.
+# Estimated memory of an entry and its key, in addition to the hashes.
 OVERHEAD_BYTES = 256
 
 
 class GivenTiles:
-    """The widest tile that there was of each (level, index)."""
+    """An LRU cache of the widest known hash tile for each (level, index)."""
 
     def __init__(self, max_bytes: int = KEPT_MAX_BYTES) -> None:
         self._max_bytes = max_bytes
@@ -39,7 +41,7 @@ class GivenTiles:
         return tile[: width * HASH_BYTES]
 
     def keep(self, level: int, index: int, width: int, tile: bytes) -> None:
-        """Remember a tile of this width, unless a wider one is known."""
+        """Cache a tile of this width, unless a wider one is already cached."""
         if len(tile) != width * HASH_BYTES:
             return
         known = self._tiles.get((level, index))

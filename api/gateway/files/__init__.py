@@ -1,6 +1,6 @@
-"""The files that a gateway keeps beside the ledger: attachments, and what people ask about deleting or keeping them.
+"""Files that a gateway stores outside the ledger: attachments, erasure requests and legal holds.
 
-Promises: a file that was taken is on the disk. Nothing that a legal hold covers is deleted.
+Guarantees: an accepted file is on disk. Nothing that a legal hold covers is deleted.
 
-Does not: send a file to another gateway; `comity attachment mirror` copies them.
+A gateway never pushes files to another one. `copying` and `comity attachment mirror` fetch them.
 """

@@ -42,7 +42,7 @@ class WantedFile(NamedTuple):
 
 
 class CopyQueue:
-    """Calls block on the disk and raise OSError."""
+    """A durable priority queue of files to copy. Calls block on the disk and raise OSError."""
 
     def __init__(self, path: Path) -> None:
         self._database = Database(path, _SCHEMA)

@@ -14,7 +14,7 @@ _FILE_MODE = 0o600
 
 
 class Database:
-    """Transactions block on the disk, are durable once they end, and report every failure as OSError."""
+    """A thread-safe SQLite connection. Transactions block, are durable once committed, and raise OSError on failure."""
 
     def __init__(self, path: Path, schema: str) -> None:
         self._path = path

@@ -1,11 +1,10 @@
-"""What a gateway remembers of attachments beside their bytes: which were deleted, what each is about, whose it is, and
-how large.
+"""An SQLite index of attachment metadata: subject, sender, size, and which files were deleted.
 
-Promises: a hash that was deleted stays known for ever, also after a crash, so that nobody brings its bytes back. What
-envelopes and goods lists are about stands in them; the list of it can be made anew from the files. So can that of
-owners and sizes, which spares a gateway to open every file when it starts.
+Guarantees: a deleted hash is recorded permanently and survives a crash, so its bytes cannot be uploaded again. Senders,
+sizes, and the subjects of envelopes and goods lists can be rebuilt from the files; the index saves opening every file
+at startup.
 
-The file is SQLite's: a few dozen bytes on the disk for each, none in memory. Calls come from threads, one at a time.
+Each file costs a few dozen bytes on disk and no memory. Calls may come from any thread, one at a time.
 """
 
 from __future__ import annotations
@@ -31,7 +30,7 @@ CREATE TABLE IF NOT EXISTS files (
 
 
 class File(NamedTuple):
-    """What a file says before its bytes, and how many these are."""
+    """The index row of one attachment: the fields of its file header, and its size."""
 
     sha256: bytes
     kind: str
@@ -41,7 +40,7 @@ class File(NamedTuple):
 
 
 class AttachmentIndex:
-    """See the module. Raises OSError where the file cannot be read or written."""
+    """The on-disk index of attachment metadata. Raises OSError if it cannot be read or written."""
 
     def __init__(self, path: Path) -> None:
         self._path = path
@@ -66,7 +65,7 @@ class AttachmentIndex:
             return self._db.execute("SELECT 1 FROM deleted WHERE sha256 = ?", (sha256,)).fetchone() is not None
 
     def delete(self, sha256: bytes, at_s: int) -> None:
-        """Remember that it was deleted. It is on the disk when this returns."""
+        """Record that a file was deleted. The record is on disk when this returns."""
         with self._as_os_errors(), self._db:
             self._db.execute("INSERT OR IGNORE INTO deleted VALUES (?, ?)", (sha256, at_s))
             self._db.execute("DELETE FROM about WHERE sha256 = ?", (sha256,))
@@ -77,7 +76,7 @@ class AttachmentIndex:
             self._db.execute("INSERT OR IGNORE INTO about VALUES (?, ?)", (subject, sha256))
 
     def keep(self, files: Iterable[File], subject: str | None = None) -> None:
-        """Remember files, in one go; `subject`: what they are about."""
+        """Add files in one transaction, and link them to `subject` if it is given."""
         with self._as_os_errors(), self._db:
             for file in files:
                 self._db.execute("INSERT OR REPLACE INTO files VALUES (?, ?, ?, ?, ?)", file)
@@ -85,25 +84,25 @@ class AttachmentIndex:
                     self._db.execute("INSERT OR IGNORE INTO about VALUES (?, ?)", (subject, file.sha256))
 
     def kept(self, first_byte: int) -> dict[bytes, File]:
-        """The files whose hashes begin with this byte."""
+        """Return the indexed files whose hashes start with this byte."""
         bounds = bytes([first_byte]) + bytes(31), bytes([first_byte]) + b"\xff" * 31
         with self._as_os_errors():
             rows = self._db.execute("SELECT * FROM files WHERE sha256 BETWEEN ? AND ?", bounds)
             return {row[0]: File(*row) for row in rows}
 
     def forget(self, hashes: Iterable[bytes]) -> None:
-        """These files are not there any more. What they were about stays known."""
+        """Remove files that no longer exist from the index. Their subjects are retained."""
         with self._as_os_errors(), self._db:
             self._db.executemany("DELETE FROM files WHERE sha256 = ?", ((sha256,) for sha256 in hashes))
 
     def subjects(self, sha256: bytes) -> frozenset[str]:
-        """What it is known to be about."""
+        """Return the known subjects of a file."""
         with self._as_os_errors():
             rows = self._db.execute("SELECT subject FROM about WHERE sha256 = ?", (sha256,))
             return frozenset(subject for (subject,) in rows)
 
     def about(self, subject: str) -> list[bytes]:
-        """The hashes of what says that it is about this."""
+        """Return the hashes of the files about a subject."""
         with self._as_os_errors():
             rows = self._db.execute("SELECT sha256 FROM about WHERE subject = ? ORDER BY sha256", (subject,))
             return [bytes(sha256) for (sha256,) in rows]

@@ -116,7 +116,7 @@ class _Source:
 
 
 class Copier:
-    """See the module. `run` does the work until it is cancelled."""
+    """Copies missing attachments from other gateways in the background. `run` works until it is cancelled."""
 
     def __init__(
         self,
@@ -188,7 +188,7 @@ class Copier:
             self._metrics.position.set(position)
             try:
                 reply = await pool.entries(position, PAGE_MAX_ENTRIES, may_lag=True) if self._lags(position) else None
-            except Problem:  # the pool has logged which validator is away
+            except Problem:  # the pool has logged which validator is unavailable
                 reply = None
             if reply is not None and reply.entries:
                 files = await asyncio.to_thread(self._missing_in, reply.entries)
@@ -365,7 +365,7 @@ class Copier:
             self._metrics.failures.labels("source").inc()
             self._mark_down(source, error)
             return _Outcome.INTERRUPTED
-        except Problem:  # the validators cannot say yet whose file it is
+        except Problem:  # the owner of the file is not indexed yet
             return _Outcome.INTERRUPTED
         return _Outcome.DONE
 
@@ -396,7 +396,7 @@ class Copier:
 
     async def _keep(self, file: WantedFile, data: bytes) -> None:
         owner = await self._references.owner(file.sha256)
-        # A copy is its first signer's, as the original is: to read, and to have erased.
+        # Like the original, a copy belongs to its first signer, for both reading and erasure.
         sender = file.issuer if file.issuer and owner == file.subject else await self._first_signer(file.sha256, owner)
         put = partial(self._store.put, file.sha256, KINDS[file.kind], sender, data, owner, is_copy=True)
         with suppress(Deleted):

@@ -1,11 +1,12 @@
-"""Requests to erase files, and the answers: who may leave them at this gateway, and who sees them.
+"""Stores erasure requests and their responses, and controls who may submit and read them.
 
-An officer or registrar of either authority may ask, with a key in force. Only those of this gateway's authority may
-answer: the files are deleted, or the request is refused, with a reason. Customs and auditors see both.
+An officer or registrar of either authority may submit a request, signed with a valid key. Only those of this gateway's
+authority may respond: either the files are deleted, or the request is refused with a reason. Customs and auditors can
+read both.
 
-Promises: the answer that files are deleted is taken only if they are deleted here.
+Guarantees: a response that reports files as deleted is accepted only if they are deleted at this gateway.
 
-Does not: delete anything.
+This module deletes nothing itself.
 """
 
 from __future__ import annotations
@@ -29,12 +30,12 @@ from comity.contracts.kernel.machine import OFFICER, REGISTRAR
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.statement import Statement
 
-RECORDS = "erasures"  # the file's name, beside the attachments
+RECORDS = "erasures"  # name of the database file in the attachments folder
 OPEN_MAX = 10_000
 
 
 class Erasing(SignedRequests):
-    """See the module."""
+    """Validates and stores signed erasure requests and the responses to them."""
 
     def __init__(
         self,
@@ -54,14 +55,14 @@ class Erasing(SignedRequests):
         self._open = 0
 
     def open_requests(self) -> int:
-        """How many wait for somebody of this side."""
+        """Return the number of requests that this authority has not responded to."""
         if self._records is not None:
-            with suppress(OSError):  # who counts asks again
+            with suppress(OSError):  # return the last known count; the next scrape retries
                 self._open = self._records.open_requests()
         return self._open
 
     async def take(self, principal: Principal, raw: bytes) -> dict[str, Any]:
-        """Keep a request, or its answer."""
+        """Validate and store a signed erasure request or response."""
         if not principal.roles & {OFFICER, REGISTRAR}:
             raise Problem("not_found")
         records = self.records
@@ -79,12 +80,12 @@ class Erasing(SignedRequests):
             await self._holds.check_not_held(statement.sub)
             await self._check_done(erasure.erased)
         elif erasure.refusal is not None:
-            await asyncio.to_thread(self._check_asked, statement)
+            await asyncio.to_thread(self._check_request_is_open, statement)
         elif await asyncio.to_thread(records.open_requests) >= OPEN_MAX:
             raise Problem("overloaded", f"{OPEN_MAX} requests are open", retry_after_ms=60_000)
         return await self.keep(statement, erasure.answers)
 
-    def _check_asked(self, statement: Statement) -> None:
+    def _check_request_is_open(self, statement: Statement) -> None:
         if not self.records.open(statement.sub) and not self.records.has(statement.id):
             raise Problem("bad_erasure", f"no request about {statement.sub} is open")
 

@@ -1,13 +1,12 @@
-"""Legal holds at the gateway: the files about a held subject are deleted neither by age nor by a person.
+"""Legal holds at the gateway: files about a subject under a hold neither expire nor can be deleted.
 
-Officers and registrars of this gateway's authority place and lift holds. Customs of both authorities, and auditors, see
-them.
+Officers and registrars of this gateway's authority place and lift holds. Customs of both authorities and auditors can
+list them.
 
-Promises: a hold covers the files that `comity erase` would find about its subject, and those that come later. The
-gateway looks for them again each time that something is to be deleted. If it cannot find out what is held, it deletes
-nothing.
+Guarantees: a hold covers the files that `comity erase` would find for its subject, including files that arrive later.
+The gateway recomputes this before every deletion, and deletes nothing if it cannot.
 
-Does not: hold files at other gateways. Each gateway has its own holds.
+Each gateway has its own holds. They do not protect files at other gateways.
 """
 
 from __future__ import annotations
@@ -37,32 +36,32 @@ from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.statement import is_participant_id
 from comity.ledger.time_format import DAY, time_text
 
-RECORDS = "holds"  # the file's name, beside the attachments; a hold is `open` until it is lifted
+RECORDS = "holds"  # name of the database file in the attachments folder; a hold is `open` until lifted
 
 
 @dataclass(frozen=True, slots=True)
 class Held:
-    """What the holds that stand cover at a moment; each value is the subject of the hold."""
+    """The subjects and files that active legal holds cover. Each value is the subject of the covering hold."""
 
     subjects: Mapping[str, str]
     named: Mapping[bytes, str]  # attachments that statements about these subjects refer to
 
     def by(self, sha256: bytes, about: Iterable[str]) -> str | None:
-        """The subject for whose sake this is kept; `about`: what it is about, and who left it."""
+        """Return the subject of the hold that covers a file, or None. `about` lists the file's subjects and sender."""
         found = self.named.get(sha256)
         return found or next((self.subjects[each] for each in about if each in self.subjects), None)
 
 
 @dataclass(slots=True)
-class _Named:
-    """What the statements about a subject refer to, as far as they were read."""
+class _ReferencedHashes:
+    """The file hashes in the statements about one subject, and the next log index to read."""
 
     next: int = 0
     hashes: set[bytes] = field(default_factory=set)
 
 
 class Holding(SignedRequests):
-    """See the module."""
+    """Stores legal holds and determines which files they protect from deletion."""
 
     def __init__(
         self,
@@ -78,12 +77,12 @@ class Holding(SignedRequests):
         self._authority = config.authority
         self._store = store
         self._references = FileReferences(pool, store)
-        self._named: dict[str, _Named] = {}
-        # Whoever deletes has this from the look at the holds until it is done; whoever places one waits.
+        self._named: dict[str, _ReferencedHashes] = {}
+        # Held from checking the holds until a deletion finishes, so that no hold is placed in between.
         self.changing = asyncio.Lock()
 
     async def take(self, principal: Principal, raw: bytes) -> dict[str, Any]:
-        """Place or lift a hold; it is on the disk when this returns."""
+        """Place or lift a legal hold. The change is on disk when this returns."""
         own = self._authority
         if principal.authority != own or not principal.roles & {OFFICER, REGISTRAR}:
             raise Problem("not_found")
@@ -107,42 +106,44 @@ class Holding(SignedRequests):
         if hold.lifts is not None:
             if set(hold.lifts) != standing:
                 raise Problem(
-                    "holds_differ", f"{len(standing)} holds are in force on {subject}, and the lift names others"
+                    "holds_differ",
+                    f"{len(standing)} holds are in force on {subject}, and the request to lift them names "
+                    "different ones",
                 )
         elif len(standing) >= MAX_HOLDS:
             raise Problem("overloaded", f"{MAX_HOLDS} holds are in force on {subject}", retry_after_ms=60_000)
         elif not await self._is_known(subject):
-            raise Problem("bad_hold", f"nothing is known here about {subject!r:.140}: check how it is written")
+            raise Problem("bad_hold", f"nothing is known here about {subject!r:.140}: check the spelling")
 
     async def _is_known(self, subject: str) -> bool:
-        """Whether there is such a record, or a file of a declaration that never came to be one."""
+        """Return whether the subject has a record, or has files of a declaration that was never lodged."""
         keys = [declaration_key(subject), movement_key(subject), participant_key(subject)]
         if await self._pool.records(keys):
             return True
         return bool(await asyncio.to_thread(require_store(self._store).about, subject))
 
     async def standing(self, subject: str = "") -> list[Kept]:
-        """The holds that nobody has lifted; on one subject, or all."""
+        """Return the holds that have not been lifted: on one subject, or on all if `subject` is empty."""
         return await asyncio.to_thread(self.records.open, subject)
 
     async def held(self) -> Held:
-        """What may not be deleted now. Raises Problem where the validators do not say."""
+        """Return what the active holds cover. Raises Problem if the validators cannot be queried."""
         subjects: dict[str, str] = {}
         for kept in await self.standing():
             held = parse_hold(kept.signed).statement.sub
             subjects.setdefault(held, held)
             if is_participant_id(held):
-                async for each in self._of_participant(held):
+                async for each in self._subjects_of_participant(held):
                     subjects.setdefault(each, held)
-        self._named = {subject: self._named.get(subject, _Named()) for subject in subjects}
+        self._named = {subject: self._named.get(subject, _ReferencedHashes()) for subject in subjects}
         named: dict[bytes, str] = {}
         for subject, held in subjects.items():
-            for sha256 in await self._read_on(subject):
+            for sha256 in await self._referenced_hashes(subject):
                 named.setdefault(sha256, held)
         return Held(subjects, named)
 
-    async def _of_participant(self, participant: str) -> AsyncIterator[str]:
-        """The declarations that it lodged, and the movements that it drove."""
+    async def _subjects_of_participant(self, participant: str) -> AsyncIterator[str]:
+        """Yield the declarations that a participant lodged and the movements that it drove."""
         after = b""
         while True:
             reply = await self._pool.find("participant", participant, after, RECORDS_AT_ONCE)
@@ -163,19 +164,19 @@ class Holding(SignedRequests):
                 return
             after = reply.found[-1].position
 
-    async def _read_on(self, subject: str) -> set[bytes]:
-        """What statements about it refer to: only what is new on the log is read."""
+    async def _referenced_hashes(self, subject: str) -> set[bytes]:
+        """Return the file hashes in the statements about a subject, reading only new log entries."""
         named = self._named[subject]
         async for index, statement in self._references.statements_about(subject, named.next):
             for sha256, kind in references_of(statement.kind, statement.payload).items():
-                # Anybody can sign the hash of another's track.
+                # Anybody can sign the hash of another truck's telemetry, so check who named it first.
                 if kind is not TELEMETRY or await self._references.first_subject_if_indexed(sha256) in (None, subject):
                     named.hashes.add(sha256)
             named.next = index + 1
         return named.hashes
 
     async def check_free(self, sha256: bytes) -> None:
-        """Problem("held") if a hold covers an attachment; for whoever has `changing`."""
+        """Raise Problem("held") if a legal hold covers an attachment. The caller must hold the `changing` lock."""
         held = await self.held()
         about = await asyncio.to_thread(require_store(self._store).whose, sha256)
         subject = held.by(sha256, about)
@@ -183,7 +184,7 @@ class Holding(SignedRequests):
             await self.check_not_held(subject)
 
     async def check_not_held(self, subject: str) -> None:
-        """Problem("held") if a hold on this very subject stands, with who placed it, when and why."""
+        """Raise Problem("held") if this exact subject is under a legal hold, with who placed it, when and why."""
         standing = await self.standing(subject)
         if standing:
             hold = parse_hold(standing[0].signed)

@@ -1,4 +1,4 @@
-"""What the gateway answers about the files that it keeps: attachments, erasures, legal holds, envelope keys."""
+"""Response models for the files that a gateway stores: attachments, erasures, legal holds and envelope keys."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from comity.api.gateway.models import Hex32, Model
 
 
 class AttachmentResult(Model):
-    """An attachment that is on the gateway's disk."""
+    """The result of an upload: the attachment is on the gateway's disk."""
 
     sha256: Hex32
     kind: Literal["telemetry", "envelope", "photo", "goods", "document"]
@@ -19,7 +19,7 @@ class AttachmentResult(Model):
 
 
 class AttachmentAbout(Model):
-    """An attachment that there is or was, without its bytes."""
+    """The metadata and state of a present or deleted attachment."""
 
     sha256: Hex32
     kind: Literal["telemetry", "envelope", "photo", "goods", "document"] | None = Field(
@@ -37,7 +37,7 @@ class AttachmentsAbout(Model):
 
 
 class DeletedAttachment(Model):
-    """An attachment that is not here any more."""
+    """Confirmation that an attachment was deleted."""
 
     sha256: Hex32
     deleted: Literal[True]
@@ -88,61 +88,61 @@ class OpeningDocument(Model):
 
 
 class OpeningPage(Model):
-    """A page of the log, oldest first."""
+    """A page of the log of openings, oldest first."""
 
     openings: list[OpeningDocument]
     next: str | None
 
 
 class ErasureTaken(Model):
-    """A request for an erasure, or the record of one, that is on the gateway's disk."""
+    """Confirmation that an erasure request or response is on the gateway's disk."""
 
     id: Hex32
     new: bool
 
 
 class ErasureDocument(Model):
-    """A request for an erasure, or what was erased."""
+    """An erasure request, or the response to one."""
 
     id: Hex32
     subject: str
     by: str
-    time_ms: int = Field(description="When the gateway got it.")
+    time_ms: int = Field(description="When the gateway received it.")
     erased: list[Hex32] | None = Field(description="Hashes of the deleted files; null for a request or a refusal.")
-    refused: str | None = Field(None, description="Why a request was refused; null for all else.")
+    refused: str | None = Field(None, description="Why a request was refused; otherwise null.")
     open: bool = Field(description="A request that nobody has answered yet.")
     statement: str = Field(description="The signed statement, base64.")
 
 
 class ErasurePage(Model):
-    """A page of them, the oldest first."""
+    """A page of erasure requests and responses, oldest first."""
 
     erasures: list[ErasureDocument]
     next: str | None
 
 
 class HoldTaken(Model):
-    """A legal hold, or the end of one, that is on the gateway's disk."""
+    """Confirmation that a statement that places or lifts a legal hold is on the gateway's disk."""
 
     id: Hex32
     new: bool
 
 
 class HoldDocument(Model):
-    """A legal hold, or the end of those that stood."""
+    """A statement that places a legal hold or lifts earlier ones."""
 
     id: Hex32
     subject: str
     by: str
-    time_ms: int = Field(description="When the gateway got it.")
+    time_ms: int = Field(description="When the gateway received it.")
     reason: str
-    lifts: list[Hex32] | None = Field(None, description="Ids of the holds that it ends; none for a hold.")
+    lifts: list[Hex32] | None = Field(None, description="Ids of the holds that it lifts; null for a hold.")
     stands: bool = Field(description="A hold that nobody has lifted.")
     statement: str = Field(description="The signed statement, base64.")
 
 
 class HoldPage(Model):
-    """A page of them, the oldest first."""
+    """A page of placed and lifted legal holds, oldest first."""
 
     holds: list[HoldDocument]
     next: str | None
@@ -160,13 +160,13 @@ class EnvelopeKeyDocument(Model):
 
 
 class AuthorityEnvelopeKeys(Model):
-    """The keys of one authority, the current one last."""
+    """The envelope keys of one authority, the current one last."""
 
     authority: str
     keys: list[EnvelopeKeyDocument]
 
 
 class EnvelopeKeysDocument(Model):
-    """The keys of all authorities."""
+    """The envelope keys of all authorities."""
 
     authorities: list[AuthorityEnvelopeKeys]

@@ -48,7 +48,7 @@ from comity.contracts.declaration.record import Declaration, content_of, declara
 from comity.ledger.errors import LedgerError, Untrue
 from comity.ledger.statement import Statement, parse_statement
 
-# What a route that opens something can answer, for its OpenAPI description.
+# The problems that a route that opens sealed data can return, for its OpenAPI description.
 PROBLEMS = (
     "not_found",
     "not_yours_to_open",

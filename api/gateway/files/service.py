@@ -1,16 +1,15 @@
-"""Attachments at the gateway: who may upload and read them, and which must be here before a statement is accepted.
+"""Access rules for attachments: who may upload and read them, and which must be present before a statement is accepted.
 
-Customs, auditors and the sender may read an attachment. Those who may see a statement that names a telemetry batch, a
-photo or a goods list may read that file too: the reader names the statement. A declarant may read the documents
-of its declaration. Nobody else may read an envelope or a document.
+Customs, auditors and the sender may read an attachment. A caller who may see a statement that names a telemetry batch,
+a photo or a goods list may read that file too, by naming the statement. A declarant may read the documents of its
+declaration. Nobody else may read an envelope or a document.
 
-Promises: a statement that names an envelope, a goods list or documents is accepted only if these are here.
-Otherwise the authorities would find a hash on the ledger, and no file for it. There are two exceptions: the statement
-is on the ledger already, or an earlier final statement about the same subject names the same file, which was deleted
-since. If somebody may not read a file, the answer is the same as if there were none. A file belongs to one
-subject (`owner`), whoever else signs its hash.
-
-Does not: delete what a legal hold covers (`api.gateway.files.legal_holds`).
+Guarantees: a statement that names an envelope, a goods list or documents is accepted only if this gateway has them.
+Otherwise the ledger would contain a hash without a file. There are two exceptions: the statement is already on the
+ledger, or an earlier final statement about the same subject names the same file, which has since been deleted. A caller
+who may not read a file gets the same response as for a missing file. A file belongs to one subject
+(`FileReferences.owner`), even if others sign its hash. Files under a legal hold are never deleted
+(`api.gateway.files.legal_holds`).
 """
 
 from __future__ import annotations
@@ -45,21 +44,21 @@ from comity.ledger.statement import Statement, parse_statement, verify_statement
 from comity.ledger.tlog.cosignature import cosignature_timestamp_s
 from comity.ledger.tlog.note import parse_note
 
-# Bodies that are being received are in memory: so many at a time, so many of one participant.
+# Uploads are buffered in memory, so their number is limited in total and per participant.
 UPLOADS_MAX = 32
 UPLOADS_OF_ONE_MAX = 2
 _DOWNLOADS_MAX = 32
 _DOWNLOADS_OF_ONE_MAX = 8
-# A key that is not known may be on its way: looked for so often, so long apart.
+# An unknown key may be about to be enrolled: the number of look-ups, and the pause between them.
 KEY_LOOKS = 5
 KEY_LOOK_S = 0.2
 _NOT_COPIED_RETRY_MS = 5_000
-# What these participants upload is about themselves: their tracks, their declarations.
+# Uploads by these roles are about the uploader itself: its telemetry or its declarations.
 _FILE_SUBJECT_ROLES = frozenset({"truck", "eseal", "declarant"})
 
 
 class Attaching:
-    """The attachments of one gateway."""
+    """Uploads, reads and deletes the attachments of one gateway, and enforces who may do so."""
 
     def __init__(
         self,
@@ -95,9 +94,10 @@ class Attaching:
             self._store.close()
 
     async def sweep(self) -> int:
-        """Delete what has been kept for long enough, as far as the cosigners of the newest final checkpoint say, too.
+        """Delete expired attachments, except those under a legal hold, and return how many were deleted.
 
-        Where nothing is final nothing is deleted: it can wait. What a legal hold covers stays.
+        A file must have expired by both the local clock and the cosignatures of the newest final checkpoint. Without a
+        final checkpoint nothing is deleted.
         """
         agreed_s = _cosigned_at_s(self._pool.finality.checkpoint)
         if self._store is None or agreed_s is None:
@@ -112,7 +112,9 @@ class Attaching:
     async def put(
         self, principal: Principal, sha256: bytes, kind: Kind, data: bytes, statement_id: bytes | None = None
     ) -> bool:
-        """Keep an attachment; False if it was here already. `statement_id`: the statement for which it is copied."""
+        """Store an attachment. Return False if it was already present. For a copy, `statement_id` names its
+        statement.
+        """
         store = self.store
         self.admit(principal, kind)
         about, is_copy = None, False
@@ -122,7 +124,7 @@ class Attaching:
                 is_copy = statement.iss != principal.id
                 about = await self.whose_batch(sha256) or (None if kind is TELEMETRY else statement.sub)
         try:
-            # What is on the ledger already was checked when it was lodged, against the keys of that day.
+            # A copy was checked when it was first lodged, against the keys of that time.
             if kind is ENVELOPE and not is_copy:
                 await self._check_recipients(parse_envelope(data).boxes)
             elif kind is DOCUMENT and not is_copy:
@@ -138,20 +140,20 @@ class Attaching:
         except QuotaExceeded as error:
             raise Problem("attachments_full", str(error)) from error
         except OSError as error:
-            raise Problem("attachments_full", f"the disk says: {error.strerror or error}") from error
+            raise Problem("attachments_full", f"disk error at the gateway: {error.strerror or error}") from error
 
     def admit(self, principal: Principal, kind: Kind) -> None:
-        """Raise before the body is read, of whoever may not send this kind."""
+        """Raise a Problem if the caller may not upload this kind of file. Call this before reading the body."""
         if not principal.roles & kind.roles:
             raise Problem("not_yours_to_send", f"{kind.name}: expected one of {', '.join(sorted(kind.roles))}")
 
     @property
     def receiving(self) -> int:
-        """How many bodies are on their way in."""
+        """The number of uploads in progress."""
         return self._uploading.total()
 
     def uploading(self, principal: Principal) -> AbstractContextManager[None]:
-        """A place to receive a body in; Problem("overloaded") if there is none."""
+        """Reserve memory for an upload. Raises Problem("overloaded") if too many are in progress."""
         return _slot(self._uploading, principal, UPLOADS_MAX, UPLOADS_OF_ONE_MAX, "received")
 
     def downloading(self, principal: Principal) -> AbstractContextManager[None]:
@@ -167,8 +169,10 @@ class Attaching:
         await self._check_recipients(sealed_to)
 
     async def _check_recipients(self, sealed_to: tuple[Box, ...]) -> None:
-        """A copy for every authority, by its key or one that was its key until lately: a statement may be as old as
-        `iat_skew_hard_s` when it is taken, so that is how long a key of before is sealed to without anybody being late.
+        """Raise a Problem unless the file is sealed to every authority's current or recently replaced key.
+
+        A statement may be up to `iat_skew_hard_s` old when it is accepted, so a replaced key remains acceptable for
+        that long.
         """
         boxes = {box.authority: box.kid for box in sealed_to}
         since_ms = int(time.time() * 1000) - 1000 * await self.skew_hard_s()
@@ -176,20 +180,22 @@ class Attaching:
             taken = {key.kid for key in keys.keys if key.until_ms is None or key.until_ms > since_ms}
             if keys.current is None or boxes.get(name) in taken:
                 continue
-            of_before = boxes.get(name) in {key.kid for key in keys.keys}
-            why = "is sealed to an old key" if of_before else "no copy is sealed to a key"
+            is_old_key = boxes.get(name) in {key.kid for key in keys.keys}
+            why = "is sealed to an old key" if is_old_key else "no copy is sealed to a key"
             current = keys.current.kid.hex()
             raise Problem("envelope_not_sealed_to_all", f"{name}: {why}: expected {current}, the key in force")
 
     async def skew_hard_s(self) -> int:
-        """How old a statement may be when it is taken."""
+        """Return the maximum age, in seconds, at which the validators still accept a statement."""
         return await fetch_skew_hard_s(self._pool)
 
     async def envelope_keys(self) -> dict[str, EnvelopeKeys]:
-        """What each authority has published, by its name; of one that has not, no keys."""
+        """Return the published envelope keys by authority name. An authority that has published none has an empty
+        list.
+        """
         best = self._pool.best_status()
         if best is None:
-            raise Problem("validators_unreachable", "no validator has said which authorities there are")
+            raise Problem("validators_unreachable", "no validator has reported the list of authorities yet")
         names = sorted(authority.name for authority in best.authorities)
         records = await self._pool.records([envelope_keys_key(name) for name in names])
         found = {}
@@ -199,7 +205,9 @@ class Attaching:
         return found
 
     async def get(self, principal: Principal, sha256: bytes, statement_id: bytes | None) -> tuple[Entry, bytes]:
-        """An attachment that the caller may read; Problem("not_found") for all else."""
+        """Return an attachment and its metadata. Raises Problem("not_found") if it is absent or the caller may not read
+        it.
+        """
         entry = await self.entry(principal, sha256, statement_id)
         return entry, await self.read(entry)
 
@@ -217,13 +225,13 @@ class Attaching:
         return data if part is None else data[: len(part)]
 
     async def entry(self, principal: Principal, sha256: bytes, statement_id: bytes | None) -> Entry:
-        """What is known of it, the bytes not looked at."""
+        """Return the metadata of an attachment that the caller may read, without reading its bytes."""
         entry = self.store.entry(sha256)
         if entry is not None and await self._may_read(principal, entry, statement_id):
             return entry
         if entry is None and statement_id is not None:
             statement = await self._visible_statement(principal, statement_id)
-            kind = await self._awaited(principal, sha256, statement)
+            kind = await self._pending_kind(principal, sha256, statement)
             if kind is not None:
                 raise await self.not_copied(sha256, kind, statement.sub)
         raise Problem("not_found")
@@ -237,7 +245,7 @@ class Attaching:
             await self._copier.request(sha256, kind, subject)
         return Problem("attachment_not_copied", detail, retry_after_ms=_NOT_COPIED_RETRY_MS)
 
-    async def _awaited(self, principal: Principal, sha256: bytes, statement: Statement) -> Kind | None:
+    async def _pending_kind(self, principal: Principal, sha256: bytes, statement: Statement) -> Kind | None:
         """Return the kind of an absent file if the caller could read it once it is here, and it may still come."""
         kind = references_of(statement.kind, statement.payload).get(sha256)
         if kind is None or await asyncio.to_thread(self.store.is_deleted, sha256):
@@ -269,18 +277,18 @@ class Attaching:
         return statement.iss == entry.by or await self._is_about(entry, statement.sub)
 
     async def _is_about(self, entry: Entry, subject: str) -> bool:
-        """Whether what somebody else left belongs to this subject: anybody can sign a hash that he has seen."""
+        """Return whether another sender's file belongs to this subject. Signing its hash is no proof of that."""
         subjects = await asyncio.to_thread(self.store.subjects, entry.sha256)
         if subjects or entry.kind is not TELEMETRY:
             return subject in subjects
-        # Left by a terminal for a truck, or copied from the other side by a release that did not say for what.
+        # No subject is stored if a terminal uploaded it for a truck, or an older release copied it.
         whose = await self.whose_batch(entry.sha256)
         if whose is not None:
             await asyncio.to_thread(self.store.note_subject, entry.sha256, whose)
         return subject == whose
 
     async def whose_batch(self, sha256: bytes) -> str | None:
-        """Return the subject whose statement first named a file; None if none did, or the validators cannot say."""
+        """Return the subject whose statement first named a file; None if none did or the index is unavailable."""
         return await self._references.first_subject_if_indexed(sha256)
 
     async def _visible_statement(self, principal: Principal, statement_id: bytes) -> Statement:
@@ -288,17 +296,19 @@ class Attaching:
         return parse_statement(info.statement)
 
     async def _is_evidence_of_others(self, sha256: bytes, subject: str) -> bool:
-        """Whether `subject` only uploaded a file, as a gate or an officer does, and it documents somebody else."""
+        """Return whether `subject` only uploaded the file, as a gate or an officer does, and it is about somebody
+        else.
+        """
         entry = self.store.entry(sha256)
         if entry is None or entry.by != subject or await self._access.roles_of(subject) & _FILE_SUBJECT_ROLES:
             return False
         return await self._references.first_subject(sha256) is not None
 
     async def about(self, principal: Principal, subject: str) -> list[dict[str, Any]]:
-        """List what there is, or was, about a declaration, a movement or a participant: what `comity erase` deletes.
+        """List the present and deleted files of a declaration, movement or participant: what `comity erase` deletes.
 
-        That includes the files of every version, and files that no statement names. It never includes a file that
-        belongs to another subject. For customs and auditors.
+        The list includes the files of every version, and files that no statement names. It never includes a file that
+        belongs to another subject. Only customs and auditors may call this.
         """
         if not principal.sees_all:
             raise Problem("not_found")
@@ -323,8 +333,8 @@ class Attaching:
             found.append({"sha256": sha256.hex(), "kind": kind, "state": state, "on_ledger": sha256 in named})
         return found
 
-    async def _said_before(self, subject: str, goods_list: object) -> bool:
-        """Whether a final statement about the subject says the very same of its goods list, deleted since."""
+    async def _has_same_goods_list(self, subject: str, goods_list: object) -> bool:
+        """Return whether a final statement about the subject has an identical goods list summary."""
         async for _, statement in self.statements_about(subject):
             content = statement.payload.get("content")
             if isinstance(content, dict) and content.get("goods_list") == goods_list:
@@ -332,7 +342,7 @@ class Attaching:
         return False
 
     async def _referred(self, subject: str) -> AsyncIterator[tuple[bytes, Kind]]:
-        """What the final statements about a subject refer to."""
+        """Yield the hash and kind of each file that the final statements about a subject refer to."""
         async for _, statement in self.statements_about(subject):
             for sha256, kind in references_of(statement.kind, statement.payload).items():
                 yield sha256, kind
@@ -342,8 +352,9 @@ class Attaching:
         return self._references.statements_about(subject, first)
 
     async def delete(self, principal: Principal, sha256: bytes, *, absent: bool = False) -> None:
-        """For a registrar or an officer of the gateway's own authority. `absent`: also what is not here, so that it
-        does not come.
+        """Delete an attachment permanently, for a registrar or officer of this gateway's authority.
+
+        With `absent`, a file that is not present is marked as deleted too, so that it cannot be uploaded later.
         """
         own = principal.authority == self._authority
         if not own or not principal.roles & {"customs.registrar", "customs.officer"}:
@@ -355,20 +366,20 @@ class Attaching:
                 was_here = await asyncio.to_thread(store.delete, sha256, absent=absent)
                 if self._copier is not None and (was_here or absent):
                     await asyncio.to_thread(self._copier.forget, sha256)
-            except OSError as error:  # that it was deleted has to be on the disk first
+            except OSError as error:  # the deletion must be recorded on disk first
                 raise of_disk(error) from error
             if not was_here and not absent:
                 raise Problem("not_found")
 
     async def require(self, signed: Signed) -> None:
-        """Raise unless goods list and envelope of a statement are here, or the statement is on the log already.
+        """Raise a Problem unless the files that a statement names are present, or the statement is already on the log.
 
-        What is here is told to nobody whose signature does not hold.
+        A statement with an invalid signature passes unchecked, so that it cannot be used to probe for files.
         """
         if signed.envelope is None and signed.goods is None and not signed.documents:
             return
-        if not await self._signature_holds(signed):
-            return  # validators refuse it, whatever is here
+        if not await self._is_signature_valid(signed):
+            return  # validators will refuse it anyway
         await self._require_goods(signed)
         await self._require_documents(signed)
         wanted = signed.envelope
@@ -380,16 +391,20 @@ class Attaching:
             return
         if (await self._pool.statement(signed.id)).found:
             return
-        # Deleted since, or its time is over: what stays committed must not stand in the way of a correction.
+        # A file that was deleted or has expired must not block an amendment that still names it.
         if wanted in {sha256 async for sha256, _ in self._referred(parse_statement(signed.raw).sub)}:
             return
-        raise Problem("envelope_missing", f"envelope {wanted.hex()} is not here", statement_id=signed.id.hex())
+        raise Problem(
+            "envelope_missing", f"envelope {wanted.hex()} is not at this gateway", statement_id=signed.id.hex()
+        )
 
-    async def _signature_holds(self, signed: Signed) -> bool:
-        """Problem("key_unknown") where nobody here knows the key, after the same patience that validators have."""
+    async def _is_signature_valid(self, signed: Signed) -> bool:
+        """Return whether the signature is valid. Raises Problem("key_unknown") after waiting as long as validators
+        do.
+        """
         statement = parse_statement(signed.raw)
-        for look in range(KEY_LOOKS):
-            if look:
+        for attempt in range(KEY_LOOKS):
+            if attempt:
                 await asyncio.sleep(KEY_LOOK_S)
             key = await self._access.key_of(statement.iss, statement.kid)
             if key is not None:
@@ -422,7 +437,7 @@ class Attaching:
         return entry is not None and entry.kind is DOCUMENT and subject in self.store.subjects(sha256)
 
     async def _require_goods(self, signed: Signed) -> None:
-        """The list says what the statement says of it: validators see the statement alone."""
+        """Raise a Problem unless the goods list is present and matches the statement. Validators never see the list."""
         if signed.goods is None:
             return
         data = None
@@ -434,34 +449,38 @@ class Attaching:
             if data is not None:
                 await asyncio.to_thread(unfold, statement.sub, payload["content"], data)
                 return
-            problem = Problem("goods_list_missing", f"goods list {signed.goods.hex()} is not here")
-            if await self._said_before(statement.sub, payload["content"]["goods_list"]):
+            problem = Problem("goods_list_missing", f"goods list {signed.goods.hex()} is not at this gateway")
+            if await self._has_same_goods_list(statement.sub, payload["content"]["goods_list"]):
                 return
         except (LedgerError, KeyError, TypeError, AttributeError):
-            # Whoever asks may not be allowed to read the list: what differs is for `comity goods show` to say.
-            problem = Problem("goods_list_differs", f"goods list {signed.goods.hex()} is not what the statement says")
+            # Give no details: the submitter may not be allowed to read the list. `comity goods show` explains.
+            problem = Problem("goods_list_differs", f"goods list {signed.goods.hex()} does not match the statement")
             if data is not None and not await self._may_know_of(signed.goods, statement):
-                problem = Problem("goods_list_missing", f"goods list {signed.goods.hex()} is not here")
+                problem = Problem("goods_list_missing", f"goods list {signed.goods.hex()} is not at this gateway")
         if not (await self._pool.statement(signed.id)).found:
             problem.statement_id = signed.id.hex()
             raise problem
 
     async def _check_subject(self, signed: Signed, wanted: bytes) -> None:
-        """The envelope says what it is about: another would leave a hash on the ledger that opens something else."""
+        """Raise a Problem unless the envelope is about the same subject as the statement that names it."""
         data = await asyncio.to_thread(self.store.get, wanted)
-        if data is None:  # set aside at this moment: it is damaged
-            raise Problem("envelope_missing", f"envelope {wanted.hex()} is not here", statement_id=signed.id.hex())
+        if data is None:  # it was just found to be damaged
+            raise Problem(
+                "envelope_missing", f"envelope {wanted.hex()} is not at this gateway", statement_id=signed.id.hex()
+            )
         statement = parse_statement(signed.raw)
         expected, got = statement.sub, parse_envelope(data).subject
         if expected != got and not (await self._pool.statement(signed.id)).found:
             if not await self._may_know_of(wanted, statement):
-                raise Problem("envelope_missing", f"envelope {wanted.hex()} is not here", statement_id=signed.id.hex())
-            # What else it is about, whoever names its hash need not know.
+                raise Problem(
+                    "envelope_missing", f"envelope {wanted.hex()} is not at this gateway", statement_id=signed.id.hex()
+                )
+            # Do not reveal the envelope's real subject.
             detail = f"envelope {wanted.hex()} is not about {expected!r:.80}, as the statement is"
             raise Problem("envelope_of_other_subject", detail, statement_id=signed.id.hex())
 
     async def _may_know_of(self, sha256: bytes, statement: Statement) -> bool:
-        """Whether the signer may learn that this is here: anybody can sign a hash that he has seen."""
+        """Return whether the signer may learn that this file exists. Signing its hash gives no such right."""
         entry = self.store.entry(sha256)
         signer = await self._access.principal(statement.iss, statement.kid)
         return entry is not None and signer is not None and (signer.sees_all or entry.by == signer.id)
@@ -482,7 +501,7 @@ def _slot(used: Counter[str], principal: Principal, in_all: int, of_one: int, ac
 
 
 def _cosigned_at_s(checkpoint: bytes) -> int | None:
-    """The earliest time that a cosigner of a final checkpoint gives."""
+    """Return the earliest cosignature timestamp of a final checkpoint, or None if there is none."""
     times_s = []
     for line in parse_note(checkpoint).signatures if checkpoint else ():
         with suppress(Malformed):  # a log key's line has no time

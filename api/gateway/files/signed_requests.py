@@ -1,9 +1,9 @@
-"""What legal holds and requests for an erasure share: people leave them at a gateway, signed, and others see them.
+"""The base of legal holds and erasure requests: signed statements that are stored at a gateway, not on the ledger.
 
-Promises: takes a request only from the person who signed it, with a key in force, and none that was signed for
+Guarantees: a request is accepted only from the person who signed it, with a valid key, and never if it was signed for
 another ledger.
 
-Does not: know what a request asks for; `api.gateway.files.legal_holds` and `api.gateway.files.erasures` do.
+`api.gateway.files.legal_holds` and `api.gateway.files.erasures` interpret the requests.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from comity.ledger.statement import Statement, verify_statement
 
 
 class SignedRequests:
-    """See the module. They are in one file beside the attachments; a gateway without attachments takes none."""
+    """Verifies, stores and lists signed requests. A gateway without an attachments folder accepts none."""
 
     def __init__(
         self, directory: Path | None, file_name: str, *, pool: ValidatorPool, access: Access, binding: LedgerBinding
@@ -49,7 +49,7 @@ class SignedRequests:
         return self._records
 
     async def keep(self, statement: Statement, ends: bool) -> dict[str, Any]:
-        """Keep what was taken; `ends`: whether it ends those before it. It is on the disk when this returns."""
+        """Store an accepted statement durably. If `ends` is true, it closes the earlier requests about its subject."""
         row = (statement.id, statement.sub, ends, int(time.time()), statement.raw)
         try:
             new = await asyncio.to_thread(self.records.add, *row)
@@ -58,12 +58,14 @@ class SignedRequests:
         return {"id": statement.id_hex, "new": new}
 
     async def check_signer(self, principal: Principal, statement: Statement) -> None:
-        """Untrue unless it was signed by who brings it, with the key that its token proves to be in force."""
+        """Raise Untrue unless the caller signed the statement with its token's key; Problem if it is not bound as
+        required.
+        """
         if (statement.iss, statement.kid) != (principal.id, principal.kid):
             raise Untrue("signer_differs", f"expected the signature of {principal.id}, by the key of its token")
         key = await self._access.key_of(statement.iss, statement.kid)
         if key is None:
-            raise Untrue("key_unknown", "the key is not known any more")
+            raise Untrue("key_unknown", "the signing key is no longer enrolled")
         verify_statement(statement, key)
         if self._binding.is_for_other_ledger(statement):
             raise self._binding.other_ledger_problem(statement.id)
@@ -75,7 +77,9 @@ class SignedRequests:
     async def page(
         self, principal: Principal, subject: str, after: int, limit: int, open_only: bool = False
     ) -> tuple[list[Kept], int | None]:
-        """Some of them, and behind which place the next page begins; for customs and auditors."""
+        """Return a page of records, and the position after which the next page starts. For customs and auditors
+        only.
+        """
         if not principal.sees_all:
             raise Problem("not_found")
         found = await asyncio.to_thread(self.records.page, subject, after, limit + 1, open_only)
@@ -83,7 +87,7 @@ class SignedRequests:
 
 
 def signed_view(statement: Statement, kept: Kept, **said: Any) -> dict[str, Any]:
-    """One as the gateway shows it: who said what about whom, and what was signed."""
+    """Return the JSON view of a stored statement: signer, subject, the given fields, and the signed bytes."""
     return {
         "id": statement.id_hex,
         "subject": statement.sub,

@@ -1,17 +1,15 @@
-"""Stores the files that statements name by their hash: telemetry batches, envelopes, goods lists, photos, documents.
+"""Stores the files that statements name by hash: telemetry batches, envelopes, goods lists, photos and documents.
 
-All are stored as bytes under their SHA-256. A gateway can lose everything else and ask for it again, but not these
-files. So each is written like a file of the ledger: under another name, synced, renamed, and then the folder is synced.
-Before the content, each file has its sender and time, with a hash of these.
+Each file is stored under its SHA-256, after a header with its sender, its time and a hash of these. A gateway cannot
+recover these files from the validators, so each is written atomically: to a temporary name, synced, renamed, and then
+the folder is synced.
 
-Promises: when `put` returns, the file survives a crash. What `get` returns has the hash that was asked for: a file with
-another hash is moved to `damaged/`, counted, and never given out, and may be uploaded again. There are limits for the
-space of all files, for the space of each participant, and for the time for which a file is kept. The space is that on
-the disk, where a file of ten bytes takes a whole block: so many small files cannot fill disk or memory unnoticed. A
-file that was deleted or has expired is not accepted again: nobody can undo a deletion.
+Guarantees: when `put` returns, the file survives a crash. `get` returns only bytes with the requested hash: a corrupt
+file is moved to `damaged/`, counted, and may be uploaded again. Total space, space per participant and retention time
+are limited. Space is counted in disk blocks, so many small files cannot fill the disk or memory unnoticed. A file that
+was deleted or has expired is not accepted again.
 
-Does not: keep anything for ever, copy files to other gateways (`api.gateway.files.copying` does), or know who may read
-what (`api.gateway.access`).
+`api.gateway.files.copying` copies files between gateways, and `api.gateway.access` decides who may read what.
 
 Only one process may use the folder: a second one is refused.
 """
@@ -44,7 +42,7 @@ log = structlog.get_logger("comity.api.gateway.files.store")
 MAGIC = b"comity attachment 1\n"
 HEADER_LENGTH_BYTES = 2
 MAX_HEADER_BYTES = 512
-BLOCK_BYTES = 4096  # of most file systems
+BLOCK_BYTES = 4096  # the block size of most file systems
 DAY_S = 86_400
 PARTIAL = "partial"
 DAMAGED = "damaged"
@@ -55,7 +53,7 @@ DIRECTORY_MODE = 0o700
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """What is known of an attachment without its bytes."""
+    """The metadata of a stored attachment."""
 
     sha256: bytes
     kind: Kind
@@ -65,25 +63,25 @@ class Entry:
 
     @property
     def taken_bytes(self) -> int:
-        """The space on the disk, in whole blocks and with the longest header that there may be."""
+        """The disk space that the file uses, in whole blocks, assuming the longest possible header."""
         file_bytes = len(MAGIC) + HEADER_LENGTH_BYTES + HASH_BYTES + MAX_HEADER_BYTES + self.size_bytes
         return -(-file_bytes // BLOCK_BYTES) * BLOCK_BYTES
 
 
 class QuotaExceeded(Exception):
-    """There is no room: for this participant, or for anybody."""
+    """The storage quota of the participant or of the gateway is exhausted."""
 
 
 class Deleted(Exception):
-    """These bytes were deleted here, and do not come back."""
+    """The attachment was deleted at this gateway and cannot be stored again."""
 
 
 class DirectoryTaken(Exception):
-    """Another process has the folder: two would each keep to half of the rules."""
+    """Another process has locked the attachments folder."""
 
 
 class AttachmentStore:
-    """The attachments of one gateway. `wall_clock` gives seconds since the epoch. Calls block on the disk."""
+    """The on-disk attachment store of one gateway. `wall_clock` returns seconds since the epoch. Calls block."""
 
     def __init__(self, limits: AttachmentLimits, wall_clock: Callable[[], float]) -> None:
         self._limits = limits
@@ -91,7 +89,7 @@ class AttachmentStore:
         self._root = limits.directory
         self._entries: dict[bytes, Entry] = {}
         self._used_by: Counter[str] = Counter()
-        # By kind, kept as they change: there may be millions, and whoever scrapes metrics asks on the event loop.
+        # Running totals by kind: there may be millions of files, and metrics are read on the event loop.
         self._number_of: Counter[str] = Counter()
         self._bytes_of: Counter[str] = Counter()
         self.used_bytes = 0
@@ -116,7 +114,7 @@ class AttachmentStore:
 
     def _load(self) -> None:
         for left in (self._root / PARTIAL).iterdir():
-            left.unlink()  # nobody was told that it is there
+            left.unlink()  # this upload was never acknowledged
         self.damaged = sum(1 for _ in (self._root / DAMAGED).iterdir())
         for folder in sorted(self._root.iterdir()):
             if len(folder.name) != 2 or not folder.is_dir():
@@ -139,12 +137,12 @@ class AttachmentStore:
                 self._index.forget(known)
 
     def _read(self, path: Path) -> Entry | None:
-        """What a file says of itself that the index does not know: of a release of before, or of a crash."""
+        """Read the metadata of a file that is missing from the index, after an upgrade or a crash."""
         try:
             with path.open("rb") as file:
                 entry = _read_header(file, bytes.fromhex(path.name), path.stat().st_size)
                 if self._index.is_deleted(entry.sha256):
-                    path.unlink()  # the machine stopped while it was being deleted
+                    path.unlink()  # a crash interrupted its deletion
                     return None
                 if entry.kind in _SUBJECTS and not self._index.subjects(entry.sha256):
                     self._index.add(entry.sha256, _SUBJECTS[entry.kind](_read_bytes(file, entry)))
@@ -157,54 +155,55 @@ class AttachmentStore:
         return len(self._entries)
 
     def counts(self) -> dict[str, tuple[int, int]]:
-        """How many of each kind there are, and their bytes."""
+        """Return the number of files and their total bytes for each kind."""
         return {name: (self._number_of[name], self._bytes_of[name]) for name in KINDS}
 
     def entry(self, sha256: bytes) -> Entry | None:
-        """Whether it is held, without touching the disk."""
+        """Return the metadata of a stored file, or None. Does not access the disk."""
         return self._entries.get(sha256)
 
     def is_deleted(self, sha256: bytes) -> bool:
-        """Whether it was deleted here, or its time was over."""
+        """Return whether the file was deleted or has expired at this gateway."""
         with self._changing:
             return self._index.is_deleted(sha256)
 
     def is_damaged(self, sha256: bytes) -> bool:
-        """Whether a file of this name was set aside."""
+        """Return whether a file with this hash was moved to `damaged/`."""
         return (self._root / DAMAGED / sha256.hex()).exists()
 
     def about(self, subject: str) -> list[bytes]:
-        """What says of itself that it is about this, damaged or not; and what a participant of this name left."""
+        """Return the hashes of the files about a subject, including damaged ones, and of the files that it uploaded."""
         with self._changing:
-            said = self._index.about(subject)
+            indexed = self._index.about(subject)
             left = [entry.sha256 for entry in self._entries.values() if entry.by == subject]
-        return list(dict.fromkeys([*said, *left]))
+        return list(dict.fromkeys([*indexed, *left]))
 
     def note_subject(self, sha256: bytes, subject: str) -> None:
-        """Remember what it is about, where that was found out later."""
+        """Record the subject of a stored file, if it became known only after the upload."""
         with self._changing:
             if sha256 in self._entries:
                 self._index.add(sha256, subject)
 
     def subjects(self, sha256: bytes) -> frozenset[str]:
-        """What it is known to be about."""
+        """Return the known subjects of a file."""
         with self._changing:
             return self._index.subjects(sha256)
 
     def whose(self, sha256: bytes) -> frozenset[str]:
-        """What it is known to be about, and who left it."""
+        """Return the known subjects of a file, together with its sender."""
         entry = self._entries.get(sha256)
         return self.subjects(sha256) | ({entry.by} if entry is not None else frozenset())
 
     def put(
         self, sha256: bytes, kind: Kind, by: str, data: bytes, about: str | None = None, *, is_copy: bool = False
     ) -> bool:
-        """Keep the bytes; False if they were here already. They are on the disk when this returns.
+        """Store a file durably. Return False if it was already stored.
 
-        `about`: their subject, where they do not say it themselves. `is_copy`: of what somebody else has left at
-        another gateway, which takes none of the room of who copies.
+        `about` is the subject of a file that does not name one itself. `is_copy` marks a copy from another gateway,
+        which is not limited by the participant's quota.
 
-        Untrue if the hash is another, Malformed if they are not of the kind's form, Deleted, QuotaExceeded, or OSError.
+        Raises Untrue if the hash differs, Malformed if the bytes are not valid for the kind, Deleted, QuotaExceeded or
+        OSError.
         """
         if len(data) > kind.max_bytes:
             raise Malformed("too_large", f"expected at most {kind.max_bytes} bytes of {kind.name}, got {len(data)}")
@@ -217,17 +216,17 @@ class AttachmentStore:
             if sha256 in self._entries:
                 return False
             if self._index.is_deleted(sha256):
-                raise Deleted(f"{sha256.hex()} was deleted here, and is not taken again")
-            self._make_room(entry, is_copy=is_copy)
+                raise Deleted(f"{sha256.hex()} was deleted here, and cannot be uploaded again")
+            self._check_quota(entry, is_copy=is_copy)
             subject = subject_in(kind, data) or about
-            # First: of a file that was not written, the next start forgets it.
+            # Index first: the next start removes the row of a file that was never written.
             self._index.keep([_row_of(entry)], subject)
             self._write(entry, data)
             self._add(entry)
         return True
 
     def get(self, sha256: bytes) -> bytes | None:
-        """The bytes of this hash, or None. A file that holds anything else is set aside."""
+        """Return the bytes with this hash, or None. A corrupt file is moved to `damaged/`."""
         entry = self._entries.get(sha256)
         if entry is None:
             return None
@@ -259,13 +258,13 @@ class AttachmentStore:
                 file.seek(offset, os.SEEK_CUR)
                 return file.read(length)
         except (FileNotFoundError, LedgerError):
-            data = self.get(sha256)  # sets a damaged file aside
+            data = self.get(sha256)  # moves a corrupt file to `damaged/`
             return None if data is None else data[offset : offset + length]
 
     def delete(self, sha256: bytes, *, absent: bool = False) -> bool:
-        """Do away with it, whole or damaged, for ever; False if it is not here.
+        """Delete a file permanently, whether intact or damaged. Return False if it is not present.
 
-        `absent`: remember it even so, that nobody brings it.
+        With `absent`, a missing file is recorded as deleted too, so that it cannot be uploaded later.
         """
         with self._changing:
             entry = self._entries.get(sha256)
@@ -275,7 +274,7 @@ class AttachmentStore:
                 if absent:
                     self._index.delete(sha256, int(self._clock()))
                 return False
-            # First: what a crash leaves is deleted at the next start.
+            # Index first: the next start deletes a file that a crash left behind.
             self._index.delete(sha256, int(self._clock()))
             if is_damaged:
                 self._delete_damaged(damaged)
@@ -291,28 +290,28 @@ class AttachmentStore:
         self.damaged -= 1
 
     def sweep(self, agreed_s: float, held: Callable[[bytes], bool] = lambda _: False) -> int:
-        """Delete what has been here for as long as its kind is kept. Returns how many.
+        """Delete the files whose retention time has passed, except `held` ones, and return how many were deleted.
 
-        By this machine's clock and by `agreed_s`, a time that others say it is at least: what one clock that is ahead
-        for a moment would delete, nobody has any more. What is `held` stays, however old it is.
+        A file must have expired by both the local clock and `agreed_s`, a time that the cosigners confirm. This
+        prevents one clock that jumps ahead from destroying files.
         """
         now_s = min(self._clock(), agreed_s)
-        over = [e for e in list(self._entries.values()) if now_s - e.stored_s >= self._kept_s(e.kind)]
-        over = [entry for entry in over if not held(entry.sha256)]
-        for entry in over:
+        expired = [e for e in list(self._entries.values()) if now_s - e.stored_s >= self._retention_s(e.kind)]
+        expired = [entry for entry in expired if not held(entry.sha256)]
+        for entry in expired:
             self.delete(entry.sha256)
         kept_aside = {path.name for path in (self._root / DAMAGED).iterdir() if held(_hash_in(path.name))}
         with self._changing:
-            # Nobody can read what kind a damaged file was: it goes when the last of all kinds would.
-            longest_s = max(self._kept_s(kind) for kind in KINDS.values())
+            # The kind of a damaged file is unknown, so it gets the longest retention time.
+            longest_s = max(self._retention_s(kind) for kind in KINDS.values())
             for path in list((self._root / DAMAGED).iterdir()):
                 if path.name not in kept_aside and now_s - path.stat().st_mtime >= longest_s:
                     self._delete_damaged(path)
-        if over:
-            log.info("attachments_over", deleted=len(over))
-        return len(over)
+        if expired:
+            log.info("attachments_over", deleted=len(expired))
+        return len(expired)
 
-    def _kept_s(self, kind: Kind) -> int:
+    def _retention_s(self, kind: Kind) -> int:
         days = self._limits.telemetry_days if kind is TELEMETRY else self._limits.envelope_days
         return days * DAY_S
 
@@ -322,12 +321,14 @@ class AttachmentStore:
         name = sha256.hex()
         return self._root / name[:2] / name
 
-    def _make_room(self, entry: Entry, *, is_copy: bool) -> None:
+    def _check_quota(self, entry: Entry, *, is_copy: bool) -> None:
         limits = self._limits
         if not is_copy and self._used_by[entry.by] + entry.taken_bytes > limits.participant_quota_bytes:
-            raise QuotaExceeded(f"{entry.by} may keep {limits.participant_quota_bytes} bytes here")
+            raise QuotaExceeded(
+                f"{entry.by} has used its quota of {limits.participant_quota_bytes} bytes at this gateway"
+            )
         if self.used_bytes + entry.taken_bytes > limits.quota_bytes:
-            raise QuotaExceeded(f"this gateway keeps {limits.quota_bytes} bytes of attachments, and they are used")
+            raise QuotaExceeded(f"this gateway has used its quota of {limits.quota_bytes} bytes of attachments")
 
     def _write(self, entry: Entry, data: bytes) -> None:
         header = encode((entry.kind.name, entry.by, entry.stored_s))
@@ -374,7 +375,7 @@ class AttachmentStore:
         return True
 
 
-# What says of itself what it is about.
+# The kinds of file that name their own subject, and how to read it.
 _SUBJECTS: dict[Kind, Callable[[bytes], str]] = {
     ENVELOPE: lambda data: parse_envelope(data).subject,
     GOODS: lambda data: parse_goods_list(data).subject,
@@ -392,7 +393,7 @@ def _row_of(entry: Entry) -> File:
 
 
 def _hash_in(name: str) -> bytes:
-    """The hash that a file is named after; none where somebody has put another file there."""
+    """Return the hash in a file name, or empty bytes if the name is not hexadecimal."""
     try:
         return bytes.fromhex(name)
     except ValueError:
@@ -400,14 +401,14 @@ def _hash_in(name: str) -> bytes:
 
 
 def _read_header(file: BinaryIO, sha256: bytes, file_bytes: int) -> Entry:
-    """The entry that a file begins with; Malformed if it does not begin with one."""
+    """Parse the header of an attachment file. Raises Malformed if it is invalid."""
     start = file.read(len(MAGIC) + HEADER_LENGTH_BYTES)
     length = int.from_bytes(start[len(MAGIC) :], "big")
     if not start.startswith(MAGIC) or not 0 < length <= MAX_HEADER_BYTES or len(sha256) != HASH_BYTES:
-        raise Malformed("bad_attachment_file", "expected a file of an attachment")
+        raise Malformed("bad_attachment_file", "not an attachment file: the header is missing or invalid")
     digest, header = file.read(HASH_BYTES), file.read(length)
     if hashlib.sha256(header).digest() != digest:
-        raise Malformed("bad_attachment_file", "the header is not the one that was written")
+        raise Malformed("bad_attachment_file", "the file header is corrupt: its hash does not match")
     kind, by, stored_s = cast("tuple[str, str, int]", decode(header))
     if kind not in KINDS:
         raise Malformed("bad_attachment_file", f"expected one of {', '.join(KINDS)}, got {kind!r:.40}")
@@ -415,10 +416,10 @@ def _read_header(file: BinaryIO, sha256: bytes, file_bytes: int) -> Entry:
 
 
 def _read_bytes(file: BinaryIO, entry: Entry) -> bytes:
-    """What follows the header; Untrue if it is not what was stored."""
+    """Read the content after the header. Raises Untrue if its hash does not match."""
     data = file.read(entry.kind.max_bytes + 1)
     if hashlib.sha256(data).digest() != entry.sha256:
-        raise Untrue("attachment_hash_differs", "the bytes are not those that were stored")
+        raise Untrue("attachment_hash_differs", "the file content is corrupt: its hash does not match")
     return data
 
 

@@ -1,6 +1,5 @@
-"""The operations of the HTTP interface: one small module for each subject.
+"""The operations of the HTTP interface, one small module per subject.
 
-Promises: each operation describes itself, with an example and all its problems; `docs/http.md` is made from that.
-
-Does not: decide who may see what; `api.gateway.access` does.
+Each operation declares an example and all its problems, and `docs/http.md` is generated from these.
+`api.gateway.access` decides who may see what.
 """

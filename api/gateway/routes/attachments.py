@@ -32,7 +32,7 @@ from comity.api.problems import Problem
 from comity.contracts.registry.envelope_keys import envelope_keys_view
 from comity.ledger.errors import Misuse
 
-# Two megabytes over a poor radio link; a document may take as much longer as it may be larger.
+# Enough for two megabytes over a poor radio link. Documents may be larger, and get proportionally more time.
 UPLOAD_TIMEOUT_S = 120.0
 _DOCUMENT_TIMEOUT_FACTOR = 8
 # Smaller files are limited only by the number of open requests.
@@ -71,7 +71,7 @@ Sha256 = Annotated[str, Path(description="SHA-256 of the bytes, 64 lower-case he
 
 
 def attachment_hash(text: str) -> bytes:
-    """Parse the hash in an address."""
+    """Parse the attachment hash in a URL path. Raises Problem("bad_identifier")."""
     if not _HEX_HASH.fullmatch(text):
         raise Problem("bad_identifier", "hash of an attachment must be 64 lower-case hex digits")
     return bytes.fromhex(text)
@@ -90,7 +90,7 @@ def attachment_hash(text: str) -> bytes:
     response_model=AttachmentResult,
     openapi_extra=_BODY,
     responses={
-        200: example({"sha256": EXAMPLE_ID, "kind": "telemetry", "size_bytes": 2300, "new": False}, "Here already."),
+        200: example({"sha256": EXAMPLE_ID, "kind": "telemetry", "size_bytes": 2300, "new": False}, "Already stored."),
         201: {
             "model": AttachmentResult,
             **example({"sha256": EXAMPLE_ID, "kind": "telemetry", "size_bytes": 2300, "new": True}, "Kept."),
@@ -233,7 +233,7 @@ async def list_attachments(
 async def head_attachment(
     sha256: Sha256, gateway: GatewayDep, caller: CallerDep, statement: Annotated[str | None, Query()] = None
 ) -> Response:
-    """As GET, without the bytes and without looking at them."""
+    """Return the headers of an attachment without reading or verifying its bytes."""
     named = None if statement is None else statement_id_of(statement)
     entry = await gateway.attaching.entry(caller, attachment_hash(sha256), named)
     headers = {"Content-Type": entry.kind.media_type, "Content-Length": str(entry.size_bytes)}
@@ -243,7 +243,7 @@ async def head_attachment(
 @router.delete(
     "/v1/attachments/{sha256}",
     operation_id="deleteAttachment",
-    summary="Delete a file for ever",
+    summary="Delete a file permanently",
     description=(
         "For a registrar or an officer of this gateway's authority. The ledger and all proofs stay as they "
         "are. The gateway does not accept the file again. It refuses to delete what a legal hold covers."

@@ -1,7 +1,7 @@
 """The crossing certificate of a movement over HTTP: as a file to verify offline, or as a PDF to print.
 
-Promises: it has only statements that are final, and only those declarations that the caller may see. A PDF is made only
-if the certificate holds by the gateway's own policy file.
+Guarantees: it contains only final statements, and only declarations that the caller may see. A PDF is made only if the
+certificate is valid under the gateway's own policy file.
 """
 
 from __future__ import annotations
@@ -38,12 +38,12 @@ _STATEMENT_START = b"\xd2"
 HEARD_S = 1.0
 PDF = "application/pdf"
 Language = Literal["en", "ru", "kk", "zh"]
-_PRINTING = asyncio.Semaphore(1)  # a second of a core each
+_PRINTING = asyncio.Semaphore(1)  # each PDF takes a second of CPU time
 
 router = APIRouter(tags=["formats"])
 
 
-def _behind() -> Problem:
+def _lagging_problem() -> Problem:
     return Problem("validators_unreachable", "the validator that answers is behind", retry_after_ms=1_000)
 
 
@@ -53,7 +53,7 @@ async def _statements_about(gateway: Gateway, subject: str, size: int) -> AsyncI
     while position < size:
         page = await gateway.feed.page(position, subject)
         if page.next <= position:
-            raise _behind()
+            raise _lagging_problem()
         for entry in page.entries:
             if entry.index < size and entry.statement.sub == subject:
                 yield entry
@@ -64,7 +64,7 @@ async def _planned_declarations(gateway: Gateway, mrn: str, size: int) -> tuple[
     async for entry in _statements_about(gateway, mrn, size):
         with suppress(NoSuchMovement):
             return declarations_of((entry.statement,), mrn)
-    raise Problem("not_found", f"nothing on the ledger plans movement {mrn}, as far as both authorities have cosigned")
+    raise Problem("not_found", f"no final statement plans movement {mrn}")
 
 
 async def _feed(selector: StatementSelector, gateway: Gateway, subjects: Iterable[str], size: int) -> None:
@@ -81,43 +81,43 @@ async def _feed(selector: StatementSelector, gateway: Gateway, subjects: Iterabl
 
 
 async def _block_records(gateway: Gateway, indexes: Iterable[int], size: int) -> dict[int, bytes]:
-    """The block record of each statement, by rising indexes: the first entry after it that is no statement."""
+    """Return the block records of the statements at these ascending indexes: the next non-statement entry of each."""
     records: dict[int, bytes] = {}
     last = 0
     for index in indexes:
         if index < last:
-            continue  # in the block that is closed already
+            continue  # its block record was already found
         position = index + 1
         closing = None
         while closing is None and position < min(size, index + MAX_BLOCK_STATEMENTS + 1):
             page = await gateway.pool.entries(position, PAGE_MAX_ENTRIES)
             if not page.entries:
-                raise _behind()
+                raise _lagging_problem()
             closing = next((entry for entry in page.entries if entry.raw[:1] != _STATEMENT_START), None)
             position = page.entries[-1].index + 1
         if closing is None or closing.index >= size:
-            raise _behind()
+            raise _lagging_problem()
         last = closing.index
         records[last] = closing.raw
     return records
 
 
-async def _as_it_stands(gateway: Gateway, mrn: str) -> StatusProof | None:
-    """The movement's record with its proof, under a final checkpoint; None where no validator has one at hand."""
+async def _current_status_proof(gateway: Gateway, mrn: str) -> StatusProof | None:
+    """Return the movement's current record with its proof, or None if no validator can prove it now."""
     with suppress(Problem, Malformed):
         proof = parse_status_proof(await gateway.status_proof(movement_key(mrn)))
         if proof.value is not None:
-            async with asyncio.timeout(HEARD_S):  # the validator may know of a checkpoint that has not come here yet
+            async with asyncio.timeout(HEARD_S):  # the validator's checkpoint may not have arrived here yet
                 await gateway.pool.finality.beyond(proof.checkpoint.size - 1)
             return proof
     return None
 
 
 async def _certificate(gateway: Gateway, caller: Principal, mrn: str, declarations: bool) -> bytes:
-    standing = None
+    status_proof = None
     with suppress(TimeoutError):
-        standing = await _as_it_stands(gateway, mrn)
-    note = gateway.pool.finality.checkpoint if standing is None else standing.checkpoint_note
+        status_proof = await _current_status_proof(gateway, mrn)
+    note = gateway.pool.finality.checkpoint if status_proof is None else status_proof.checkpoint_note
     if not note:
         raise Problem("not_found", "no checkpoint has been cosigned by both authorities yet")
     size = parse_checkpoint(parse_note(note).text).size
@@ -125,12 +125,16 @@ async def _certificate(gateway: Gateway, caller: Principal, mrn: str, declaratio
     visible = [ucr for ucr in ucrs if declarations and await gateway.access.may_see_declaration(caller, ucr)]
     genesis = await gateway.pool.entries(0, 1)
     if not genesis.entries:
-        raise _behind()
+        raise _lagging_problem()
     entries = {0: genesis.entries[0].raw}
     record = movement = None
-    if standing is not None and standing.value is not None and len(standing.value) <= MAX_CERTIFICATE_RECORD_BYTES:
-        record, movement = (standing.value, standing.state_proof.encode()), decode_movement(standing.value)
-        entries[size - 1] = standing.block.encode()
+    if (
+        status_proof is not None
+        and status_proof.value is not None
+        and len(status_proof.value) <= MAX_CERTIFICATE_RECORD_BYTES
+    ):
+        record, movement = (status_proof.value, status_proof.state_proof.encode()), decode_movement(status_proof.value)
+        entries[size - 1] = status_proof.block.encode()
     try:
         selector = StatementSelector(mrn, visible, Genesis.decode(entries[0]), size)
         await _feed(selector, gateway, (mrn, *visible), size)
@@ -139,7 +143,7 @@ async def _certificate(gateway: Gateway, caller: Principal, mrn: str, declaratio
         entries |= await _block_records(gateway, (each.index for each in selection.statements), size)
         return await certificate_of_entries(mrn, note, size, entries, gateway.pool.tile, record, selection.abridgement)
     except (Malformed, Misuse) as error:
-        raise _behind() from error
+        raise _lagging_problem() from error
 
 
 @router.get(
@@ -150,10 +154,10 @@ async def _certificate(gateway: Gateway, caller: Principal, mrn: str, declaratio
         "For those who take part in the movement: one file with every statement about it except positions, "
         "and about those of its declarations that the caller may see, proven under the newest final "
         "checkpoint. `comity verify` verifies it offline (docs/proofs.md). If possible, it has the "
-        "movement's record with its proof: the record shows whether a statement of the movement is missing,"
-        " but not what became of the declarations. If the statements do not fit, it is abridged and says what it "
-        "omits. With `Accept: application/pdf`: the same certificate to print, in "
-        "one language or two, if this gateway prints and the certificate holds by its policy file."
+        "movement's record with its proof: the record shows whether a statement of the movement is missing, "
+        "but not what became of the declarations. If the statements do not fit, it is abridged and says what "
+        "it omits. With `Accept: application/pdf`: the same certificate to print, in one language or two, if "
+        "printing is enabled and the certificate is valid under this gateway's policy file."
     ),
     response_class=Response,
     responses={
@@ -183,7 +187,7 @@ async def get_certificate(
         bool,
         Query(description="Whether the certificate includes the statements about its declarations that you may see."),
     ] = True,
-    language: Annotated[Language, Query(description="Of the PDF.")] = "en",
+    language: Annotated[Language, Query(description="Language of the PDF.")] = "en",
     second: Annotated[Language | None, Query(description="A second language, beside the first one.")] = None,
 ) -> Response:
     await check_sees_movement(gateway, caller, mrn)
@@ -191,7 +195,7 @@ async def get_certificate(
     async with gateway.documents:
         raw = await _certificate(gateway, caller, mrn, declarations)
         if media_type == PDF:
-            raw = await _printed(gateway, raw, language, second)
+            raw = await _render_pdf(gateway, raw, language, second)
     name = f'attachment; filename="{mrn}{".pdf" if media_type == PDF else SUFFIX}"'
     return Response(raw, 200, {**NO_STORE, "Content-Disposition": name}, media_type=media_type)
 
@@ -207,8 +211,8 @@ async def _present_policy(gateway: Gateway, policy: bytes, certificate: bytes) -
         return policy  # printing reports why it fails
 
 
-async def _printed(gateway: Gateway, raw: bytes, language: str, second: str | None) -> bytes:
-    """The certificate as a PDF, if it holds by the policy file of this gateway. Raises Problem."""
+async def _render_pdf(gateway: Gateway, raw: bytes, language: str, second: str | None) -> bytes:
+    """Render the certificate as a PDF if it is valid under this gateway's policy file. Raises Problem otherwise."""
     if gateway.config.policy is None:
         raise Problem("not_printed")
     try:

@@ -1,4 +1,4 @@
-"""What the HTTP operations share: the caller, a body within limits, identifiers, and a description of problems."""
+"""Shared code of the HTTP routes: authentication, size-limited bodies, identifiers and OpenAPI descriptions."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ COSE = "application/cose"
 
 
 async def gateway_of(request: Request) -> Gateway:
-    """Async, though it waits for nothing: the framework sends each call of anything else through a thread."""
+    """Return the application's gateway. This is async because FastAPI runs synchronous dependencies in a thread."""
     gateway: Gateway = request.app.state.gateway
     return gateway
 
@@ -35,7 +35,7 @@ GatewayDep = Annotated[Gateway, Depends(gateway_of)]
 
 
 async def caller_of(request: Request) -> Principal:
-    """The participant that the bearer token proves."""
+    """Return the participant that the request's bearer token authenticates."""
     gateway: Gateway = request.app.state.gateway
     return await gateway.access.authenticate(request.headers.get("authorization"))
 
@@ -57,21 +57,21 @@ Consistency = Annotated[
 
 
 def json_response(document: Any, status: int = 200, headers: Mapping[str, str] | None = None) -> Response:
-    """Compact JSON, written without a detour through a model."""
+    """Return a compact JSON response, without validating it against a model."""
     content = json.dumps(document, separators=(",", ":"), ensure_ascii=False).encode()
     return Response(content, status, headers, media_type="application/json")
 
 
 def instance_of(scope: MutableMapping[str, Any]) -> str:
-    """The path of a request as a URI reference (RFC 3986): as it was asked for, percent-encoded throughout."""
+    """Return the path of a request as a fully percent-encoded URI reference (RFC 3986)."""
     raw = scope.get("raw_path") or quote(scope["path"]).encode()
     path = quote(raw, safe="/%:@!$&'()*+,;=~")
-    # Two slashes would begin the name of a host.
+    # A leading "//" would be read as a host name.
     return f"/.{path}" if path.startswith("//") else path
 
 
 def problem_response(problem: Problem, instance: str | None = None) -> Response:
-    """RFC 9457."""
+    """Return the RFC 9457 response for a problem."""
     content = json.dumps(problem.document(instance), separators=(",", ":"), ensure_ascii=False).encode()
     return Response(content, problem.row.status, {**NO_STORE, **problem.headers()}, media_type=CONTENT_TYPE)
 
@@ -81,7 +81,7 @@ def too_large(limit_bytes: int, got_bytes: int | str) -> Problem:
 
 
 async def body_within(request: Request, limit_bytes: int, timeout_s: float | None = None) -> bytes:
-    """The body, refused as soon as it is known to be too large, or to be in a coding that nobody undoes here."""
+    """Read the request body. Raises a Problem as soon as it is too large or too slow, or if it is compressed."""
     coding = request.headers.get("content-encoding", "identity").strip().lower()
     if coding not in ("", "identity"):
         raise Problem("unsupported_media_type", f"content-encoding: expected none, got {coding[:40]!r}")
@@ -92,7 +92,7 @@ async def body_within(request: Request, limit_bytes: int, timeout_s: float | Non
     chunks = []
     size_bytes = 0
     try:
-        # Whoever sends slower than this holds a place that others need.
+        # A slower sender would occupy a slot that others need.
         async with asyncio.timeout(timeout_s):
             async for chunk in request.stream():
                 size_bytes += len(chunk)
@@ -100,14 +100,14 @@ async def body_within(request: Request, limit_bytes: int, timeout_s: float | Non
                     raise too_large(limit_bytes, "more")
                 chunks.append(chunk)
     except TimeoutError as error:
-        raise Problem("body_too_slow", f"the body was not here within {timeout_s:.0f} s") from error
-    except ClientDisconnect as error:  # a device out of reach, and no fault of ours: the answer reaches nobody
-        raise Problem("bad_request", "the line broke before the whole body was here") from error
+        raise Problem("body_too_slow", f"the body did not arrive within {timeout_s:.0f} s") from error
+    except ClientDisconnect as error:  # a device lost its connection; this is not a server error
+        raise Problem("bad_request", "the connection was closed before the body was complete") from error
     return b"".join(chunks)
 
 
 def identified(parse: Callable[[str], object], text: str) -> str:
-    """An identifier in an address, checked before anyone is asked; a Problem says which one may be meant."""
+    """Validate an identifier from a URL and return it. Raises a Problem that may suggest the intended one."""
     try:
         return exactly(parse, text)
     except IdentifierError as error:
@@ -115,7 +115,7 @@ def identified(parse: Callable[[str], object], text: str) -> str:
 
 
 def problems(*codes: str) -> dict[int | str, dict[str, Any]]:
-    """The OpenAPI description of the problems that an operation may answer with, an example of each."""
+    """Return the OpenAPI description of these problem responses, with an example of each."""
     by_status: dict[int | str, dict[str, Any]] = {}
     for code in codes:
         row = PROBLEMS[code]
@@ -136,12 +136,12 @@ def problems(*codes: str) -> dict[int | str, dict[str, Any]]:
 
 
 def example(value: Any, description: str = "OK", media_type: str = "application/json") -> dict[str, Any]:
-    """The OpenAPI description of a good answer."""
+    """Return the OpenAPI description of a successful response with an example."""
     return {"description": description, "content": {media_type: {"example": value}}}
 
 
 def signed_body(description: str) -> dict[str, Any]:
-    """The OpenAPI description of a body that is one signed statement."""
+    """Return the OpenAPI description of a request body that is one signed statement."""
     content = {COSE: {"schema": {"type": "string", "format": "binary"}, "example": "d2845893… (binary)"}}
     return {"requestBody": {"required": True, "description": description, "content": content}}
 

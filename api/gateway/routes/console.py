@@ -1,7 +1,7 @@
-"""The console: the page in which officers, registrars, carriers and operators work. Static files, open to everybody.
+"""Serves the console, the web page for officers, registrars, carriers and operators, as public static files.
 
-It asks the same operations as any program, with a token that its person's key signs; the key never leaves the browser.
-`console = false` in the gateway's configuration takes the page away, and nothing else.
+The page calls the same API as any program, with a token signed by the user's key. The key never leaves the browser.
+`console = false` in the gateway's configuration disables only the page.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ router = APIRouter(tags=["console"])
 
 @router.get("/", include_in_schema=False)
 async def get_root(request: Request, gateway: GatewayDep) -> Response:
-    """Who opens the plain address in a browser wants the console; a program is told where the description is."""
+    """Redirect a browser to the console, and point other clients to the API description."""
     if gateway.config.console and "text/html" in request.headers.get("accept", ""):
         return RedirectResponse("console/", 307)
     raise Problem("not_found", "the description of the interface is at /openapi.json, and as a page at /docs")
@@ -68,13 +68,13 @@ async def get_console(
 
 @router.get("/docs", include_in_schema=False)
 async def get_docs(request: Request) -> Response:
-    """The description of the interface for people: made here, with nothing from elsewhere."""
+    """Return the API description as an HTML page that loads nothing from other sites."""
     headers = {**HEADERS, "Content-Security-Policy": _DOCS_POLICY}
     return HTMLResponse(described(request.app.openapi()), headers=headers)
 
 
 def described(document: dict[str, Any]) -> str:
-    """The operations of an OpenAPI description, by tag."""
+    """Render the operations of an OpenAPI description as an HTML page."""
     sections = []
     for path, operations in document["paths"].items():
         for method, operation in operations.items():

@@ -1,9 +1,9 @@
 """Records, outcomes and payload schemas over HTTP, in the same way for every contract of the catalogue.
 
-Everybody may read outcomes and schemas: they are documentation. A record is for customs, auditors, and those whom the
+Outcomes and schemas are public documentation. A record is visible to customs, auditors, and the participants that the
 contract's `visible_to` names.
 
-Promises: a new contract needs no code here. Its records are under `/v1/records`, its payloads under `/v1/schemas`, its
+A new contract needs no code here. Its records appear under `/v1/records`, its payloads under `/v1/schemas`, and its
 outcomes under `/v1/outcomes`.
 """
 
@@ -50,7 +50,9 @@ _EXAMPLE_RECORD = {
 
 
 def outcome_document(outcome: Outcome) -> dict[str, Any]:
-    """What there is to say of one outcome."""
+    """Return the JSON description of an outcome: its meaning, what to do, and the kinds of statement that can get
+    it.
+    """
     advice = advice_of(outcome)
     return {
         "outcome_code": int(outcome),
@@ -120,7 +122,7 @@ async def list_outcomes() -> Response:
     "/v1/outcomes/{number}",
     operation_id="getOutcome",
     summary="One outcome: what it means and what to do",
-    description="`help` in a problem document is the address of this.",
+    description="`help` in a problem document links here.",
     responses={
         200: example(outcome_document(Outcome.DECLARATION_NOT_RELEASED)),
         **problems("bad_request", "not_found"),
@@ -165,7 +167,7 @@ async def get_schema(
 
 
 def components() -> dict[str, Any]:
-    """The payload schemas as components of the OpenAPI description."""
+    """Return the payload schemas as components of the OpenAPI description."""
     return {
         f"payload.{kind}": {name: value for name, value in schema.items() if name not in ("$schema", "$id")}
         for kind, schema in _SCHEMAS.items()

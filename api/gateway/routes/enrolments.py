@@ -1,7 +1,7 @@
-"""Requests to enrol a key: anybody may send one, and the registrars of this gateway's authority see them.
+"""Enrolment requests over HTTP: anybody may send one, and the registrars of this gateway's authority can list them.
 
-Does not: enrol anybody. A registrar compares the key with the person, and signs `registry.enrol`, or `registry.rotate`
-for somebody who has had a key before.
+A request enrols nobody. A registrar checks the key with the person, and then signs `registry.enrol`, or
+`registry.rotate` if the participant already has a key.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ router = APIRouter(tags=["enrolments"])
 
 
 class EnrolmentRequest(BaseModel):
-    """What somebody asks for, who has made a key."""
+    """A request to enrol a newly created public key."""
 
     model_config = ConfigDict(extra="forbid")
 
@@ -63,8 +63,8 @@ _THUMBPRINT: Hex32 = "6f1c2f6b0c9d7a3e5b8d4f20a1c3e5f7092b4d6f8a1c3e5072b4d6f809
     summary="Ask this authority's registrar to enrol a key",
     description=(
         "Needs no token. This enrols nobody: the registrar compares the key's thumbprint with the person, "
-        "and signs `registry.enrol`, or `registry.rotate` if the participant is enrolled already. "
-        "The gateway keeps the request for an hour, also if it is started again; after that, ask again."
+        "and signs `registry.enrol`, or `registry.rotate` if the participant is enrolled already. The "
+        "gateway keeps the request for an hour, even across a restart. After that, send it again."
     ),
     openapi_extra={
         "requestBody": {
@@ -80,9 +80,9 @@ _THUMBPRINT: Hex32 = "6f1c2f6b0c9d7a3e5b8d4f20a1c3e5f7092b4d6f8a1c3e5072b4d6f809
 async def ask_to_be_enrolled(request: Request, gateway: GatewayDep) -> Response:
     body = await body_within(request, MAX_BODY_BYTES)
     try:
-        asked = EnrolmentRequest.model_validate_json(body)
-        parse_participant_id(asked.participant)
-        key = PublicKey.from_canonical_cose_key(bytes.fromhex(asked.key))
+        requested = EnrolmentRequest.model_validate_json(body)
+        parse_participant_id(requested.participant)
+        key = PublicKey.from_canonical_cose_key(bytes.fromhex(requested.key))
     except ValidationError as error:
         first = error.errors()[0]
         where = ".".join(map(str, first["loc"])) or "body"
@@ -91,18 +91,18 @@ async def ask_to_be_enrolled(request: Request, gateway: GatewayDep) -> Response:
         raise Problem("bad_identifier", f"participant: {error}") from error
     except Malformed as error:
         raise Problem("bad_request", f"key: {error}") from error
-    if not set(asked.roles) <= set(ROLES):
+    if not set(requested.roles) <= set(ROLES):
         raise Problem("bad_request", f"roles: expected some of {', '.join(ROLES)}")
     address = request.client.host if request.client else ""
-    roles = tuple(dict.fromkeys(asked.roles))
-    await asyncio.to_thread(gateway.asking.ask, asked.participant, key, roles, asked.description, address)
+    roles = tuple(dict.fromkeys(requested.roles))
+    await asyncio.to_thread(gateway.asking.ask, requested.participant, key, roles, requested.description, address)
     return json_response({"thumbprint": key.kid.hex()}, 200, NO_STORE)
 
 
 @router.get(
     "/v1/enrolments",
     operation_id="listEnrolmentRequests",
-    summary="Who asks to be enrolled",
+    summary="Pending enrolment requests",
     description=(
         "For registrars of this gateway's authority. A request disappears when the key is enrolled. These are the"
         " requests that were sent to this gateway, or to one that shares its folder `shared`."
@@ -120,14 +120,14 @@ async def list_enrolment_requests(gateway: GatewayDep, caller: CallerDep) -> Res
         raise Problem("not_found")
     waiting = await asyncio.to_thread(gateway.asking.waiting)
     enrolled = await gateway.pool.records([f"registry/{each.participant}" for each in waiting])
-    asked: list[dict[str, Any]] = []
+    requested: list[dict[str, Any]] = []
     for each in waiting:
         raw = enrolled.get(f"registry/{each.participant}")
         if raw is not None and read_record("registry", raw)[1].key(each.key.kid) is not None:
-            with suppress(Problem):  # on a full disk it is there for an hour, and is not shown
+            with suppress(Problem):  # if the disk is full, the request stays hidden until it expires
                 await asyncio.to_thread(gateway.asking.settle, each.key.kid)
             continue
-        asked.append(
+        requested.append(
             {
                 "participant": each.participant,
                 "thumbprint": each.key.kid.hex(),
@@ -138,4 +138,4 @@ async def list_enrolment_requests(gateway: GatewayDep, caller: CallerDep) -> Res
                 "enrolled": raw is not None,
             }
         )
-    return json_response({"asked": asked}, 200, NO_STORE)
+    return json_response({"asked": requested}, 200, NO_STORE)

@@ -1,4 +1,4 @@
-"""Erasures: what one authority asks of the other, and what was done, each as it was signed."""
+"""Erasure requests over HTTP: submit and list signed requests to delete files, and the responses to them."""
 
 from __future__ import annotations
 
@@ -98,7 +98,7 @@ async def list_erasures(
     cursor: Annotated[str | None, Query(max_length=256, description="`next` of the previous page.")] = None,
     limit: Limit = None,
 ) -> Response:
-    # By the gateway's name: a position is one in its own file.
+    # The cursor includes the gateway's name, because positions refer to its own database.
     filters = "\n".join((gateway.config.origin, gateway.config.name, caller.id, "erasures", about, str(open_only)))
     after = int(position_of(cursor, filters, gateway.cursors) or 0)
     found, following = await gateway.erasing.page(caller, about, after, page_items(gateway, limit), open_only)

@@ -1,4 +1,4 @@
-"""The log as it grows: server-sent events whose ids are entry indexes, so that a listener resumes where it was."""
+"""Streams final statements as server-sent events. Event ids are log indexes, so a listener can resume."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ router = APIRouter(tags=["events"])
 
 
 def encode_event(event: Event) -> bytes:
-    """One event as the WHATWG format has it; without a statement, only the place to resume from moves on."""
+    """Encode an event in the WHATWG server-sent events format. Without a statement, it only advances the event id."""
     statement = event.statement
     if statement is None:
         # An id without data moves the listener's last event id and dispatches nothing.
@@ -45,7 +45,7 @@ def encode_event(event: Event) -> bytes:
 
 
 def first_of(from_index: int | None, last_event_id: str | None) -> int:
-    """Where to begin: after the last event seen, which a reconnecting listener says, else where it was told."""
+    """Return the first log index to stream: the one after `Last-Event-ID`, or else `from_index`, or else 0."""
     if last_event_id is not None and last_event_id != "":
         if not (last_event_id.isascii() and last_event_id.isdigit() and len(last_event_id) <= 19):
             raise Problem("bad_event_position", "Last-Event-ID must be the index of an entry")
@@ -64,7 +64,7 @@ async def _stream(gateway: Gateway, caller: Principal, first: int, subject: str,
             async for event in gateway.events(caller, first, subject):
                 yield encode_event(event)
     except Problem as problem:
-        # The answer has begun: say it in the stream and end it; the listener resumes from its last event.
+        # The response has started, so report the problem in the stream. The listener resumes from its last event.
         yield f"event: problem\ndata: {json.dumps(problem.document())}\n\n".encode()
 
 
@@ -94,7 +94,7 @@ async def get_events(
         int | None, Query(alias="from", ge=0, le=POSITION_MAX, description="Number of the first entry that you want.")
     ] = None,
     subject: Annotated[
-        str, Query(max_length=128, description="Only statements about this.", examples=[EXAMPLE_UCR])
+        str, Query(max_length=128, description="Only statements about this subject.", examples=[EXAMPLE_UCR])
     ] = "",
     last_event_id: Annotated[str | None, Header(description="The id of the last event that you have received.")] = None,
     address: Annotated[str, Depends(_address)] = "",

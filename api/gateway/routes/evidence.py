@@ -1,4 +1,4 @@
-"""Evidence that this authority's validators made: for customs of both authorities, and for auditors."""
+"""Evidence of misbehaviour that this authority's validators have collected, for customs and auditors."""
 
 from __future__ import annotations
 

@@ -1,8 +1,7 @@
-"""Formats over HTTP: national drafts, EPCIS and WCO documents out; declarations and goods lists in; all goods items.
+"""Data formats over HTTP: exports national drafts, EPCIS and WCO documents, and imports declarations and goods lists.
 
-Promises: an EPCIS or WCO document is made from final entries only.
-
-Does not: sign, send or keep an imported declaration. The caller gets a payload to sign, and a report.
+Guarantees: an EPCIS or WCO document is built from final entries only. An imported declaration is not signed, submitted
+or stored: the caller gets a payload to sign, and a report.
 """
 
 from __future__ import annotations
@@ -52,7 +51,7 @@ from comity.ledger.cbor import decode
 from comity.ledger.parsing.text import NotUnderstood
 from comity.ledger.parsing.toml_text import TomlText
 
-# A declaration of 999 items has tens of thousands of elements; parsing holds a core for as long as it takes.
+# A declaration of 999 items has tens of thousands of elements, and parsing it is CPU-bound.
 IMPORT_MAX_BYTES = MAX_FILE_BYTES
 FIRST_HEARD_S = 1.0
 EPCIS = epcis.MEDIA_TYPE
@@ -109,18 +108,18 @@ _PROBLEMS = problems("bad_request", "bad_identifier", *AUTHENTICATION, "not_foun
 
 
 def preferred(accept: str, offered: tuple[str, ...]) -> str:
-    """Which of the offered media types the caller would rather have (RFC 9110 section 12.5.1); else the first."""
+    """Return the offered media type that `Accept` prefers (RFC 9110 section 12.5.1), or else the first one."""
     qualities: dict[str, float] = {}
     for part in accept[:1024].split(","):
         media_range, *parameters = (piece.strip().lower() for piece in part.split(";"))
         qualities[media_range] = _quality(parameters)
 
     def quality(media_type: str) -> float:
-        # The most precise range that fits is the one that counts.
+        # The most specific matching range applies.
         ranges = (media_type, f"{media_type.partition('/')[0]}/*", "*/*")
         return next((qualities[each] for each in ranges if each in qualities), 0.0)
 
-    return max(offered, key=quality)  # of equals the first
+    return max(offered, key=quality)  # a tie goes to the first
 
 
 def _quality(parameters: Sequence[str]) -> float:
@@ -133,14 +132,16 @@ def _quality(parameters: Sequence[str]) -> float:
 
 
 async def history_of(gateway: Gateway, subject: str) -> History:
-    """All final entries about a subject."""
+    """Return all final entries about a subject."""
     finality = gateway.pool.finality
     with suppress(TimeoutError):
-        async with asyncio.timeout(FIRST_HEARD_S):  # at its start a gateway has heard of nothing final yet
+        async with asyncio.timeout(FIRST_HEARD_S):  # a gateway that has just started has no checkpoint yet
             await finality.beyond(0)
     status, size = gateway.pool.best_status(), finality.size
     if status is None or size == 0:
-        raise Problem("validators_unreachable", "no validator has said how far the ledger is", retry_after_ms=1_000)
+        raise Problem(
+            "validators_unreachable", "no validator has reported a final checkpoint yet", retry_after_ms=1_000
+        )
     entries: list[RecordedStatement] = []
     position = 0
     while position < size:
@@ -292,7 +293,7 @@ async def get_national_draft(
     gateway: GatewayDep,
     caller: CallerDep,
     name: Annotated[str, Query(alias="format", max_length=40, description=f"{' or '.join(exporting.format_names())}.")],
-    version: Annotated[str, Query(max_length=16, description="Of the format; the newest if left out.")] = "",
+    version: Annotated[str, Query(max_length=16, description="Version of the format; the newest if omitted.")] = "",
 ) -> Response:
     await check_sees_declaration(gateway, caller, ucr)
     options = WriteOptions(gateway.code_tables, version, datetime.datetime.now(datetime.UTC))
@@ -356,8 +357,8 @@ async def post_import(
         list[str] | None,
         Query(alias="set", max_length=100, description="`FIELD=VALUE` that the file lacks, as in `comity import`."),
     ] = None,
-    sheet: Annotated[str, Query(max_length=64, description="Of a workbook, the sheet to read.")] = "",
-    mapping: Annotated[str, Query(max_length=4096, description="Of a spreadsheet, a column mapping in TOML.")] = "",
+    sheet: Annotated[str, Query(max_length=64, description="The sheet to read from a workbook.")] = "",
+    mapping: Annotated[str, Query(max_length=4096, description="A column mapping for a spreadsheet, in TOML.")] = "",
 ) -> Response:
     media_type = request.headers.get("content-type", "").partition(";")[0].strip().lower()
     if media_type not in _IMPORT_MEDIA_TYPES:
@@ -368,7 +369,7 @@ async def post_import(
         raise Problem("bad_request", f"mapping: {error}") from error
     if not all("=" in each for each in overrides or ()):
         raise Problem("bad_request", "set: expected FIELD=VALUE")
-    # Parsing takes a core, which statements need: nobody sends more than a few at a time.
+    # Parsing competes with statements for CPU, so each caller may import only a few files at a time.
     with gateway.attaching.uploading(caller):
         raw = await body_within(request, IMPORT_MAX_BYTES)
         if not raw:
@@ -421,7 +422,7 @@ async def _import(gateway: Gateway, raw: bytes, options: ImportOptions) -> Impor
 
 
 async def _ucr_of_number(gateway: Gateway, caller: Principal, number: str) -> str:
-    """The declaration that a national number was given to, if the caller may see it."""
+    """Return the UCR of the declaration with this national number if the caller may see it, or else ""."""
     status = gateway.pool.best_status()
     keys = [number_key(each.country, number) for each in (status.authorities if status is not None else ())]
     for raw in (await gateway.pool.records(keys)).values() if keys else ():

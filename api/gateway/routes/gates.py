@@ -1,6 +1,6 @@
-"""Vehicles at gates that need a person: terminals report them, and customs of the same authority see them.
+"""Gate alerts over HTTP: terminals report vehicles that need a person, and customs of the same authority list them.
 
-Does not: change anything on the ledger.
+Alerts do not affect the ledger.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ router = APIRouter(tags=["gates"])
 
 
 class _LaneConvertor(StringConvertor):
-    """A gate may call a lane `2/in`; without a name, the address is that of all gates."""
+    """Matches a non-empty lane name that may contain slashes, such as `2/in`."""
 
     regex = ".+"
 
@@ -45,11 +45,11 @@ class _LaneConvertor(StringConvertor):
 register_url_convertor("lane", _LaneConvertor())
 
 Word = Annotated[str, Field(max_length=200)]
-Lane = Annotated[str, Path(max_length=MAX_LANE_CHARS, description="As the gate calls it.", examples=["2"])]
+Lane = Annotated[str, Path(max_length=MAX_LANE_CHARS, description="The gate's name for the lane.", examples=["2"])]
 
 
 class Need(BaseModel):
-    """Why a lane does not go on by itself."""
+    """A gate's report of why the vehicle in a lane needs a person."""
 
     model_config = ConfigDict(extra="forbid")
 
@@ -62,26 +62,26 @@ class Need(BaseModel):
 
 
 class Told(Model):
-    """It was taken."""
+    """Confirmation that the gateway has recorded the report."""
 
     told: bool
 
 
 class AttendedGate(Model):
-    """A vehicle that a gate does not let through by itself."""
+    """A gate lane in which a vehicle waits for a person."""
 
     terminal: str
     lane: str
     since_ms: int
-    why: str = Field(description="One word, as `incomplete` or `refused`.")
-    detail: str = Field(description="What it is about, as the ledger calls it.")
-    movement: str = Field(description="Empty where it is not known.")
+    why: str = Field(description="One word, such as `incomplete` or `refused`.")
+    detail: str = Field(description="Details of the cause, in the ledger's terms.")
+    movement: str = Field(description="The MRN; empty if it is not known.")
     there: list[str] = Field(description="What was read, in words.")
     missing: list[str]
 
 
 class AttendedGates(Model):
-    """The longest waiting first."""
+    """The gate lanes that need a person, the longest waiting first."""
 
     gates: list[AttendedGate]
 
@@ -105,7 +105,7 @@ def _terminal(gateway: Gateway, caller: Principal) -> str:
 @router.put(
     "/v1/gates/{lane:lane}",
     operation_id="askForPerson",
-    summary="Tell that the vehicle in a lane needs a person",
+    summary="Report that the vehicle in a lane needs a person",
     description=(
         "For terminals of this gateway's authority. The gateway keeps the report for two minutes: repeat it"
         " as long as a person is needed. It changes nothing on the ledger."
@@ -137,7 +137,7 @@ async def ask_for_person(lane: Lane, request: Request, gateway: GatewayDep, call
 @router.delete(
     "/v1/gates/{lane:lane}",
     operation_id="goOnWithoutPerson",
-    summary="Tell that a lane needs no person any more",
+    summary="Report that a lane no longer needs a person",
     description="For the terminal that has asked for a person.",
     response_model=Told,
     responses={200: example({"told": True}), **problems(*AUTHENTICATION, "not_found", "overloaded")},
@@ -152,8 +152,8 @@ async def go_on_without_person(lane: Lane, gateway: GatewayDep, caller: CallerDe
     operation_id="listGatesThatNeedAPerson",
     summary="Vehicles at gates that need a person",
     description=(
-        "For customs of this gateway's authority. What each gate has read, and what it could not. These are the gates"
-        " that tell this gateway, or one that shares its folder `shared`."
+        "For customs of this gateway's authority. What each gate has read, and what it could not. These are "
+        "the gates that report to this gateway, or to one that shares its folder `shared`."
     ),
     response_model=AttendedGates,
     responses={

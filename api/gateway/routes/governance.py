@@ -1,6 +1,6 @@
-"""What both authorities have decided, and what one has proposed: parameters, contracts, keys, legal bases. Open to all.
+"""Public governance data over HTTP: proposals, parameters, contracts, keys and legal bases.
 
-Does not: take proposals or approvals. They are statements, and are sent like all others.
+Proposals and approvals are statements, and are submitted like any other.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ from comity.contracts.releases import missing_ahead
 
 LEGAL_BASIS_PREFIX = "legal_basis/"
 MAX_LEGAL_BASES = 200
-# Of one authority's keys: a round of reading for each.
+# Per authority. Each key rotation needs one more query.
 MAX_ROTATIONS_SHOWN = 256
 
 router = APIRouter(tags=["governance"])
@@ -116,11 +116,11 @@ async def get_parameters(gateway: GatewayDep, consistency: Consistency = "local"
     operation_id="getGovernance",
     summary="Open proposals, approved ones that are not in force yet, the contracts in force, the legal basis",
     description=(
-        "For everybody. `missing` names approved or proposed contracts that this gateway's program does not"
-        " have, and the release that has them. `keys` has the log keys and the SHA-256 of the CA "
-        "certificates of each authority: valid from which height, replaced at which height, and accepted "
-        "until which block time. `further_cosigners` has those that a checkpoint needs by agreement of both "
-        "authorities, beside the validators. `authorities` is empty if the network has no governance."
+        "For everybody. `missing` names approved or proposed contracts that this gateway's program does not "
+        "have, and the release that has them. `keys` has the log keys and the SHA-256 of the CA certificates "
+        "of each authority: valid from which height, replaced at which height, and accepted until which "
+        "block time. `further_cosigners` has the extra cosigners that both authorities have agreed on. "
+        "`authorities` is empty if the network has no governance."
     ),
     response_model=GovernanceDocument,
     responses={
@@ -133,7 +133,7 @@ async def get_governance(gateway: GatewayDep, consistency: Consistency = "local"
     working = Working(records)
     opened = [str(name) for name in working.row(OPEN_LIST) or ()]
     approved = [name for _, name in pairs(working.row(SCHEDULE) or ())]
-    # Read later than the lists: a proposal may have moved on, and is shown as it stands then.
+    # Read after the lists, so a proposal may already be in a later state.
     proposals, _ = await _records(gateway, [proposal_key(name) for name in (*opened, *approved)], "local")
     keys = await _authority_keys(gateway, [str(name) for name in (working.row(ROOT) or ())[1:]])
     shown = {name: proposal_view(decode_proposal(raw)) for name, raw in proposals.items()}
@@ -181,8 +181,8 @@ async def get_proposal(
     )
 
 
-class _Asked(dict[str, bytes]):
-    """Records that were read, and the names of those that were asked for and have not been."""
+class _RecordCache(dict[str, bytes]):
+    """A record cache that notes which keys were requested but have not been fetched yet."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -196,24 +196,24 @@ class _Asked(dict[str, bytes]):
 
 
 async def _authority_keys(gateway: Gateway, authorities: list[str]) -> AuthorityKeys:
-    """Walked from record to record: each proposal says which one was before it."""
-    asked = _Asked()
+    """Read the authorities' key history by following each proposal's link to the previous one."""
+    cache = _RecordCache()
     for _ in range(MAX_ROTATIONS_SHOWN):
-        asked.missing = []
+        cache.missing = []
         try:
-            found = read_authority_keys(asked, authorities)
+            found = read_authority_keys(cache, authorities)
         except UnreadableRecord:
-            if not asked.missing:
-                asked = _Asked()  # something has taken effect between two readings
+            if not cache.missing:
+                cache = _RecordCache()  # a change took effect between two reads: start again
             found = None
-        if found is not None and not asked.missing:
+        if found is not None and not cache.missing:
             return found
-        wanted = list(dict.fromkeys(asked.missing))
+        wanted = list(dict.fromkeys(cache.missing))
         if not wanted:
             continue
         records, _ = await _records(gateway, wanted, "local")
-        asked.update(records)
-        asked.absent.update(set(wanted) - records.keys())
+        cache.update(records)
+        cache.absent.update(set(wanted) - records.keys())
     raise Problem("internal")
 
 

@@ -1,4 +1,4 @@
-"""Legal holds: what a gateway may not delete, who said so and why, each as it was signed."""
+"""Legal holds over HTTP: place, lift and list the signed holds that prevent a gateway from deleting files."""
 
 from __future__ import annotations
 
@@ -74,7 +74,7 @@ async def put_hold(request: Request, gateway: GatewayDep, caller: CallerDep) -> 
 @router.get(
     "/v1/holds",
     operation_id="listHolds",
-    summary="The legal holds of this gateway, and what ended them",
+    summary="The legal holds of this gateway, and the statements that lifted them",
     description=(
         "For customs of either authority and auditors, in the order of arrival. `stands`: a hold that nobody has "
         "lifted. `lifts` has the ids of the holds that an entry ended, and is null for a hold. `statement` is the "
@@ -93,7 +93,7 @@ async def list_holds(
     cursor: Annotated[str | None, Query(max_length=256, description="`next` of the previous page.")] = None,
     limit: Limit = None,
 ) -> Response:
-    # By the gateway's name: a position is one in its own file.
+    # The cursor includes the gateway's name, because positions refer to its own database.
     filters = "\n".join((gateway.config.origin, gateway.config.name, caller.id, "holds", about))
     after = int(position_of(cursor, filters, gateway.cursors) or 0)
     found, following = await gateway.holding.page(caller, about, after, page_items(gateway, limit))

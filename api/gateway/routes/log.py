@@ -1,13 +1,12 @@
-"""The log over HTTP, as C2SP tlog-tiles describes it: checkpoint, tiles of hashes, and entries.
+"""The log over HTTP, as specified by C2SP tlog-tiles: checkpoint, hash tiles and entry bundles.
 
-Everybody may read checkpoints and hashes. Only customs and auditors may read entries. `/log` is one URL prefix of the
-log. `/log/further` is another one, with the same tiles; its checkpoint is the newest that the further cosigners have
-cosigned as well.
+Checkpoints and hashes are public. Only customs and auditors may read entries. The log has two URL prefixes with the
+same tiles: `/log`, and `/log/further`, whose checkpoint is the newest that the extra cosigners have also cosigned.
 
-Promises: nothing after the newest final checkpoint is served.
+Guarantees: nothing after the newest final checkpoint is served.
 
-The entity tag of a tile is made from its address, because a tile of one width never changes. So no validator is asked
-whether a reader's copy is still right. Entries are compressed for those who accept gzip.
+A tile's entity tag is derived from its path, because a tile of a given width never changes. Revalidation therefore
+needs no validator. Entries are compressed for clients that accept gzip.
 """
 
 from __future__ import annotations
@@ -32,13 +31,13 @@ from comity.ledger.tlog.checkpoint import parse_checkpoint
 from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.tiles import ENTRIES, parse_tile_path, tile_width
 
-# A checkpoint may be kept, and asked about each time: it changes with the next block.
+# A checkpoint may be cached but must be revalidated, because it changes with every block.
 REVALIDATE = {"Cache-Control": "no-cache"}
 FOR_EVER = "max-age=31536000, immutable"
-# True for ever as well, but soon replaced by the full one.
+# A partial tile never changes either, but the full tile soon replaces it.
 A_MINUTE = "max-age=60"
 GZIP_LEVEL = 5
-# Smaller ones are done before a thread has begun.
+# Smaller bodies are compressed faster than a thread starts.
 GZIP_THREAD_BYTES = 16 * 1024
 MAX_ENTITY_TAGS_CHARS = 4096
 
@@ -48,39 +47,42 @@ router = APIRouter(tags=["log"])
 def _checkpoint(gateway: Gateway) -> bytes:
     note = gateway.pool.finality.checkpoint
     if not note:
-        raise _not_here(gateway, lambda size: size > 0, "no checkpoint has been cosigned by both authorities yet")
+        raise _missing_problem(
+            gateway, lambda size: size > 0, "no checkpoint has been cosigned by both authorities yet"
+        )
     return note
 
 
-def _not_here(gateway: Gateway, is_in: Callable[[int], bool], detail: str) -> Problem:
-    """Why something is not here: it does not exist, or its checkpoint is still on the way to this gateway.
+def _missing_problem(gateway: Gateway, is_in: Callable[[int], bool], detail: str) -> Problem:
+    """Return the problem for a missing item: it does not exist, or its checkpoint has not arrived here yet.
 
-    `is_in`: whether a log of so many final entries has it. `GET /v1/status` may have named so many.
+    `is_in` tests whether a log of a given final size contains the item. `GET /v1/status` may already have reported that
+    size.
     """
-    said = gateway.pool.said_to_be_final()
-    if said is None or is_in(said):
+    reported_size = gateway.pool.said_to_be_final()
+    if reported_size is None or is_in(reported_size):
         return Problem("state_not_final", "its checkpoint is on the way to this gateway", retry_after_ms=1_000)
     return Problem("not_found", detail)
 
 
 def takes_gzip(header: str) -> bool:
-    """Whether an Accept-Encoding header (RFC 9110 section 12.5.3) takes gzip."""
+    """Return whether an Accept-Encoding header (RFC 9110 section 12.5.3) accepts gzip."""
     weights = {}
     for part in header.lower().split(","):
         name, _, weight = part.partition(";")
         weights[name.strip()] = weight.replace(" ", "")
-    asked = weights.get("gzip", weights.get("x-gzip", weights.get("*", "q=0")))
-    return asked not in ("q=0", "q=0.0", "q=0.00", "q=0.000")
+    gzip_weight = weights.get("gzip", weights.get("x-gzip", weights.get("*", "q=0")))
+    return gzip_weight not in ("q=0", "q=0.0", "q=0.00", "q=0.000")
 
 
 def is_known(request: Request, tag: str) -> bool:
-    """Whether who asks has this very thing (If-None-Match, RFC 9110 section 13.1.2)."""
+    """Return whether the request's If-None-Match header matches the entity tag (RFC 9110 section 13.1.2)."""
     header = request.headers.get("if-none-match", "")[:MAX_ENTITY_TAGS_CHARS]
     return any(each.strip().removeprefix("W/") in (tag, "*") for each in header.split(","))
 
 
 def tagged(request: Request, content: bytes, media_type: str, tag: str, headers: Mapping[str, str]) -> Response:
-    """The content, its headers alone for HEAD, or 304 for who has it already."""
+    """Return a response with an entity tag: the content, only its headers for HEAD, or 304 if the tag matches."""
     everything = {**headers, "ETag": tag}
     if is_known(request, tag):
         return Response(status_code=304, headers=everything)
@@ -146,18 +148,17 @@ async def get_log_checkpoint(request: Request, gateway: GatewayDep) -> Response:
 async def get_trust_file(request: Request, gateway: GatewayDep) -> Response:
     data = await gateway.pool.trust_file()
     if not data:
-        raise Problem("not_found", "this gateway's validators are of a release without trust files")
+        raise Problem("not_found", "this gateway's validators run a release that has no trust files")
     return _note_response(request, data)
 
 
 @router.get(
     "/v1/further",
     operation_id="getFurther",
-    summary="The further cosigners, and the newest checkpoint that they have cosigned",
+    summary="The extra cosigners, and the newest checkpoint that they have cosigned",
     description=(
-        "Further cosigners are additional keys of validators, such as ML-DSA-44, and outside witnesses. No "
-        "entry needs them to become final. The note satisfies the policy for further cosignatures of this "
-        "authority."
+        "Extra cosigners are additional keys of validators, such as ML-DSA-44, and outside witnesses. No "
+        "entry needs them to become final. The note satisfies this authority's policy for extra cosignatures."
     ),
     response_model=FurtherDocument,
     responses={200: example(EXAMPLE_FURTHER), **problems("not_found", "validators_unreachable")},
@@ -165,7 +166,7 @@ async def get_trust_file(request: Request, gateway: GatewayDep) -> Response:
 async def get_further(gateway: GatewayDep) -> Response:
     reply = await gateway.pool.further()
     if not reply.asked:
-        raise Problem("not_found", "this authority's validators collect no further cosignatures")
+        raise Problem("not_found", "this authority's validators collect no extra cosignatures")
     cosigners = [
         {"name": each.name, "size": each.size, "time_s": each.time_s, "trouble": each.trouble}
         for each in reply.cosigners
@@ -178,7 +179,7 @@ async def get_further(gateway: GatewayDep) -> Response:
 @router.get(
     "/log/further/checkpoint",
     operation_id="getFurtherCheckpoint",
-    summary="The newest checkpoint that the further cosigners have cosigned, as a signed note",
+    summary="The newest checkpoint that the extra cosigners have cosigned, as a signed note",
     description="The log at the prefix `/log/further` is the same; only its checkpoint is a little older.",
     response_class=PlainTextResponse,
     responses={
@@ -189,7 +190,7 @@ async def get_further(gateway: GatewayDep) -> Response:
 async def get_further_checkpoint(request: Request, gateway: GatewayDep) -> Response:
     note = (await gateway.pool.further()).checkpoint
     if not note:
-        raise Problem("not_found", "no checkpoint satisfies the policy of further cosignatures yet")
+        raise Problem("not_found", "no checkpoint satisfies the policy for extra cosignatures yet")
     return _note_response(request, note)
 
 
@@ -234,15 +235,15 @@ async def get_tile(request: Request, gateway: GatewayDep, path: TilePath) -> Res
         if not caller.sees_all:
             raise Problem("not_found")
     if width > tile_width(level, index, gateway.pool.finality.size):
-        raise _not_here(
+        raise _missing_problem(
             gateway, lambda size: width <= tile_width(level, index, size), "beyond the newest final checkpoint"
         )
-    lasting = FOR_EVER if width == TILE_WIDTH else A_MINUTE
-    headers = {"Cache-Control": f"{'private' if level == ENTRIES else 'public'}, {lasting}"}
+    max_age = FOR_EVER if width == TILE_WIDTH else A_MINUTE
+    headers = {"Cache-Control": f"{'private' if level == ENTRIES else 'public'}, {max_age}"}
     compressed = level == ENTRIES and takes_gzip(request.headers.get("accept-encoding", ""))
     if level == ENTRIES:
         headers["Vary"] = "Accept-Encoding, Authorization"
-    # What stands at a path of a width is the same for ever.
+    # The path includes the width, so its content never changes.
     tag = f'"{path}{"+gzip" if compressed else ""}"'
     if is_known(request, tag):
         return Response(status_code=304, headers={**headers, "ETag": tag})
@@ -256,5 +257,5 @@ async def get_tile(request: Request, gateway: GatewayDep, path: TilePath) -> Res
 
 
 def _gzip(data: bytes) -> bytes:
-    """The same bytes every time: no time of day in the header."""
+    """Compress deterministically, without a timestamp in the header."""
     return gzip.compress(data, GZIP_LEVEL, mtime=0)

@@ -1,4 +1,4 @@
-"""From any identifier to the declarations and movements that it belongs to."""
+"""Look-up over HTTP: finds the declarations and movements that any identifier belongs to."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ _EXAMPLE = {
 }
 
 
-def _asked(description: str) -> object:
+def _identifier_query(description: str) -> object:
     return Query(max_length=MAX_TEXT_CHARS, description=description)
 
 
@@ -80,17 +80,20 @@ def _asked(description: str) -> object:
 async def get_lookup(
     gateway: GatewayDep,
     caller: CallerDep,
-    q: Annotated[str, _asked("Any of the below; kinds are guessed, and blanks and case forgiven.")] = "",
-    ucr: Annotated[str, _asked("Unique consignment reference.")] = "",
-    number: Annotated[str, _asked("Declaration number of any country.")] = "",
-    kz_number: Annotated[str, _asked("Declaration number of Kazakhstan.")] = "",
-    cn_number: Annotated[str, _asked("Declaration number of China.")] = "",
-    mrn: Annotated[str, _asked("Movement reference number.")] = "",
-    container: Annotated[str, _asked("Container, ISO 6346.")] = "",
-    seal: Annotated[str, _asked("Seal number.")] = "",
-    vehicle: Annotated[str, _asked("CC/PLATE, or fleet/ID of an unmanned vehicle.")] = "",
-    truck: Annotated[str, _asked("Participant id of a vehicle's computer.")] = "",
-    participant: Annotated[str, _asked("Any participant that a movement or declaration names.")] = "",
+    q: Annotated[
+        str,
+        _identifier_query("Any of the identifiers below. The kind is guessed, and spaces and letter case are ignored."),
+    ] = "",
+    ucr: Annotated[str, _identifier_query("Unique consignment reference.")] = "",
+    number: Annotated[str, _identifier_query("Declaration number of any country.")] = "",
+    kz_number: Annotated[str, _identifier_query("Declaration number of Kazakhstan.")] = "",
+    cn_number: Annotated[str, _identifier_query("Declaration number of China.")] = "",
+    mrn: Annotated[str, _identifier_query("Movement reference number.")] = "",
+    container: Annotated[str, _identifier_query("Container, ISO 6346.")] = "",
+    seal: Annotated[str, _identifier_query("Seal number.")] = "",
+    vehicle: Annotated[str, _identifier_query("CC/PLATE, or fleet/ID of an unmanned vehicle.")] = "",
+    truck: Annotated[str, _identifier_query("Participant id of a vehicle's computer.")] = "",
+    participant: Annotated[str, _identifier_query("Any participant that a movement or declaration names.")] = "",
     cursor: Annotated[str | None, Query(max_length=2048, description="`next` of the previous page.")] = None,
     limit: Limit = None,
 ) -> Response:

@@ -1,4 +1,4 @@
-"""The members, and how they are changed: by a document that the registrars of both authorities have signed."""
+"""Membership over HTTP: read the members, and submit a change that the registrars of both authorities have signed."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Static pages that come with the gateway: files of a folder of this package, with headers of their own."""
+"""Serves the static web pages that ship with the gateway."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ MEDIA_TYPES = {
     "css": "text/css; charset=utf-8",
     "js": "text/javascript; charset=utf-8",
 }
-# How OpenAPI describes the good answers of an operation that hands out a page.
+# The OpenAPI description of the successful responses of an operation that serves a page.
 FILE_OF_PAGE: dict[int | str, dict[str, Any]] = {
     200: {
         "description": "A file of the page",
@@ -34,14 +34,14 @@ FILE_OF_PAGE: dict[int | str, dict[str, Any]] = {
 
 @cache
 def pages_of(folder: str) -> dict[str, bytes]:
-    """The files of a page, by name."""
+    """Return the files of a static page by name."""
     found = files("comity.api") / folder
     names = sorted(each.name for each in found.iterdir() if each.name.rpartition(".")[2] in MEDIA_TYPES)
     return {name: (found / name).read_bytes() for name in names}
 
 
 def page_response(request: Request, pages: Mapping[str, bytes], name: str, headers: Mapping[str, str]) -> Response:
-    """A file, or that it has not changed; Problem("not_found") for what is not of the page."""
+    """Return one file of a page, or 304 if it is unchanged. Raises Problem("not_found") for an unknown name."""
     name = name or "index.html"
     content = pages.get(name)
     if content is None:

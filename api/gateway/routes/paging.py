@@ -1,4 +1,4 @@
-"""Pages of a list: how many items one holds, and the cursor with which the next one begins."""
+"""Pagination of lists: page sizes and encrypted cursors."""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ from comity.api.problems import Problem
 
 CURSOR_CHECK_BYTES = 8
 
-Limit = Annotated[int | None, Query(ge=1, description="How many at most; 50 if not said otherwise.")]
+Limit = Annotated[int | None, Query(ge=1, description="Maximum number of items; 50 by default.")]
 
 
 def page_items(gateway: Gateway, asked: int | None) -> int:
-    """How many items a page holds at most, as asked for and within what this gateway gives out."""
+    """Return the requested or default page size. Raises a Problem if it exceeds the gateway's limit."""
     limits = gateway.config.limits
     if asked is None:
         return min(limits.page_items, limits.page_max_items)
@@ -32,40 +32,39 @@ def page_items(gateway: Gateway, asked: int | None) -> int:
     return asked
 
 
-# A cursor names the last record that was looked at, which may not be the caller's to see: so it is sealed, with the key
-# of the gateway (`Gateway.cursors`). A gateway with another key refuses it, and the list begins anew. Where no key is
-# named, this process has one.
+# A cursor names the last record scanned, which the caller may not be allowed to see. So it is encrypted with the
+# gateway's key (`Gateway.cursors`), and a gateway with another key refuses it. This per-process key is the default.
 _PROCESS_BOX = SecretBox(random_bytes(SecretBox.KEY_SIZE))
-# Cursors outlive a restart, also into another release: one more wherever a position is written otherwise than before.
+# Cursors survive restarts and upgrades. Increment this whenever the format of a position changes.
 POSITIONS = 1
 
 
 def position_of(cursor: str | None, filters: str, box: SecretBox = _PROCESS_BOX) -> str:
-    """Behind what a page of this query begins; nothing for the first one."""
+    """Return the position after which a page starts, or "" for the first page."""
     return "" if cursor is None else decode_cursor(cursor, filters, box)
 
 
 def list_response(
     name: str, views: list[dict[str, Any]], after: str | None, filters: str, box: SecretBox = _PROCESS_BOX
 ) -> Response:
-    """A page, with the cursor of the next one unless `after` is None."""
+    """Return a page of a list, with the cursor of the next page unless `after` is None."""
     following = None if after is None else encode_cursor(after, filters, box)
     return json_response({name: views, "next": following}, 200, NO_STORE)
 
 
 def encode_cursor(after: str, filters: str, box: SecretBox = _PROCESS_BOX) -> str:
-    """Where the next page of this very query begins. It opens nothing: what is listed is decided anew each time."""
+    """Encrypt a position into a cursor for this exact query. It grants no access: every page is checked again."""
     sealed = box.encrypt(_digest(filters) + after.encode())
     return base64.urlsafe_b64encode(sealed).rstrip(b"=").decode()
 
 
 def decode_cursor(cursor: str, filters: str, box: SecretBox = _PROCESS_BOX) -> str:
-    """The key that a cursor of this same query stands for."""
+    """Return the position in a cursor. Raises Problem("bad_cursor") if it is forged or from another query."""
     try:
         sealed = base64.b64decode(cursor + "=" * (-len(cursor) % 4), altchars=b"-_", validate=True)
         data = box.decrypt(sealed)
     except (binascii.Error, ValueError, CryptoError) as error:
-        raise Problem("bad_cursor", "not a cursor that this gateway gave; begin without one") from error
+        raise Problem("bad_cursor", "this gateway did not issue the cursor; start again without one") from error
     if data[:CURSOR_CHECK_BYTES] != _digest(filters):
         raise Problem("bad_cursor", "the cursor belongs to another query")
     return data[CURSOR_CHECK_BYTES:].decode()

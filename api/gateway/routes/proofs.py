@@ -1,7 +1,6 @@
-"""Files that can be verified offline: statements with receipts, proofs of a record's present state, crossing passes.
+"""Serves files that can be verified offline: statements with receipts, proofs of a record's state, and crossing passes.
 
-Does not: serve the proof of a statement (`api.gateway.routes.statements`) or the crossing certificate
-(`api.gateway.routes.certificates`).
+Statement proofs are in `api.gateway.routes.statements`, and crossing certificates in `api.gateway.routes.certificates`.
 """
 
 from __future__ import annotations
@@ -28,8 +27,8 @@ PASS_TYPE = "application/vnd.comity.pass+cose"
 
 router = APIRouter(tags=["proofs"])
 
-_FORM = "bad_request", "bad_identifier", *AUTHENTICATION, "not_found"
-_AS_IT_STANDS = (
+_COMMON_PROBLEMS = "bad_request", "bad_identifier", *AUTHENTICATION, "not_found"
+_DESCRIPTION = (
     "Deterministic CBOR: the record, or that there is none, with its path in the state, the block "
     "record with its path in the log, and the newest checkpoint that both authorities cosigned. `comity"
     " verify` verifies it offline with the policy file of either authority. The cosignatures say how "
@@ -44,7 +43,7 @@ def _bytes(media_type: str, what: str) -> dict[int | str, dict[str, Any]]:
 
 _STATUS_PROOF = {
     **_bytes(STATUS_PROOF_TYPE, "Status proof"),
-    **problems(*_FORM, "state_not_final", "validators_unreachable"),
+    **problems(*_COMMON_PROBLEMS, "state_not_final", "validators_unreachable"),
 }
 
 
@@ -61,7 +60,7 @@ _STATUS_PROOF = {
     response_class=Response,
     responses={
         **_bytes(COSE, "COSE_Sign1"),
-        **problems(*_FORM, "not_final", "authority_unreachable", "validators_unreachable"),
+        **problems(*_COMMON_PROBLEMS, "not_final", "authority_unreachable", "validators_unreachable"),
     },
 )
 async def get_receipt(
@@ -81,7 +80,7 @@ async def get_receipt(
     operation_id="getDeclarationStatusProof",
     summary="Proof of the present state of a declaration, or that there is none",
     description=(
-        f"{_AS_IT_STANDS}For its declarant, its carrier, customs and auditors. Only customs and auditors get"
+        f"{_DESCRIPTION}For its declarant, its carrier, customs and auditors. Only customs and auditors get"
         " a proof that there is none."
     ),
     response_class=Response,
@@ -101,7 +100,7 @@ async def get_declaration_status_proof(
     operation_id="getMovementStatusProof",
     summary="Proof of the present state of a movement, or that there is none",
     description=(
-        f"{_AS_IT_STANDS}For its carrier, receiver, truck and terminals, the declarants of its goods, customs and "
+        f"{_DESCRIPTION}For its carrier, receiver, truck and terminals, the declarants of its goods, customs and "
         "auditors; that there is none, for the latter two."
     ),
     response_class=Response,
@@ -120,7 +119,7 @@ async def get_movement_status_proof(
     "/v1/participants/{id:path}/status-proof",
     operation_id="getParticipantStatusProof",
     summary="Proof of a participant's present roles and keys, or that it is not enrolled",
-    description=f"{_AS_IT_STANDS}For itself, customs and auditors. "
+    description=f"{_DESCRIPTION}For itself, customs and auditors. "
     "Only customs and auditors get a proof that there is none.",
     response_class=Response,
     responses=_STATUS_PROOF,
@@ -131,7 +130,7 @@ async def get_participant_status_proof(
     gateway: GatewayDep,
     caller: CallerDep,
 ) -> Response:
-    # An id may itself end so; a slash of it, encoded, is no part of the address.
+    # A participant id may itself end in "/status-proof". An encoded slash belongs to the id.
     if request.scope.get("raw_path", b"").upper().endswith(b"%2FSTATUS-PROOF"):
         return await get_participant(f"{id}/status-proof", gateway, caller)
     check_sees_participant(caller, id)
@@ -156,7 +155,9 @@ async def _status_proof(gateway: GatewayDep, key: str) -> Response:
     response_class=Response,
     responses={
         **_bytes(PASS_TYPE, "Crossing pass"),
-        **problems(*_FORM, "may_not_pass", "state_not_final", "authority_unreachable", "validators_unreachable"),
+        **problems(
+            *_COMMON_PROBLEMS, "may_not_pass", "state_not_final", "authority_unreachable", "validators_unreachable"
+        ),
     },
 )
 async def get_pass(

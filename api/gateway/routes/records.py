@@ -1,9 +1,8 @@
-"""The present records of declarations, movements and participants over HTTP, and lists of movements and participants.
+"""The current records of declarations, movements and participants over HTTP, and lists of movements and participants.
 
-Promises: a caller gets only the records that it may see. So a page may be shorter than asked for, or empty, although
-there are more.
+Guarantees: a caller gets only the records that it may see, so a page may be short or empty although more follow.
 
-Does not: list declarations. `api.gateway.routes.work` does.
+`api.gateway.routes.work` lists declarations.
 """
 
 from __future__ import annotations
@@ -176,7 +175,7 @@ async def list_movements(
     wanted_states = tuple(filter(None, state or ()))
     if due_within_s is not None:
         if wanted_states or carrier:
-            raise Problem("bad_request", "due_within_s: expected without state and carrier")
+            raise Problem("bad_request", "due_within_s: cannot be combined with state or carrier")
         filters = "\n".join((gateway.config.origin, caller.id, DUE, str(due_within_s)))
         page = await _due(gateway, caller, due_within_s, position_of(cursor, filters, gateway.cursors), limit)
         return list_response("movements", page.views, page.next, filters, gateway.cursors)
@@ -200,20 +199,22 @@ async def list_movements(
 
     try:
         found = await listed_records(gateway, MOVEMENTS, (viewers, asked), after, limit, wanted)
-        views = await _still_theirs(gateway, caller, found.found)
+        views = await _still_visible_views(gateway, caller, found.found)
         page = ListedPage(views, found.next)
     except Problem as problem:
         if problem.code not in NO_LISTS:
             raise
-        page = await _scanned(gateway, MOVEMENT_PREFIX, wanted_and_visible, after, limit)
+        page = await _scan_page(gateway, MOVEMENT_PREFIX, wanted_and_visible, after, limit)
     return list_response("movements", page.views, page.next, filters, gateway.cursors)
 
 
-async def _still_theirs(
+async def _still_visible_views(
     gateway: Gateway, caller: Principal, found: list[tuple[str, Any, dict[str, Any]]]
 ) -> list[dict[str, Any]]:
-    """The views of listed movements, without those that the caller spoke about as an officer and is none any more, or
-    that ended before a truck got its key: a list goes by the record, which says neither.
+    """Return the views of the listed movements that the caller may still see.
+
+    Lists are built from records alone, so they include movements that a former officer signed about, and those that
+    ended before a truck got its current key.
     """
 
     def is_doubtful(movement: Movement) -> bool:
@@ -226,11 +227,11 @@ async def _still_theirs(
 
 
 async def _due(gateway: Gateway, caller: Principal, within_s: int, after: str, limit: int) -> ListedPage:
-    """Those that are late next. Mostly there are none, and the next to be late says so: a few at first."""
+    """Return a page of the movements whose deadline is within `within_s`. There are usually none, so start small."""
     until_s = time.time() + within_s
     views: list[dict[str, Any]] = []
-    at, more, asked, looked_at = after.encode("latin-1"), True, DUE_AT_FIRST, 0
-    while more and looked_at < DUE_LOOKED_AT:
+    at, more, asked, scanned = after.encode("latin-1"), True, DUE_AT_FIRST, 0
+    while more and scanned < DUE_LOOKED_AT:
         reply = await gateway.pool.listed(DUE, ((),), after=at, limit=asked)
         read = [(each.position, *read_record("escort", each.value)) for each in reply.records]
         due = [each for each in read if (each[2].deadline_s or until_s) <= until_s]
@@ -242,17 +243,17 @@ async def _due(gateway: Gateway, caller: Principal, within_s: int, after: str, l
             if movement is not None:
                 views.append(kind.view(movement))
         more = reply.more and len(due) == len(read)
-        looked_at += len(read)
+        scanned += len(read)
         asked = DUE_LOOKED_AT - DUE_AT_FIRST
     return ListedPage(views, at.decode("latin-1") if more else None)
 
 
-async def _scanned(
+async def _scan_page(
     gateway: Gateway, prefix: str, kept: Callable[[list[Any]], Awaitable[list[bool]]], after: str, limit: int
 ) -> ListedPage:
-    """The same where validators have no lists: they are being made, or their release is an older one.
+    """Return a page by scanning records, for validators that are still building their lists or have none.
 
-    `kept` says of records which ones are asked for, and the caller's to see.
+    `kept` selects the records that match the query and that the caller may see.
     """
     views: list[dict[str, Any]] = []
     scanned = 0
@@ -272,12 +273,12 @@ async def _scanned(
                 return ListedPage(views, full)
             views.append(record_type.view(record))
             if len(views) == limit:
-                full = listed.key  # looked on until there is another for this caller
+                full = listed.key  # scan on to see whether another visible record follows
     return ListedPage(views, after if more else None)
 
 
 async def _visible(gateway: Gateway, caller: Principal, movements: list[Movement]) -> list[Movement | None]:
-    """The same movements, None in the place of those that are not the caller's to see."""
+    """Return the movements, with None in place of each one that the caller may not see."""
     if caller.sees_all:
         return list(movements)
     viewers = await gateway.access.movements_viewers(movements)
@@ -325,7 +326,7 @@ async def list_participants(
     except Problem as problem:
         if problem.code not in NO_LISTS:
             raise
-        page = await _scanned(gateway, PARTICIPANT_PREFIX, wanted, after, limit)
+        page = await _scan_page(gateway, PARTICIPANT_PREFIX, wanted, after, limit)
     return list_response("participants", page.views, page.next, filters, gateway.cursors)
 
 
@@ -353,6 +354,6 @@ async def get_participant(
 
 
 def _view(contract: str, raw: bytes) -> dict[str, Any]:
-    """A record as plain data, whichever version of its contract wrote it."""
+    """Return the JSON view of a record, whichever version of its contract wrote it."""
     record_type, record = read_record(contract, raw)
     return record_type.view(record)

@@ -1,4 +1,4 @@
-"""Names of places and goods from the operator's tables, for consoles. Public data: nobody is asked who they are."""
+"""Names of places and goods from the operator's reference tables. They are public and need no token."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from comity.contracts.kernel.identifiers import parse_hs
 
 router = APIRouter(tags=["reference"])
 
-# Tables change seldom, and a name that is an hour old misleads nobody.
+# Tables rarely change, so names may be cached for an hour.
 CACHED = {"Cache-Control": "public, max-age=3600"}
 MAX_CODE_CHARS = 16
 _PROBLEMS = problems("bad_request", "bad_identifier", "not_found")

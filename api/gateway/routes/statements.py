@@ -1,7 +1,7 @@
 """Statements over HTTP: submit one or many, and read a statement and its proof.
 
-Promises: you may send a statement again at any time. The answer is the same, and nothing happens twice. If you send
-many, each has its own result.
+Guarantees: submitting is idempotent, so a statement may be sent again at any time. Each statement of a sequence has its
+own result.
 """
 
 from __future__ import annotations
@@ -111,7 +111,7 @@ _SUBMIT_PROBLEMS = (
 
 
 def statement_id_of(text: str) -> bytes:
-    """The id that 64 lower-case hex digits spell."""
+    """Parse a statement id of 64 lower-case hex digits. Raises Problem("bad_identifier")."""
     if not _HEX_ID.fullmatch(text):
         raise Problem("bad_identifier", "statement id must be 64 lower-case hex digits")
     return bytes.fromhex(text)
@@ -130,7 +130,7 @@ def statement_id_of(text: str) -> bytes:
     openapi_extra=_BODY,
     responses={
         200: {
-            "description": "On the log as asked for; or the results of a sequence.",
+            "description": "The statement has reached the requested state; or the results of a sequence.",
             "content": {
                 "application/json": {
                     "examples": {
@@ -158,7 +158,7 @@ def statement_id_of(text: str) -> bytes:
         },
         202: {
             "model": StatementResult,
-            **example({**EXAMPLE_RESULT, "state": "committed"}, "Committed, but not final when the time was over."),
+            **example({**EXAMPLE_RESULT, "state": "committed"}, "Committed, but not final before the time-out."),
         },
         **problems(*_SUBMIT_PROBLEMS),
     },
@@ -184,12 +184,12 @@ async def submit_statements(
 
 
 def _deadline_s(timeout_ms: int) -> float:
-    """When all has to be answered: the body is here, which has a time-out of its own."""
+    """Return the deadline for the response. It starts after the body is read, which has its own time-out."""
     return asyncio.get_running_loop().time() + timeout_ms / 1000
 
 
 async def _require(gateway: Gateway, signed: Signed, deadline_s: float) -> None:
-    """Raise unless everything is here that must be before the statement is handed on, and is found in time."""
+    """Run `Gateway.require` for a statement, and raise a Problem if it does not finish by the deadline."""
     try:
         async with asyncio.timeout_at(deadline_s):
             await gateway.require(signed)
@@ -224,7 +224,7 @@ async def _submit_sequence(gateway: Gateway, data: bytes, until_final: bool, dea
     results: list[dict[str, Any] | None] = []
     good: list[Signed] = []
     retry_after_ms = 0
-    # Half the time is for the answers of those that were looked up: sent again, the rest has its turn.
+    # Checks get half of the time, so that checked statements can still be answered. A retry handles the rest.
     begun_s = asyncio.get_running_loop().time()
     required_s = begun_s + (deadline_s - begun_s) / 2
     for raw in raws:
@@ -275,7 +275,7 @@ def _result(signed: Signed, submitted: Submitted) -> dict[str, Any]:
         }
     problem = problem_of(answer)
     if problem is None:
-        raise TypeError(f"an answer that is no problem: {answer}")
+        raise TypeError(f"expected a failed submission result, got {answer}")
     state = "unavailable" if isinstance(answer, Unavailable) else "refused"
     return _failed(signed.id, "rejected" if isinstance(answer, Rejected) else state, problem)
 
@@ -336,8 +336,8 @@ async def get_statement(
     description=(
         "A C2SP tlog-proof. You can verify it offline with the policy file of either authority, for ever. "
         "Another validator may give a different proof, which is also valid. With `further=true`, the "
-        "checkpoint in it also has the further cosignatures, if there is such a checkpoint that includes "
-        "the statement."
+        "checkpoint in it also has the extra cosignatures, if there is such a checkpoint that includes the "
+        "statement."
     ),
     response_class=PlainTextResponse,
     responses={
@@ -356,7 +356,7 @@ async def get_proof(
     id: StatementId,
     gateway: GatewayDep,
     caller: CallerDep,
-    further: Annotated[bool, Query(description="With further cosignatures")] = False,
+    further: Annotated[bool, Query(description="Include the extra cosignatures.")] = False,
 ) -> Response:
     reply = await gateway.visible_proof(caller, statement_id_of(id), further=further)
     return Response(reply.proof, media_type="text/plain; charset=utf-8", headers={"Cache-Control": "private"})

@@ -1,6 +1,6 @@
-"""Figures for customs and auditors: how long border crossings took, and what was declared and recognised.
+"""Statistics for customs and auditors: how long border crossings took, and what was declared and recognised.
 
-Promises: for the same size of the ledger, both authorities' gateways give the same bytes. So do `comity dwell` and
+Guarantees: for the same log size, both authorities' gateways return the same bytes, and so do `comity dwell` and
 `comity trade` with an archive.
 """
 
@@ -110,11 +110,11 @@ def _within(
     size: Annotated[
         int | None,
         Query(
-            ge=1, le=2**53, description="Use only so many first entries of the log. If not given: all that are final."
+            ge=1, le=2**53, description="Use only the first `size` entries of the log. By default, all final entries."
         ),
     ] = None,
 ) -> wire.DwellQuery:
-    """What both questions about dwell times have in common."""
+    """Build the dwell time query from the parameters that both dwell time operations share."""
     try:
         code = dwell.parse_post(post) if post else ""
     except IdentifierError as error:
@@ -196,7 +196,7 @@ async def get_passages(
     side: Annotated[
         Literal["departure", "destination"] | None, Query(description="Only as counted for this side.")
     ] = None,
-    skip: Annotated[int, Query(ge=0, le=2**31, description="Leave out so many of the longest.")] = 0,
+    skip: Annotated[int, Query(ge=0, le=2**31, description="Skip this many of the longest.")] = 0,
     limit: Limit = None,
 ) -> Response:
     if not caller.sees_all:
@@ -220,9 +220,9 @@ async def get_passages(
 
 
 def _days(first: datetime.date | None, last: datetime.date | None) -> tuple[int, int]:
-    """As day numbers; 0 and 0 for the week up to the last block."""
+    """Return the first and last day as day numbers, or (0, 0) for the week up to the last block."""
     if (first is None) != (last is None):
-        raise Problem("bad_request", "from and to go together")
+        raise Problem("bad_request", "from and to must be given together")
     if first is None or last is None:
         return 0, 0
     days = (last - first).days + 1
@@ -258,7 +258,7 @@ async def get_trade(
     if not caller.sees_all:
         raise Problem("not_found")
     if (first is None) != (to is None):
-        raise Problem("bad_request", "from and to go together")
+        raise Problem("bad_request", "from and to must be given together")
     year = datetime.datetime.now(datetime.UTC).year
     begins, ends = first or f"{year}-01", to or f"{year}-12"
     months = trade.months_between(begins, ends)

@@ -1,4 +1,4 @@
-"""The state of the network in plain words, and whether this gateway is alive and ready."""
+"""The status of the network, and the gateway's liveness and readiness checks."""
 
 from __future__ import annotations
 
@@ -19,17 +19,17 @@ from comity.api.tokens import audience_of
 
 router = APIRouter(tags=["status"])
 
-# What follows the name of a key in hardware: the files of its library and its PIN on the validator's machine.
+# The query part of a PKCS#11 URI, which names the library and PIN files on the validator's machine.
 _FILES_OF_A_TOKEN = re.compile(r"(pkcs11:[^\s?]*)\?\S*?(?=:?(?:\s|$))")
 
 
 def for_everybody(state: str) -> str:
-    """How a validator is, as strangers may read it too. Its own `/readyz` and its log have the rest."""
+    """Remove PKCS#11 file paths from a validator's state text. Its own `/readyz` and log have the full text."""
     return _FILES_OF_A_TOKEN.sub(r"\1", state)
 
 
 def network_status(gateway: Gateway) -> dict[str, Any]:
-    """What the best validator says, and how each of our own does."""
+    """Return the network status as the best validator reports it, with the health of each own validator."""
     pool = gateway.pool
     best = pool.best_status()
     genesis_sha256 = gateway.genesis_sha256()
@@ -67,7 +67,7 @@ def network_status(gateway: Gateway) -> dict[str, Any]:
         "authority": gateway.config.authority,
         "token_audience": audience_of(gateway.config.origin, gateway.config.authority),
         "genesis_sha256": None if genesis_sha256 is None else genesis_sha256.hex(),
-        "state": for_everybody(best.state) if best else _nobody_answers(gateway),
+        "state": for_everybody(best.state) if best else _no_validator_state(gateway),
         "state_code": (best.state_code or ("ready" if best.ready else "unknown")) if best else "no_validator",
         "ready": best is not None and best.ready and not best.halted,
         "size": best.size if best else 0,
@@ -87,7 +87,7 @@ def network_status(gateway: Gateway) -> dict[str, Any]:
             }
             for spoken in (best.protocols if best is not None else ())
         ],
-        "endings": _endings(gateway),
+        "endings": _expiries(gateway),
         "evidence": _evidence(gateway),
         "releases_needed": list(best.releases_needed) if best is not None else [],
         "further": _further(gateway),
@@ -95,13 +95,13 @@ def network_status(gateway: Gateway) -> dict[str, Any]:
     }
 
 
-def _nobody_answers(gateway: Gateway) -> str:
+def _no_validator_state(gateway: Gateway) -> str:
     why = "; ".join(f"{name}: {reason}" for name, reason in sorted(gateway.pool.unreachable.reasons.items()))
     return f"no validator of {gateway.config.authority} answers this gateway{' (' + why + ')' if why else ''}"
 
 
 def _unreachable(gateway: Gateway) -> list[dict[str, str]]:
-    """Whom this gateway does not reach, and whom the validator that it asks does not."""
+    """Return the validators that this gateway or its best validator cannot reach, with the reasons."""
     best = gateway.pool.best_status()
     reasons = {each.validator: each.reason for each in (best.unreachable if best is not None else ())}
     reasons |= gateway.pool.unreachable.reasons
@@ -109,11 +109,11 @@ def _unreachable(gateway: Gateway) -> list[dict[str, str]]:
 
 
 def _further(gateway: Gateway) -> dict[str, Any] | None:
-    """Of the validator that has most; a line that one of them has, the others have been told."""
-    said = [lane.status.further for lane in gateway.pool.lanes if lane.status and lane.status.HasField("further")]
-    if not said:
+    """Return the extra cosigners' progress, as reported by the validator that is furthest ahead."""
+    reported = [lane.status.further for lane in gateway.pool.lanes if lane.status and lane.status.HasField("further")]
+    if not reported:
         return None
-    most = max(said, key=lambda each: (each.size, -each.lag_ms))
+    most = max(reported, key=lambda each: (each.size, -each.lag_ms))
     cosigners = [
         {"name": each.name, "size": each.size, "time_s": each.time_s, "trouble": each.trouble}
         for each in most.cosigners
@@ -122,25 +122,25 @@ def _further(gateway: Gateway) -> dict[str, Any] | None:
 
 
 def _evidence(gateway: Gateway) -> list[str]:
-    """What our validators have evidence of, each thing once."""
-    said = (words for lane in gateway.pool.lanes if lane.status for words in lane.status.evidence)
-    return list(dict.fromkeys(said))
+    """Return the distinct descriptions of the evidence that this authority's validators have."""
+    reported = (words for lane in gateway.pool.lanes if lane.status for words in lane.status.evidence)
+    return list(dict.fromkeys(reported))
 
 
-def _endings(gateway: Gateway) -> list[dict[str, Any]]:
-    """What is near its end, of this gateway and of all of its validators."""
+def _expiries(gateway: Gateway) -> list[dict[str, Any]]:
+    """Return the certificates and keys of this gateway and its validators that expire soon."""
     now_ms = time.time_ns() // 1_000_000
-    said = {
+    reported = {
         Ending(each.what, each.ends_ms) for lane in gateway.pool.lanes if lane.status for each in lane.status.endings
     }
     return [
         {"what": each.what, **_named(each.what), "ends_ms": each.ends_ms, "within_days": each.within_days(now_ms)}
-        for each in nearing({*said, *gateway.endings}, now_ms)
+        for each in nearing({*reported, *gateway.endings}, now_ms)
     ]
 
 
 def _named(what: str) -> dict[str, str]:
-    """`CA certificate of kz-kgd` as a code and a name, for who says it in another language."""
+    """Split a text such as `CA certificate of kz-kgd` into a code and a name, for translation."""
     kind, _, whose = what.partition(" of ")
     return {"code": kind.lower().replace(" ", "_"), "whose": whose}
 
@@ -174,7 +174,7 @@ async def get_health() -> Response:
     response_model=Health,
     responses={
         200: example({"status": "ok", "detail": "ready"}),
-        503: {"model": Health, **example({"status": "unavailable", "detail": "waiting for cn-gacc"}, "Not now")},
+        503: {"model": Health, **example({"status": "unavailable", "detail": "waiting for cn-gacc"}, "Not ready")},
     },
 )
 async def get_readiness(gateway: GatewayDep) -> Response:

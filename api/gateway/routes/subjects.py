@@ -1,4 +1,4 @@
-"""The declaration, movement or participant that an address names, and whether the caller may see it."""
+"""Validates the declaration, movement or participant in a URL path, and checks that the caller may see it."""
 
 from __future__ import annotations
 
@@ -18,25 +18,25 @@ MrnInPath = Annotated[str, Path(description="Movement reference number.", exampl
 ParticipantInPath = Annotated[str, Path(description="Participant id.", examples=["kz/truck/t-001"])]
 
 
-# What is not the caller's to see is answered like what is not there.
+# A hidden subject gets the same response as a missing one.
 
 
 async def check_sees_declaration(gateway: Gateway, caller: Principal, ucr: str) -> None:
-    """Raise a Problem unless `ucr` is one, and its declaration the caller's to see."""
+    """Raise a Problem unless `ucr` is a valid UCR and the caller may see its declaration."""
     identified(parse_ucr, ucr)
     if not await gateway.access.may_see_declaration(caller, ucr):
         raise Problem("not_found")
 
 
 async def check_sees_movement(gateway: Gateway, caller: Principal, mrn: str) -> None:
-    """Raise a Problem unless `mrn` is one, and its movement the caller's to see."""
+    """Raise a Problem unless `mrn` is a valid MRN and the caller may see its movement."""
     identified(parse_mrn, mrn)
     if not await gateway.access.may_see_movement(caller, mrn):
         raise Problem("not_found")
 
 
 def check_sees_participant(caller: Principal, participant_id: str) -> None:
-    """Raise a Problem unless it is the id of a participant that the caller may see."""
+    """Raise a Problem unless the participant id is valid and the caller may see that participant."""
     identified(parse_participant_id, participant_id)
     if not caller.sees_all and caller.id != participant_id:
         raise Problem("not_found")

@@ -1,7 +1,7 @@
-"""The page that verifies in the browser, and the modules it is made of: static files, open to everybody.
+"""Serves the in-browser verification page as public static files.
 
-Nothing is sent to the gateway: files are read and checked where the page is open. Who does not want to take the page
-from a gateway takes it from a checkout (`api/verify`) and serves it from the own machine.
+The page sends nothing to the gateway: it reads and verifies files locally. Users who do not trust a gateway's copy can
+serve it themselves from a checkout (`api/verify`).
 """
 
 from __future__ import annotations
@@ -32,13 +32,13 @@ router = APIRouter(tags=["verify"])
 
 
 def pages() -> dict[str, bytes]:
-    """The files of the page, by name."""
+    """Return the files of the verification page by name."""
     return pages_of("verify")
 
 
 @router.get("/verify", include_in_schema=False)
 async def get_verify() -> Response:
-    # Relative: whatever path a proxy puts the gateway under stays in front.
+    # Relative, so that a proxy's path prefix is preserved.
     return RedirectResponse("verify/", 308)
 
 
@@ -46,7 +46,7 @@ async def get_verify() -> Response:
     "/verify/{name:path}",
     operation_id="getVerifyPage",
     summary="The page that verifies proofs, passes and certificates in the browser",
-    description="Static files; `/verify/` is the page. It sends nothing: what is dropped on it stays where it is.",
+    description="Static files; `/verify/` is the page. It verifies files locally and uploads nothing.",
     response_class=Response,
     responses={**FILE_OF_PAGE, **problems("not_found")},
 )

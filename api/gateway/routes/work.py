@@ -1,6 +1,7 @@
-"""Lists to work from: declarations, what waits for the caller, and what the caller may sign about a record now.
+"""Work lists over HTTP: declarations, records that need the caller's action, and statements that the caller may sign
+now.
 
-Does not: promise that such a statement will be accepted. It can still be rejected because of its content.
+A statement that is listed as possible can still be rejected because of its content.
 """
 
 from __future__ import annotations
@@ -104,8 +105,8 @@ async def list_declarations(
         str | None,
         Query(
             pattern=MONTH,
-            description="For customs and auditors: only those that `/v1/statistics/trade` counts in this month. Goes "
-            "without `status` and `recognition`.",
+            description="For customs and auditors: only those that `/v1/statistics/trade` counts in this month. Cannot "
+            "be combined with `status` or `recognition`.",
         ),
     ] = None,
     heading: Annotated[str, Query(max_length=8, description="With `month`: only what counts under this heading.")] = "",
@@ -121,9 +122,11 @@ async def list_declarations(
 ) -> Response:
     limit = page_items(gateway, limit)
     if month is None and (heading or recognised is not None):
-        raise Problem("bad_request", "heading and recognised: expected with month")
+        raise Problem("bad_request", "heading and recognised: allowed only together with month")
     if month is not None and (status or recognition or not caller.sees_all):
-        raise Problem("bad_request", "month: for customs and auditors, without status and recognition")
+        raise Problem(
+            "bad_request", "month: only for customs and auditors, and not together with status or recognition"
+        )
     if month is not None:
         name = TRADE
         known = None if recognised is None else RECOGNISED if recognised else ""
@@ -173,7 +176,7 @@ async def get_work(
     after = position_of(cursor, filters, gateway.cursors)
     facets = ((caller.authority, caller.id), tuple(sorted(caller.roles)), (contract,) if contract else ())
     page = await listed_records(gateway, WORK, facets, after, limit)
-    telling = await _Telling.of(gateway, caller)
+    actions = await _AllowedActions.of(gateway, caller)
     work = []
     for key, record, view in page.found:
         name, _, subject = key.partition("/")
@@ -185,7 +188,7 @@ async def get_work(
                 "subject": subject,
                 "since_ms": since_ms,
                 "record": view,
-                "possible": telling.possible(name, record),
+                "possible": actions.possible(name, record),
             }
         )
     return list_response("work", work, page.next, filters, gateway.cursors)
@@ -196,7 +199,7 @@ async def get_work(
     operation_id="getBeginnings",
     summary="What the caller may begin: a movement, a declaration",
     description=(
-        "As for a record, of one that there is not yet: `escort.plan` for customs, `declaration.lodge` for a declarant."
+        "The statements that create a new record: `escort.plan` for customs, `declaration.lodge` for a declarant."
     ),
     response_model=BeginningsDocument,
     responses={
@@ -209,8 +212,8 @@ async def get_work(
 async def get_beginnings(contract: ContractInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
     if contract_of(contract) is None:
         raise Problem("not_found")
-    telling = await _Telling.of(gateway, caller)
-    return json_response({"possible": telling.possible(contract, None)}, 200, NO_STORE)
+    actions = await _AllowedActions.of(gateway, caller)
+    return json_response({"possible": actions.possible(contract, None)}, 200, NO_STORE)
 
 
 @router.get(
@@ -253,7 +256,7 @@ async def get_possible(
         "key": key,
         "size": reply.size,
         "record": record_type.view(record),
-        "possible": _Telling(raws, caller).possible(contract, record),
+        "possible": _AllowedActions(raws, caller).possible(contract, record),
     }
     return json_response(document, 200, NO_STORE)
 
@@ -263,9 +266,9 @@ async def get_possible(
     operation_id="getCounts",
     summary="How many movements and declarations there are in each state",
     description=(
-        "For customs of either authority and auditors. Movements that have not ended by their state, declarations on "
-        f"which the home authority has still to decide by their status. Nothing is counted further than {COUNTED_TO}. "
-        "As of a moment ago: counted once for all who ask within two seconds."
+        "For customs of either authority and auditors. Counts unfinished movements by state, and "
+        f"declarations that await the home authority's decision by status. Counting stops at {COUNTED_TO}. "
+        "The counts are cached for two seconds."
     ),
     response_model=CountsDocument,
     responses={
@@ -279,8 +282,8 @@ async def get_counts(gateway: GatewayDep, caller: CallerDep) -> Response:
     return json_response(await gateway.counts.now(), 200, NO_STORE)
 
 
-class _Telling:
-    """Tells what a caller may sign, by the contracts in force: `raws` has their rows and the caller's own record."""
+class _AllowedActions:
+    """Lists the statements that a caller may sign. `raws` has the contracts in force and the caller's own record."""
 
     def __init__(self, raws: Mapping[str, bytes], caller: Principal) -> None:
         self._issuer = read_record("registry", raws[f"registry/{caller.id}"])[1]
@@ -291,7 +294,7 @@ class _Telling:
                 self._versions[name] = row[0]
 
     @classmethod
-    async def of(cls, gateway: Gateway, caller: Principal) -> _Telling:
+    async def of(cls, gateway: Gateway, caller: Principal) -> _AllowedActions:
         keys = [f"registry/{caller.id}", *map(contract_key, CONTRACT_NAMES)]
         return cls(await gateway.pool.records(keys), caller)
 

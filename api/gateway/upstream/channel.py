@@ -1,8 +1,7 @@
-"""The connection of a gateway to one validator: its channel, its open stream, and what is on the way through it.
+"""The state of a gateway's connection to one validator: its gRPC channel, open stream and in-flight statements.
 
-Promises: who of several lanes is best to use follows from what is known here alone (`Lane.rank`), and whoever lost a
-validator comes back to it at a time of its own (`Backoff`). Does not: open streams or answer anybody;
-`api.gateway.upstream.streams` does.
+`Lane.rank` orders validators by local state alone, and `Backoff` spreads out reconnection attempts.
+`api.gateway.upstream.streams` opens the streams and delivers the responses.
 """
 
 from __future__ import annotations
@@ -26,7 +25,7 @@ from comity.api.runtime.proxies import WITHOUT_PROXY
 MESSAGE_MAX_BYTES = 32 * 1024 * 1024
 BACKOFF_FIRST_S = 0.05
 BACKOFF_MAX_S = 2.0
-# So many times in a row without an answer to the question how it is: then it counts as away.
+# A validator counts as unavailable after this many consecutive failed health checks.
 HEALTH_MISSES_MAX = 2
 
 CHANNEL_OPTIONS: tuple[tuple[str, Any], ...] = (
@@ -39,12 +38,12 @@ CHANNEL_OPTIONS: tuple[tuple[str, Any], ...] = (
 )
 
 Callback = Callable[[Answer], None]
-# One for all: every question has a back-off, and few of them ever need it.
+# Shared, because every query creates a back-off and few ever use it.
 _JITTER = random.Random()
 
 
 class Backoff:
-    """Full jitter over a doubling bound, so that many who lost one validator do not come back at one instant."""
+    """Exponential back-off with jitter, so that clients do not all reconnect at the same moment."""
 
     __slots__ = ("_bound_s",)
 
@@ -62,7 +61,7 @@ class Backoff:
 
 @dataclass(slots=True, eq=False)
 class InFlight:
-    """A statement that has not been answered yet, and everyone who waits for its answer."""
+    """A submitted statement that has no response yet, and the callbacks that wait for it."""
 
     tag: int
     id: bytes
@@ -75,7 +74,7 @@ class InFlight:
 
 
 class Lane:
-    """The connection to one validator: its channel, its open stream, and what is on the way through it."""
+    """The connection to one validator: its gRPC channel, open stream and in-flight statements."""
 
     def __init__(self, endpoint: ValidatorEndpoint, channel: grpc.aio.Channel) -> None:
         self.endpoint = endpoint
@@ -96,7 +95,7 @@ class Lane:
         return self.endpoint.name
 
     def rank(self, position: int) -> tuple[bool, bool, bool, int]:
-        """Sorts the best validator first."""
+        """Return a sort key that puts the best validator first: reachable, ready, leader, then by `position`."""
         status = self.status
         answering = self.misses < HEALTH_MISSES_MAX
         ready = status is not None and status.ready and not status.halted
@@ -108,6 +107,6 @@ def channel_to(endpoint: ValidatorEndpoint, credentials: grpc.ChannelCredentials
     target = f"[{endpoint.host}]:{endpoint.port}" if ":" in endpoint.host else f"{endpoint.host}:{endpoint.port}"
     if credentials is None:
         return grpc.aio.insecure_channel(target, options=list(CHANNEL_OPTIONS))
-    # The certificate names the validator, not the machine it runs on today.
+    # The TLS certificate names the validator, not its current host.
     options = [*CHANNEL_OPTIONS, ("grpc.ssl_target_name_override", endpoint.name)]
     return grpc.aio.secure_channel(target, credentials, options=options)

@@ -1,7 +1,7 @@
-"""Final entries, read once for everyone who listens.
+"""Reads pages of final log entries once and shares them between all listeners.
 
-What is final never changes, so a page that was read stays true; it may only be short of what came later. Listeners who
-stand at the same place share one request and one parse.
+Final entries never change, so a cached page stays correct, although it may lack later entries. Listeners at the same
+position share one request and one parse.
 """
 
 from __future__ import annotations
@@ -32,21 +32,23 @@ class FeedEntry:
 
 
 class FeedPage(NamedTuple):
-    """Statements from a position on, and the position after them; block records are passed over."""
+    """A page of statements and the position after them. Block records are skipped."""
 
     entries: tuple[FeedEntry, ...]
     next: int
 
 
 class EntryFeed:
-    """Pages of final entries, of the whole log or of one subject."""
+    """Reads and caches pages of final entries, of the whole log or of one subject."""
 
     def __init__(self, pool: ValidatorPool) -> None:
         self._pool = pool
         self._pages: OrderedDict[tuple[int, str], asyncio.Task[FeedPage]] = OrderedDict()
 
     async def page(self, first: int, subject: str) -> FeedPage:
-        """The page that begins at `first`; empty, with `next` equal to `first`, if nothing is known beyond."""
+        """Return the page that starts at `first`. If there are no entries yet, it is empty and `next` equals
+        `first`.
+        """
         key = (first, subject)
         task = self._pages.get(key)
         if task is None:
@@ -55,11 +57,11 @@ class EntryFeed:
             task.add_done_callback(partial(self._forget_unless_read, key))
             if len(self._pages) > CACHED_PAGES_MAX:
                 self._pages.popitem(last=False)
-        # One listener who leaves must not take the page away from the others.
+        # A cancelled listener must not cancel the read for the others.
         return await asyncio.shield(task)
 
     def _forget_unless_read(self, key: tuple[int, str], task: asyncio.Task[FeedPage]) -> None:
-        """Whoever asks again reads anew what failed, though nobody waited for it any more, and what had nothing yet."""
+        """Evict a page that failed or was empty, so that the next request reads it again."""
         is_read = not task.cancelled() and task.exception() is None and task.result().next > key[0]
         if not is_read and self._pages.get(key) is task:
             del self._pages[key]
@@ -74,11 +76,11 @@ class EntryFeed:
             try:
                 parsed = parse_entry(entry.raw)
             except Malformed:
-                continue  # a validator that serves this is caught by the audit; the stream has nothing to show for it
+                continue  # the audit detects a validator that serves this; the stream skips it
             if isinstance(parsed, Statement):
                 entries.append(FeedEntry(entry.index, entry.height, entry.block_time_ms, parsed))
         if subject:
-            # Between two entries of one subject lie others: only the validator knows how far it has looked. But it may
-            # lag behind the one we follow, and must not carry us past what was final when we asked.
+            # A subject's entries are not contiguous, so only the validator knows how far it has scanned. Do not advance
+            # past what was final when the request was sent.
             after = max(after, min(reply.next, final_size))
         return FeedPage(tuple(entries), after)

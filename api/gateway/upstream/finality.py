@@ -1,6 +1,6 @@
-"""Who waits for which entry to become final, released in one go as each new cosigned checkpoint arrives.
+"""Tracks the newest final checkpoint and notifies callers that wait for an entry to become final.
 
-The size only grows: an older checkpoint that arrives late changes nothing. No clock and no network in here.
+The final size only grows: an older checkpoint that arrives late is ignored. This module uses no clock and no network.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ log = structlog.get_logger("comity.api.gateway.upstream.finality")
 
 
 class Waiting:
-    """One who waits; `cancel` is idempotent, and nothing once the wait is over."""
+    """A handle for a callback that waits for finality. `cancel` is idempotent and has no effect after the callback."""
 
     __slots__ = ("_cancelled", "callback")
 
@@ -31,7 +31,7 @@ class Waiting:
 
 
 class Finality:
-    """The newest checkpoint that both authorities cosigned, and those who wait for a later one."""
+    """Tracks the newest checkpoint that both authorities cosigned, and the callers that wait for a later one."""
 
     def __init__(self) -> None:
         self.size = 0
@@ -43,11 +43,11 @@ class Finality:
 
     @property
     def waiting(self) -> int:
-        """How many wait."""
+        """The number of callbacks that wait for an entry to become final."""
         return len(self._heap) - self._cancelled
 
     def when_final(self, index: int, callback: Callable[[], None]) -> Waiting:
-        """Calls back once entry `index` is covered: now, if it is already."""
+        """Call `callback` when entry `index` is final, immediately if it already is."""
         waiting = Waiting(callback, self._one_cancelled)
         if index < self.size:
             waiting.callback = None
@@ -57,16 +57,16 @@ class Finality:
         return waiting
 
     def _one_cancelled(self) -> None:
-        """Sweeps once the cancelled are the most: while nothing becomes final, nobody else takes them away."""
+        """Compact the heap when most waiters are cancelled. While finality stalls, nothing else removes them."""
         self._cancelled += 1
         if 2 * self._cancelled > len(self._heap):
-            # In place: `advance` may be at work on it.
+            # In place, because `advance` may be iterating over the heap.
             self._heap[:] = [entry for entry in self._heap if entry[2].callback is not None]
             heapq.heapify(self._heap)
             self._cancelled = 0
 
     def advance(self, size: int, checkpoint: bytes) -> None:
-        """Takes in a checkpoint, and releases everyone whose entry it covers, in the order of entries."""
+        """Record a new final checkpoint and call the callbacks of the entries that it covers, in log order."""
         if size <= self.size:
             return
         self.size = size
@@ -81,12 +81,12 @@ class Finality:
             try:
                 callback()
             except Exception:
-                # Everybody else still waits to hear of it.
+                # One failing callback must not block the others.
                 log.error("not_told", what="an entry is final", exc_info=True)
         self.wake()
 
     async def beyond(self, size: int) -> int:
-        """Waits until the final size exceeds `size`, or until `wake`; returns the final size."""
+        """Wait until the final size exceeds `size` or `wake` is called, and return the final size."""
         if self.size <= size:
             future: asyncio.Future[None] = asyncio.get_running_loop().create_future()
             self._beyond.add(future)
@@ -97,7 +97,7 @@ class Finality:
         return self.size
 
     def wake(self) -> None:
-        """Lets everyone go who waits in `beyond`: the gateway is stopping."""
+        """Wake every caller that waits in `beyond`, for a new checkpoint or for shutdown."""
         beyond, self._beyond = self._beyond, set()
         for future in beyond:
             if not future.done():

@@ -1,14 +1,11 @@
-"""The connection from a gateway to the validators of its own authority: questions, finality, and the change to another
-validator.
+"""A gateway's connections to the validators of its authority: queries, finality tracking and failover.
 
-Promises: a question is answered only by a validator that has everything that this gateway knows to be final. Otherwise
-there is no answer.
+Guarantees: a response is used only if its validator has every entry that this gateway knows to be final. Otherwise the
+query fails.
 
-Does not: check signatures, decide about access, remember anything over a restart, or carry statements
-(`api.gateway.upstream.streams`).
-
-It keeps one stream open to each validator. To find a validator that keeps its connection but no longer answers, it asks
-each for its status every second.
+The pool keeps one stream open to each validator, and polls each one's status every second to detect a validator that is
+connected but unresponsive. It checks no signatures or access rights, and stores nothing. `api.gateway.upstream.streams`
+submits statements.
 """
 
 from __future__ import annotations
@@ -43,17 +40,17 @@ if TYPE_CHECKING:  # OpenTelemetry is loaded only when tracing is configured
 
 HEALTH_INTERVAL_S = 1.0
 HEALTH_TIMEOUT_S = 2.0
-# For so long a validator is followed as well once it knew more than the best one had said.
+# How long to also follow a validator that reported a newer checkpoint than the preferred one.
 FOLLOW_AHEAD_S = 30.0
-AHEAD_TIMES_MAX = 3  # unused here; programs that were written against the release may import it
-# A change of the membership is ordered, committed and perhaps left in two steps before it is answered.
+AHEAD_TIMES_MAX = 3  # unused; released programs may import it
+# A membership change is answered only once it is committed, which may take two steps (joint consensus).
 CHANGE_TIMEOUT_S = 15.0
 INDEX_RETRY_AFTER_MS = 5_000
-# For many proofs at once. One that takes longer is not waited for: each of them is asked for by itself.
+# Time-out for a batch of proofs. After it, each proof is requested separately.
 PROOFS_TIMEOUT_S = 0.25
-# Of a pass: what a later state may allow.
+# Reasons for refusing a pass that may no longer apply in a newer state.
 REFUSED_BY_STATE = frozenset({"not_found", "may_not_pass"})
-# From one validator; what is beyond is told by its status and lies in its folder.
+# Per validator. Any further evidence is reported in its status and stored in its folder.
 MAX_EVIDENCE_MESSAGES = 16
 
 log = structlog.get_logger("comity.api.gateway.upstream.pool")
@@ -63,7 +60,7 @@ Reply = TypeVar("Reply")
 
 
 class Age(Enum):
-    """Whether an answer takes in all that this gateway knows to be final. `UNSAID`: it does not show by itself."""
+    """Whether a response includes all entries known to be final. `UNSAID` means that the response does not show it."""
 
     CURRENT = 1
     BEHIND = 2
@@ -71,13 +68,13 @@ class Age(Enum):
 
 
 class Wait(Protocol):
-    """Someone who waits for answers and can be told to stop."""
+    """A pending wait for responses that can be ended early at shutdown."""
 
     def give_up(self) -> None: ...
 
 
 class ValidatorPool:
-    """All validators of one authority as one thing that answers."""
+    """A client for all validators of one authority, with health checks and failover."""
 
     def __init__(
         self,
@@ -105,20 +102,20 @@ class ValidatorPool:
             opened=self._follow_again.set,
             traces=None if tracer is None else StatementTraces(tracer, self.finality),
         )
-        self._proof_questions = ProofQuestions(self._ask_for_proofs)
-        # Entries that an answer called final, whose checkpoint may still be on the way.
+        self._proof_batcher = ProofQuestions(self._query_proofs)
+        # Entries that a response reported as final, although their checkpoint may not have arrived yet.
         self._shown_final = 0
         self.stopping = False
         self.waits: set[Wait] = set()
 
-    # ---- life
+    # ---- lifecycle
 
     async def start(self) -> None:
-        """Begins connecting; returns at once. Statements submitted meanwhile wait for the first stream."""
+        """Start connecting in the background. Statements submitted meanwhile wait for the first stream."""
         for lane in self._lanes:
             self._spawn(partial(self._run_health, lane), f"health {lane.name}")
             self._spawn(partial(self._run_follow, lane), f"follow {lane.name}")
-        self._spawn(self._proof_questions.run, "proofs")
+        self._spawn(self._proof_batcher.run, "proofs")
         for run, name in self.streams.tasks():
             self._spawn(run, name)
 
@@ -126,13 +123,13 @@ class ValidatorPool:
         self._tasks.append(asyncio.create_task(keep_running(run, name), name=name))
 
     def end_waits(self) -> None:
-        """Lets everyone who waits for statements answer with what is known by now."""
+        """End all waits for statements, so that their callers respond with what is known so far."""
         self.stopping = True
         for wait in list(self.waits):
             wait.give_up()
 
     async def close(self) -> None:
-        """Answers what is still on the way as unavailable, and lets go of every connection."""
+        """Answer all in-flight statements as unavailable, and close every connection."""
         self.streams.closing()
         for task in self._tasks:
             task.cancel()
@@ -141,26 +138,26 @@ class ValidatorPool:
         for lane in self._lanes:
             await lane.channel.close()
 
-    # ---- what the gateway says of its validators
+    # ---- validator status
 
     @property
     def lanes(self) -> Sequence[Lane]:
         return self._lanes
 
     def best_status(self) -> wire.ValidatorStatus | None:
-        """What the best validator last said of itself and of the authorities; None when none answers."""
+        """Return the latest status of the best responsive validator, or None if none responds."""
         for lane in self._ranked():
             if lane.status is not None and lane.misses < HEALTH_MISSES_MAX:
                 return lane.status
         return None
 
     def said_to_be_final(self) -> int | None:
-        """How much any validator has said to be final: its checkpoint may still be on the way. None: nobody has yet."""
-        said = [lane.status.final_size for lane in self._lanes if lane.status is not None]
-        return max(said, default=None)
+        """Return the largest final size that a validator has reported, or None. Its checkpoint may not be here yet."""
+        sizes = [lane.status.final_size for lane in self._lanes if lane.status is not None]
+        return max(sizes, default=None)
 
     def missing_authorities(self) -> tuple[str, ...]:
-        """The authorities that our validators cannot reach at present."""
+        """Return the authorities that this gateway's validators cannot reach at present."""
         status = self.best_status()
         if status is None:
             return ()
@@ -172,15 +169,15 @@ class ValidatorPool:
     # ---- health, finality, time-outs
 
     async def _run_health(self, lane: Lane) -> None:
-        said_before = 0
+        reported_size = 0
         while True:
             try:
                 lane.status = await lane.stub.GetStatus(wire.StatusQuery(), timeout=HEALTH_TIMEOUT_S)
                 lane.misses = 0
                 self.unreachable.reached(lane.name)
-                if said_before > self.finality.size:  # those that are followed have had time enough to say it too
+                if reported_size > self.finality.size:  # the followed validators should have reported this by now
                     lane.ahead_until_s = asyncio.get_running_loop().time() + FOLLOW_AHEAD_S
-                said_before = lane.status.final_size
+                reported_size = lane.status.final_size
             except grpc.aio.AioRpcError as error:
                 lane.misses += 1
                 if lane.misses >= HEALTH_MISSES_MAX:
@@ -191,23 +188,23 @@ class ValidatorPool:
             self._reconsider_following()
             await asyncio.sleep(HEALTH_INTERVAL_S)
 
-    def _is_to_follow(self, lane: Lane) -> bool:
-        """The one that statements go to, so that no answer waits for a second validator; and one that knew more."""
+    def _should_follow(self, lane: Lane) -> bool:
+        """Return whether to follow this validator's checkpoints: it receives the statements, or was recently ahead."""
         if not lane.up or lane.misses >= HEALTH_MISSES_MAX:
             return False
         return lane is self._ranked()[0] or asyncio.get_running_loop().time() < lane.ahead_until_s
 
     def _reconsider_following(self) -> None:
         for lane in self._lanes:
-            if not self._is_to_follow(lane):
+            if not self._should_follow(lane):
                 _cancel(lane.follow_call)
         self._follow_again.set()
 
     async def _run_follow(self, lane: Lane) -> None:
-        """Hears from one validator what becomes final, whenever it is one to follow."""
+        """Receive final checkpoints from one validator whenever it should be followed."""
         backoff = Backoff()
         while True:
-            if not self._is_to_follow(lane):
+            if not self._should_follow(lane):
                 self._follow_again.clear()
                 await self._follow_again.wait()
                 continue
@@ -229,25 +226,24 @@ class ValidatorPool:
             await asyncio.sleep(backoff.next_s())
             self._follow_again.set()  # another may be the best by now
 
-    # ---- questions
+    # ---- queries
 
-    async def _ask(
+    async def _query(
         self,
         method: str,
         request: Any,
         reply_type: type[Reply],
         age: Callable[[Reply, int], Age],
     ) -> Reply:
-        """Asks the best validator, then the others, twice over with a pause between, within one time-out for all.
+        """Query the validators from best to worst, in two rounds with a pause, within one overall time-out.
 
-        An answer of a validator that has not got yet what this gateway knows, or has shown, to be final is not taken:
-        what was said to be there would seem to be gone again. While there are such, they are asked until the time is
-        over.
+        Responses from a validator that lacks entries known to be final are discarded, because otherwise a record could
+        seem to disappear. Such validators are queried again until the time-out.
         """
         loop = asyncio.get_running_loop()
         deadline_s = loop.time() + self._request_timeout_s
         known, backoff, attempt, behind = max(self.finality.size, self._shown_final), Backoff(), 0, False
-        # The last try before the time is over may be too short for any answer: what was learned before it stays said.
+        # The last attempt may be too short for any response, so keep what earlier attempts showed.
         ever_behind, unconfirmed = False, ""
         while attempt < 2 or (behind and loop.time() < deadline_s):
             behind = False
@@ -255,13 +251,13 @@ class ValidatorPool:
                 left_s = deadline_s - loop.time()
                 if left_s <= 0:
                     break
-                # The first one must leave time for another.
+                # The first validator must leave time for another.
                 timeout_s = left_s if attempt or len(self._lanes) == 1 else max(left_s / 2, 0.05)
                 try:
                     reply: Reply = await getattr(lane.stub, method)(request, timeout=timeout_s)
                     found = age(reply, known)
                     if found is Age.UNSAID:
-                        found, reply = await self._ask_once_more(lane, method, request, timeout_s, known)
+                        found, reply = await self._query_after_status(lane, method, request, timeout_s, known)
                 except grpc.aio.AioRpcError as error:
                     details = error.details() or ""
                     if error.code() == grpc.StatusCode.INVALID_ARGUMENT:
@@ -279,13 +275,13 @@ class ValidatorPool:
             raise Problem("read_not_confirmed", unconfirmed, retry_after_ms=DEFAULT_RETRY_AFTER_MS)
         detail = "none of this authority's validators answered"
         if ever_behind:
-            detail = f"those of this authority's validators that answer are behind the {known} entries that are final"
+            detail = f"the reachable validators of this authority are behind the {known} entries that are final"
         raise Problem("validators_unreachable", detail, retry_after_ms=DEFAULT_RETRY_AFTER_MS)
 
-    async def _ask_once_more(
+    async def _query_after_status(
         self, lane: Lane, method: str, request: Any, timeout_s: float, known: int
     ) -> tuple[Age, Any]:
-        """Whether the validator has it all, and then its answer: the one before may be from before it had."""
+        """Check that the validator has caught up, then repeat the query: the first response may predate that."""
         lane.status = await lane.stub.GetStatus(wire.StatusQuery(), timeout=timeout_s)
         if lane.status.final_size < known:
             return Age.BEHIND, None
@@ -293,33 +289,33 @@ class ValidatorPool:
 
     async def statement(self, statement_id: bytes, *, linearizable: bool = False) -> wire.StatementInfo:
         query = wire.StatementQuery(id=statement_id, linearizable=linearizable)
-        return await self._ask("GetStatement", query, wire.StatementInfo, _age_of_statement)
+        return await self._query("GetStatement", query, wire.StatementInfo, _age_of_statement)
 
     async def proof(self, statement_id: bytes, *, further: bool = False) -> wire.ProofReply:
-        """The proof of a statement, or what there is to say of it."""
-        given = None if further else await self._proof_questions.proof(statement_id)
+        """Return a validator's reply with the proof of a statement, or with the reason why there is none."""
+        given = None if further else await self._proof_batcher.proof(statement_id)
         if given is not None:
             return given
         query = wire.StatementQuery(id=statement_id, further=further)
-        return await self._ask("GetProof", query, wire.ProofReply, _age_of_proof)
+        return await self._query("GetProof", query, wire.ProofReply, _age_of_proof)
 
-    async def _ask_for_proofs(self, ids: Sequence[bytes]) -> Sequence[wire.ProofReply]:
-        """What the best validator says of each; of none if it does not answer at once, or is of an older release."""
+    async def _query_proofs(self, ids: Sequence[bytes]) -> Sequence[wire.ProofReply]:
+        """Request a batch of proofs from the best validator. Return nothing if it is slow or lacks this call."""
         try:
             reply: wire.ProofsReply = await self._ranked()[0].stub.GetProofs(
                 wire.ProofsQuery(ids=ids), timeout=PROOFS_TIMEOUT_S
             )
         except grpc.aio.AioRpcError:
             return ()
-        # Each is kept or forgotten by itself; a part of a message would keep the whole.
+        # Copy each reply: a cached sub-message would keep the whole batch in memory.
         return [
             wire.ProofReply(found=each.found, final=each.final, proof=each.proof, statement=each.statement)
             for each in reply.proofs
         ]
 
     async def further(self) -> wire.FurtherReply:
-        """How the further cosigners are. Of a validator that collects none, another may know more."""
-        return await self._ask(
+        """Return the progress of the extra cosigners and the newest checkpoint that they have cosigned."""
+        return await self._query(
             "GetFurther",
             wire.FurtherQuery(),
             wire.FurtherReply,
@@ -327,24 +323,26 @@ class ValidatorPool:
         )
 
     async def receipts(self, statement_id: bytes, authority: str = "") -> wire.ReceiptsReply:
-        """A statement with its receipts, or the receipt of one authority."""
+        """Return a statement with its receipts, or only the receipt of `authority`."""
         query = wire.ReceiptsQuery(id=statement_id, authority=authority)
-        return await self._ask("GetReceipts", query, wire.ReceiptsReply, _age_of_receipts)
+        return await self._query("GetReceipts", query, wire.ReceiptsReply, _age_of_receipts)
 
     async def status_proof(self, key: str) -> wire.StatusProofReply:
-        """The proof of a record as it stands, as of what this gateway knows to be final at least."""
-        return await self._ask("GetStatusProof", wire.StatusProofQuery(key=key), wire.StatusProofReply, _age_of_status)
+        """Return a proof of a record's value, in a state at least as new as the last known final checkpoint."""
+        return await self._query(
+            "GetStatusProof", wire.StatusProofQuery(key=key), wire.StatusProofReply, _age_of_status
+        )
 
     async def crossing_pass(self, mrn: str) -> wire.PassReply:
-        """A pass, from a state that is no older than what this gateway knows to be final."""
-        return await self._ask("GetPass", wire.PassQuery(mrn=mrn), wire.PassReply, _age_of_pass)
+        """Return a crossing pass, from a state at least as new as the last known final checkpoint."""
+        return await self._query("GetPass", wire.PassQuery(mrn=mrn), wire.PassReply, _age_of_pass)
 
     async def records_reply(self, keys: Iterable[str], *, linearizable: bool = False) -> wire.RecordsReply:
         query = wire.RecordsQuery(keys=list(keys), linearizable=linearizable)
-        return await self._ask("GetRecords", query, wire.RecordsReply, _age_of_records)
+        return await self._query("GetRecords", query, wire.RecordsReply, _age_of_records)
 
     async def records(self, keys: Iterable[str]) -> dict[str, bytes]:
-        """Those that there are, in as many questions as it takes: a validator answers no more at once."""
+        """Return the existing records with these keys, split into queries of at most `RECORDS_AT_ONCE` keys."""
         asked = list(keys)
         found: dict[str, bytes] = {}
         for first in range(0, len(asked), RECORDS_AT_ONCE):
@@ -354,12 +352,12 @@ class ValidatorPool:
 
     async def list_records(self, prefix: str, after: str, limit: int) -> wire.RecordsReply:
         query = wire.ListQuery(prefix=prefix, after=after, limit=limit)
-        return await self._ask("ListRecords", query, wire.RecordsReply, _age_of_records)
+        return await self._query("ListRecords", query, wire.RecordsReply, _age_of_records)
 
     async def find(
         self, kind: str, identifier: str, after: bytes, limit: int, *, oldest_first: bool = False
     ) -> wire.FindReply:
-        """Records that mention an identifier, newest first if not said otherwise."""
+        """Find the records that mention an identifier, newest first by default."""
         query = wire.FindQuery(kind=kind, identifier=identifier, after=after, limit=limit, oldest_first=oldest_first)
         return await self._ask_index("Find", query, wire.FindReply, lambda reply, known: reply.size >= known)
 
@@ -373,8 +371,8 @@ class ValidatorPool:
         newest_first: bool = False,
         count_to: int = 0,
     ) -> wire.ListedReply:
-        """A page of a list of `contracts.queries.lists`, in its order; `facets`: which values each may have, none for
-        any.
+        """Return a page of a list from `contracts.queries.lists`. `facets` gives the allowed values of each facet; an
+        empty one allows any.
         """
         query = wire.ListedQuery(
             list=name,
@@ -387,12 +385,12 @@ class ValidatorPool:
         return await self._ask_index("List", query, wire.ListedReply, lambda reply, known: reply.size >= known)
 
     async def trade(self, first_month: str, last_month: str) -> wire.TradeReply:
-        """Sums of what was declared and recognised, by month and heading."""
+        """Return the declared and recognised totals by month and heading."""
         query = wire.TradeQuery(first_month=first_month, last_month=last_month)
         return await self._ask_index("GetTrade", query, wire.TradeReply, lambda reply, known: reply.size >= known)
 
     async def dwell(self, query: wire.DwellQuery) -> wire.DwellReply:
-        """How long passages took. A validator of before, which counts UTC days alone, is not believed about others."""
+        """Return dwell time statistics. Responses from older validators that ignore the UTC offset are discarded."""
 
         def current(reply: wire.DwellReply, known: int) -> bool:
             return reply.final_size >= (query.size or known) and reply.utc_offset_min == query.utc_offset_min
@@ -401,7 +399,7 @@ class ValidatorPool:
         return await self._ask_index("GetDwell", query, wire.DwellReply, current)
 
     async def passages(self, query: wire.PassagesQuery) -> wire.PassagesReply:
-        """Those that one figure of `dwell` counts, the longest first."""
+        """Return the passages behind one figure of `dwell`, longest first."""
         size = query.within.size
         self._refuse_unless_final(size)
         return await self._ask_index(
@@ -415,40 +413,40 @@ class ValidatorPool:
     async def _ask_index(
         self, method: str, query: Any, reply_type: type[Indexed], current: Callable[[Indexed, int], bool]
     ) -> Indexed:
-        """Asks for what stands in an index of the log. A validator that is still making it is not believed."""
-        making: list[Indexed] = []
+        """Query a log index. Responses from a validator that is still building the index are discarded."""
+        incomplete: list[Indexed] = []
 
         def age(reply: Indexed, known: int) -> Age:
             if not reply.complete:
-                making.append(reply)
+                incomplete.append(reply)
                 return Age.BEHIND
             return Age.CURRENT if current(reply, known) else Age.BEHIND
 
         try:
-            return await self._ask(method, query, reply_type, age)
+            return await self._query(method, query, reply_type, age)
         except Problem as problem:
-            if not making or problem.code != "validators_unreachable":
+            if not incomplete or problem.code != "validators_unreachable":
                 raise
-            detail = f"{making[-1].covered} of {making[-1].size} entries are indexed"
+            detail = f"{incomplete[-1].covered} of {incomplete[-1].size} entries are indexed"
             raise Problem("index_incomplete", detail, retry_after_ms=INDEX_RETRY_AFTER_MS) from problem
 
     async def entries(self, first: int, limit: int, subject: str = "", *, may_lag: bool = False) -> wire.EntriesReply:
-        """Final entries only. `may_lag`: who asks comes again for what the validator that answers has not got yet."""
+        """Return final entries from index `first`. With `may_lag`, a lagging validator's response is accepted."""
         query = wire.EntriesQuery(first=first, limit=limit, subject=subject, final_only=True)
         age = _age_of_anything if may_lag else _age_of_entries
-        return await self._ask("GetEntries", query, wire.EntriesReply, age)
+        return await self._query("GetEntries", query, wire.EntriesReply, age)
 
     async def membership(self) -> wire.Membership:
-        """Who belongs to the order."""
-        return await self._ask("GetMembership", wire.MembershipQuery(), wire.Membership, _age_of_anything)
+        """Return the current membership of the Raft cluster."""
+        return await self._query("GetMembership", wire.MembershipQuery(), wire.Membership, _age_of_anything)
 
     async def trust_file(self) -> bytes:
-        """The trust file of this authority; empty if the validator is of an earlier release."""
+        """Return this authority's trust file; empty if the validator runs an earlier release."""
         query = wire.MembershipQuery(with_trust_file=True)
-        return (await self._ask("GetMembership", query, wire.Membership, _age_of_anything)).trust_file
+        return (await self._query("GetMembership", query, wire.Membership, _age_of_anything)).trust_file
 
     async def change_membership(self, note: bytes) -> wire.MembershipReply:
-        """Hands a signed change in, and waits for what becomes of it."""
+        """Submit a signed membership change and wait for the result."""
         for lane in self._ranked():
             with suppress(grpc.aio.AioRpcError):
                 reply: wire.MembershipReply = await lane.stub.ChangeMembership(
@@ -459,14 +457,14 @@ class ValidatorPool:
         raise Problem("validators_unreachable", detail, retry_after_ms=DEFAULT_RETRY_AFTER_MS)
 
     async def evidence(self) -> dict[str, tuple[wire.EvidenceBundle, list[str]]]:
-        """Every bundle that any of our validators has made, by its id, and whose it is: each hears other lies."""
+        """Return the evidence bundles of all validators by id, each with the names of the validators that have it."""
         found: dict[str, tuple[wire.EvidenceBundle, list[str]]] = {}
         answered = False
         for lane in self._lanes:
             try:
                 bundles = await self._evidence_of(lane)
             except grpc.aio.AioRpcError as error:
-                # Of an older release: it has none to give.
+                # A validator of an older release has no evidence.
                 answered = answered or error.code() == grpc.StatusCode.UNIMPLEMENTED
                 continue
             answered = True
@@ -478,27 +476,27 @@ class ValidatorPool:
         return found
 
     async def _evidence_of(self, lane: Lane) -> list[wire.EvidenceBundle]:
-        """All bundles of one validator, message by message."""
+        """Fetch all evidence bundles of one validator, page by page."""
         bundles: dict[str, wire.EvidenceBundle] = {}
         for _ in range(MAX_EVIDENCE_MESSAGES):
             after = max(bundles, default="")
             reply = await lane.stub.GetEvidence(wire.EvidenceQuery(after=after), timeout=self._request_timeout_s)
             bundles |= {each.id: each for each in reply.bundles}
-            # One of an older release does not go on from where it was asked to, and gives the same again.
+            # A validator of an older release ignores `after` and repeats the first page.
             if not reply.more or max(bundles, default="") == after:
                 break
         return list(bundles.values())
 
     async def tile(self, path: str) -> bytes | None:
-        reply = await self._ask("GetTile", wire.TileQuery(path=path), wire.TileReply, _age_of_tile)
+        reply = await self._query("GetTile", wire.TileQuery(path=path), wire.TileReply, _age_of_tile)
         return reply.data if reply.found else None
 
 
 def _shown_as_final(reply: object) -> int:
-    """How many entries are final if what this answer says is."""
+    """Return the minimum final size that this response implies."""
     if isinstance(reply, wire.StatementInfo) and reply.found and reply.final:
         return reply.index + 1
-    if isinstance(reply, wire.EntriesReply) and reply.entries:  # asked for as final ones only
+    if isinstance(reply, wire.EntriesReply) and reply.entries:  # only final entries were requested
         return reply.entries[-1].index + 1
     return 0
 
@@ -526,7 +524,7 @@ def _age_of_anything(reply: object, known: int) -> Age:
 
 
 def _age_of_entries(reply: wire.EntriesReply, known: int) -> Age:
-    """One that has no more entries says so; only of one that has all that is final is it the end."""
+    """Treat an empty page as the end of the log only if the validator has all final entries."""
     return Age.CURRENT if reply.entries or reply.next >= known else Age.BEHIND
 
 

@@ -1,11 +1,10 @@
-"""Questions for proofs, asked together: those that arrive while one is on its way travel in the next.
+"""Batches proof requests: those that arrive while one batch is in flight are sent in the next.
 
-A question costs both ends several times what making a proof does, and at a busy post many are asked at once. The first
-one waits for nobody.
+A round trip costs several times as much as building a proof, and a busy post requests many proofs at once. The first
+request is sent without delay.
 
-Promises: only a proof is an answer here. Whatever else a validator says, or if it says nothing for a moment, is None:
-then the statement is asked for by itself (`api.gateway.upstream.pool`), with all that belongs to that. Does not: choose
-the validator, or remember proofs.
+Anything other than a proof, including a short time-out, gives None. `api.gateway.upstream.pool` then requests that
+proof separately, with failover. This module does not choose the validator or cache proofs.
 """
 
 from __future__ import annotations
@@ -17,12 +16,12 @@ from collections.abc import Awaitable, Callable, Sequence
 from comity.api.gateway.upstream.submit_results import MAX_PROOFS
 from comity.api.proto import validator_pb2 as wire
 
-# Given ids of statements: what a validator says of each, in their order, or of none.
+# Takes statement ids. Returns one reply for each, in order, or no replies at all.
 Ask = Callable[[Sequence[bytes]], Awaitable[Sequence[wire.ProofReply]]]
 
 
 class ProofQuestions:
-    """`run` has to run for `proof` to answer."""
+    """Combines concurrent proof requests into batches. `proof` works only while `run` is running."""
 
     def __init__(self, ask: Ask) -> None:
         self._ask = ask
@@ -31,7 +30,7 @@ class ProofQuestions:
         self._running = False
 
     async def proof(self, statement_id: bytes) -> wire.ProofReply | None:
-        """The proof of a final statement with the statement, or None."""
+        """Return the proof of a final statement together with the statement, or None."""
         if not self._running:
             return None
         future: asyncio.Future[wire.ProofReply | None] = asyncio.get_running_loop().create_future()
@@ -40,27 +39,27 @@ class ProofQuestions:
         return await future
 
     async def run(self) -> None:
-        """Ask until cancelled; then nobody is left waiting."""
+        """Send batches until cancelled, then resolve all pending requests with None."""
         self._running = True
-        asked: list[tuple[bytes, asyncio.Future[wire.ProofReply | None]]] = []
+        batch: list[tuple[bytes, asyncio.Future[wire.ProofReply | None]]] = []
         try:
             while True:
                 await self._arrived.wait()
-                asked = [self._waiting.popleft() for _ in range(min(MAX_PROOFS, len(self._waiting)))]
+                batch = [self._waiting.popleft() for _ in range(min(MAX_PROOFS, len(self._waiting)))]
                 if not self._waiting:
                     self._arrived.clear()
-                replies = await self._ask([statement_id for statement_id, _ in asked])
-                given = list(replies) if len(replies) == len(asked) else [None] * len(asked)
-                for (_, future), reply in zip(asked, given, strict=True):
+                replies = await self._ask([statement_id for statement_id, _ in batch])
+                given = list(replies) if len(replies) == len(batch) else [None] * len(batch)
+                for (_, future), reply in zip(batch, given, strict=True):
                     _settle(future, reply if reply is not None and reply.proof else None)
         finally:
             self._running = False
-            for _, future in (*asked, *self._waiting):
+            for _, future in (*batch, *self._waiting):
                 _settle(future, None)
             self._waiting.clear()
 
 
 def _settle(future: asyncio.Future[wire.ProofReply | None], reply: wire.ProofReply | None) -> None:
-    """Whoever asked may have gone meanwhile."""
+    """Resolve a request, unless its caller has been cancelled."""
     if not future.done():
         future.set_result(reply)

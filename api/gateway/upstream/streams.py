@@ -1,11 +1,11 @@
-"""Statements on their way from a gateway to its authority's validators, over one stream to each.
+"""Submits statements from a gateway to its authority's validators, over one gRPC stream to each.
 
-Promises: every submitted statement is answered exactly once, within `timeout_s`; a statement whose stream broke is sent
-again through another validator, which is safe because the ledger takes a statement once, whoever brings it; the same
-statement submitted twice at the same time travels once and answers both.
+Guarantees: every submitted statement gets exactly one response, within `timeout_s`. If a stream breaks, its statements
+are resent through another validator, which is safe because the ledger ignores duplicates. Concurrent submissions of the
+same statement are sent once and share the response.
 
-Statements go to the best stream (ready, then the leader itself, then the order of the configuration). What queues up
-while a message is being written travels in the next one. The longer answers take, the longer that one is gathered.
+Statements go to the best stream: ready first, then the leader, then in configuration order. Statements that queue up
+during a write are batched into the next message. The batching delay grows with the response time.
 """
 
 from __future__ import annotations
@@ -34,14 +34,17 @@ CONNECT_TIMEOUT_S = 2.0
 STREAMS_DOWN_PATIENCE_S = 2.0
 SWEEP_INTERVAL_S = 0.1
 
-# grpc's ways of saying that a call ended while it was being used.
+# Exceptions that gRPC raises when a call ends while it is in use.
 BROKEN_CALL = (grpc.aio.UsageError, asyncio.InvalidStateError)
 
 log = structlog.get_logger("comity.api.gateway.upstream.pool")
 
 
 class SubmitStreams:
-    """See the module. `missing_authorities`: those that no validator reaches; `opened`: a stream is open again."""
+    """Batches and submits statements to validators, with failover and time-outs.
+
+    `missing_authorities` returns the authorities that no validator can reach. `opened` is called when a stream opens.
+    """
 
     def __init__(
         self,
@@ -70,17 +73,17 @@ class SubmitStreams:
         self._closing = False
 
     def tasks(self) -> Iterator[tuple[Callable[[], Coroutine[Any, Any, None]], str]]:
-        """What has to run, each under a name. Statements submitted meanwhile wait for the first stream."""
+        """Yield the background tasks to run, with their names. Statements wait until the first stream is open."""
         for lane in self._lanes:
             yield partial(self._run_stream, lane), f"submit {lane.name}"
         yield self._run_sweeper, "sweeper"
 
     def closing(self) -> None:
-        """From now on nothing is taken, and nothing sent again."""
+        """Stop accepting and resending statements."""
         self._closing = True
 
     def close(self) -> None:
-        """Answers what is still on the way as unavailable."""
+        """Answer all in-flight statements as unavailable."""
         for item in list(self._by_id.values()):
             self._answer(item, Unavailable("shutting_down", "this gateway is stopping", DEFAULT_RETRY_AFTER_MS))
 
@@ -89,7 +92,7 @@ class SubmitStreams:
         return len(self._by_id)
 
     def submit(self, statement_id: bytes, raw: bytes, callback: Callback) -> None:
-        """Sends one statement on its way; `callback` is called exactly once, from the event loop."""
+        """Submit one statement. `callback` is called exactly once, from the event loop."""
         item = self._by_id.get(statement_id)
         if item is not None:
             item.waiters.append(callback)
@@ -115,7 +118,7 @@ class SubmitStreams:
         self._dispatch(item)
 
     def _dispatch(self, item: InFlight) -> None:
-        """Queues a statement for the best stream that is open, or keeps it until there is one."""
+        """Queue a statement on the best open stream, or keep it until a stream opens."""
         best = self._best_stream(item.tried)
         if best is None:
             item.orphaned_since_s = asyncio.get_running_loop().time()
@@ -127,7 +130,7 @@ class SubmitStreams:
         best.wake.set()
 
     def _best_stream(self, tried: tuple[str, ...]) -> Lane | None:
-        """The best open stream, an untried one if there is any."""
+        """Return the best open stream, preferring one that has not been tried."""
         open_lanes = [(position, lane) for position, lane in enumerate(self._lanes) if lane.up]
         if not open_lanes:
             return None
@@ -135,7 +138,7 @@ class SubmitStreams:
 
     def _answer(self, item: InFlight, answer: Answer) -> None:
         if item.answered:
-            return  # and by now the same statement may be on its way anew
+            return  # the same statement may be in flight again by now
         item.answered = True
         del self._by_id[item.id]
         self.in_flight_bytes -= len(item.raw)
@@ -155,7 +158,7 @@ class SubmitStreams:
             return
         answer = answer_of(result)
         if isinstance(answer, Unavailable) and not answer.missing_authorities and answer.code != "overloaded":
-            # This one reaches no order; perhaps another does. Each validator is asked once.
+            # This validator cannot reach the leader, but another may. Each validator is tried once.
             if any(other.up and other.name not in item.tried for other in self._lanes):
                 self.resent += 1
                 self._dispatch(item)
@@ -186,7 +189,7 @@ class SubmitStreams:
             except BROKEN_CALL as error:
                 reason = str(error)
             except Exception as error:
-                # Whatever it was, what is on the way has to be sent again, and this validator asked again.
+                # After any error, in-flight statements must be resent and the stream reopened.
                 log.error("validator_stream_failed", validator=lane.name, exc_info=True)
                 reason = f"{type(error).__name__}"
             except asyncio.CancelledError:
@@ -199,7 +202,7 @@ class SubmitStreams:
             await asyncio.sleep(backoff.next_s())
 
     async def _pump(self, lane: Lane, call: Any, backoff: Backoff) -> None:
-        """Writes and reads until either ends."""
+        """Run the writer and the reader of a stream until either stops."""
         writer = asyncio.create_task(self._write(lane, call))
         reader = asyncio.create_task(self._read(lane, call, backoff))
         try:
@@ -229,12 +232,12 @@ class SubmitStreams:
                 if items:
                     await call.write(wire.SubmitRequest(items=items))
                     if len(queue) < BATCH_MAX_STATEMENTS:
-                        await asyncio.sleep(self._gathering_s(lane))
+                        await asyncio.sleep(self._batching_delay_s(lane))
 
-    def _gathering_s(self, lane: Lane) -> float:
-        """How long to gather for the next message: each costs a validator processor time, whatever it holds.
+    def _batching_delay_s(self, lane: Lane) -> float:
+        """Return the batching delay before the next message. Every message costs the validator CPU time.
 
-        A part of what the oldest statement has waited for its answer: little where the validator keeps up.
+        The delay is a fraction of the oldest statement's waiting time, so it is short while the validator keeps up.
         """
         oldest = next(iter(lane.in_flight.values()), None)
         if oldest is None:

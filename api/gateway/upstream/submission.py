@@ -1,7 +1,6 @@
-"""Waiting for what becomes of statements: until each is answered or, if asked for, final; never longer than told.
+"""Submits statements and waits, up to a time-out, until each is answered or, if requested, final.
 
-Cancelling or running out of time leaves the statements on their way: they may still be ordered, and sending the same
-bytes again finds out.
+After a cancellation or time-out the statements may still be committed. Send the same bytes again to find out.
 """
 
 from __future__ import annotations
@@ -17,13 +16,13 @@ from comity.api.gateway.upstream.finality import Waiting
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, Accepted, Answer, Unavailable
 
-# Takes the id and the bytes of a statement, and what to call with the answer.
+# Takes the id and bytes of a statement, and a callback for the response.
 Submit: TypeAlias = Callable[[bytes, bytes, Callable[[Answer], None]], None]
 
 
 class Signed(NamedTuple):
-    """The bytes of a statement and its id; the hashes of the envelope and of the goods list that must be here before it
-    is taken; the codes in it that are in no reference table.
+    """A submitted statement, with the hashes of the files that it requires and its codes that no reference table
+    lists.
     """
 
     id: bytes
@@ -36,8 +35,8 @@ class Signed(NamedTuple):
 
 
 class Submitted(NamedTuple):
-    """What became of one statement, and whether it was final when the wait was over; if not, the authorities without
-    which it cannot be.
+    """The result of submitting one statement: the response, whether it became final, and any unreachable
+    authorities.
     """
 
     answer: Answer
@@ -46,7 +45,7 @@ class Submitted(NamedTuple):
 
 
 class Batch:
-    """Statements submitted together; `wait` gives one `Submitted` for each, in order."""
+    """Statements submitted together. `wait` returns one `Submitted` for each, in order."""
 
     def __init__(self, pool: ValidatorPool, statements: Sequence[Signed], submit: Submit, *, until_final: bool) -> None:
         self._pool = pool
@@ -63,22 +62,22 @@ class Batch:
     def _answered(self, position: int, answer: Answer) -> None:
         self._answers[position] = answer
         if self._until_final and isinstance(answer, Accepted):
-            self._waiting.append(self._pool.finality.when_final(answer.index, self._one_less))
+            self._waiting.append(self._pool.finality.when_final(answer.index, self._mark_done))
         else:
-            self._one_less()
+            self._mark_done()
 
-    def _one_less(self) -> None:
+    def _mark_done(self) -> None:
         self._left -= 1
         if self._left == 0 and not self._done.done():
             self._done.set_result(None)
 
     def give_up(self) -> None:
-        """Ends the wait now: the gateway is stopping."""
+        """End the wait immediately, because the gateway is stopping."""
         if not self._done.done():
             self._done.set_result(None)
 
     async def wait(self, timeout_s: float) -> list[Submitted]:
-        """Waits, at most `timeout_s`."""
+        """Wait at most `timeout_s`, and return the result of each statement in order."""
         self._pool.waits.add(self)
         try:
             with suppress(TimeoutError):

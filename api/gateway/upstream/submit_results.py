@@ -1,4 +1,4 @@
-"""What becomes of a statement, in the gateway's own terms: neither HTTP nor protobuf."""
+"""The possible results of submitting a statement, independent of HTTP and protobuf."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from comity.api.proto import validator_pb2 as wire
 
 @dataclass(frozen=True, slots=True)
 class Accepted:
-    """On the log at `index`. `duplicate`: it was already, and nothing happened twice."""
+    """The statement is on the log at `index`. `duplicate` means that it was already there and was not applied again."""
 
     index: int
     height: int
@@ -21,7 +21,9 @@ class Accepted:
 
 @dataclass(frozen=True, slots=True)
 class Rejected:
-    """The contracts said no; nothing was appended. `detail`, where there is one: which field, expected, got."""
+    """A contract rejected the statement, and nothing was appended. `detail` may name the field and what was
+    expected.
+    """
 
     code: int
     name: str
@@ -30,7 +32,7 @@ class Rejected:
 
 @dataclass(frozen=True, slots=True)
 class Refused:
-    """Bytes that are no statement, or a claim that does not hold. Sending it again changes nothing."""
+    """The statement is malformed or failed verification. Sending it again gives the same result."""
 
     malformed: bool
     code: str
@@ -39,7 +41,7 @@ class Refused:
 
 @dataclass(frozen=True, slots=True)
 class Unavailable:
-    """Not ordered, or not known to be: the same bytes are to be sent again."""
+    """The statement was not committed, or its result is unknown. The caller should send the same bytes again."""
 
     code: str
     detail: str
@@ -50,14 +52,14 @@ class Unavailable:
 Answer: TypeAlias = Accepted | Rejected | Refused | Unavailable
 
 DEFAULT_RETRY_AFTER_MS = 1_000
-# How a validator begins to say that a read was not confirmed: by this a gateway knows it from one that is not there.
+# The prefix of a validator's error for an unconfirmed read. It distinguishes this from an unreachable validator.
 NOT_CONFIRMED = "read not confirmed: "
-# In one question to a validator: making one holds up its heartbeats for a fifth of a millisecond.
+# Per request to a validator: building each proof delays its heartbeats by a fifth of a millisecond.
 MAX_PROOFS = 32
 
 
 def answer_of(result: wire.Result) -> Answer:
-    """Reads a validator's result."""
+    """Convert a validator's protobuf result into an `Answer`."""
     which = result.WhichOneof("outcome")
     if which == "accepted":
         accepted = result.accepted
@@ -69,7 +71,7 @@ def answer_of(result: wire.Result) -> Answer:
     refused = result.refused
     reason = refused.reason
     if reason == wire.Refused.MALFORMED or reason == wire.Refused.UNTRUE:
-        # An error of `ledger` says its code before its text; here the code stands beside it.
+        # Errors from `ledger` start with their code, which is a separate field here.
         detail = refused.detail.removeprefix(f"{refused.code}: ")
         return Refused(reason == wire.Refused.MALFORMED, refused.code, detail)
     missing = tuple(refused.missing_authorities)
@@ -83,7 +85,7 @@ def answer_of(result: wire.Result) -> Answer:
 
 
 def problem_of(answer: Answer) -> Problem | None:
-    """The problem an answer is; None when it is none."""
+    """Convert a submission result into a Problem, or return None if the statement was accepted."""
     if isinstance(answer, Accepted):
         return None
     if isinstance(answer, Rejected):

@@ -1,4 +1,4 @@
-"""What a gateway adds to the trace of a statement: the whole of it, and how long the validators took to answer."""
+"""The gateway's tracing spans for a statement: the root span, and the time that the validators took to respond."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ if TYPE_CHECKING:  # OpenTelemetry is loaded only when tracing is configured
 
 
 class StatementTraces:
-    """Belongs to the event loop. What is traced is as much as is in flight, or committed and not final."""
+    """Records tracing spans for submitted statements until they are final. Use it only from the event loop."""
 
     def __init__(self, tracer: Tracer, finality: Finality) -> None:
         self._tracer = tracer
@@ -22,7 +22,7 @@ class StatementTraces:
         self._began_ns: dict[bytes, int] = {}
 
     def taken(self, statement_id: bytes) -> None:
-        """A statement is on its way to the validators."""
+        """Start the trace of a statement that is being sent to the validators."""
         if self._tracer.traces(statement_id):
             self._began_ns[statement_id] = time.time_ns()
 

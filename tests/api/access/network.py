@@ -1,7 +1,7 @@
-"""Both authorities' gateways over one ledger of real statements, in this process, and how each is asked.
+"""Runs both authorities' gateways in this process over one ledger of real statements, and sends them requests.
 
-Validators are those of the other tests of the gateway, which serve a real chain here: what they say of a record, a
-proof or a list is what the contracts made of it. Nobody's clock is asked: keys are judged by the ledger's own time.
+The fake validators serve a real chain, so records, proofs and lists are what the contracts produced. Key validity is
+checked against the ledger's time, not the wall clock.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ ACCEPTED = "text/html, */*"
 
 
 def ledger_of(story: Story[RealLedger]) -> FakeLedger:
-    """What validators serve, of the real chain."""
+    """Return the data that the fake validators serve, taken from the real chain."""
     book, chain = story.book, story.book.chain
     served = FakeLedger()
     served.records = dict(chain.state.items())
@@ -69,7 +69,7 @@ def ledger_of(story: Story[RealLedger]) -> FakeLedger:
 
 
 class UntilNow(Gateway):
-    """A gateway whose streams end where the log does."""
+    """A gateway whose event streams end at the end of the log."""
 
     async def events(self, principal: Principal, first: int, subject: str = "") -> AsyncIterator[Event]:
         async for event in super().events(principal, first, subject):
@@ -85,25 +85,25 @@ class Answer:
 
 
 class Asked(ABC):
-    """One gateway, and what it serves."""
+    """A client for one gateway under test."""
 
     app: FastAPI
 
     @abstractmethod
     def token(self, who: str, key: PrivateKey | None = None) -> str:
-        """Of a participant, signed by its newest key, or by another."""
+        """Return a token of a participant, signed by its newest key or by a given one."""
 
     @abstractmethod
     async def ask(self, method: str, path: str, token: str, body: bytes = b"", media_type: str = "") -> Answer:
-        """As a browser asks: the plain address leads to the console."""
+        """Send a request as a browser would, so that the root path leads to the console."""
 
     @abstractmethod
     async def call(self, method: str, request: Any, token: str) -> tuple[grpc.StatusCode, list[Any]]:
-        """One of the calls for devices."""
+        """Make one gRPC call."""
 
 
 class AskedHere(Asked):
-    """Without a socket between: the same application that serves them."""
+    """A gateway that is called directly, without sockets."""
 
     def __init__(self, gateway: Gateway, now_ms: int) -> None:
         self.gateway = gateway
@@ -165,7 +165,7 @@ class AskedHere(Asked):
 
 
 class Ended(Exception):
-    """A call was ended with this status."""
+    """A gRPC call was aborted with this status."""
 
     def __init__(self, code: grpc.StatusCode) -> None:
         super().__init__(code)
@@ -173,7 +173,7 @@ class Ended(Exception):
 
 
 class Context:
-    """What gRPC hands to a call, as far as these need it."""
+    """A minimal fake of the gRPC call context."""
 
     def __init__(self, token: str) -> None:
         self._token = token
@@ -194,7 +194,7 @@ class Context:
 
 @asynccontextmanager
 async def both_gateways(story: Story[RealLedger], directory: Path) -> AsyncIterator[dict[str, AskedHere]]:
-    """The gateway of each authority, by its name."""
+    """Yield the gateway of each authority, by authority name."""
     (directory / "locodes.csv").write_text(LOCODES, encoding="utf-8")
     (directory / "hs.csv").write_text(GOODS, encoding="utf-8")
     tables = read_tables((directory / "locodes.csv",), directory / "hs.csv")

@@ -1,6 +1,6 @@
-"""What there is to read at a gateway, and how each thing is asked for: a line for each operation, or several.
+"""The requests that probe access to a gateway: at least one for each operation.
 
-An operation that nobody has written a question for is named by `unasked`: the table is whole, or its test fails.
+`unasked` lists operations without a request, and a test fails if there are any.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ Found = Callable[[Any], set[str]]
 
 @dataclass(frozen=True)
 class Question:
-    """`about` says what is asked for where an operation has more than one line; `found`, what an answer has in it."""
+    """One HTTP request. `about` distinguishes requests to one operation; `found` extracts the response's items."""
 
     path: str
     about: str = ""
@@ -38,12 +38,12 @@ class Question:
     body: bytes = b""
     media_type: str = ""
     found: Found | None = None
-    sided: bool = False  # whether it may matter whose gateway is asked
+    sided: bool = False  # whether the result may depend on the gateway's authority
 
 
 @dataclass(frozen=True)
 class Call:
-    """The same of a call over gRPC."""
+    """One gRPC request."""
 
     name: str
     request: Any
@@ -66,7 +66,7 @@ def _certified(body: bytes) -> set[str]:
 
 
 def _numbers(body: bytes) -> set[str]:
-    """The records found, and the national numbers shown with them."""
+    """Return the records found, and the national numbers shown with them."""
     found = json.loads(body)["found"]
     shown = {number for each in found for of in each["identifiers"].get("declarations", ()) for number in of["numbers"]}
     return {each["key"] for each in found} | {f"number {each}" for each in shown}
@@ -171,7 +171,7 @@ def _of_attachments(story: s.Story[Any]) -> Iterator[Question]:
 
 
 def _of_writers(story: s.Story[Any]) -> Iterator[Question]:
-    """Who may leave something, or do away with it. What is sent is there already, or says nothing."""
+    """Return the requests that upload or delete something. None of them changes any state."""
     yield Question("/v1/statements", "", "POST", story.last("escort.accept", s.MRN).raw, COSE)
     yield Question("/v1/membership", "", "POST", b"good", "text/plain")
     yield Question("/v1/enrolments", "", "POST", b"{}", "application/json")
@@ -215,18 +215,18 @@ def calls(story: s.Story[Any]) -> tuple[Call, ...]:
 
 
 def served(app: FastAPI) -> list[Route]:
-    """Every route of a gateway, in the order in which they are asked."""
+    """Return every route of a gateway, in matching order."""
     return [*(route for route in app.routes if isinstance(route, Route)), *ALL_ROUTES]
 
 
 def route_of(routes: Iterable[Route], question: Question) -> Route:
-    """The route that answers a question."""
+    """Return the route that handles a request."""
     scope = {"type": "http", "method": question.method, "path": question.path.partition("?")[0], "root_path": ""}
     return next(route for route in routes if route.matches(scope)[0] is Match.FULL)
 
 
 def unasked(routes: Iterable[Route], asked: Iterable[Question | Call]) -> list[str]:
-    """What a gateway serves and no question asks for: by the function that answers, since HEAD is often GET's."""
+    """Return the handlers that no request covers. Handlers are compared, because HEAD often shares GET's."""
     questions = [each for each in asked if isinstance(each, Question)]
     answering = {route_of(routes, question).endpoint for question in questions}
     missing = [f"{sorted(route.methods or ())} {route.path}" for route in routes if route.endpoint not in answering]

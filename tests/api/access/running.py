@@ -1,6 +1,6 @@
-"""The same corridor on a running network: what happens is ordered by its validators, and its gateways are asked.
+"""Runs the access scenario on a real network, with validators and gateways as separate processes.
 
-Validators and gateways are processes of their own. Everything is asked over HTTP and gRPC, as participants ask.
+All requests go over HTTP and gRPC, as those of participants do.
 """
 
 from __future__ import annotations
@@ -38,15 +38,13 @@ UP_TO = b": final up to "
 
 
 def prepare(network: Network) -> None:
-    """What a new network lacks and somebody asks for: tables of places and goods, evidence of a lie, and further
-    cosignatures.
-    """
+    """Add what the requests need and a new network lacks: reference tables, evidence and extra cosignatures."""
     for gateway in network.gateways:
         folder = gateway.config.parent
         (folder / "locodes.csv").write_text(LOCODES, encoding="utf-8")
         (folder / "hs.csv").write_text(GOODS, encoding="utf-8")
         with gateway.config.open("a", encoding="utf-8") as config:
-            # A busy machine is slow, and that would look like a refusal.
+            # On a busy machine a time-out would look like a refusal.
             config.write("\n[limits]\nrequest_timeout_ms = 120000\n")
             config.write('\n[reference]\nunlocode = ["locodes.csv"]\nhs = "hs.csv"\nunlisted = "refuse"\n')
     for validator in network.validators:
@@ -76,7 +74,7 @@ def key_of(network: Network, who: str) -> PrivateKey:
 
 
 class RunningBook:
-    """The ledger of a running network, for a story that is told in a thread of its own."""
+    """The ledger of a running network, for a scenario that runs in its own thread."""
 
     def __init__(self, network: Network, validator: Client, loop: asyncio.AbstractEventLoop) -> None:
         self._network, self._validator, self._loop = network, validator, loop
@@ -105,13 +103,13 @@ class RunningBook:
 
 
 class AskedThere(Asked):
-    """Over its sockets."""
+    """A gateway that is called over its sockets."""
 
     def __init__(self, network: Network, url: str, authority: str, http: httpx.AsyncClient, stub: Any) -> None:
         self._network, self._url, self._http, self._stub = network, url, http, stub
         entry = next(each for each in network.gateways if each.authority == authority)
         config = replace(load_gateway_config(entry.config), attachments=None)
-        # Never started: it only says what there is to ask for.
+        # Never started: it only provides the list of routes.
         self.app = create_app(Gateway(config, ValidatorPool(config.validators, None)))
         self._tokens: dict[tuple[str, bytes], tuple[float, str]] = {}
         self.last_id = b""
@@ -159,7 +157,7 @@ class AskedThere(Asked):
 
 @asynccontextmanager
 async def running_gateways(processes: Processes) -> AsyncIterator[dict[str, AskedThere]]:
-    """The gateway of each authority, by its name."""
+    """Yield the gateway of each authority, by authority name."""
     network = processes.network
     async with AsyncExitStack() as stack:
         http = await stack.enter_async_context(httpx.AsyncClient(timeout=PATIENCE_S))
@@ -173,8 +171,8 @@ async def running_gateways(processes: Processes) -> AsyncIterator[dict[str, Aske
 
 
 async def end_the_story(processes: Processes, book: RunningBook, gateways: Mapping[str, AskedThere]) -> None:
-    """Say a last thing that everybody may read: streams over gRPC do not tell otherwise that there is no more. Return
-    when both sides' gateways call all of it final.
+    """Submit a last public statement that marks the end of gRPC streams, and wait until it is final at both
+    gateways.
     """
     key = {"authority": "kz-kgd", "key": bytes(range(32))}
     last = book.sign("registry.publish_envelope_key", "kz-kgd/registrar", "kz-kgd/registrar", key)

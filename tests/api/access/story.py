@@ -1,8 +1,8 @@
-"""A corridor with one of everybody who could ask: what has happened on it when the table of who reads what is made.
+"""The scenario behind the access table: a corridor with one participant of every kind.
 
-Two declarants have goods on one truck; one of them was taken over by another company, and had named another carrier
-first. The truck broke down, its goods crossed on a second one. A further movement waits to be loaded. Every statement
-was executed by the contracts that a new network has: in memory, or by the validators of a running one.
+Two declarants have goods on one truck. One of them was taken over by another company, and had first named another
+carrier. The truck broke down, and its goods crossed on a second one. Another movement waits to be loaded. The default
+contracts execute every statement, in memory or on a running network.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ WAITING_TRUCK = "kz/truck/t-003"
 GATE, FAR_GATE = "kz/terminal/bakhty", "cn/terminal/baketu"
 OTHER_GATE, OTHER_FAR_GATE = "kz/terminal/other", "cn/terminal/other"
 OFFICER_BEFORE = "kz-kgd/officer-before"
-# Beside the people of the corridor.
+# Participants in addition to those of the corridor.
 MORE: dict[str, tuple[str, ...]] = {
     SUCCESSOR: ("declarant",),
     CARRIER_BEFORE: ("carrier",),
@@ -54,18 +54,18 @@ TRACK = encode_telemetry([Fix(c.START_MS, 46_660_000, 82_750_000, 12_000)])
 PICTURE = b"\xff\xd8\xff a picture"
 BOXES = [c.BOX, FELLOW_BOX]
 BECAUSE = {"reason": "because"}
-# Nobody has published these, so that a gateway asks for no others.
+# These keys are unpublished, so a gateway does not require any others.
 ENVELOPE_KEYS = {name: EnvelopePrivateKey.generate() for name in ("kz-kgd", "cn-gacc")}
 SEALED_TO = {name: key.public for name, key in ENVELOPE_KEYS.items()}
 
 
 def envelope(ucr: str = UCR) -> bytes:
-    """What opens the consignee."""
+    """Return the envelope that opens the consignee field."""
     return seal_envelope(ucr, (Opening("consignee", bytes(16), "Tacheng Flour Mill"),), SEALED_TO).encode()
 
 
 class Book(Protocol):
-    """Where it is told: a ledger on which everybody of the corridor is enrolled."""
+    """The ledger on which the scenario runs, with all participants of the corridor enrolled."""
 
     @property
     def time_ms(self) -> int: ...
@@ -79,10 +79,10 @@ B = TypeVar("B", bound=Book)
 
 
 class Story(Generic[B]):
-    """See the module; `envelope` and `goods` are bytes that its statements name."""
+    """The access scenario and its statements. `envelope` and `goods` are files that the statements name."""
 
     def __init__(self, book: B, soon_ms: int) -> None:
-        """`soon_ms`: how long a key lasts that has run out when everybody asks."""
+        """Run the scenario. `soon_ms` is the lifetime of a key that must have expired before the requests."""
         self.book, self._soon_ms = book, soon_ms
         self._last: dict[tuple[str, str], Statement] = {}
         self.envelope = envelope()
@@ -181,7 +181,7 @@ class Story(Generic[B]):
             )
 
     def last(self, kind: str, subject: str) -> Statement:
-        """The newest statement of a kind about a subject."""
+        """Return the newest statement of a kind about a subject."""
         return self._last[kind, subject]
 
 

@@ -1,4 +1,4 @@
-"""The table of who reads what, made by asking: everybody, for everything, at both authorities' gateways.
+"""Builds the access table by sending every request as every participant to both authorities' gateways.
 
 `python -m tests.generated --write` writes it into docs/access.md.
 """
@@ -25,7 +25,7 @@ from tests.api.access.questions import Call, Question, calls, questions, route_o
 PAGE, NAME = "docs/access.md", "access"
 NOBODY = ""
 OWN_SIDE, OTHER_SIDE = AUTHORITIES
-# What people are called in the table, and who they are; of several, all have to get the same.
+# The labels in the table and their participants. All participants of one label must get the same result.
 READERS: dict[str, tuple[str, ...]] = {
     "nobody": (NOBODY,),
     "another declarant": ("cn/declarant/mill",),
@@ -66,7 +66,7 @@ PARTIES = (
     "terminal of departure that took part",
     "terminal of destination that took part",
 )
-# Short for several of them, the largest first.
+# Abbreviations for groups of labels, the largest first.
 TOGETHER: dict[str, tuple[str, ...]] = {
     "everybody": _ALL,
     "everybody with a key in force": _ALL[1:],
@@ -85,7 +85,7 @@ TOGETHER: dict[str, tuple[str, ...]] = {
         "former officer who took part",
     ),
 }
-# States of a key of an officer: whose it is, and which of its keys signs the token.
+# The states of an officer's key: the officer, and which key signs the token.
 KEYS: dict[str, tuple[str, str]] = {
     "suspended": ("kz-kgd/suspended", ""),
     "revoked": ("kz-kgd/revoked", ""),
@@ -102,7 +102,7 @@ NOT_NOW = 409
 
 @dataclass(frozen=True)
 class Line:
-    """What one question came to: who got everything, and who a part."""
+    """The result of one request: who got everything, and who got a part."""
 
     what: str
     whole: frozenset[str]
@@ -117,7 +117,7 @@ class Table:
 
 
 async def found_in(gateway: Asked, question: Question | Call, token: str) -> frozenset[str] | None:
-    """What the answer has in it, nothing for most; None: it was refused."""
+    """Return the items in the response, which are usually empty, or None if the request was refused."""
     if isinstance(question, Call):
         code, written = await gateway.call(question.name, question.request, token)
         if code is not grpc.StatusCode.OK or _is_unknown(written):
@@ -126,8 +126,8 @@ async def found_in(gateway: Asked, question: Question | Call, token: str) -> fro
     answer: Answer = await gateway.ask(question.method, question.path, token, question.body, question.media_type)
     if answer.status in REFUSED:
         return None
-    # What was sent to those who only take something says nothing: that it was looked at is the answer. So is the state
-    # of a movement that gets no pass any more.
+    # Write operations are sent an invalid body, so a validation error means that access was granted. So does the
+    # refusal of a pass because of the movement's state.
     if answer.status >= 500 or (answer.status >= 400 and answer.status != NOT_NOW and question.method == "GET"):
         raise AssertionError(f"{question.method} {question.path}: {answer.status} {answer.body[:200]!r}")
     return frozenset(question.found(answer.body) if question.found else ())
@@ -140,7 +140,7 @@ def _is_unknown(written: Sequence[object]) -> bool:
 
 
 def _seen_from(side: str, who: str) -> str:
-    """The same person's counterpart where the other side's gateway is asked."""
+    """Return the equivalent participant of the other authority."""
     if side == OWN_SIDE or who.partition("/")[0] not in AUTHORITIES or who == s.OFFICER_BEFORE:
         return who
     own, _, name = who.partition("/")
@@ -149,7 +149,7 @@ def _seen_from(side: str, who: str) -> str:
 
 async def _line(gateway: Asked, side: str, question: Question | Call, what: str) -> Line:
     if question.found is None and await found_in(gateway, question, "") is not None:
-        # A token takes nothing away: whoever has one is answered as well.
+        # A token never reduces access: what is public is also served with one.
         return Line(what, frozenset(READERS), frozenset())
 
     async def answered(person: str) -> frozenset[str] | None:
@@ -182,7 +182,7 @@ def _name_of(question: Question | Call, gateway: Asked) -> str:
 
 
 async def leave(gateways: Mapping[str, Asked], story: s.Story[Any]) -> None:
-    """What statements refer to: at the home side left by whose it is, at the other one copied by its officer."""
+    """Upload the files that statements name: by their owners at home, and as an officer's copies at the other side."""
     for kind, data, who, statement in (
         (ENVELOPE, story.envelope, s.DECLARANT, story.last("declaration.lodge", s.UCR)),
         (GOODS, story.goods, s.DECLARANT, story.last("declaration.lodge", s.UCR)),
@@ -199,7 +199,7 @@ async def leave(gateways: Mapping[str, Asked], story: s.Story[Any]) -> None:
 
 
 async def _keys(gateway: Asked, asked: Iterable[Question]) -> dict[str, str]:
-    """What each state of a key opens, held against what an officer and nobody are answered."""
+    """Return the access that each key state gives, compared with an officer and with an anonymous caller."""
     guarded = [each for each in asked if each.method == "GET" and not each.sided]
     guarded = [each for each in guarded if await found_in(gateway, each, "") is None]
 
@@ -218,7 +218,7 @@ async def _keys(gateway: Asked, asked: Iterable[Question]) -> dict[str, str]:
 
 
 async def make_table() -> Table:
-    """Ask everybody for everything, in this process."""
+    """Send every request as every participant, in this process."""
     story = s.in_memory()
     with tempfile.TemporaryDirectory() as directory:
         async with both_gateways(story, Path(directory)) as gateways:
@@ -227,7 +227,7 @@ async def make_table() -> Table:
 
 
 async def table_of(gateways: Mapping[str, Asked], story: s.Story[Any]) -> Table:
-    """What the gateways of both authorities answer to everybody."""
+    """Return the results of every request by every participant at both gateways."""
     home, asked = gateways[OWN_SIDE], questions(story)
     lines = []
     for question in (*asked, *calls(story)):
@@ -253,7 +253,7 @@ def _in_words(names: frozenset[str]) -> str:
 
 
 def rendered(table: Table) -> list[str]:
-    """The table in Markdown, line by line: operations that answer the same people stand in one row."""
+    """Return the table as lines of Markdown. Operations with the same access share a row."""
     rows: dict[tuple[frozenset[str], frozenset[str]], list[str]] = defaultdict(list)
     for line in table.lines:
         rows[line.whole, line.part].append(line.what)

@@ -1,4 +1,4 @@
-"""Who signs about what is not his to see learns nothing from the refusal: it is the one of what is not there."""
+"""A rejection reveals nothing about a hidden record: it is the same as for a missing one."""
 
 from __future__ import annotations
 
@@ -32,7 +32,9 @@ def signed(
     return sign_statement(key, kind=kind, iss=who, sub=subject, iat_s=iat_s, cti=cti, payload=payload).raw
 
 
-async def test_there_and_not_there_are_refused_alike(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_hidden_and_missing_records_are_rejected_identically(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     told = s.in_memory()
     now_ms = told.book.time_ms + 2 * s.DAY_MS
 
@@ -68,7 +70,7 @@ async def test_there_and_not_there_are_refused_alike(tmp_path: Path, monkeypatch
                 answers = {await answer(who, kind, subject, payload, age_s) for subject in (there, absent)}
                 assert len(answers) == 1, (kind, age_s, answers)
                 assert answers.pop().endswith(fact)
-        # Whoever may see the record is told what is wrong.
+        # A signer who may see the record gets the real reason.
         assert await answer("cn-gacc/officer", "declaration.register", s.UCR, {}) == "side_not_allowed"
 
 

@@ -1,4 +1,4 @@
-"""A truck that was sold gets a new key, and takes none of its journeys along to whoever has bought it."""
+"""A truck that is sold gets a new key, and its buyer cannot see its earlier journeys."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ SOLD, NEVER_THERE = s.TRUCK_BEFORE, "kz/truck/t-004"
 OWN = f"/v1/participants/{SOLD}"
 
 
-async def test_a_new_key_opens_no_journey_that_was_over_before_it_began(tmp_path: Path) -> None:
+async def test_a_new_key_gives_no_access_to_journeys_that_ended_before_it_became_valid(tmp_path: Path) -> None:
     story = s.in_memory()
     old, new = tales.key_of(SOLD), tales.key_of(f"{SOLD}, of who has bought it")
     payload = {"key": new.public.cose_key, "replaces": old.public.kid, "overlap_s": 30 * 86_400}
     story.say(("registry.rotate", "kz-kgd/registrar", SOLD, payload))
     async with both_gateways(story, tmp_path) as gateways:
         kz = gateways[OWN_SIDE]
-        kz.gateway.attaching.store._clock = lambda: 1.0  # the track was left before the truck was sold
+        kz.gateway.attaching.store._clock = lambda: 1.0  # the telemetry was uploaded before the truck was sold
         await leave(gateways, story)
         hidden = []
         reading = [each for each in questions(story) if each.method == "GET"]
@@ -44,7 +44,7 @@ async def test_a_new_key_opens_no_journey_that_was_over_before_it_began(tmp_path
         assert await found_in(kz, Question(OWN), kz.token(SOLD, new)) is not None
 
 
-def test_a_part_ends_with_the_journey_or_when_another_truck_takes_the_goods() -> None:
+def test_a_trucks_part_ends_with_the_journey_or_when_another_truck_takes_the_goods() -> None:
     def sees(movement: Movement, truck: str, since_ms: int) -> bool:
         viewers = Viewers(frozenset({truck}), parted=parted(movement))
         return viewers.include(Principal(truck, "kz-kgd", frozenset({"truck"}), False, b"", since_ms))
@@ -62,7 +62,7 @@ def test_a_part_ends_with_the_journey_or_when_another_truck_takes_the_goods() ->
 
 
 def test_a_journey_under_the_first_version_ends_too() -> None:
-    """Its records do not say when: the status that ended it does."""
+    """Version 1 records have no end time, so the time of the last status is used."""
     for state in ("arrived", "discharged"):
         over = c.at(state, 1).movement(c.MRN)
         assert over.journey_ended_ms is None

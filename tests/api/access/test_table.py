@@ -1,4 +1,4 @@
-"""Who reads what is as docs/access.md says: a change of access is seen in review, and so is a new route."""
+"""Access matches docs/access.md, so that every change of access and every new route is visible in review."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.api.access.table import NAME, PAGE, make_table, rendered
 DOCUMENT = Path(__file__).resolve().parents[3] / PAGE
 
 
-async def test_everybody_is_answered_as_documented() -> None:
+async def test_every_participant_gets_the_documented_access() -> None:
     table = await make_table()
     assert table.missing == (), "write a question for each in tests/api/access/questions.py"
     page = DOCUMENT.read_text(encoding="utf-8")
@@ -25,7 +25,7 @@ async def test_everybody_is_answered_as_documented() -> None:
     assert page == written, "access has changed: python -m tests.generated --write, and read what it changes"
 
 
-def test_an_operation_that_nobody_asks_about_is_named() -> None:
+def test_an_operation_without_an_access_request_is_reported() -> None:
     async def secrets(request: Request) -> Response:
         return Response(b"everything")
 

@@ -1,4 +1,4 @@
-"""api/tokens.py and api/gateway/access.py: every way to ask for what is not one's own."""
+"""Tokens and access control: attempts to read other participants' data."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ class Asking:
         self.people = enrol_people(self.ledger)
         self.now_s = time.time()
         self.questions = 0
-        self.failing = -1  # the question that is not answered
+        self.failing = -1  # the query that fails
         self.access = Access(ORIGIN, self.records, lambda: self.now_s)
 
     async def records(self, keys: Any) -> dict[str, bytes]:
@@ -72,7 +72,7 @@ def asking() -> Asking:
 
 
 @pytest.mark.parametrize("alg", [EDDSA, ES256])
-async def test_a_token_of_an_enrolled_key_opens(asking: Asking, alg: int) -> None:
+async def test_a_token_of_an_enrolled_key_is_accepted(asking: Asking, alg: int) -> None:
     key = PrivateKey.generate(alg)
     enrol(asking.ledger, participant("kz/truck/t-9", key, ("truck",)))
     token = sign_token(key, issuer="kz/truck/t-9", origin=ORIGIN, now_s=int(asking.now_s))
@@ -80,8 +80,8 @@ async def test_a_token_of_an_enrolled_key_opens(asking: Asking, alg: int) -> Non
     assert (principal.id, principal.roles, principal.sees_all) == ("kz/truck/t-9", frozenset({"truck"}), False)
 
 
-async def test_a_token_for_one_authority_s_gateways_opens_nothing_at_the_other_s(asking: Asking) -> None:
-    """What one side's gateway is shown, it could show to the other side's in the participant's name."""
+async def test_a_token_for_one_authority_is_refused_by_the_other(asking: Asking) -> None:
+    """Otherwise one side's gateway could replay a token at the other side's."""
     key, now_s = asking.people[DECLARANT], int(asking.now_s)
     gateways = {
         name: Access(ORIGIN, asking.records, lambda: asking.now_s, authority=name) for name in ("kz-kgd", "cn-gacc")
@@ -99,14 +99,14 @@ AT: dict[str, Any] = {"audiences": (ORIGIN,), "now_s": 1_001.5}
 
 
 @pytest.mark.parametrize("aud", [f"{ORIGIN}#", f"{ORIGIN}#kz", f"{ORIGIN}#kz-kgd#", f"{ORIGIN}#KZ-KGD", "#kz-kgd"])
-async def test_an_audience_that_is_almost_the_right_one_is_another(asking: Asking, aud: str) -> None:
+async def test_an_almost_correct_audience_is_refused(asking: Asking, aud: str) -> None:
     gateway = Access(ORIGIN, asking.records, lambda: asking.now_s, authority="kz-kgd")
     with pytest.raises(Problem) as caught:
         await gateway.authenticate(f"Bearer {bearer(asking.people[DECLARANT], DECLARANT, aud=aud)}")
     assert caught.value.code == "token_wrong_audience"
 
 
-async def test_a_token_of_a_client_of_before_is_taken_and_counted_until_the_operator_refuses_such(
+async def test_a_token_of_an_older_client_is_accepted_and_counted_until_the_operator_disables_them(
     asking: Asking,
 ) -> None:
     token = f"Bearer {bearer(asking.people[DECLARANT], DECLARANT)}"
@@ -137,7 +137,7 @@ async def test_customs_roles_of_either_authority_and_auditors_see_all(asking: As
         assert principal.sees_all is sees_all
 
 
-async def test_tokens_that_are_forged_or_out_of_their_time_are_refused_by_name(asking: Asking) -> None:
+async def test_forged_and_expired_tokens_are_refused_with_specific_codes(asking: Asking) -> None:
     key = asking.people[DECLARANT]
     now_s = int(asking.now_s)
     stranger = PrivateKey.generate(EDDSA)
@@ -200,7 +200,7 @@ async def test_every_flipped_bit_of_a_good_token_is_refused(asking: Asking) -> N
         assert (await asking.refused(flipped)).startswith("token_")
 
 
-async def test_headers_that_bear_no_token_are_told_apart(asking: Asking) -> None:
+async def test_headers_without_a_token_get_specific_errors(asking: Asking) -> None:
     for header, code in ((None, "token_missing"), ("", "token_missing"), ("Basic eA==", "token_malformed")):
         with pytest.raises(Problem, match=code):
             await asking.access.authenticate(header)
@@ -209,7 +209,7 @@ async def test_headers_that_bear_no_token_are_told_apart(asking: Asking) -> None
 
 
 @pytest.mark.parametrize("state", [REVOKED, SUSPENDED])
-async def test_a_key_that_is_taken_away_opens_no_more_within_seconds(asking: Asking, state: str) -> None:
+async def test_a_revoked_key_is_refused_within_seconds(asking: Asking, state: str) -> None:
     key = asking.people[DECLARANT]
     token = bearer(key, DECLARANT)
     person = participant(DECLARANT, key, ("declarant",))
@@ -222,7 +222,7 @@ async def test_a_key_that_is_taken_away_opens_no_more_within_seconds(asking: Ask
         await asking.access.still(principal)
 
 
-async def test_a_clock_that_is_set_back_does_not_keep_open_what_was_taken_away(asking: Asking) -> None:
+async def test_setting_the_clock_back_does_not_extend_cached_access(asking: Asking) -> None:
     key = asking.people[DECLARANT]
     token = bearer(key, DECLARANT, iat=int(asking.now_s) - 200, exp=int(asking.now_s) + 60)
     put_declaration(asking.ledger, declaration("KZ26-000001", DECLARANT))
@@ -235,13 +235,13 @@ async def test_a_clock_that_is_set_back_does_not_keep_open_what_was_taken_away(a
     assert not await asking.access.may_see_declaration(principal, "KZ26-000001")
 
 
-async def test_a_key_whose_time_is_over_does_not_open(asking: Asking) -> None:
+async def test_an_expired_key_is_refused(asking: Asking) -> None:
     key = asking.people[DECLARANT]
     enrol(asking.ledger, participant(DECLARANT, key, ("declarant",), until_ms=int(asking.now_s * 1000) - 1))
     assert await asking.refused(bearer(key, DECLARANT)) == "token_untrusted"
 
 
-async def test_a_remembered_token_ends_when_it_ends(asking: Asking) -> None:
+async def test_a_cached_token_expires_on_time(asking: Asking) -> None:
     now_s = int(asking.now_s)
     token = bearer(asking.people[DECLARANT], DECLARANT, iat=now_s - 60, exp=now_s + 1)
     await asking.access.authenticate(f"Bearer {token}")
@@ -252,7 +252,7 @@ async def test_a_remembered_token_ends_when_it_ends(asking: Asking) -> None:
     assert await asking.refused(token) == "token_expired"
 
 
-def test_a_token_is_read_without_being_believed() -> None:
+def test_a_token_can_be_parsed_without_being_verified() -> None:
     key = PrivateKey.generate(EDDSA)
     text = sign_token(key, issuer=DECLARANT, origin=ORIGIN, now_s=1_000)
     token = parse_token(text)
@@ -295,7 +295,7 @@ async def test_who_may_see_what(running: Running) -> None:
             response = await running.http.get(path, headers=running.auth(who))
             assert response.status_code == (200 if who in allowed else 404), (path, who, response.text)
             if who not in allowed:
-                # What is not yours looks like what is not there.
+                # Hidden data looks like missing data.
                 expected = nothing.json() | {"instance": response.json()["instance"]}
                 assert response.json() == expected
         response = await running.http.get(path)
@@ -306,8 +306,8 @@ async def test_who_may_see_what(running: Running) -> None:
 
 
 @pytest.mark.parametrize("how", ["unloaded", "taken off"])
-async def test_a_movement_stays_that_of_a_declarant_whose_goods_are_no_longer_on_it(running: Running, how: str) -> None:
-    """He needs its proof just then."""
+async def test_a_declarant_still_sees_a_movement_that_no_longer_carries_its_goods(running: Running, how: str) -> None:
+    """That is exactly when the declarant needs the proof."""
     put_declaration(running.ledger, declaration(UCR, DECLARANT))
     put_declaration(running.ledger, declaration(OTHER_UCR, "kz/declarant/other"))
     gone = replace(EMPTY_EXTENSION, parted=((OTHER_UCR, 1, how, 5, 1_000_000),))
@@ -321,7 +321,7 @@ async def test_a_movement_stays_that_of_a_declarant_whose_goods_are_no_longer_on
         assert answered == [200 if mrn in own else 404 for mrn in MRNS[:2]]
 
 
-async def test_whom_a_movement_names_costs_one_question_and_its_declarants_are_asked_for_once(asking: Asking) -> None:
+async def test_named_viewers_cost_one_query_and_declarants_are_fetched_once(asking: Asking) -> None:
     record = movement(MRNS[0])
     put_declaration(asking.ledger, declaration(UCR, DECLARANT))
     put_movement(asking.ledger, record)
@@ -335,8 +335,8 @@ async def test_whom_a_movement_names_costs_one_question_and_its_declarants_are_a
     assert asking.questions == 3  # its declarations, and the successors of their declarants
 
 
-async def test_who_is_no_declarant_of_a_movement_any_more_is_refused_within_seconds(asking: Asking) -> None:
-    """Also where the declarants were asked for later than the movement."""
+async def test_a_former_declarant_of_a_movement_is_refused_within_seconds(asking: Asking) -> None:
+    """This also applies if the declarants were fetched later than the movement."""
     record = movement(MRNS[0])
     put_declaration(asking.ledger, declaration(UCR, DECLARANT))
     put_movement(asking.ledger, record)
@@ -350,7 +350,7 @@ async def test_who_is_no_declarant_of_a_movement_any_more_is_refused_within_seco
 
 
 @pytest.mark.parametrize("failing", [1, 2, 3])
-async def test_a_question_that_failed_is_asked_again(asking: Asking, failing: int) -> None:
+async def test_a_failed_query_is_retried(asking: Asking, failing: int) -> None:
     put_declaration(asking.ledger, declaration(UCR, DECLARANT))
     put_movement(asking.ledger, movement(MRNS[0]))
     declarant = await _asks(asking, DECLARANT)
@@ -360,7 +360,7 @@ async def test_a_question_that_failed_is_asked_again(asking: Asking, failing: in
     assert await asking.access.may_see_movement(declarant, MRNS[0])
 
 
-async def test_what_a_terminal_or_seal_took_part_in_is_its_own(asking: Asking) -> None:
+async def test_a_terminal_or_seal_sees_what_it_took_part_in(asking: Asking) -> None:
     record = replace(movement(MRNS[0], state="discharged"), by="kz/terminal/gate-1")
     put_movement(asking.ledger, record)
     terminal = await asking.access.authenticate(
@@ -371,7 +371,7 @@ async def test_what_a_terminal_or_seal_took_part_in_is_its_own(asking: Asking) -
     assert not await asking.access.may_see_statement(terminal, "governance.propose", "kz-kgd/registrar", "x")
 
 
-async def test_what_somebody_decided_as_an_officer_is_not_his_when_he_is_none_any_more(asking: Asking) -> None:
+async def test_a_former_officer_no_longer_sees_its_decisions(asking: Asking) -> None:
     key = PrivateKey.generate()
     put_movement(asking.ledger, replace(movement(MRNS[0]), by="kz-kgd/clerk"))
     decided = "escort.start", "kz-kgd/clerk", MRNS[0]
@@ -383,8 +383,8 @@ async def test_what_somebody_decided_as_an_officer_is_not_his_when_he_is_none_an
         assert await asking.access.may_see_statement(clerk, *decided) is sees, roles
 
 
-# In which state of a movement that neither took part in a terminal of which side sees it: the sides whose terminals the
-# movement waits for, or may, and at the border both. Written from the domain's table.
+# For each movement state, the sides whose uninvolved terminals see it: those that it waits or may wait for, and both at
+# the border. Written from the domain's table.
 SEEN_BY = {
     "planned": "kz",
     "loaded": "kz",
@@ -431,7 +431,7 @@ def test_a_late_movement_is_seen_where_it_was_waited_for() -> None:
 
 
 def test_terminals_see_a_movement_exactly_where_the_table_has_a_row_for_them() -> None:
-    """The other way round: from the contract's own rows. A resolved row for a terminal is a state in which it sees."""
+    """The converse, from the contract's transitions: a terminal sees a movement in the states in which it can act."""
     for version in (1, 2):
         rows = CONTRACTS[("escort", version)].machines[0].transitions
         for state in CONTRACTS[("escort", version)].machines[0].states:
@@ -448,8 +448,8 @@ def test_terminals_see_a_movement_exactly_where_the_table_has_a_row_for_them() -
             assert active_terminal_authorities(record) == sides, (version, state)
 
 
-async def test_what_a_terminal_of_the_other_side_still_does_not_see(asking: Asking) -> None:
-    """It is offered a movement. It sees that, and nothing of what is in it or of anything else."""
+async def test_a_terminal_of_the_other_side_sees_only_the_offered_movement(asking: Asking) -> None:
+    """It does not see the movement's declarations or any other record."""
     put_declaration(asking.ledger, declaration(UCR, DECLARANT))
     put_movement(asking.ledger, movement(MRNS[0], state="offered"))
     put_movement(asking.ledger, movement(MRNS[1], ucr=OTHER_UCR, state="started"))
@@ -466,7 +466,7 @@ async def test_what_a_terminal_of_the_other_side_still_does_not_see(asking: Aski
     assert not await access.may_see_statement(gate, "governance.propose", "kz-kgd/registrar", "kz-kgd/2026-1")
 
 
-async def test_only_the_role_of_a_terminal_opens_an_offer_and_only_while_it_stands(asking: Asking) -> None:
+async def test_only_a_terminal_sees_an_offer_and_only_while_it_is_open(asking: Asking) -> None:
     put_movement(asking.ledger, movement(MRNS[0], state="offered"))
     for who in ("kz/truck/t-002", "kz/declarant/other"):
         assert not await asking.access.may_see_movement(await _asks(asking, who), MRNS[0])
@@ -475,7 +475,7 @@ async def test_only_the_role_of_a_terminal_opens_an_offer_and_only_while_it_stan
     put_movement(asking.ledger, movement(MRNS[0], state="returned"))  # both sides decided so
     asking.now_s += REMEMBERED_S + 0.1
     assert not await asking.access.may_see_movement(gate, MRNS[0])
-    # Whoever took it over keeps it for its own.
+    # The terminal that took the movement over keeps access to it.
     read = Reading((), 1, GATES["cn"], 1, bytes(32))
     put_movement(asking.ledger, replace(movement(MRNS[0], state="discharged"), acceptance=read))
     asking.now_s += REMEMBERED_S + 0.1
@@ -499,7 +499,7 @@ async def test_a_gate_lists_what_is_offered_to_its_side_and_reads_the_offer(runn
     assert (await running.http.get(f"/v1/movements/{MRNS[1]}", headers=gate)).status_code == 404
 
 
-def test_tokens_as_the_usual_libraries_of_others_make_them_are_taken() -> None:
+def test_tokens_from_common_jwt_libraries_are_accepted() -> None:
     """Go writes an array of one audience, Python a time with a fraction, and RFC 9864 has a new name for EdDSA."""
     key = PrivateKey.generate(EDDSA)
     _accepted_names(EDDSA)  # or PyJWT could not sign with the new name

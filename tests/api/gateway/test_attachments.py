@@ -1,4 +1,4 @@
-"""The attachments on the disk: there after a crash, never served changed, within their room and their time."""
+"""The attachment store: crash safety, corruption detection, quotas and retention."""
 
 from __future__ import annotations
 
@@ -75,7 +75,7 @@ def path_of(tmp_path: Path, digest: bytes) -> Path:
     return tmp_path / "kept" / digest.hex()[:2] / digest.hex()
 
 
-def test_what_was_put_is_there_after_the_process_died(opened: Opener, clock: Clock) -> None:
+def test_a_stored_file_survives_a_crash(opened: Opener, clock: Clock) -> None:
     store, data = opened(), batch(1)
     assert store.put(sha(data), TELEMETRY, TRUCK, data)
     assert not store.put(sha(data), TELEMETRY, OTHER, data)
@@ -95,7 +95,7 @@ def test_what_was_put_is_there_after_the_process_died(opened: Opener, clock: Clo
     }
 
 
-def test_bytes_of_another_hash_or_of_no_form_leave_no_trace(opened: Opener, tmp_path: Path) -> None:
+def test_bytes_with_a_wrong_hash_or_form_leave_no_trace(opened: Opener, tmp_path: Path) -> None:
     store, data = opened(), batch(1)
     with pytest.raises(Untrue, match="attachment_hash_differs"):
         store.put(bytes(32), TELEMETRY, TRUCK, data)
@@ -111,7 +111,7 @@ def test_bytes_of_another_hash_or_of_no_form_leave_no_trace(opened: Opener, tmp_
 
 @settings(deadline=None, max_examples=30)
 @given(data=st.data())
-def test_a_file_changed_or_cut_anywhere_is_set_aside_and_never_served(
+def test_a_corrupt_or_truncated_file_is_quarantined_and_never_served(
     data: st.DataObject, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
     root = tmp_path_factory.mktemp("store")
@@ -138,7 +138,7 @@ def test_a_file_changed_or_cut_anywhere_is_set_aside_and_never_served(
     store.close()
 
 
-def test_a_file_that_somebody_removed_is_not_there_and_may_be_put_again(opened: Opener, tmp_path: Path) -> None:
+def test_a_manually_removed_file_is_missing_and_can_be_uploaded_again(opened: Opener, tmp_path: Path) -> None:
     store, data = opened(), batch(1)
     store.put(sha(data), TELEMETRY, TRUCK, data)
     path_of(tmp_path, sha(data)).unlink()
@@ -147,7 +147,7 @@ def test_a_file_that_somebody_removed_is_not_there_and_may_be_put_again(opened: 
 
 
 @pytest.mark.parametrize("failing", ["fsync", "replace"])
-def test_a_write_that_fails_is_not_there_neither_now_nor_after_a_restart(
+def test_a_failed_write_leaves_no_file_even_after_a_restart(
     opened: Opener, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, failing: str
 ) -> None:
     store, data = opened(), batch(1)
@@ -171,14 +171,14 @@ def test_a_write_that_fails_is_not_there_neither_now_nor_after_a_restart(
     assert again.put(sha(data), TELEMETRY, TRUCK, data)
 
 
-def test_what_a_crash_left_half_written_is_cleared_away(opened: Opener, tmp_path: Path) -> None:
+def test_partial_files_from_a_crash_are_removed(opened: Opener, tmp_path: Path) -> None:
     opened().close()
     (tmp_path / "kept" / PARTIAL / "abc").write_bytes(b"half")
     opened()
     assert not list((tmp_path / "kept" / PARTIAL).iterdir())
 
 
-def test_the_file_is_synced_before_it_has_its_name_and_the_folder_after(
+def test_the_file_is_synced_before_the_rename_and_the_folder_after(
     opened: Opener, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     store, data, steps = opened(), batch(1), []
@@ -199,7 +199,7 @@ def test_the_file_is_synced_before_it_has_its_name_and_the_folder_after(
     assert steps == ["folder", "file", "rename", "folder"]  # the first is for the new folder's own name
 
 
-def test_no_participant_and_not_all_together_take_more_than_their_room(opened: Opener) -> None:
+def test_the_participant_quota_and_the_total_quota_are_enforced(opened: Opener) -> None:
     one, two, three = batch(1), batch(2), batch(3)
     store = opened(participant_quota_bytes=BLOCK_BYTES, quota_bytes=2 * BLOCK_BYTES)
     store.put(sha(one), TELEMETRY, TRUCK, one)
@@ -214,15 +214,15 @@ def test_no_participant_and_not_all_together_take_more_than_their_room(opened: O
     assert store.put(sha(three), TELEMETRY, TRUCK, three)
 
 
-def test_what_customs_copy_takes_none_of_their_own_room(opened: Opener) -> None:
+def test_copies_by_customs_are_not_limited_by_their_quota(opened: Opener) -> None:
     store = opened(participant_quota_bytes=BLOCK_BYTES, quota_bytes=4 * BLOCK_BYTES)
     for number in range(4):
         assert store.put(sha(batch(number)), TELEMETRY, "kz-kgd/system", batch(number), is_copy=True)
-    with pytest.raises(QuotaExceeded, match="this gateway keeps"):
+    with pytest.raises(QuotaExceeded, match="this gateway has used its quota"):
         store.put(sha(batch(5)), TELEMETRY, "kz-kgd/system", batch(5), is_copy=True)
 
 
-def test_the_page_says_how_much_room_the_track_of_a_truck_takes(opened: Opener) -> None:
+def test_the_docs_state_the_space_that_a_trucks_telemetry_needs(opened: Opener) -> None:
     """Under way, day and night, as a bridge signs it by default: a position each half second, a batch each minute."""
     store = opened()
     steps = range(0, 60_000, 500)
@@ -240,7 +240,7 @@ def test_the_page_says_how_much_room_the_track_of_a_truck_takes(opened: Opener) 
     assert f"512 MiB, which are {own_days} days" in GATEWAYS_PAGE.read_text()
 
 
-def test_a_start_opens_only_files_that_the_index_does_not_know(
+def test_startup_opens_only_files_that_are_missing_from_the_index(
     opened: Opener, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     store = opened()
@@ -271,7 +271,7 @@ def test_a_start_opens_only_files_that_the_index_does_not_know(
     assert store.put(sha(batch(0)), TELEMETRY, OTHER, batch(0))
 
 
-def test_a_crowd_of_small_ones_takes_the_room_that_it_takes_on_the_disk(opened: Opener, tmp_path: Path) -> None:
+def test_small_files_are_counted_by_their_disk_blocks(opened: Opener, tmp_path: Path) -> None:
     store = opened(participant_quota_bytes=10 * BLOCK_BYTES)
     for number in range(10):
         store.put(sha(batch(number)), TELEMETRY, TRUCK, batch(number))
@@ -301,7 +301,7 @@ def test_a_crowd_of_small_ones_takes_the_room_that_it_takes_on_the_disk(opened: 
     )
 
 
-def test_it_is_kept_for_as_long_as_its_kind_is_and_no_longer(opened: Opener, clock: Clock) -> None:
+def test_a_file_is_kept_for_exactly_the_retention_time_of_its_kind(opened: Opener, clock: Clock) -> None:
     store, data = opened(telemetry_days=30), batch(1)
     store.put(sha(data), TELEMETRY, TRUCK, data)
     clock.now_s += 30 * DAY_S - 1
@@ -333,7 +333,7 @@ def test_a_second_gateway_on_the_same_folder_is_refused(opened: Opener) -> None:
     opened()
 
 
-def test_files_are_readable_by_the_gateway_alone(opened: Opener, tmp_path: Path) -> None:
+def test_files_are_readable_only_by_the_gateway(opened: Opener, tmp_path: Path) -> None:
     data = batch(1)
     opened().put(sha(data), TELEMETRY, TRUCK, data)
     path = path_of(tmp_path, sha(data))
@@ -360,7 +360,7 @@ def envelope_of(subject: str) -> bytes:
     ).encode()
 
 
-def test_what_was_deleted_or_over_does_not_come_back(opened: Opener, clock: Clock) -> None:
+def test_a_deleted_or_expired_file_cannot_be_stored_again(opened: Opener, clock: Clock) -> None:
     store, erased, old = opened(telemetry_days=1), batch(1), batch(2)
     for data in (erased, old):
         store.put(sha(data), TELEMETRY, TRUCK, data)
@@ -377,7 +377,7 @@ def test_what_was_deleted_or_over_does_not_come_back(opened: Opener, clock: Cloc
     assert (len(again), again.used_bytes) == (0, 0)
 
 
-def test_a_deletion_that_a_crash_cut_short_is_done_at_the_next_start(
+def test_a_deletion_interrupted_by_a_crash_finishes_at_the_next_start(
     opened: Opener, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     store, data = opened(), batch(1)
@@ -390,7 +390,7 @@ def test_a_deletion_that_a_crash_cut_short_is_done_at_the_next_start(
     assert not path_of(tmp_path, sha(data)).exists()
 
 
-def test_what_was_set_aside_is_found_by_its_subject_and_deleted(opened: Opener, tmp_path: Path) -> None:
+def test_a_damaged_file_is_found_by_its_subject_and_deleted(opened: Opener, tmp_path: Path) -> None:
     store, data = opened(), envelope_of("KZ26-1")
     store.put(sha(data), ENVELOPE, "kz/declarant/agro", data)
     path = path_of(tmp_path, sha(data))
@@ -401,7 +401,7 @@ def test_what_was_set_aside_is_found_by_its_subject_and_deleted(opened: Opener, 
     assert (store.damaged, list((tmp_path / "kept" / DAMAGED).iterdir()), store.about("KZ26-1")) == (0, [], [])
 
 
-def test_damaged_files_go_when_the_longest_time_is_over(opened: Opener, tmp_path: Path, clock: Clock) -> None:
+def test_damaged_files_expire_after_the_longest_retention_time(opened: Opener, tmp_path: Path, clock: Clock) -> None:
     store, data = opened(telemetry_days=1, envelope_days=2), batch(1)
     store.put(sha(data), TELEMETRY, TRUCK, data)
     path = path_of(tmp_path, sha(data))
@@ -414,7 +414,7 @@ def test_damaged_files_go_when_the_longest_time_is_over(opened: Opener, tmp_path
         assert store.damaged == len(list((tmp_path / "kept" / DAMAGED).iterdir())) == left
 
 
-def test_envelopes_that_a_release_without_an_index_kept_are_found_by_their_subject(
+def test_envelopes_stored_by_a_release_without_an_index_are_found_by_their_subject(
     opened: Opener, tmp_path: Path
 ) -> None:
     store, data = opened(), envelope_of("KZ26-1")
@@ -424,7 +424,9 @@ def test_envelopes_that_a_release_without_an_index_kept_are_found_by_their_subje
     assert opened().about("KZ26-1") == [sha(data)]
 
 
-def test_what_is_held_outlives_its_time_damaged_or_not(opened: Opener, tmp_path: Path, clock: Clock) -> None:
+def test_a_file_under_a_legal_hold_does_not_expire_even_if_damaged(
+    opened: Opener, tmp_path: Path, clock: Clock
+) -> None:
     store, whole, broken, free = opened(), batch(1), batch(2), batch(3)
     for data in (whole, broken, free):
         store.put(sha(data), TELEMETRY, TRUCK, data)

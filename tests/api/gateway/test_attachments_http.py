@@ -56,7 +56,7 @@ def code(response: httpx.Response) -> tuple[int, str]:
     return response.status_code, code_of(response.json()["type"])
 
 
-async def test_a_batch_is_kept_once_and_given_back_as_it_came(running: Running) -> None:
+async def test_a_batch_is_stored_once_and_returned_unchanged(running: Running) -> None:
     first, second = await put(running, TRUCK, BATCH), await put(running, TRUCK, BATCH)
     assert (first.status_code, second.status_code) == (201, 200)
     assert AttachmentResult.model_validate(first.json()).new
@@ -65,7 +65,7 @@ async def test_a_batch_is_kept_once_and_given_back_as_it_came(running: Running) 
     assert (back.status_code, back.headers["content-type"], back.content) == (200, TELEMETRY.media_type, BATCH)
 
 
-async def test_who_may_see_the_statement_may_read_its_batch_and_nobody_else(running: Running) -> None:
+async def test_only_callers_who_may_see_the_statement_may_read_its_batch(running: Running) -> None:
     await put(running, TRUCK, BATCH)
     put_movement(running.ledger, movement(MRNS[0]))
     statement = signed_statement(running.people[TRUCK], sub=MRNS[0], payload={"batch": batch_payload(BATCH)})
@@ -82,7 +82,7 @@ async def test_who_may_see_the_statement_may_read_its_batch_and_nobody_else(runn
     assert code(await get(running, carrier, b"other", statement.id_hex)) == (404, "not_found")
 
 
-async def test_an_envelope_is_for_customs_and_for_whoever_sent_it(running: Running) -> None:
+async def test_only_customs_and_the_sender_may_read_an_envelope(running: Running) -> None:
     publish_keys(running)
     envelope = sealed()
     assert (await put(running, DECLARANT, envelope, ENVELOPE.media_type)).status_code == 201
@@ -109,7 +109,7 @@ REFUSED: list[tuple[str, str, bytes, str, str, tuple[int, str]]] = [
 ]
 
 
-async def test_what_is_refused_leaves_nothing(running: Running) -> None:
+async def test_a_refused_upload_stores_nothing(running: Running) -> None:
     store = running.gateway.attaching.store
     for what, who, data, media_type, name, expected in REFUSED:
         assert code(await put(running, who, data, media_type, name)) == expected, what
@@ -127,7 +127,7 @@ async def test_nobody_sends_or_reads_without_a_token(running: Running) -> None:
         assert code(response) == (401, "token_missing")
 
 
-async def test_a_participant_that_has_used_its_room_is_told_so(running: Running) -> None:
+async def test_a_participant_that_has_used_its_quota_gets_an_error(running: Running) -> None:
     large = encode_telemetry([Fix(at_ms, 1_000_000, 1_000_000, 0) for at_ms in range(1, 13_000)])
     assert (await put(running, TRUCK, large)).status_code == 201
     other = encode_telemetry([Fix(at_ms, 1_000_000, 1_000_000, 1) for at_ms in range(1, 13_000)])
@@ -135,7 +135,7 @@ async def test_a_participant_that_has_used_its_room_is_told_so(running: Running)
     assert (await put(running, "kz/truck/t-002", other)).status_code == 201
 
 
-async def test_what_customs_copy_for_a_statement_of_others_needs_no_room_of_theirs(running: Running) -> None:
+async def test_copies_by_customs_are_not_limited_by_their_quota(running: Running) -> None:
     large_batch = encode_telemetry([Fix(step, 1, 2, 3) for step in range(1_000_000_000, 1_000_030_000)])
     statement = signed_statement(running.people[TRUCK], sub=MRNS[0], payload={"batch": batch_payload(large_batch)})
     running.ledger.append(statement.raw)
@@ -146,7 +146,7 @@ async def test_what_customs_copy_for_a_statement_of_others_needs_no_room_of_thei
     assert copied.status_code == 201
 
 
-async def test_bodies_that_come_slowly_hold_few_places_and_give_them_back(running: Running) -> None:
+async def test_slow_uploads_hold_few_slots_and_release_them(running: Running) -> None:
     more = asyncio.Event()
 
     async def slowly() -> AsyncIterator[bytes]:
@@ -169,7 +169,7 @@ async def test_bodies_that_come_slowly_hold_few_places_and_give_them_back(runnin
     assert (await put(running, TRUCK, BATCH)).status_code == 200
 
 
-async def test_a_declaration_is_taken_only_once_its_envelope_is_here(running: Running) -> None:
+async def test_a_declaration_is_accepted_only_after_its_envelope_is_uploaded(running: Running) -> None:
     publish_keys(running)
     envelope = sealed()
     payload = {"content": {"envelope_sha256": hashlib.sha256(envelope).digest()}}
@@ -188,14 +188,14 @@ async def test_a_declaration_is_taken_only_once_its_envelope_is_here(running: Ru
     await put(running, DECLARANT, envelope, ENVELOPE.media_type)
     accepted = await submit()
     assert (accepted.status_code, accepted.json()["duplicate"]) == (200, False)
-    # Once the envelope is deleted, the same statement is answered as ever, and stays provable.
+    # After the envelope is deleted, the same statement gets the same response and can still be proven.
     path = f"/v1/attachments/{sha(envelope)}"
     assert (await running.http.delete(path, headers=running.auth("kz-kgd/officer"))).status_code == 200
     again = await submit()
     assert (again.status_code, again.json()["duplicate"]) == (200, True)
 
 
-async def test_a_large_declaration_is_taken_once_its_goods_list_is_here_and_says_the_same(running: Running) -> None:
+async def test_a_large_declaration_is_accepted_only_with_a_matching_goods_list(running: Running) -> None:
     content, goods = fold(UCR, large.content(count=120), large.salts())
     headers = {"content-type": 'application/cose; cose-type="cose-sign1"'}
 
@@ -221,7 +221,7 @@ async def test_a_large_declaration_is_taken_once_its_goods_list_is_here_and_says
     assert code(await get(running, "kz/carrier/sary", goods.encode())) == (404, "not_found")
 
 
-async def test_an_envelope_about_something_else_does_not_stand_for_the_statement_s(running: Running) -> None:
+async def test_an_envelope_about_another_subject_is_refused(running: Running) -> None:
     publish_keys(running)
     envelope = seal_envelope("24KZKGDASTYK000000001", OPENINGS, KEYS).encode()
     await put(running, DECLARANT, envelope, ENVELOPE.media_type)
@@ -234,7 +234,7 @@ async def test_an_envelope_about_something_else_does_not_stand_for_the_statement
     assert code(refused) == (409, "envelope_of_other_subject")
     assert UCR in refused.json()["detail"]
     assert "24KZKGDASTYK000000001" not in refused.text
-    # Who did not send it gets the answer of what is not here.
+    # Anybody but the sender gets the response for a missing envelope.
     other, answers = "kz/declarant/other", []
     for digest in (hashlib.sha256(envelope).digest(), bytes(32)):
         payload = {"content": {"envelope_sha256": digest}}
@@ -246,7 +246,7 @@ async def test_an_envelope_about_something_else_does_not_stand_for_the_statement
     assert running.ledger.submissions == []
 
 
-async def test_a_batch_does_not_pass_for_an_envelope(running: Running) -> None:
+async def test_a_batch_is_not_accepted_as_an_envelope(running: Running) -> None:
     assert (await put(running, TRUCK, BATCH)).status_code == 201
     payload = {"content": {"envelope_sha256": hashlib.sha256(BATCH).digest()}}
     statement = signed_statement(
@@ -258,7 +258,7 @@ async def test_a_batch_does_not_pass_for_an_envelope(running: Running) -> None:
     assert running.ledger.submissions == []
 
 
-async def test_a_sequence_and_a_stream_say_it_of_the_one_statement_and_take_the_others(running: Running) -> None:
+async def test_a_missing_envelope_fails_only_its_own_statement_in_a_sequence_or_stream(running: Running) -> None:
     import grpc.aio
 
     from comity.api.proto.gateway_pb2_grpc import GatewayStub
@@ -289,10 +289,10 @@ async def test_an_envelope_must_be_sealed_to_a_key_of_each_authority(running: Ru
 
 
 @pytest.mark.parametrize(("ago_s", "taken"), [(3_599, True), (3_601, False)])
-async def test_a_key_of_before_is_sealed_to_for_as_long_as_a_statement_may_be_on_its_way(
+async def test_a_replaced_key_is_accepted_for_the_maximum_age_of_a_statement(
     running: Running, ago_s: int, taken: bool
 ) -> None:
-    """Governed: the parameter says how old a statement may be when it is taken."""
+    """The maximum age is a governed parameter."""
     running.ledger.records[parameter_key("iat_skew_hard_s")] = encode_parameter(3_600)
     old = EnvelopePrivateKey.generate()
     replaced_ms = int((time.time() - ago_s) * 1000)
@@ -317,7 +317,7 @@ async def test_the_keys_are_shown_to_all_with_the_statement_that_published_each(
     assert {a.authority: a.keys[-1].public for a in shown.authorities} == {n: k.hex() for n, k in KEYS.items()}
 
 
-async def test_who_published_a_key_may_be_read_and_proved_by_any_participant(running: Running) -> None:
+async def test_any_participant_may_read_and_prove_the_publication_of_a_key(running: Running) -> None:
     payload = {"authority": "cn-gacc", "key": CN.public}
     registrar = PrivateKey.generate(EDDSA)
     statement = signed_statement(
@@ -332,7 +332,7 @@ async def test_who_published_a_key_may_be_read_and_proved_by_any_participant(run
     assert response.status_code == 200
 
 
-async def test_only_its_own_authority_deletes(running: Running) -> None:
+async def test_only_the_gateways_own_authority_may_delete(running: Running) -> None:
     await put(running, TRUCK, BATCH)
     path = f"/v1/attachments/{sha(BATCH)}"
     for who in ("cn-gacc/system", TRUCK, "kz/auditor"):
@@ -343,7 +343,7 @@ async def test_only_its_own_authority_deletes(running: Running) -> None:
     assert code(await get(running, TRUCK, BATCH)) == (404, "not_found")
 
 
-async def test_metrics_count_what_is_kept_and_what_was_damaged(running: Running) -> None:
+async def test_metrics_count_stored_and_damaged_files(running: Running) -> None:
     await put(running, TRUCK, BATCH)
     text = (await running.http.get(running.metrics_url)).text
     assert 'comity_gateway_attachments{kind="telemetry"} 1.0' in text
@@ -361,7 +361,7 @@ def _client(key: PrivateKey, answers: Iterator[httpx.Response], seen: list[httpx
     return Client("http://gateway", signer=signer, transport=transport, sleep=lambda seconds: None)
 
 
-def test_the_client_sends_again_and_believes_no_bytes_of_another_hash() -> None:
+def test_the_client_retries_and_rejects_bytes_with_a_wrong_hash() -> None:
     seen: list[httpx.Request] = []
     kept: dict[str, Any] = {"sha256": sha(BATCH), "kind": "telemetry", "size_bytes": 1, "new": True}
     answers = [
@@ -386,7 +386,7 @@ def test_the_client_sends_again_and_believes_no_bytes_of_another_hash() -> None:
     assert all(request.headers["authorization"].startswith("Bearer ") for request in seen)
 
 
-async def test_what_is_over_is_deleted_only_when_the_cosigners_clocks_say_so_too(
+async def test_a_file_expires_only_when_the_cosigners_clocks_agree(
     running: Running, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     await put(running, TRUCK, BATCH)
@@ -400,14 +400,14 @@ async def test_what_is_over_is_deleted_only_when_the_cosigners_clocks_say_so_too
         log_line = log_signature(running.ledger.signer, checkpoint)
         finality.advance(size, format_note(Note(checkpoint_body(checkpoint), (log_line, *lines))))
 
-    assert await running.gateway.attaching.sweep() == 0  # nobody has said what time it is
+    assert await running.gateway.attaching.sweep() == 0  # no cosignature has given a time yet
     cosigned(1_000, later_s, now_s)
     assert await running.gateway.attaching.sweep() == 0
     cosigned(1_001, later_s, later_s)
     assert await running.gateway.attaching.sweep() == 1
 
 
-async def test_all_items_of_a_declaration_are_read_in_one_place_wherever_they_stand(running: Running) -> None:
+async def test_one_route_returns_all_items_whether_inline_or_in_a_goods_list(running: Running) -> None:
     content, goods = fold(UCR, large.content(count=999, chars=60), large.salts())
     record = declaration(carrier="kz/carrier/sary")
     put_declaration(running.ledger, replace(record, content=content_of(content)))
@@ -425,7 +425,7 @@ async def test_all_items_of_a_declaration_are_read_in_one_place_wherever_they_st
     assert (await items("kz-kgd/officer")).json()["items"] == large.items(2)
 
 
-async def test_all_envelopes_about_a_declaration_are_found_deleted_and_not_taken_again(running: Running) -> None:
+async def test_all_envelopes_of_a_declaration_are_found_deleted_and_not_accepted_again(running: Running) -> None:
     """Each version has its own; one that was refused has none on the log."""
     publish_keys(running)
     first, second, refused = sealed(), sealed(), sealed()
@@ -452,7 +452,7 @@ async def test_all_envelopes_about_a_declaration_are_found_deleted_and_not_taken
     assert {each["state"] for each in (await about("cn-gacc/system")).json()["attachments"]} == {"deleted"}
 
 
-async def test_what_is_erased_before_it_is_there_is_not_taken_from_another_gateway(running: Running) -> None:
+async def test_a_file_erased_in_advance_is_not_accepted_from_another_gateway(running: Running) -> None:
     """So a gateway that has lost its folder does not get back what it had erased."""
     publish_keys(running)
     envelope = sealed()
@@ -490,8 +490,8 @@ async def test_a_declaration_can_be_corrected_after_its_envelope_was_deleted(run
         assert response.status_code == expected
 
 
-async def test_a_track_is_not_read_by_who_signs_its_hash_for_another_movement(running: Running) -> None:
-    """Left by the truck itself at the one gateway; at the other, copied by customs."""
+async def test_signing_a_telemetry_hash_for_another_movement_gives_no_access_to_it(running: Running) -> None:
+    """The truck uploads it to one gateway, and customs copy it to the other."""
     own, other = "kz/truck/t-001", "kz/truck/t-002"
     copied = encode_telemetry([Fix(9_000, 1, 2, 3)])
     put_movement(running.ledger, movement(MRNS[0]))
@@ -513,10 +513,10 @@ async def test_a_track_is_not_read_by_who_signs_its_hash_for_another_movement(ru
 
 
 @pytest.mark.parametrize("left_by", ["kz/terminal/gate-1", "cn-gacc/system"])
-async def test_whose_a_track_is_that_others_left_says_the_statement_that_named_it_first(
+async def test_telemetry_uploaded_by_others_belongs_to_the_subject_that_named_it_first(
     running: Running, left_by: str
 ) -> None:
-    """By a terminal for its truck, or copied by customs of a release that did not say for what."""
+    """It was uploaded by a terminal for a truck, or copied by an older release that recorded no subject."""
     thief = "kz/truck/t-002"
     put_movement(running.ledger, movement(MRNS[0]))
     put_movement(running.ledger, replace(movement(MRNS[1]), truck=thief))
@@ -527,7 +527,7 @@ async def test_whose_a_track_is_that_others_left_says_the_statement_that_named_i
         running.ledger.append(each.raw)
     assert (await put(running, left_by, BATCH)).status_code == 201
     assert code(await get(running, thief, BATCH, theft.id_hex)) == (404, "not_found")
-    for _ in range(2):  # found out the first time, and known from then on
+    for _ in range(2):  # looked up once, then stored
         assert (await get(running, "kz/carrier/sary", BATCH, statement.id_hex)).status_code == 200
     assert running.gateway.attaching.store.subjects(hashlib.sha256(BATCH).digest()) == {MRNS[0]}
     # An erasure about the one movement does not take the other's track.
@@ -556,7 +556,7 @@ async def test_strangers_learn_nothing_of_envelopes(running: Running, monkeypatc
 
 
 async def test_a_large_declaration_can_be_corrected_after_its_goods_list_was_deleted(running: Running) -> None:
-    """With what was said of the list before, and nothing else: nobody could hold that against the list."""
+    """Only with the earlier summary of the list, because a new one could not be checked."""
     content, goods = fold(UCR, large.content(count=120), large.salts())
     lodged = signed_statement(
         running.people[DECLARANT], kind="declaration.lodge", iss=DECLARANT, sub=UCR, payload={"content": content}

@@ -1,4 +1,4 @@
-"""Callers who take a place and give nothing for it: endless heads, silence, answers that nobody reads."""
+"""Clients that occupy a connection without using it: endless request heads, silence and unread responses."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ Run = Callable[..., None]
 
 
 async def _status(reader: asyncio.StreamReader) -> bytes:
-    """The status of one answer, its body read."""
+    """Read one response completely and return its status."""
     head = await reader.readuntil(b"\r\n\r\n")
     length = next(line for line in head.lower().split(b"\r\n") if line.startswith(b"content-length:"))
     await reader.readexactly(int(length.partition(b":")[2]))
@@ -57,7 +57,7 @@ async def _status(reader: asyncio.StreamReader) -> bytes:
 
 
 @pytest.mark.parametrize("before", [b"", ALIVE])
-def test_a_head_without_an_end_is_refused_before_it_fills_the_memory(run: Run, before: bytes) -> None:
+def test_an_endless_request_head_is_refused_before_it_fills_memory(run: Run, before: bytes) -> None:
     async def test(port: int) -> None:
         reader, writer = await asyncio.open_connection("127.0.0.1", port)
         if before:
@@ -82,7 +82,9 @@ def test_a_head_without_an_end_is_refused_before_it_fills_the_memory(run: Run, b
 @pytest.mark.parametrize(
     "said", [b"", b"GET /a", ALIVE + b"GET /a", b"PUT /v1/none HTTP/1.1\r\nhost: a\r\ncontent-length: 9999\r\n\r\n"]
 )
-def test_who_never_says_what_it_wants_is_let_go(run: Run, said: bytes, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_client_that_never_completes_a_request_is_disconnected(
+    run: Run, said: bytes, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(connections, "HEAD_TIMEOUT_S", 0.3)
 
     async def test(port: int) -> None:
@@ -103,7 +105,7 @@ def test_who_never_says_what_it_wants_is_let_go(run: Run, said: bytes, monkeypat
     run(test)
 
 
-def test_who_asks_and_never_reads_does_not_keep_a_place_from_others(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_client_that_never_reads_does_not_block_others(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(connections, "STALLED_TIMEOUT_S", 0.5)
     monkeypatch.setattr(http, "REQUESTS_MAX", 2)
 
@@ -114,7 +116,7 @@ def test_who_asks_and_never_reads_does_not_keep_a_place_from_others(run: Run, mo
         status = b""
         turned_away = False
         while not turned_away or status != b"200":
-            # Again, if a busy machine has let go of those before anybody else asked.
+            # Retry, in case a busy machine disconnected those clients before the next request.
             for _ in range(0 if turned_away or status == b"429" else 2):
                 sock = socket.socket()
                 sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
@@ -133,7 +135,7 @@ def test_who_asks_and_never_reads_does_not_keep_a_place_from_others(run: Run, mo
     run(test)
 
 
-def test_who_reads_slowly_gets_everything(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_slow_reader_gets_the_complete_response(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(connections, "STALLED_TIMEOUT_S", 2.0)
 
     async def test(port: int) -> None:

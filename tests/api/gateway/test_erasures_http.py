@@ -1,4 +1,4 @@
-"""Requests for an erasure at a gateway: who may leave one, who may say that it is done, and that neither is forged."""
+"""Erasure requests at a gateway: who may submit and answer them, and that neither can be forged."""
 
 from __future__ import annotations
 
@@ -26,14 +26,14 @@ async def shown(running: Running, who: str = OFFICER, **query: str) -> list[Any]
     return ErasurePage.model_validate(response.json()).erasures
 
 
-async def test_the_other_side_asks_and_both_see_that_it_was_done(people: Running) -> None:
+async def test_the_other_side_requests_an_erasure_and_both_see_it_completed(people: Running) -> None:
     request = asked(people, OTHER_SIDE)
     assert [await leave(people, OTHER_SIDE, request) for _ in range(2)] == [(200, "")] * 2
     (waiting,) = await shown(people, about=MRN)
     assert (waiting.open, waiting.by, waiting.erased) == (True, OTHER_SIDE, None)
     assert people.gateway.erasing.open_requests() == 1
     assert await shown(people, about="another") == []
-    # Nothing is said to be done before it is.
+    # An erasure cannot be reported before the files are deleted.
     assert (await put(people, TRUCK, BATCH)).status_code == 201
     record = done(people, OFFICER, sha(BATCH))
     assert await leave(people, OFFICER, record) == (409, "not_erased")
@@ -45,10 +45,11 @@ async def test_the_other_side_asks_and_both_see_that_it_was_done(people: Running
     assert people.gateway.erasing.open_requests() == 0
 
 
-async def test_nobody_asks_in_another_s_name_and_nobody_but_this_side_says_that_it_is_done(people: Running) -> None:
+async def test_requests_cannot_be_forged_and_only_this_authority_may_report_completion(people: Running) -> None:
     truck = TRUCK
     for who, raw, expected in (
-        (OFFICER, asked(people, OTHER_SIDE), (400, "bad_erasure")),  # seen elsewhere, and brought by another
+        # signed by one participant and submitted by another
+        (OFFICER, asked(people, OTHER_SIDE), (400, "bad_erasure")),
         (OTHER_SIDE, asked(people, OTHER_SIDE, signer=OFFICER), (400, "bad_erasure")),
         (OTHER_SIDE, asked(people, OTHER_SIDE, authority="cn-gacc"), (400, "bad_erasure")),  # for the other gateway
         (OTHER_SIDE, done(people, OTHER_SIDE), (404, "not_found")),
@@ -64,7 +65,7 @@ async def test_nobody_asks_in_another_s_name_and_nobody_but_this_side_says_that_
     assert response.status_code == 404
 
 
-async def test_a_request_is_refused_with_a_reason_by_who_was_asked_alone(people: Running) -> None:
+async def test_only_the_requested_authority_may_refuse_and_must_give_a_reason(people: Running) -> None:
     def refusal(who: str, reason: str = "kept for order 12") -> bytes:
         key = people.people[who]
         signed = sign_refusal(key, iss=who, subject=MRN, authority="kz-kgd", reason=reason, now_s=int(time.time()))
@@ -94,13 +95,13 @@ async def test_pages_follow_one_another(people: Running) -> None:
             break
         last = query | {"cursor": cursor}
     assert len(set(ids)) == len(ids) == 3
-    # Another gateway has requests of its own, at other places, even if it knows this one's cursors.
+    # Another gateway has its own positions, even if it can decrypt this one's cursors.
     people.gateway.config = replace(people.gateway.config, name="kz-kgd-gateway-2")
     refused = await people.http.get("/v1/erasures", headers=people.auth(OFFICER), params=last)
     assert refused.json()["type"] == type_of("bad_cursor")
 
 
-async def test_only_requests_that_wait_are_listed_where_that_is_wanted(people: Running) -> None:
+async def test_the_list_can_be_limited_to_open_requests(people: Running) -> None:
     for subject in (MRN, "KZ26-000777"):
         assert await leave(people, OTHER_SIDE, asked(people, OTHER_SIDE, subject=subject)) == (200, "")
     assert await leave(people, OFFICER, done(people, OFFICER)) == (200, "")
@@ -108,7 +109,7 @@ async def test_only_requests_that_wait_are_listed_where_that_is_wanted(people: R
     assert [each.subject for each in await shown(people, open="true")] == ["KZ26-000777"]
 
 
-def test_only_the_two_kinds_in_their_one_form_are_taken() -> None:
+def test_only_the_known_kinds_in_canonical_form_are_accepted() -> None:
     from comity.ledger.algorithms import PrivateKey
 
     key = PrivateKey.generate()
@@ -128,7 +129,7 @@ def test_only_the_two_kinds_in_their_one_form_are_taken() -> None:
             parse_erasure(raw)
 
 
-def test_what_has_no_room_in_one_record_stands_in_several() -> None:
+def test_too_many_hashes_for_one_record_are_split_across_several() -> None:
     from comity.ledger.algorithms import PrivateKey
 
     hashes = [number.to_bytes(32, "big") for number in range(1_000)]

@@ -1,4 +1,4 @@
-"""What is answered past the framework is answered as the framework answers it, header by header and byte by byte."""
+"""The fast path gives exactly the same headers and bytes as FastAPI's routing."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def scope(path: str, **changes: Any) -> dict[str, Any]:
         (f"/v1/statements/{ID}/proof", ("getProof", ID)),
     ],
 )
-def test_these_are_known_by_their_path(path: str, expected: tuple[str, str]) -> None:
+def test_frequent_requests_are_recognised_by_their_path(path: str, expected: tuple[str, str]) -> None:
     found = operation_of(scope(path))
     assert found is not None
     assert (found[0].operation_id, found[1]) == expected
@@ -56,7 +56,7 @@ def test_these_are_known_by_their_path(path: str, expected: tuple[str, str]) -> 
         ("/healthz", {}),
     ],
 )
-def test_all_else_goes_to_the_framework(path: str, changes: dict[str, Any]) -> None:
+def test_all_other_requests_go_to_the_framework(path: str, changes: dict[str, Any]) -> None:
     assert operation_of(scope(path, **changes)) is None
 
 
@@ -64,7 +64,7 @@ def shown(response: httpx.Response) -> tuple[int, bytes, list[tuple[str, str]]]:
     return response.status_code, response.content, sorted((n, v) for n, v in response.headers.items() if n != "date")
 
 
-async def test_both_ways_answer_alike_in_every_case(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_both_paths_give_identical_responses(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
     first = signed_statement()
     running.ledger.append(first.raw)
     await grow(running, 130)
@@ -103,7 +103,7 @@ async def test_both_ways_answer_alike_in_every_case(running: Running, monkeypatc
     assert {status for status, _, _ in answered[0]} == {200, 304, 400, 401, 404, 409}
 
 
-async def test_they_are_measured_by_the_operation_that_they_are(running: Running) -> None:
+async def test_fast_path_requests_are_measured_under_their_operation(running: Running) -> None:
     await grow(running, 1)
     await running.http.get("/log/checkpoint")
     await running.http.get("/log/tile/0/0")
@@ -114,7 +114,7 @@ async def test_they_are_measured_by_the_operation_that_they_are(running: Running
     assert 'comity_gateway_requests_total{operation="getProof",status="401"}' in text
 
 
-async def test_a_failure_of_ours_is_answered_as_one(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_an_internal_error_is_reported_as_a_problem(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
     await grow(running, 1)
 
     async def fail(*_: object) -> None:

@@ -1,4 +1,4 @@
-"""A gateway with a fault of its own, or before validators that hang. No sockets: the application itself is asked."""
+"""A gateway with an internal error, or with validators that hang. The application is called without sockets."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ LODGED = {"content": {"envelope_sha256": bytes(32)}}
 
 @pytest.fixture
 async def gateway() -> AsyncIterator[Gateway]:
-    """Its validators are two that nobody has connected to."""
+    """A gateway whose two validators are never connected."""
     endpoints = tuple(ValidatorEndpoint(f"kz-kgd-{number}", "127.0.0.1", 1) for number in (1, 2))
     gateway = Gateway(GatewayConfig("kz-kgd-gateway-1", "kz-kgd", ORIGIN, endpoints), ValidatorPool(endpoints, None))
     yield gateway
@@ -40,7 +40,9 @@ def client_of(gateway: Gateway) -> httpx.AsyncClient:
     return httpx.AsyncClient(transport=transport, base_url="http://gateway.x.invalid")
 
 
-async def test_a_fault_is_counted_as_the_alert_reads_it(gateway: Gateway, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_an_internal_error_is_counted_in_the_metric_that_the_alert_uses(
+    gateway: Gateway, monkeypatch: pytest.MonkeyPatch
+) -> None:
     async def fault() -> None:
         raise RuntimeError("a fault")
 
@@ -55,7 +57,7 @@ async def test_a_fault_is_counted_as_the_alert_reads_it(gateway: Gateway, monkey
 
 
 class Hanging:
-    """A validator that takes every question and answers none, however long one waits."""
+    """A validator that accepts every query and never responds."""
 
     def __getattr__(self, name: str) -> Any:
         async def ask(*_: object, **__: object) -> None:
@@ -64,7 +66,7 @@ class Hanging:
         return ask
 
 
-async def test_all_that_a_request_waits_for_ends_with_its_time_and_nothing_is_refused(gateway: Gateway) -> None:
+async def test_every_wait_of_a_request_times_out_without_refusing_the_statement(gateway: Gateway) -> None:
     for lane in gateway.pool.lanes:
         lane.stub = Hanging()
     raws = [signed_statement(kind="declaration.lodge", payload=LODGED).raw for _ in range(12)]
@@ -80,7 +82,7 @@ async def test_all_that_a_request_waits_for_ends_with_its_time_and_nothing_is_re
     assert many.headers["retry-after"] == one.headers["retry-after"] == "1"
 
 
-async def test_a_fault_over_one_statement_of_a_device_is_logged_and_the_next_are_taken(
+async def test_an_internal_error_on_one_streamed_statement_is_logged_and_the_rest_are_accepted(
     gateway: Gateway, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     raws = [signed_statement().raw for _ in range(3)]

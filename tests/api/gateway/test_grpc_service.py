@@ -103,9 +103,7 @@ async def test_an_absent_authority_only_delays(running: Running, device: DeviceC
     assert len(running.ledger.entries) == 41
 
 
-async def test_validators_that_break_and_die_on_the_way_lose_and_double_nothing(
-    running: Running, device: DeviceClient
-) -> None:
+async def test_validator_failures_lose_and_duplicate_nothing(running: Running, device: DeviceClient) -> None:
     running.validators[0].break_after = 50
     raws = [signed_statement().raw for _ in range(400)]
     submissions = [await device.submit(raw) for raw in raws]
@@ -126,13 +124,13 @@ async def test_a_statement_that_is_not_answered_can_be_kept_by_the_device(runnin
         await submission.final()
 
 
-async def test_the_next_gateway_is_tried_when_one_is_gone(running: Running) -> None:
+async def test_the_next_gateway_is_tried_when_one_is_unavailable(running: Running) -> None:
     async with DeviceClient(["127.0.0.1:1", running.grpc_target]) as device:
         device_submission = await device.submit(signed_statement().raw)
         assert (await asyncio.wait_for(device_submission.final(), 60)).final
 
 
-async def test_a_sender_that_exceeds_its_unanswered_statements_is_held_back_not_cut_off(running: Running) -> None:
+async def test_a_sender_with_too_many_unanswered_statements_is_slowed_not_disconnected(running: Running) -> None:
     async with DeviceClient([running.grpc_target], unanswered_max=10) as device:
         for _ in range(100):
             await device.submit(signed_statement().raw)
@@ -141,7 +139,7 @@ async def test_a_sender_that_exceeds_its_unanswered_statements_is_held_back_not_
     assert len(running.ledger.entries) == 201
 
 
-async def test_each_statement_beyond_what_a_message_may_hold_is_refused_by_its_id(running: Running) -> None:
+async def test_each_statement_beyond_the_message_limit_is_refused_by_its_id(running: Running) -> None:
     raws = [signed_statement().raw for _ in range(REQUEST_MAX_STATEMENTS)]
     beyond = [signed_statement().raw for _ in range(3)] + [b"", b"\xff"]
     async with grpc.aio.insecure_channel(running.grpc_target) as channel:
@@ -158,13 +156,13 @@ async def test_each_statement_beyond_what_a_message_may_hold_is_refused_by_its_i
 
 
 class _Unread:
-    """A session that nobody reads from, and how much it owes at most."""
+    """Return a session that nobody reads from, with a limit on pending statements."""
 
     def __init__(self, running: Running, unanswered_max: int) -> None:
         self.session = SubmitSession(running.gateway, unanswered_max)
 
     async def take(self, request: wire.SubmitRequest) -> bool:
-        """Whether the whole message was taken in."""
+        """Return whether the session accepted the complete message."""
         taking = asyncio.create_task(self.session.take(request))
         await asyncio.wait({taking}, timeout=0.5)
         done = taking.done()
@@ -173,13 +171,13 @@ class _Unread:
         return done
 
 
-async def test_refusals_that_nobody_fetches_are_not_piled_up_without_end(running: Running) -> None:
+async def test_unread_refusals_do_not_accumulate_without_limit(running: Running) -> None:
     unread = _Unread(running, 1_000)
     assert not await unread.take(wire.SubmitRequest(statements=[b""] * 50_000))
     assert len(unread.session._outbox) < 1_000 + TAKE_AT_ONCE_STATEMENTS
 
 
-async def test_a_caller_without_a_name_costs_little_memory_however_much_it_sends(running: Running) -> None:
+async def test_an_anonymous_caller_uses_little_memory_however_much_it_sends(running: Running) -> None:
     unread = _Unread(running, running.gateway.config.limits.stream_unanswered_max_statements)
     for _ in range(20):
         if not await unread.take(wire.SubmitRequest(statements=[b""] * REQUEST_MAX_STATEMENTS)):
@@ -187,9 +185,7 @@ async def test_a_caller_without_a_name_costs_little_memory_however_much_it_sends
     assert len(unread.session._outbox) <= UNFETCHED_MAX_STATUSES + TAKE_AT_ONCE_STATEMENTS
 
 
-async def test_a_stream_that_nobody_reads_from_gives_up_its_place(
-    running: Running, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_an_unread_stream_releases_its_slot(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comity.api.gateway.grpc_service.UNFETCHED_PATIENCE_S", 0.3)
 
     def is_open() -> bool:
@@ -214,7 +210,7 @@ async def test_a_stream_that_nobody_reads_from_gives_up_its_place(
             await asyncio.gather(sending, return_exceptions=True)
 
 
-async def test_what_is_committed_but_not_final_holds_the_sender_back(running: Running) -> None:
+async def test_committed_statements_that_are_not_final_slow_the_sender(running: Running) -> None:
     running.ledger.finalise_at_once = False
     raws = [signed_statement().raw for _ in range(30)]
     session = SubmitSession(running.gateway, 10)
@@ -244,7 +240,7 @@ async def test_what_is_committed_but_not_final_holds_the_sender_back(running: Ru
     session.close()
 
 
-def test_every_status_of_a_problem_has_a_code_of_its_kind() -> None:
+def test_every_http_status_of_a_problem_has_a_matching_grpc_code() -> None:
     assert {row.status for row in PROBLEMS.values()} <= set(STATUS_CODES)
     internal = {status for status, code in STATUS_CODES.items() if code is grpc.StatusCode.INTERNAL}
     assert internal == {500}
@@ -265,7 +261,7 @@ async def test_status_is_for_those_who_may_see_the_statement(running: Running, d
             await stranger.status(own.id)
 
 
-async def test_events_come_in_order_and_only_ones_own(running: Running, device: DeviceClient) -> None:
+async def test_events_arrive_in_order_and_only_for_visible_statements(running: Running, device: DeviceClient) -> None:
     own = [signed_statement(running.people["kz/truck/t-001"]) for _ in range(4)]
     other = signed_statement(iss="kz/truck/t-002", sub="26KZAAAAAAAAAAAAK4")
     for statement in (own[0], other, own[1]):
@@ -286,7 +282,7 @@ async def test_a_stream_of_events_needs_a_token(running: Running) -> None:
             await anext(stranger.events())
 
 
-def test_an_event_of_the_stream_is_what_was_signed() -> None:
+def test_an_event_contains_the_signed_bytes() -> None:
     position, other = signed_statement(), signed_statement()
     event = wire.Event(index=3, id=position.id, height=1, block_time_ms=1, statement=position.raw)
     assert grpc_client._event(event, position.sub).kind == "escort.position"

@@ -1,4 +1,4 @@
-"""A legal hold at a gateway: nothing about its subject goes, by age or by hand, until it is lifted."""
+"""Legal holds at a gateway: files about the subject neither expire nor can be deleted until the hold is lifted."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ YEARS_S = 3_650 * 86_400
 
 
 def name(running: Running, mrn: str, data: bytes) -> None:
-    """The statement by which a track, or a photo, belongs to a movement."""
+    """Append the statement that links telemetry or a photo to a movement."""
     kind, payload = "escort.seen", {"photo_sha256": hashlib.sha256(data).digest()}
     if data != PICTURE:
         kind, payload = "escort.position", {"batch": batch_payload(data)}
@@ -69,7 +69,7 @@ async def delete(running: Running, data: bytes) -> tuple[int, str]:
 
 @pytest.fixture
 def later(people: Running, monkeypatch: pytest.MonkeyPatch) -> Running:
-    """Ten years on, as this machine and all cosigners say."""
+    """Make the cosigners report a time ten years in the future."""
     at_s = int(time.time()) + YEARS_S
     monkeypatch.setattr("comity.api.gateway.files.service._cosigned_at_s", lambda _: at_s)
     return people
@@ -83,7 +83,7 @@ def kept(running: Running, *files: bytes) -> list[bool]:
     return [running.gateway.attaching.store.entry(hashlib.sha256(each).digest()) is not None for each in files]
 
 
-async def test_a_held_movement_outlives_its_time_also_what_came_later_and_after_a_restart(later: Running) -> None:
+async def test_a_hold_protects_earlier_and_later_files_from_expiry_across_a_restart(later: Running) -> None:
     put_movement(later.ledger, movement(MRN))
     for mrn, data in ((MRN, BATCH), (OTHER_MRN, OTHER_BATCH)):
         assert (await put(later, TRUCK, data)).status_code == 201
@@ -115,7 +115,7 @@ async def test_an_erasure_is_refused_with_the_reason_until_the_hold_is_lifted(pe
     status, detail = await delete(people, BATCH)
     assert (status, "order 12" in detail, OFFICER in detail, MRN in detail) == (409, True, True, True)
     assert kept(people, BATCH) == [True]
-    # Nor is it said to be erased, where there is no file.
+    # It cannot be reported as erased either, even without files.
     response = await people.http.post(
         "/v1/erasures", content=done(people, OFFICER), headers={**people.auth(OFFICER), **COSE}
     )
@@ -129,7 +129,7 @@ async def test_an_erasure_is_refused_with_the_reason_until_the_hold_is_lifted(pe
         assert (second.stands, second.reason, second.lifts) == (False, "case closed", [first.id])
 
 
-async def test_a_held_participant_s_declarations_and_journeys_are_held(later: Running) -> None:
+async def test_a_hold_on_a_participant_covers_its_declarations_and_journeys(later: Running) -> None:
     publish_keys(later)
     put_declaration(later.ledger, declaration())
     put_movement(later.ledger, movement(MRN))
@@ -137,7 +137,7 @@ async def test_a_held_participant_s_declarations_and_journeys_are_held(later: Ru
     later.ledger.mentioned["participant", TRUCK] = [f"escort/{MRN}"]
     envelope = sealed()
     await put(later, DECLARANT, envelope, ENVELOPE.media_type)
-    await put(later, "kz-kgd/officer", BATCH)  # a copy: the truck itself has left nothing here
+    await put(later, "kz-kgd/officer", BATCH)  # a copy: the truck itself uploaded nothing here
     name(later, MRN, BATCH)
     await put(later, TRUCK, OTHER_BATCH)  # no statement names it
     for who in (DECLARANT, TRUCK):
@@ -148,7 +148,7 @@ async def test_a_held_participant_s_declarations_and_journeys_are_held(later: Ru
     assert [(await delete(later, each))[0] for each in (envelope, BATCH, OTHER_BATCH)] == [409] * 3
 
 
-async def test_nothing_is_deleted_while_nobody_says_what_is_held(
+async def test_nothing_is_deleted_while_the_held_files_cannot_be_determined(
     later: Running, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     put_movement(later.ledger, movement(MRN))
@@ -165,12 +165,12 @@ async def test_nothing_is_deleted_while_nobody_says_what_is_held(
     assert ((await delete(later, BATCH))[0], kept(later, BATCH)) == (503, [True])
 
 
-async def test_only_this_side_s_officers_hold_and_only_what_there_is(people: Running) -> None:
+async def test_only_this_authoritys_officers_may_place_holds_and_only_on_known_subjects(people: Running) -> None:
     put_movement(people.ledger, movement(MRN))
     for who, raw, expected in (
         (TRUCK, placed(people, who=TRUCK), (404, "not_found")),
         (OTHER_SIDE, placed(people, who=OTHER_SIDE), (404, "not_found")),
-        (OFFICER, placed(people, who=OTHER_SIDE), (400, "bad_hold")),  # another's
+        (OFFICER, placed(people, who=OTHER_SIDE), (400, "bad_hold")),  # signed by somebody else
         (OFFICER, placed(people, authority="cn-gacc"), (400, "bad_hold")),
         (OFFICER, placed(people, MRN.lower()), (400, "bad_hold")),  # it would hold nothing
         (OFFICER, placed(people, reason=" "), (400, "bad_hold")),
@@ -181,7 +181,7 @@ async def test_only_this_side_s_officers_hold_and_only_what_there_is(people: Run
     assert (await people.http.get("/v1/holds", headers=people.auth(TRUCK))).status_code == 404
 
 
-async def test_nobody_lifts_a_hold_that_he_has_not_seen(people: Running) -> None:
+async def test_a_lift_must_name_every_active_hold(people: Running) -> None:
     put_movement(people.ledger, movement(MRN))
     first, second = placed(people), placed(people, reason="another court")
     assert await say(people, OFFICER, first) == (200, "")
@@ -193,7 +193,7 @@ async def test_nobody_lifts_a_hold_that_he_has_not_seen(people: Running) -> None
     assert not any(each.stands for each in await shown(people))
 
 
-def test_only_the_two_kinds_in_their_one_form_are_taken() -> None:
+def test_only_the_known_kinds_in_canonical_form_are_accepted() -> None:
     key, good = PrivateKey.generate(), {"authority": "kz-kgd", "reason": "order 12"}
     for kind, payload in (
         ("erasure.request", good),
@@ -211,7 +211,7 @@ def test_only_the_two_kinds_in_their_one_form_are_taken() -> None:
 
 
 @pytest.mark.parametrize("what", ["holding", "erasing"])
-async def test_a_full_disk_is_said_to_be_one(people: Running, monkeypatch: pytest.MonkeyPatch, what: str) -> None:
+async def test_a_full_disk_is_reported(people: Running, monkeypatch: pytest.MonkeyPatch, what: str) -> None:
     put_movement(people.ledger, movement(MRN))
 
     def full(*_: Any) -> bool:
@@ -222,7 +222,7 @@ async def test_a_full_disk_is_said_to_be_one(people: Running, monkeypatch: pytes
     assert await said == (429, "overloaded")
 
 
-async def test_a_file_that_a_full_disk_does_not_let_go_is_said_to_be_there(
+async def test_a_deletion_that_fails_on_a_full_disk_is_reported_and_keeps_the_file(
     running: Running, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     assert (await put(running, TRUCK, BATCH)).status_code == 201
@@ -231,5 +231,5 @@ async def test_a_file_that_a_full_disk_does_not_let_go_is_said_to_be_there(
         raise OSError(errno.EIO, "database or disk is full")
 
     monkeypatch.setattr(running.gateway.attaching.store._index, "delete", full)
-    assert await delete(running, BATCH) == (429, "the gateway's disk says: database or disk is full")
+    assert await delete(running, BATCH) == (429, "disk error at the gateway: database or disk is full")
     assert running.gateway.attaching.store.get(hashlib.sha256(BATCH).digest()) == BATCH

@@ -17,8 +17,8 @@ from tests.api.fakes import signed_statement
 from tests.api.people import MRNS, movement, put_movement
 
 
-async def test_whatever_can_be_got_can_be_asked_for_its_headers(running: Running) -> None:
-    """Monitors and load balancers ask with HEAD, and take a server that refuses for dead."""
+async def test_every_get_route_supports_head(running: Running) -> None:
+    """Monitors and load balancers use HEAD, and treat a refusal as a dead server."""
     put_movement(running.ledger, movement(MRNS[0]))
     running.ledger.append(signed_statement().raw)
     headers = running.auth("kz-kgd/officer")
@@ -29,7 +29,7 @@ async def test_whatever_can_be_got_can_be_asked_for_its_headers(running: Running
         assert asked.headers["content-type"] == got.headers["content-type"], path
 
 
-async def test_the_headers_of_a_stream_end_it(running: Running) -> None:
+async def test_head_on_a_stream_ends_after_the_headers(running: Running) -> None:
     for _ in range(20):  # more than one participant may have open
         answer = await running.http.head("/v1/events", headers=running.auth("kz-kgd/officer"))
         assert (answer.status_code, answer.headers["content-type"]) == (200, "text/event-stream; charset=utf-8")
@@ -43,7 +43,7 @@ async def test_the_headers_of_a_stream_end_it(running: Running) -> None:
         ("/v1/statements", "OPTIONS, POST"),
     ],
 )
-async def test_all_methods_of_an_address_are_named(running: Running, path: str, methods: str) -> None:
+async def test_all_methods_of_a_path_are_listed(running: Running, path: str, methods: str) -> None:
     options = await running.http.options(path)
     assert (options.status_code, options.headers["allow"]) == (204, methods)
     refused = await running.http.patch(path)
@@ -60,7 +60,7 @@ async def test_the_instance_of_a_problem_is_a_uri_reference(running: Running) ->
     assert host.json()["instance"] == "/.//elsewhere.invalid/x"
 
 
-async def test_a_known_page_is_known_however_a_proxy_names_it(running: Running) -> None:
+async def test_an_entity_tag_matches_however_a_proxy_rewrites_it(running: Running) -> None:
     tag = (await running.http.get("/verify/checks.js")).headers["etag"]
     for known in (f"W/{tag}", f'"another", {tag}', "*"):
         answer = await running.http.get("/verify/checks.js", headers={"if-none-match": known})
@@ -69,7 +69,7 @@ async def test_a_known_page_is_known_however_a_proxy_names_it(running: Running) 
     assert answer.status_code == 200
 
 
-async def test_a_compressed_body_is_told_that_it_is(running: Running) -> None:
+async def test_a_compressed_request_body_is_refused_with_a_clear_error(running: Running) -> None:
     headers = {"content-type": "application/cose", "content-encoding": "gzip"}
     answer = await running.http.post("/v1/statements", content=b"\x1f\x8b", headers=headers)
     assert (answer.status_code, "gzip" in answer.json()["detail"]) == (415, True)
@@ -84,22 +84,22 @@ async def test_a_compressed_body_is_told_that_it_is(running: Running) -> None:
         ("text/html, */*;q=0.8", JSON),
     ],
 )
-def test_a_range_of_types_counts_where_nothing_more_precise_does(accept: str, chosen: str) -> None:
+def test_a_media_range_applies_if_nothing_more_specific_matches(accept: str, chosen: str) -> None:
     assert preferred(accept, (JSON, XML)) == chosen
 
 
-def test_every_operation_is_among_the_routes_that_are_looked_at() -> None:
+def test_every_operation_is_among_the_checked_routes() -> None:
     assert len(ALL_ROUTES) > 45
 
 
 @pytest.fixture
 def fresh_log(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A logger that was used before goes on as it was, and nothing of it is captured."""
+    """Replace the logger, because a cached one would bypass the capture."""
     monkeypatch.setattr("comity.api.gateway.http.logger", structlog.get_logger())
 
 
 @pytest.mark.usefixtures("fresh_log")
-async def test_a_fault_is_logged_by_its_route_and_names_nobody(
+async def test_an_internal_error_is_logged_by_route_without_personal_data(
     running: Running, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def broken(*_: object) -> bool:
@@ -115,7 +115,7 @@ async def test_a_fault_is_logged_by_its_route_and_names_nobody(
 
 
 @pytest.mark.usefixtures("fresh_log")
-async def test_a_device_that_loses_its_line_in_the_middle_of_a_body_is_no_fault(running: Running) -> None:
+async def test_a_disconnect_during_an_upload_is_not_an_internal_error(running: Running) -> None:
     with capture_logs() as lines:
         _, writer = await asyncio.open_connection("127.0.0.1", int(running.url.rpartition(":")[2]))
         lines_sent = (

@@ -32,7 +32,7 @@ KZ_NUMBER, CN_NUMBER = "55301/221126/0000123", "943020261000000123"
 
 
 def fill(running: Running) -> None:
-    """One declaration on one movement, each with everything that it is known by."""
+    """Add one declaration and its movement, each with all its identifiers."""
     content = Content("Astyk LLP", "Wheat Co", "KZ", "CN", 33_000_000, (), (BOX,), ())
     recognition = Recognition("recognised", 1, CN_NUMBER)
     put_declaration(running.ledger, replace(declaration(), number=KZ_NUMBER, content=content, recognition=recognition))
@@ -120,7 +120,7 @@ SEEN: list[tuple[Any, ...]] = [
 ]
 
 
-async def test_nobody_finds_what_is_not_theirs_to_see(running: Running) -> None:
+async def test_nobody_finds_records_that_they_may_not_see(running: Running) -> None:
     fill(running)
     for who, keys, numbers in SEEN:
         found = (await ask(running, who, container=BOX))["found"]
@@ -128,7 +128,7 @@ async def test_nobody_finds_what_is_not_theirs_to_see(running: Running) -> None:
         for each in found:
             for carried in each["identifiers"].get("declarations", ()):
                 assert bool(carried["numbers"]) == numbers
-        # What is not theirs answers as what is not there.
+        # Hidden records look like missing ones.
         assert (await ask(running, who, container="CBHU3202732"))["found"] == []
 
 
@@ -154,7 +154,7 @@ async def test_all_crossings_of_a_container_come_in_pages_newest_first(
         assert pages >= 3
 
 
-async def test_a_stranger_makes_validators_look_at_what_is_hidden_in_few_questions(running: Running) -> None:
+async def test_hidden_records_are_scanned_in_few_queries(running: Running) -> None:
     put_declaration(running.ledger, declaration())
     crossings = mrns(300)
     for mrn in crossings:
@@ -165,7 +165,7 @@ async def test_a_stranger_makes_validators_look_at_what_is_hidden_in_few_questio
     assert sum(validator.calls.count("Find") for validator in running.validators) - before < 12
 
 
-async def test_what_people_write_is_understood_only_when_the_kind_is_guessed(running: Running) -> None:
+async def test_loose_spelling_is_accepted_only_when_the_kind_is_guessed(running: Running) -> None:
     fill(running)
     page = await ask(running, q="csqu 305438-3")
     assert page["looked_for"] == [{"kind": "container", "identifier": BOX}]
@@ -183,22 +183,22 @@ NO_QUESTIONS: list[tuple[Any, ...]] = [
     ({"container": BOX, "seal": "HS1"}, "bad_request", "expected one identifier, got container, seal"),
     ({"container": "CSQU3054384"}, "bad_identifier", "character 11: expected check digit 3"),
     ({"kz_number": CN_NUMBER}, "bad_identifier", "kz number: character 6"),
-    ({"q": "???"}, "bad_identifier", "is no identifier that is looked up here"),
+    ({"q": "???"}, "bad_identifier", "not an identifier that can be looked up"),
     ({"q": "x" * 200}, "bad_request", "at most 128 characters"),
-    ({"q": BOX, "cursor": "nonsense"}, "bad_cursor", "not a cursor"),
+    ({"q": BOX, "cursor": "nonsense"}, "bad_cursor", "did not issue the cursor"),
     ({"q": BOX, "limit": 0}, "bad_request", "greater than or equal to 1"),
     ({"q": BOX, "limit": 10_000}, "bad_request", "expected at most"),
 ]
 
 
-async def test_a_question_that_is_none_says_what_is_wrong(running: Running) -> None:
+async def test_an_invalid_query_gets_a_specific_error(running: Running) -> None:
     for query, code, detail in NO_QUESTIONS:
         response = await running.http.get("/v1/lookup", params=query, headers=running.auth(OFFICER))
         assert response.json()["type"] == type_of(code)
         assert detail in response.json()["detail"]
 
 
-async def test_a_cursor_of_one_identifier_opens_no_other(running: Running) -> None:
+async def test_a_cursor_is_valid_only_for_its_own_identifier(running: Running) -> None:
     put_declaration(running.ledger, declaration())
     running.ledger.mentioned["container", BOX] = [f"escort/{mrn}" for mrn in mrns(3)]
     for mrn in mrns(3):
@@ -210,7 +210,7 @@ async def test_a_cursor_of_one_identifier_opens_no_other(running: Running) -> No
     assert response.json()["type"] == type_of("bad_cursor")
 
 
-async def test_a_validator_that_still_makes_its_index_is_passed_over_and_all_of_them_are_named(
+async def test_a_validator_that_is_indexing_is_skipped_and_reported_if_all_are(
     running: Running,
 ) -> None:
     fill(running)
@@ -223,7 +223,7 @@ async def test_a_validator_that_still_makes_its_index_is_passed_over_and_all_of_
     assert response.headers["retry-after"] == "5"
 
 
-async def test_strangers_are_asked_who_they_are(running: Running) -> None:
+async def test_a_token_is_required(running: Running) -> None:
     response = await running.http.get("/v1/lookup", params={"container": BOX})
     assert response.status_code == 401
 
@@ -240,7 +240,7 @@ def test_the_command_and_the_gateway_know_the_same_kinds() -> None:
     assert RequestLimits().page_max_items >= 100
 
 
-async def test_the_command_shows_what_was_found_and_its_status_says_whether_anything_was(
+async def test_the_command_shows_the_matches_and_its_exit_status_says_whether_there_are_any(
     running: Running, tmp_path: Path
 ) -> None:
     fill(running)
@@ -286,22 +286,22 @@ async def test_the_command_shows_what_was_found_and_its_status_says_whether_anyt
 
 
 async def test_next_is_only_there_where_the_caller_may_see_more(running: Running) -> None:
-    """Of a hidden record a caller learns neither what it is nor that there is one."""
+    """A caller does not even learn that a hidden record exists."""
     fill(running)
     truck = "kz/truck/t-001"  # sees the movement, and not the declaration behind it
     assert (await ask(running, truck, container=BOX, limit=1))["next"] is None
     assert (await ask(running, OFFICER, container=BOX, limit=1))["next"] is not None
 
 
-async def test_a_number_leads_nowhere_for_who_may_not_see_its_declaration(running: Running) -> None:
+async def test_a_number_finds_nothing_for_a_caller_who_may_not_see_its_declaration(running: Running) -> None:
     fill(running)
     for who in ("kz/terminal/gate-1", "kz/truck/t-001"):
         hidden = await ask(running, who, number=KZ_NUMBER)
         assert (hidden["found"], hidden["next"]) == ([], None)
 
 
-async def test_a_number_that_is_hidden_is_answered_as_one_that_nobody_was_given(running: Running) -> None:
-    """Numbers are serial: who could tell the two apart would count the declarations of a post."""
+async def test_a_hidden_number_gets_the_same_response_as_an_unused_one(running: Running) -> None:
+    """Numbers are serial, so a caller who could distinguish the two could count a post's declarations."""
     fill(running)
     strangers = ("kz/declarant/other", "kz/terminal/gate-1", "kz/truck/t-002")
     queries = [{name: number} for number in (KZ_NUMBER, CN_NUMBER) for name in ("number", "q")]

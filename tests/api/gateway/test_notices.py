@@ -1,4 +1,4 @@
-"""What people and gates have told a gateway: there after a restart, and at every gateway that shares the folder."""
+"""Notices from people and gates survive restarts and appear at every gateway that shares the folder."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ async def start(tmp_path: Path) -> AsyncIterator[Start]:
 
     def one(name: str, authority: str = "kz-kgd") -> Gateway:
         if name in started:
-            started.pop(name).attaching.close()  # as the end of a process lets go of the folder
+            started.pop(name).attaching.close()  # release the folder, as a process exit would
         limits = AttachmentLimits(tmp_path / name)
         config = GatewayConfig(name, authority, ORIGIN, (), attachments=limits)
         started[name] = Gateway(config, ValidatorPool((), None))
@@ -45,7 +45,7 @@ async def start(tmp_path: Path) -> AsyncIterator[Start]:
 
 
 def link(tmp_path: Path, name: str, to: str) -> None:
-    """As docs/gateways.md has it; tests/nodes/provisioning runs the page's own command."""
+    """Link the shared folders as docs/gateways.md describes. tests/nodes/provisioning runs that page's command."""
     (tmp_path / name).mkdir()
     (tmp_path / name / SHARED).symlink_to(Path("..") / to / SHARED)
 
@@ -57,7 +57,7 @@ async def post(gateway: Gateway, **changes: object) -> int:
         return (await http.post("/v1/enrolments", json=request | changes)).status_code
 
 
-async def test_a_request_that_was_taken_is_there_after_a_crash(start: Start) -> None:
+async def test_an_accepted_request_survives_a_crash(start: Start) -> None:
     assert await post(start("one")) == 200
     (found,) = start("one").asking.waiting()
     assert (found.participant, found.key, found.roles, found.description) == (
@@ -65,16 +65,16 @@ async def test_a_request_that_was_taken_is_there_after_a_crash(start: Start) -> 
     )  # fmt: skip
 
 
-async def test_what_is_refused_is_kept_nowhere(start: Start) -> None:
+async def test_a_refused_request_is_not_stored(start: Start) -> None:
     gateway = start("one")
     for wrong in ({"key": "00"}, {"roles": ["king"]}, {"participant": "Not An Id"}, {"description": 5}):
         assert await post(gateway, **wrong) == 400
     assert gateway.asking.waiting() == []
 
 
-async def test_gateways_that_share_a_folder_show_and_settle_the_same(start: Start, tmp_path: Path) -> None:
+async def test_gateways_that_share_a_folder_show_and_clear_the_same_notices(start: Start, tmp_path: Path) -> None:
     link(tmp_path, "two", to="one")
-    two, one, alone = start("two"), start("one"), start("alone")  # the link may be there before what it leads to
+    two, one, alone = start("two"), start("one"), start("alone")  # the link may exist before its target
     one.asking.ask(PERSON, KEYS[0], ("auditor",), None, "a")
     two.attended.tell(TERMINAL, "2", {"since_ms": 5, "why": "incomplete"})
     assert [each.key for each in two.asking.waiting()] == [KEYS[0]]
@@ -85,26 +85,26 @@ async def test_gateways_that_share_a_folder_show_and_settle_the_same(start: Star
     assert (one.asking.waiting(), two.attended.rows()) == ([], [])
 
 
-def test_an_authority_does_not_see_who_asks_the_other(tmp_path: Path) -> None:
+def test_an_authority_does_not_see_the_other_authoritys_requests(tmp_path: Path) -> None:
     own, other = Notices(tmp_path, "kz-kgd"), Notices(tmp_path, "cn-gacc")
     Asking(notices=own).ask(PERSON, KEYS[0], ("auditor",), None, "a")
     assert (len(Asking(notices=own).waiting()), Asking(notices=other).waiting()) == (1, [])
 
 
-def test_the_limits_hold_for_all_gateways_together(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_limits_apply_to_all_gateways_together(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(enrolments, "MAX_OF_ADDRESS", 2)
     one, two = (Asking(notices=Notices(tmp_path, "kz-kgd")) for _ in range(2))
     one.ask(PERSON, KEYS[0], ("auditor",), None, "a")
     two.ask(PERSON, KEYS[1], ("auditor",), None, "a")
     for each in (one, two):
-        with pytest.raises(Problem, match="ask again later"):
+        with pytest.raises(Problem, match="try again later"):
             each.ask(PERSON, KEYS[2], ("auditor",), None, "a")
         each.ask(PERSON, KEYS[1], ("auditor",), "the same key again", "a")
     assert {each.key for each in one.waiting()} == {*KEYS[:2]}
 
 
-def test_gateways_that_write_at_once_lose_nothing(tmp_path: Path) -> None:
-    with ThreadPoolExecutor(4) as threads:  # also the file is made at once
+def test_concurrent_writes_by_gateways_lose_nothing(tmp_path: Path) -> None:
+    with ThreadPoolExecutor(4) as threads:  # they also create the file concurrently
         gateways = list(threads.map(lambda _: Attended(notices=Notices(tmp_path, "kz-kgd")), range(4)))
         told = [(each, f"kz/terminal/gate-{n}", str(lane)) for n, each in enumerate(gateways) for lane in range(8)]
         list(threads.map(lambda each: each[0].tell(each[1], each[2], {"since_ms": 1}), told))
@@ -120,7 +120,7 @@ def test_a_clock_that_is_set_back_loses_no_request(tmp_path: Path) -> None:
     assert {each.key for each in waiting.waiting()} == {*KEYS[:2]}
 
 
-def test_of_a_request_whose_time_is_over_nothing_stays_on_the_disk(tmp_path: Path) -> None:
+def test_an_expired_request_leaves_nothing_on_disk(tmp_path: Path) -> None:
     now_s = 10_000.0
     waiting = Asking(lambda: now_s, Notices(tmp_path, "kz-kgd"))
     waiting.ask(PERSON, KEYS[0], ("auditor",), "A. Omarova", "a")
@@ -133,17 +133,17 @@ def test_of_a_request_whose_time_is_over_nothing_stays_on_the_disk(tmp_path: Pat
     assert b"Omarova" not in file.read_bytes()
 
 
-def test_on_a_full_disk_nobody_is_told_that_it_was_taken(tmp_path: Path) -> None:
+def test_a_request_is_not_acknowledged_on_a_full_disk(tmp_path: Path) -> None:
     notices = Notices(tmp_path, "kz-kgd")
     waiting = Asking(notices=notices)
     waiting.ask(PERSON, KEYS[0], ("auditor",), None, "a")
-    notices._db.execute("PRAGMA max_page_count = 1")  # SQLite leaves it at what there is, and takes no more
+    notices._db.execute("PRAGMA max_page_count = 1")  # SQLite caps the file at its current size
     with pytest.raises(Problem, match="disk is full"):
         waiting.ask(PERSON, KEYS[1], ("auditor",), "x" * 20_000, "a")
     assert [each.key for each in waiting.waiting()] == [KEYS[0]]
 
 
-def test_a_folder_that_cannot_be_used_is_named(tmp_path: Path) -> None:
+def test_an_unusable_folder_is_named_in_the_error(tmp_path: Path) -> None:
     (tmp_path / SHARED).write_text("")
     with pytest.raises(OSError, match=f"{SHARED}: File exists"):
         Notices(tmp_path, "kz-kgd")

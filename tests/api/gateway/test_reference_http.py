@@ -29,7 +29,7 @@ def listed(running: Running, tmp_path: Path) -> Running:
     return running
 
 
-async def test_names_are_given_to_whoever_asks(listed: Running) -> None:
+async def test_names_are_public(listed: Running) -> None:
     place = await listed.http.get("/v1/reference/unlocode/CNBKT")
     assert PlaceDocument.model_validate(place.json()).name == "Baketu"
     assert place.headers["cache-control"] == "public, max-age=3600"
@@ -49,7 +49,7 @@ NOT_THERE: list[tuple[str, str, str]] = [
 ]
 
 
-async def test_what_is_not_there_says_so(listed: Running) -> None:
+async def test_an_unknown_code_gets_a_specific_error(listed: Running) -> None:
     for path, code, detail in NOT_THERE:
         response = await listed.http.get(f"/v1/reference/{path}")
         assert response.json()["type"] == type_of(code)
@@ -76,14 +76,14 @@ async def test_a_declaration_with_an_unlisted_code_is_refused_alone_and_in_a_seq
     assert listed.ledger.submissions == [good.raw]
 
 
-async def test_a_statement_on_the_ledger_is_answered_whatever_the_tables_say_now(listed: Running) -> None:
+async def test_a_statement_on_the_ledger_is_answered_whatever_the_tables_now_contain(listed: Running) -> None:
     statement = signed_statement(kind="declaration.lodge", sub="KZ26/3", payload=lodged("100198"))
     listed.ledger.append(statement.raw)
     again = await listed.http.post("/v1/statements", content=statement.raw, headers=COSE)
     assert (again.status_code, again.json()["duplicate"]) == (200, True)
 
 
-async def test_where_it_is_only_reported_the_answer_names_the_field(listed: Running) -> None:
+async def test_in_report_mode_the_response_names_the_field(listed: Running) -> None:
     files = listed.gateway.listing._files
     assert files is not None
     listed.gateway.listing._files = replace(files, refuse=False)

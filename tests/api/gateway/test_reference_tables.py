@@ -1,4 +1,4 @@
-"""Reference tables: what is read of them, what is wrong with a file and on which line, what they say and do not."""
+"""Reference tables: reading them, errors with line numbers, and which codes they accept."""
 
 from __future__ import annotations
 
@@ -96,7 +96,7 @@ def test_a_goods_code_is_shown_under_its_headings(tables: Tables) -> None:
         ("CN/NEWPOST@46660000,82750000", True),  # a local post has no UN/LOCODE
     ],
 )
-def test_a_place_is_judged_where_the_table_speaks_of_its_country(tables: Tables, text: str, listed: bool) -> None:
+def test_a_place_is_checked_only_if_the_table_covers_its_country(tables: Tables, text: str, listed: bool) -> None:
     assert tables.lists_place(text) == listed
 
 
@@ -113,7 +113,7 @@ def test_a_place_is_judged_where_the_table_speaks_of_its_country(tables: Tables,
         ("9801000000", True),
     ],
 )
-def test_a_goods_code_is_judged_as_far_as_the_table_goes(tables: Tables, text: str, listed: bool) -> None:
+def test_a_goods_code_is_checked_to_the_depth_of_the_table(tables: Tables, text: str, listed: bool) -> None:
     assert tables.lists_goods(text) == listed
 
 
@@ -132,18 +132,18 @@ def test_every_field_with_a_code_that_is_not_listed_is_named(tables: Tables) -> 
     [
         ("escort.position", {"fix": {}}),
         ("nonsense.event", {"hs": "100198"}),
-        # What has not the form at all is for the contracts to refuse, which say why.
+        # Malformed codes are left to the contracts, which give the reason.
         ("declaration.lodge", lodged("wheat")),
         ("declaration.lodge", {"content": "nothing"}),
         ("declaration.lodge", {"content": {"goods": [{"hs": 5}, "x"]}}),
         ("escort.plan", {"entry_post": "nowhere", "route": "CNXXX"}),
     ],
 )
-def test_what_has_no_codes_or_not_their_form_is_not_judged(tables: Tables, kind: str, payload: dict[str, Any]) -> None:
+def test_missing_and_malformed_codes_are_not_checked(tables: Tables, kind: str, payload: dict[str, Any]) -> None:
     assert tables.unlisted(kind, payload) == ()
 
 
-def test_without_tables_nothing_is_judged() -> None:
+def test_without_tables_nothing_is_checked() -> None:
     assert Tables().unlisted("declaration.lodge", lodged("100198")) == ()
     assert Tables().lists_place("CNXXX")
 
@@ -160,7 +160,7 @@ def test_without_tables_nothing_is_judged() -> None:
         (b',"CN","BKT","a" x,,,,,,,,\n', ":1: ',' expected after '\"'"),
     ],
 )
-def test_what_is_wrong_with_a_table_of_places_is_said_with_its_line(tmp_path: Path, data: bytes, says: str) -> None:
+def test_an_error_in_a_table_of_places_names_its_line(tmp_path: Path, data: bytes, says: str) -> None:
     path = tmp_path / "locodes.csv"
     path.write_bytes(data)
     with pytest.raises(TableError) as caught:
@@ -173,7 +173,7 @@ def test_what_is_wrong_with_a_table_of_places_is_said_with_its_line(tmp_path: Pa
     "coordinates",
     ["", "4642N", "4662N 08248E", "4642N 18100E", "9001N 08248E", "4642S08248E", "464AN 08248E", "4642X 08248E"],
 )
-def test_a_place_whose_published_position_is_none_is_listed_without_one(tmp_path: Path, coordinates: str) -> None:
+def test_a_place_with_an_invalid_position_is_listed_without_one(tmp_path: Path, coordinates: str) -> None:
     path = tmp_path / "locodes.csv"
     path.write_text(f',"CN","BKT","Baketu","Baketu",,,,,,"{coordinates}",\n')
     place = read_locodes(path)["CNBKT"]
@@ -202,7 +202,7 @@ def test_a_place_whose_published_position_is_none_is_listed_without_one(tmp_path
         ("code,description\n10,\n", ":2: description: expected 1 to 1000 characters, got 0"),
     ],
 )
-def test_what_is_wrong_with_a_table_of_goods_is_said_with_its_line(tmp_path: Path, data: str, says: str) -> None:
+def test_an_error_in_a_table_of_goods_names_its_line(tmp_path: Path, data: str, says: str) -> None:
     path = tmp_path / "hs.csv"
     path.write_text(data)
     with pytest.raises(TableError) as caught:
@@ -267,7 +267,7 @@ def test_a_table_has_limits(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, pat
         read_goods(paths[1])
 
 
-# ---- at work
+# ---- checking statements
 
 
 def listing(paths: tuple[Path, Path], *, refuse: bool = True, on_log: bool = False) -> Listing:
@@ -280,7 +280,7 @@ def listing(paths: tuple[Path, Path], *, refuse: bool = True, on_log: bool = Fal
 UNLISTED = Signed(bytes(32), b"", None, (Unlisted("content.goods[0].hs", "100198", "goods codes"),))
 
 
-async def test_what_is_not_listed_is_refused_by_the_name_of_its_field(paths: tuple[Path, Path]) -> None:
+async def test_an_unlisted_code_is_refused_with_its_field_name(paths: tuple[Path, Path]) -> None:
     with pytest.raises(Problem) as caught:
         await listing(paths).require(UNLISTED)
     document = caught.value.document()
@@ -289,13 +289,13 @@ async def test_what_is_not_listed_is_refused_by_the_name_of_its_field(paths: tup
     assert (document["field"], document["id"]) == ("content.goods[0].hs", "00" * 32)
 
 
-async def test_what_is_on_the_ledger_already_is_never_refused(paths: tuple[Path, Path]) -> None:
+async def test_a_statement_already_on_the_ledger_is_never_refused(paths: tuple[Path, Path]) -> None:
     await listing(paths, on_log=True).require(UNLISTED)
     await listing(paths, refuse=False).require(UNLISTED)
     await listing(paths).require(UNLISTED._replace(unlisted=()))
 
 
-async def test_files_that_change_are_read_again_and_a_bad_one_changes_nothing(paths: tuple[Path, Path]) -> None:
+async def test_changed_files_are_reloaded_and_an_invalid_one_changes_nothing(paths: tuple[Path, Path]) -> None:
     listed = listing(paths)
     before = listed.tables
     await listed.refresh()
@@ -312,13 +312,13 @@ async def test_files_that_change_are_read_again_and_a_bad_one_changes_nothing(pa
     assert listed.tables.lists_goods("100198")
 
 
-def test_a_gateway_does_not_begin_without_the_tables_it_is_to_judge_by(paths: tuple[Path, Path]) -> None:
+def test_a_gateway_does_not_start_without_its_configured_tables(paths: tuple[Path, Path]) -> None:
     paths[0].unlink()
     with pytest.raises(TableError):
         listing(paths)
 
 
-def test_the_published_tables_are_read_whole() -> None:
+def test_the_published_tables_are_read_completely() -> None:
     if not DATA.exists():
         pytest.skip(f"reference data is not here: {DATA}")
     tables = read_tables(

@@ -101,12 +101,12 @@ async def test_mutual_tls_with_the_right_names_serves(tmp_path: Path) -> None:
     assert await with_validator("kz-kgd-1", ca, write_tls(tmp_path / "tls", ca, ca, "kz-kgd-gateway-1")) == 200
 
 
-async def test_a_validator_of_another_name_is_not_spoken_to(tmp_path: Path) -> None:
+async def test_a_validator_with_the_wrong_name_is_not_used(tmp_path: Path) -> None:
     ca = Ca("kz-kgd")
     assert await with_validator("kz-kgd-2", ca, write_tls(tmp_path / "tls", ca, ca, "kz-kgd-gateway-1")) == 503
 
 
-async def test_a_validator_of_another_authority_is_not_spoken_to(tmp_path: Path) -> None:
+async def test_a_validator_of_another_authority_is_not_used(tmp_path: Path) -> None:
     ca = Ca("kz-kgd")
     tls = write_tls(tmp_path / "tls", ca, ca, "kz-kgd-gateway-1")
     assert await with_validator("kz-kgd-1", Ca("kz-kgd"), tls) == 503
@@ -124,7 +124,7 @@ def test_it_runs_on_uvloop() -> None:
     assert uvloop.run(run()) == 200
 
 
-async def test_an_address_that_is_taken_is_an_error_and_nothing_is_left_behind() -> None:
+async def test_an_address_in_use_is_an_error_and_leaves_nothing_open() -> None:
     with socket.socket() as taken:
         taken.bind(("127.0.0.1", 0))
         taken.listen()
@@ -139,14 +139,14 @@ async def test_an_address_that_is_taken_is_an_error_and_nothing_is_left_behind()
 
 
 @pytest.mark.parametrize("limits", [RequestLimits(in_flight_max_bytes=100), RequestLimits(in_flight_max_statements=0)])
-async def test_the_limits_of_the_configuration_are_those_of_the_gateway(limits: RequestLimits) -> None:
+async def test_the_gateway_uses_the_configured_limits(limits: RequestLimits) -> None:
     validator = FakeValidator("kz-kgd-1", FakeLedger())
     endpoint = await validator.start()
     assert await submit_through(GatewayConfig("g", "kz-kgd", ORIGIN, (endpoint,), limits=limits)) == 429
     await validator.stop()
 
 
-async def test_metrics_are_served_nowhere_unless_an_address_is_given() -> None:
+async def test_metrics_are_not_served_unless_an_address_is_given() -> None:
     config = GatewayConfig("g", "kz-kgd", ORIGIN, (ValidatorEndpoint("kz-kgd-1", "127.0.0.1", 1),))
     stop = asyncio.Event()
     listening: asyncio.Future[Listening] = asyncio.get_running_loop().create_future()
@@ -159,7 +159,7 @@ async def test_metrics_are_served_nowhere_unless_an_address_is_given() -> None:
     await asyncio.wait_for(serving, 60)
 
 
-async def test_stopping_ends_open_streams_soon_and_answers_what_is_on_the_way() -> None:
+async def test_stopping_ends_open_streams_soon_and_answers_in_flight_statements() -> None:
     ledger = FakeLedger()
     validator = FakeValidator("kz-kgd-1", ledger)
     validator.silent = True
@@ -190,7 +190,7 @@ async def test_stopping_ends_open_streams_soon_and_answers_what_is_on_the_way() 
         ("192.0.2.1", "203.0.113.7", "192.0.2.1"),
     ],
 )
-async def test_only_a_proxy_on_this_machine_says_whose_request_it_is(
+async def test_only_a_local_proxy_may_name_the_client_by_default(
     monkeypatch: pytest.MonkeyPatch, peer: str, header: str, client: str
 ) -> None:
     monkeypatch.setenv("FORWARDED_ALLOW_IPS", "*")

@@ -61,10 +61,10 @@ def test_an_end_is_told_at_its_day_and_not_a_millisecond_before(before_ms: int, 
 def test_the_nearest_stands_first_and_a_crowd_is_counted() -> None:
     ends = [Ending(f"key {number}", NOW_MS + number * DAY_MS) for number in (5, 2, 4, 1, 3)]
     assert warning(nearing(ends, NOW_MS), NOW_MS) == (
-        "key 1 ends in 1 days, on 2026-11-23; key 2 ends in 2 days, on 2026-11-24; "
-        "key 3 ends in 3 days, on 2026-11-25; and 2 more"
+        "key 1 expires in 1 days, on 2026-11-23; key 2 expires in 2 days, on 2026-11-24; "
+        "key 3 expires in 3 days, on 2026-11-25; and 2 more"
     )
-    assert END.in_words(NOW_MS) == "certificate of kz-kgd-1 has ended on 2026-11-22"
+    assert END.in_words(NOW_MS) == "certificate of kz-kgd-1 expired on 2026-11-22"
     assert warning([], NOW_MS) == ""
 
 

@@ -1,4 +1,4 @@
-"""Proofs that were given are given again, to whom they may be given, within bounds, and only once they are final."""
+"""The proof cache: bounded, only for final statements, and never a way around access checks."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def reply(number: int, *, final: bool = True) -> wire.ProofReply:
     return wire.ProofReply(found=True, final=final, proof=b"%08d" % number if final else b"", statement=bytes(92))
 
 
-def test_what_is_kept_is_bounded_and_the_longest_unused_go_first() -> None:
+def test_the_cache_is_bounded_and_evicts_the_least_recently_used() -> None:
     given: GivenProofs[wire.ProofReply] = GivenProofs(max_bytes=3 * (OVERHEAD_BYTES + 100))
     for number in range(3):
         given.keep(bytes([number]), reply(number))
@@ -32,7 +32,7 @@ def test_what_is_kept_is_bounded_and_the_longest_unused_go_first() -> None:
     assert kept.proof == b"00000003"
 
 
-def test_only_what_is_final_is_kept() -> None:
+def test_only_final_proofs_are_cached() -> None:
     given: GivenProofs[wire.ProofReply] = GivenProofs()
     given.keep(b"\x00", reply(0, final=False))
     given.keep(b"\x01", wire.ProofReply(found=False))
@@ -40,7 +40,7 @@ def test_only_what_is_final_is_kept() -> None:
 
 
 @pytest.mark.parametrize("what", ["proof", "receipt", "receipt?authority=cn-gacc"])
-async def test_it_is_asked_for_once_and_given_again_without_a_validator(running: Running, what: str) -> None:
+async def test_a_cached_proof_is_served_without_a_validator(running: Running, what: str) -> None:
     statement = signed_statement()
     running.ledger.append(statement.raw)
     await grow(running, 1)
@@ -55,7 +55,7 @@ async def test_it_is_asked_for_once_and_given_again_without_a_validator(running:
     assert len(running.gateway.given_proofs) + len(running.gateway.given_receipts) == 1
 
 
-async def test_one_that_may_not_see_it_gets_nothing_though_another_was_given_it(running: Running) -> None:
+async def test_a_cached_proof_is_not_served_to_a_caller_who_may_not_see_it(running: Running) -> None:
     statement = signed_statement()
     running.ledger.append(statement.raw)
     path = f"/v1/statements/{statement.id_hex}/proof"
@@ -71,7 +71,7 @@ async def changed(running: Running, known: bytes) -> None:
     raise AssertionError("the gateway does not hear of it")
 
 
-async def test_receipts_of_a_membership_of_before_are_not_given_again(running: Running) -> None:
+async def test_receipts_are_fetched_again_after_a_membership_change(running: Running) -> None:
     statement = signed_statement()
     running.ledger.append(statement.raw)
     path = f"/v1/statements/{statement.id_hex}/receipt"
@@ -84,7 +84,7 @@ async def test_receipts_of_a_membership_of_before_are_not_given_again(running: R
 
 
 @pytest.mark.parametrize("what", ["voters", "log key"])
-async def test_a_proof_of_signers_of_before_is_not_given_again(running: Running, what: str) -> None:
+async def test_a_proof_is_fetched_again_after_the_signers_change(running: Running, what: str) -> None:
     statement = signed_statement()
     running.ledger.append(statement.raw)
     await grow(running, 1)

@@ -1,4 +1,4 @@
-"""Tiles that were given are cut from the widest of their place, within bounds; what contradicts itself is not kept."""
+"""The tile cache: bounded, serves narrower tiles from the widest, and drops contradictory tiles."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def tile(width: int, first: int = 0) -> bytes:
     return b"".join(number.to_bytes(HASH_BYTES, "big") for number in range(first, first + width))
 
 
-def test_a_narrower_tile_is_the_beginning_of_a_wider_one_and_a_wider_one_is_not_known() -> None:
+def test_a_narrower_tile_is_served_from_a_wider_one_but_not_the_reverse() -> None:
     tiles = GivenTiles()
     tiles.keep(0, 3, 100, tile(100))
     assert tiles.get(0, 3, 7) == tile(7)
@@ -27,14 +27,14 @@ def test_a_narrower_tile_is_the_beginning_of_a_wider_one_and_a_wider_one_is_not_
     assert tiles.get(0, 4, 7) is None
 
 
-def test_what_has_not_the_length_of_its_width_is_not_kept() -> None:
+def test_a_tile_of_the_wrong_length_is_not_cached() -> None:
     tiles = GivenTiles()
     for wrong in (b"", tile(99), tile(101), tile(100)[:-1]):
         tiles.keep(0, 0, 100, wrong)
     assert (len(tiles), tiles.size_bytes) == (0, 0)
 
 
-def test_of_two_that_contradict_each_other_neither_is_kept() -> None:
+def test_two_contradictory_tiles_are_both_dropped() -> None:
     for first, second in ((5, 9), (9, 5), (7, 7)):
         tiles = GivenTiles()
         tiles.keep(0, 0, first, tile(first))
@@ -43,7 +43,7 @@ def test_of_two_that_contradict_each_other_neither_is_kept() -> None:
         assert (len(tiles), tiles.size_bytes) == (0, 0)
 
 
-def test_what_is_kept_is_bounded_and_the_longest_unused_go_first() -> None:
+def test_the_cache_is_bounded_and_evicts_the_least_recently_used() -> None:
     each = 10 * HASH_BYTES + OVERHEAD_BYTES
     tiles = GivenTiles(max_bytes=3 * each)
     for index in range(3):
@@ -52,12 +52,12 @@ def test_what_is_kept_is_bounded_and_the_longest_unused_go_first() -> None:
     tiles.keep(0, 3, 10, tile(10, 3))
     assert [tiles.get(0, index, 1) is not None for index in range(4)] == [True, False, True, True]
     assert tiles.size_bytes == 3 * each
-    tiles.keep(0, 3, 256, tile(256, 3))  # grown, it alone is more than there is room for
+    tiles.keep(0, 3, 256, tile(256, 3))  # the wider tile alone exceeds the limit
     assert (len(tiles), tiles.size_bytes) == (0, 0)
 
 
 @having(st.lists(st.tuples(st.booleans(), st.integers(0, 3), st.integers(1, 40)), max_size=60))
-def test_whatever_is_asked_in_whatever_order_the_answer_is_that_of_the_log(
+def test_any_sequence_of_requests_gives_the_tiles_of_the_log(
     steps: list[tuple[bool, int, int]],
 ) -> None:
     tiles = GivenTiles(max_bytes=2_000)
@@ -70,7 +70,7 @@ def test_whatever_is_asked_in_whatever_order_the_answer_is_that_of_the_log(
         assert tiles.size_bytes == sum(len(each) + OVERHEAD_BYTES for each in tiles._tiles.values()) <= 2_000
 
 
-async def test_a_validator_is_asked_once_for_a_place_until_it_is_asked_for_more(running: Running) -> None:
+async def test_a_tile_is_fetched_once_until_a_wider_one_is_requested(running: Running) -> None:
     asked: list[str] = []
 
     def give(path: str) -> bytes:
@@ -89,7 +89,7 @@ async def test_a_validator_is_asked_once_for_a_place_until_it_is_asked_for_more(
     assert asked[3:] == ["tile/entries/000.p/5"] * 2
 
 
-async def test_what_is_kept_is_served_no_wider_than_what_is_final(running: Running) -> None:
+async def test_a_cached_tile_is_not_served_beyond_the_final_size(running: Running) -> None:
     running.ledger.tile = lambda path: tile(TILE_WIDTH)
     await grow(running, 2)
     running.gateway.given_tiles.keep(0, 0, TILE_WIDTH, tile(TILE_WIDTH))

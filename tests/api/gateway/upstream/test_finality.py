@@ -1,4 +1,4 @@
-"""api/gateway/upstream/finality.py against a list that is searched from one end to the other."""
+"""The finality tracker, compared with a naive list of waiters."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ STEPS = st.lists(
 
 
 @given(STEPS)
-def test_everyone_is_released_once_as_soon_as_covered_and_nobody_who_cancelled(steps: list[tuple[str, int]]) -> None:
+def test_each_waiter_is_released_once_when_its_entry_is_final_unless_cancelled(steps: list[tuple[str, int]]) -> None:
     finality = Finality()
     released: list[int] = []
     waiting = []
@@ -50,7 +50,7 @@ def test_everyone_is_released_once_as_soon_as_covered_and_nobody_who_cancelled(s
         assert finality.size == size
 
 
-def test_those_who_gave_up_leave_nothing_behind_while_nothing_becomes_final() -> None:
+def test_cancelled_waiters_are_freed_while_finality_stalls() -> None:
     finality = Finality()
     patient = [finality.when_final(index, lambda: None) for index in range(10)]
     for index in range(10_000):
@@ -59,7 +59,7 @@ def test_those_who_gave_up_leave_nothing_behind_while_nothing_becomes_final() ->
     assert len(finality._heap) <= 2 * len(patient) + 1
 
 
-def test_whoever_is_released_may_cancel_others_that_are_about_to_be() -> None:
+def test_a_callback_may_cancel_other_waiters_of_the_same_checkpoint() -> None:
     finality = Finality()
     released: list[int] = []
     others: list[Waiting] = []
@@ -84,7 +84,7 @@ def test_an_older_checkpoint_that_comes_late_changes_nothing() -> None:
     assert (finality.size, finality.checkpoint) == (10, b"ten")
 
 
-async def test_those_who_wait_for_growth_leave_nothing_behind_when_they_give_up() -> None:
+async def test_cancelled_waits_for_a_larger_size_are_freed() -> None:
     finality = Finality()
     for _ in range(3):
         try:

@@ -35,14 +35,14 @@ async def test_a_statement_is_accepted_and_its_finality_follows(pool: ValidatorP
     assert pool.finality.checkpoint == ledger.note()
 
 
-async def test_the_same_statement_again_is_a_duplicate_with_the_same_place(pool: ValidatorPool) -> None:
+async def test_a_repeated_statement_is_a_duplicate_with_the_same_index(pool: ValidatorPool) -> None:
     raw = signed_statement().raw
     first, again = await submit(pool, raw), await submit(pool, raw)
     assert isinstance(first, Accepted)
     assert again == Accepted(first.index, first.height, first.block_time_ms, True)
 
 
-async def test_the_same_statement_at_the_same_time_travels_once_and_answers_both(
+async def test_concurrent_submissions_of_one_statement_are_sent_once_and_both_answered(
     pool: ValidatorPool, ledger: FakeLedger
 ) -> None:
     raw = signed_statement().raw
@@ -51,7 +51,7 @@ async def test_the_same_statement_at_the_same_time_travels_once_and_answers_both
     assert ledger.submissions == [raw]
 
 
-async def test_rejection_refusal_and_overload_are_told_apart(pool: ValidatorPool, ledger: FakeLedger) -> None:
+async def test_rejection_refusal_and_overload_are_distinguished(pool: ValidatorPool, ledger: FakeLedger) -> None:
     refused = wire.Refused
     cases: list[tuple[wire.Result, Answer]] = [
         (
@@ -82,7 +82,7 @@ async def test_rejection_refusal_and_overload_are_told_apart(pool: ValidatorPool
 
 
 class _FullDisk:
-    """A log that raises, whatever it is told."""
+    """A logger that raises on every call."""
 
     def __getattr__(self, name: str) -> Callable[..., None]:
         def fail(*_: object, **__: object) -> None:
@@ -91,7 +91,7 @@ class _FullDisk:
         return fail
 
 
-async def test_a_gateway_that_cannot_tell_of_a_lost_validator_finds_it_again(
+async def test_a_gateway_reconnects_to_a_validator_even_if_logging_fails(
     pool: ValidatorPool, validators: list[FakeValidator], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with monkeypatch.context() as full:
@@ -107,7 +107,7 @@ async def test_a_gateway_that_cannot_tell_of_a_lost_validator_finds_it_again(
     assert isinstance(await submit(pool, signed_statement().raw), Accepted)
 
 
-async def test_who_waits_and_fails_keeps_the_answer_from_nobody_else(pool: ValidatorPool) -> None:
+async def test_a_failing_callback_does_not_block_other_waiters(pool: ValidatorPool) -> None:
     raw, told = signed_statement().raw, asyncio.Event()
 
     def fail(_: Answer) -> None:
@@ -123,7 +123,7 @@ async def test_who_waits_and_fails_keeps_the_answer_from_nobody_else(pool: Valid
     assert told.is_set()
 
 
-async def test_while_an_answer_is_long_in_coming_statements_are_gathered_for_one_message(
+async def test_statements_are_batched_while_a_response_is_slow(
     pool: ValidatorPool, validators: list[FakeValidator], ledger: FakeLedger, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     gathered, sleep = asyncio.Event(), asyncio.sleep
@@ -160,7 +160,7 @@ async def test_statements_go_to_the_leader_when_it_is_ours(
     assert (validators[0].ordered, validators[1].ordered) == (0, 1)
 
 
-async def test_a_stream_that_breaks_in_mid_flight_loses_nothing_and_doubles_nothing(
+async def test_a_stream_that_breaks_in_mid_flight_loses_and_duplicates_nothing(
     pool: ValidatorPool, validators: list[FakeValidator], ledger: FakeLedger
 ) -> None:
     await submit(pool, signed_statement().raw)
@@ -172,7 +172,7 @@ async def test_a_stream_that_breaks_in_mid_flight_loses_nothing_and_doubles_noth
     assert pool.streams.resent > 0
 
 
-async def test_it_closes_at_any_moment_of_connecting(validators: list[FakeValidator]) -> None:
+async def test_the_pool_can_be_closed_at_any_moment_while_connecting(validators: list[FakeValidator]) -> None:
     endpoints = [ValidatorEndpoint(each.name, "127.0.0.1", each.port) for each in validators]
     for moment in range(60):
         pool = ValidatorPool(endpoints, None)
@@ -199,14 +199,14 @@ async def test_a_validator_that_is_killed_is_replaced_and_found_again_when_it_is
     assert validators[0].ordered == 2
 
 
-async def test_a_validator_that_hangs_with_its_connection_open_is_left(
+async def test_a_validator_that_hangs_with_its_connection_open_is_abandoned(
     pool: ValidatorPool, validators: list[FakeValidator], ledger: FakeLedger
 ) -> None:
     await submit(pool, signed_statement().raw)
-    pool.streams._timeout_s = 60.0  # it is left before, however slow the machine is
+    pool.streams._timeout_s = 60.0  # failover happens before this, however slow the machine is
     validators[0].silent = validators[0].deaf = True
     answer = await asyncio.wait_for(submit(pool, signed_statement().raw), 60)
-    # The silent one had ordered it, so the other knows it already.
+    # The hanging validator had committed it, so the other one already has it.
     assert isinstance(answer, Accepted)
     assert answer.duplicate
     assert len(ledger.entries) == 5
@@ -221,7 +221,7 @@ async def test_a_validator_without_a_leader_passes_the_statement_to_the_other(
     assert validators[1].ordered == 1
 
 
-async def test_no_leader_anywhere_is_said_once_each_was_asked(
+async def test_no_leader_is_reported_after_each_validator_was_tried(
     pool: ValidatorPool, validators: list[FakeValidator], ledger: FakeLedger
 ) -> None:
     for validator in validators:
@@ -232,7 +232,7 @@ async def test_no_leader_anywhere_is_said_once_each_was_asked(
     assert len(ledger.submissions) == 2
 
 
-async def test_an_absent_authority_is_named_with_when_to_come_again(pool: ValidatorPool, ledger: FakeLedger) -> None:
+async def test_an_unreachable_authority_is_named_with_a_retry_time(pool: ValidatorPool, ledger: FakeLedger) -> None:
     ledger.missing = ("cn-gacc",)
     answer = await submit(pool, signed_statement().raw)
     assert isinstance(answer, Unavailable)
@@ -245,7 +245,7 @@ async def test_an_absent_authority_is_named_with_when_to_come_again(pool: Valida
     await until(lambda: pool.missing_authorities() == ("cn-gacc",))
 
 
-async def test_with_every_validator_gone_the_answer_comes_soon(
+async def test_the_response_is_quick_when_all_validators_are_down(
     pool: ValidatorPool, validators: list[FakeValidator]
 ) -> None:
     for validator in validators:
@@ -271,7 +271,7 @@ async def test_a_statement_submitted_before_any_connection_waits_for_one(ledger:
         await validator.stop()
 
 
-async def test_silence_is_answered_within_the_time_out(pool: ValidatorPool, validators: list[FakeValidator]) -> None:
+async def test_an_unanswered_statement_times_out(pool: ValidatorPool, validators: list[FakeValidator]) -> None:
     for validator in validators:
         validator.silent = True
     pool.streams._timeout_s = 0.5
@@ -280,7 +280,7 @@ async def test_silence_is_answered_within_the_time_out(pool: ValidatorPool, vali
     assert pool.streams.in_flight == 0
 
 
-async def test_more_in_flight_than_allowed_is_turned_away_at_once(ledger: FakeLedger) -> None:
+async def test_statements_beyond_the_in_flight_limit_are_refused_immediately(ledger: FakeLedger) -> None:
     validator = FakeValidator("kz-kgd-1", ledger)
     validator.silent = True
     await validator.start()
@@ -297,7 +297,7 @@ async def test_more_in_flight_than_allowed_is_turned_away_at_once(ledger: FakeLe
     await validator.stop()
 
 
-async def test_more_bytes_in_flight_than_allowed_are_turned_away_until_some_are_answered(ledger: FakeLedger) -> None:
+async def test_bytes_beyond_the_in_flight_limit_are_refused_until_some_are_answered(ledger: FakeLedger) -> None:
     validator = FakeValidator("kz-kgd-1", ledger)
     await validator.start()
     small = [signed_statement() for _ in range(3)]
@@ -312,7 +312,7 @@ async def test_more_bytes_in_flight_than_allowed_are_turned_away_until_some_are_
     answer = await asyncio.wait_for(submit(pool, small[1].raw), 60)
     assert isinstance(answer, Unavailable)
     assert (answer.code, answer.retry_after_ms) == ("overloaded", 1000)
-    again = asyncio.create_task(submit(pool, large.raw))  # on its way already: it costs nothing more
+    again = asyncio.create_task(submit(pool, large.raw))  # already in flight, so it uses no more memory
     await pool.start()
     assert isinstance(await first, Accepted)
     assert isinstance(await second, Accepted)
@@ -323,7 +323,7 @@ async def test_more_bytes_in_flight_than_allowed_are_turned_away_until_some_are_
     await validator.stop()
 
 
-async def test_an_answer_that_comes_too_late_takes_nothing_from_the_same_statement_sent_anew(
+async def test_a_late_response_does_not_affect_a_resubmission_of_the_same_statement(
     ledger: FakeLedger,
 ) -> None:
     validator = FakeValidator("kz-kgd-1", ledger)
@@ -345,7 +345,7 @@ async def test_an_answer_that_comes_too_late_takes_nothing_from_the_same_stateme
     await validator.stop()
 
 
-async def test_questions_are_answered_by_another_validator_when_the_best_is_gone(
+async def test_queries_fail_over_when_the_best_validator_is_down(
     pool: ValidatorPool, validators: list[FakeValidator]
 ) -> None:
     raw = signed_statement().raw
@@ -365,7 +365,7 @@ async def _final(pool: ValidatorPool) -> bytes:
 
 
 @pytest.mark.parametrize("lagging", [0, 1])
-async def test_what_is_final_is_not_gone_again_because_a_validator_that_answers_is_behind(
+async def test_a_lagging_validator_cannot_make_a_final_statement_disappear(
     pool: ValidatorPool, validators: list[FakeValidator], lagging: int
 ) -> None:
     statement_id = await _final(pool)
@@ -380,7 +380,7 @@ async def test_what_is_final_is_not_gone_again_because_a_validator_that_answers_
     assert (await pool.crossing_pass("26KZAAAAAAAAAAAAK4")).crossing_pass
 
 
-async def test_what_is_final_is_not_called_less_by_a_validator_that_lacks_the_cosignatures(
+async def test_a_validator_without_the_cosignatures_cannot_downgrade_a_final_statement(
     pool: ValidatorPool, validators: list[FakeValidator], ledger: FakeLedger
 ) -> None:
     statement_id = await _final(pool)
@@ -392,7 +392,7 @@ async def test_what_is_final_is_not_called_less_by_a_validator_that_lacks_the_co
     assert (await pool.statement(statement_id)).final
 
 
-async def test_while_all_that_answer_are_behind_the_answer_is_not_now_and_never_no(
+async def test_if_all_validators_lag_the_result_is_retry_later_and_never_not_found(
     pool: ValidatorPool, validators: list[FakeValidator]
 ) -> None:
     statement_id = await _final(pool)
@@ -411,10 +411,10 @@ async def test_while_all_that_answer_are_behind_the_answer_is_not_now_and_never_
 
 
 @pytest.mark.parametrize("shown_by", ["the statement", "a page of entries"])
-async def test_what_an_answer_called_final_is_not_gone_before_its_checkpoint_comes(
+async def test_a_statement_reported_as_final_stays_visible_before_its_checkpoint_arrives(
     pool: ValidatorPool, validators: list[FakeValidator], shown_by: str
 ) -> None:
-    """The validator that knew it ended before it could send the checkpoint, and the other one had not got it yet."""
+    """The validator that reported it stopped before sending the checkpoint, and the other does not have it yet."""
     statement_id = await _final(pool)
     pool.finality.size = 1
     if shown_by == "the statement":
@@ -440,7 +440,7 @@ async def test_a_validator_that_catches_up_in_time_answers(
     assert (await asking).final
 
 
-async def test_what_is_nowhere_is_answered_so_by_a_validator_that_has_everything(
+async def test_an_up_to_date_validator_reports_a_missing_statement(
     pool: ValidatorPool, validators: list[FakeValidator]
 ) -> None:
     await _final(pool)
@@ -461,10 +461,10 @@ async def test_finality_is_followed_through_another_validator_when_one_breaks(
     assert await asyncio.wait_for(pool.finality.beyond(answer.index), 60) == ledger.final_size
 
 
-async def test_finality_is_heard_from_the_validator_that_statements_go_to_and_from_no_other(
+async def test_finality_is_followed_only_at_the_validator_that_receives_statements(
     pool: ValidatorPool, validators: list[FakeValidator]
 ) -> None:
-    """Else every answer waits for the slower of two."""
+    """Otherwise every response would wait for the slower of the two."""
     for leader in (*validators, validators[0]):
         for each in validators:
             each.leader = leader.name
@@ -476,7 +476,7 @@ async def test_finality_is_heard_from_the_validator_that_statements_go_to_and_fr
         assert await asyncio.wait_for(pool.finality.beyond(answer.index), 60) > answer.index
 
 
-async def test_another_validator_is_followed_too_while_the_best_one_does_not_say_what_is_final(
+async def test_a_second_validator_is_followed_while_the_best_one_reports_no_checkpoints(
     pool: ValidatorPool, validators: list[FakeValidator], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("comity.api.gateway.upstream.pool.FOLLOW_AHEAD_S", 1.0)
@@ -498,7 +498,7 @@ async def test_finality_is_followed_again_when_streams_open_before_the_status_is
         await validator.stop()
     await until(lambda: all(lane.misses >= HEALTH_MISSES_MAX and not lane.up for lane in pool.lanes))
     for validator in validators:
-        validator.deaf = True  # as one that is busy with its recovery
+        validator.deaf = True  # like a validator that is busy with recovery
         await validator.start()
     await until(lambda: all(lane.up for lane in pool.lanes))
     await asyncio.sleep(0.1)
@@ -509,8 +509,6 @@ async def test_finality_is_followed_again_when_streams_open_before_the_status_is
     assert await asyncio.wait_for(pool.finality.beyond(answer.index), 60) == ledger.final_size
 
 
-async def test_more_records_than_a_validator_gives_at_once_are_asked_for_in_parts(
-    pool: ValidatorPool, ledger: FakeLedger
-) -> None:
+async def test_a_large_set_of_records_is_fetched_in_several_queries(pool: ValidatorPool, ledger: FakeLedger) -> None:
     ledger.records |= {f"successor/kz/declarant/{number}": b"%d" % number for number in range(MAX_KEYS + 1)}
     assert await pool.records(ledger.records) == ledger.records

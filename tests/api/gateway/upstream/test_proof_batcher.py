@@ -1,4 +1,4 @@
-"""Proofs asked for at the same time: one question for many, and each answered as if it had been asked for alone."""
+"""Concurrent proof requests share one query, and each gets the result that it would get alone."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from tests.api.gateway.upstream.pool_support import submit
 
 
 async def _final(pool: ValidatorPool, count: int) -> list[bytes]:
-    """So many statements that this gateway knows to be final."""
+    """Add `count` statements and wait until the gateway knows that they are final."""
     raws = [signed_statement().raw for _ in range(count)]
     answers = await asyncio.gather(*(submit(pool, raw) for raw in raws))
     places = [answer.index for answer in answers if isinstance(answer, Accepted)]
@@ -28,7 +28,7 @@ async def _final(pool: ValidatorPool, count: int) -> list[bytes]:
     return raws
 
 
-async def test_what_is_asked_while_a_question_is_on_its_way_travels_in_the_next(
+async def test_requests_that_arrive_during_a_batch_are_sent_in_the_next(
     pool: ValidatorPool, validators: list[FakeValidator], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(validators_module, "PROOFS_TIMEOUT_S", 60.0)
@@ -46,7 +46,7 @@ async def test_what_is_asked_while_a_question_is_on_its_way_travels_in_the_next(
     assert "GetProof" not in validators[0].calls
 
 
-async def test_one_that_cannot_be_proven_takes_nothing_from_the_others(pool: ValidatorPool) -> None:
+async def test_an_unprovable_statement_does_not_affect_the_rest_of_its_batch(pool: ValidatorPool) -> None:
     raws = await _final(pool, 3)
     ids = [leaf_hash(raws[0]), bytes(32), leaf_hash(raws[1]), leaf_hash(raws[2])]
     replies = await asyncio.gather(*map(pool.proof, ids))
@@ -55,7 +55,7 @@ async def test_one_that_cannot_be_proven_takes_nothing_from_the_others(pool: Val
 
 
 @pytest.mark.parametrize("why", ["of the release before", "hangs", "is behind"])
-async def test_a_validator_that_gives_none_together_is_asked_for_each(
+async def test_proofs_are_requested_separately_if_the_validator_cannot_batch(
     pool: ValidatorPool,
     ledger: FakeLedger,
     validators: list[FakeValidator],
@@ -73,7 +73,7 @@ async def test_a_validator_that_gives_none_together_is_asked_for_each(
     assert all(reply.final and reply.proof for reply in replies)
 
 
-async def test_whoever_no_longer_waits_takes_nothing_from_the_others(
+async def test_a_cancelled_request_does_not_affect_the_rest_of_its_batch(
     pool: ValidatorPool, validators: list[FakeValidator]
 ) -> None:
     raws = await _final(pool, 3)
@@ -86,7 +86,7 @@ async def test_whoever_no_longer_waits_takes_nothing_from_the_others(
     assert (await tasks[2]).statement == raws[2]
 
 
-async def test_nobody_waits_for_questions_that_are_no_longer_asked() -> None:
+async def test_no_request_is_left_waiting_when_the_batcher_is_not_running() -> None:
     asked = asyncio.Event()
 
     async def ask(ids: Sequence[bytes]) -> Sequence[wire.ProofReply]:
@@ -107,7 +107,7 @@ async def test_nobody_waits_for_questions_that_are_no_longer_asked() -> None:
     assert await questions.proof(bytes(32)) is None
 
 
-async def test_more_answers_than_questions_are_none_and_the_next_is_asked_all_the_same() -> None:
+async def test_a_batch_with_too_many_replies_is_discarded_and_the_next_is_still_sent() -> None:
     given = [2, 1]
     proof = wire.ProofReply(found=True, final=True, proof=b"a proof")
 
