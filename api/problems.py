@@ -313,21 +313,21 @@ class Problem(Exception):
         return headers
 
 
-def of_malformed(code: str, detail: str) -> Problem:
+def problem_from_malformed(code: str, detail: str) -> Problem:
     """Convert a `Malformed` error into a Problem. An unknown code becomes `malformed_statement`."""
     if code in PROBLEMS:
         return Problem(code, detail)
     return Problem("malformed_statement", f"{code}: {detail}")
 
 
-def of_untrue(code: str, detail: str) -> Problem:
+def problem_from_untrue(code: str, detail: str) -> Problem:
     """Convert a verification failure (`Untrue`) into a Problem. An unknown code becomes `untrue_statement`."""
     if code in PROBLEMS:
         return Problem(code, detail)
     return Problem("untrue_statement", f"{code}: {detail}")
 
 
-def of_rejection(outcome_code: int, outcome: str, detail: str = "") -> Problem:
+def problem_from_rejection(outcome_code: int, outcome: str, detail: str = "") -> Problem:
     """Convert a contract's rejection into a Problem. `detail` is the contract's explanation, if any."""
     code = OUTCOME_PROBLEMS.get(outcome, "rejected")
     return Problem(code, detail or outcome.replace("_", " "), outcome_code=outcome_code, outcome=outcome)

@@ -10,7 +10,7 @@ from typing import Protocol
 
 from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, ProcessCollector, generate_latest
 
-from comity.api.gateway.expiry import Ending, EndingGauges
+from comity.api.gateway.expiry import Ending, ExpiryGauges
 
 
 class _CosignerHealth(Protocol):
@@ -91,7 +91,7 @@ class Metrics:
         registry = self.registry
         # Open file descriptors and their limit, among others: a store that cannot open a file cannot go on.
         ProcessCollector(registry=registry)
-        self._endings = EndingGauges("comity", registry)
+        self._endings = ExpiryGauges("comity", registry)
         self._read_endings: Callable[[], tuple[Iterable[Ending], int]] = lambda: ((), 0)
         self._further = _FurtherGauges(registry)
         self.without_ledger = Counter(

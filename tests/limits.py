@@ -101,14 +101,14 @@ INTERNAL = """
 """.split()  # noqa: SIM905
 # Where the name makes no clear label.
 _LABELS = {
-    "MAX_ASKED": "open requests",
-    "MAX_OF_ADDRESS": "open requests of one address",
+    "MAX_REQUESTS": "open requests",
+    "MAX_REQUESTS_PER_ADDRESS": "open requests of one address",
     "MAX_ERASED": "files in one erasure",
     "OPEN_MAX": "open erasure requests",
     "REQUESTS_MAX": "open requests",
     "HEAD_MAX_BYTES": "request head",
-    "UPLOADS_OF_ONE_MAX": "uploads of one participant",
-    "_DOWNLOADS_OF_ONE_MAX": "downloads of one participant",
+    "UPLOADS_PER_PARTICIPANT_MAX": "uploads of one participant",
+    "_DOWNLOADS_PER_PARTICIPANT_MAX": "downloads of one participant",
     "MAX_UNDER_WAY": "under way at once",
     "MAX_WHOLE_BYTES": "content without a goods list",
     "MAX_PROTECTED_BYTES": "protected header",

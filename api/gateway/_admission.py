@@ -7,7 +7,7 @@ from collections import deque
 from collections.abc import Hashable
 from contextlib import suppress
 
-from comity.api.gateway.capacity import Places, client_of
+from comity.api.gateway.capacity import SlotCounter, client_of
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.fast_path import Message, Receive, Scope
 from comity.ledger.statement import MAX_STATEMENT_BYTES
@@ -23,7 +23,7 @@ _CONSOLE = "/console/"
 ADMITTED = "comity_admitted"
 
 
-def needs_place(scope: Scope) -> bool:
+def needs_slot(scope: Scope) -> bool:
     is_console = scope["method"] in _READS and scope["path"].startswith(_CONSOLE)
     return not is_console and scope["path"] not in _HEALTH
 
@@ -33,7 +33,7 @@ class RequestAdmission:
 
     def __init__(self, gateway: Gateway) -> None:
         self._gateway = gateway
-        self.places = Places()
+        self.places = SlotCounter()
 
     async def admit(self, scope: Scope, receive: Receive, total: int) -> tuple[Hashable | None, Receive]:
         """Take a slot. Return its holder, or None if no slot is free, and the `receive` to read the body from."""

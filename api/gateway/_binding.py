@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from comity.api.gateway.upstream.pool import ValidatorPool
-from comity.api.problems import Problem, of_rejection
+from comity.api.problems import Problem, problem_from_rejection
 from comity.contracts.governance.v4.binding import other_ledger_detail
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.binding import genesis_sha256_of, is_bound_elsewhere
@@ -32,6 +32,6 @@ class LedgerBinding:
     def other_ledger_problem(self, statement_id: bytes) -> Problem:
         """Return the problem that validators would report for a statement that is bound to another ledger."""
         outcome = Outcome.BOUND_TO_OTHER_LEDGER
-        problem = of_rejection(int(outcome), outcome.fact, other_ledger_detail(self.genesis_sha256() or b""))
+        problem = problem_from_rejection(int(outcome), outcome.fact, other_ledger_detail(self.genesis_sha256() or b""))
         problem.statement_id = statement_id.hex()
         return problem

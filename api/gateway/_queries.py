@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from comity.api.gateway.access import Access, Principal
+from comity.api.gateway.access import AccessControl, Principal
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire
@@ -13,7 +13,7 @@ from comity.ledger.statement import parse_statement
 STATEMENT_ID_BYTES = 32
 
 
-async def may_see_entry(access: Access, principal: Principal, raw: bytes) -> bool:
+async def may_see_entry(access: AccessControl, principal: Principal, raw: bytes) -> bool:
     """Return whether the caller may see a log entry."""
     if principal.sees_all:
         return True
@@ -25,7 +25,7 @@ async def may_see_entry(access: Access, principal: Principal, raw: bytes) -> boo
 
 
 async def fetch_visible_statement(
-    pool: ValidatorPool, access: Access, principal: Principal, statement_id: bytes, *, linearizable: bool = False
+    pool: ValidatorPool, access: AccessControl, principal: Principal, statement_id: bytes, *, linearizable: bool = False
 ) -> wire.StatementInfo:
     """Return a statement on the log. Raises Problem("not_found") if it is absent or the caller may not see it."""
     if len(statement_id) != STATEMENT_ID_BYTES:

@@ -18,7 +18,7 @@ nor the movements that they decided on. A terminal keeps access to what it took 
 electronic seal while it has the same key: a new owner gets a new key and sees no earlier journey.
 
 Guarantees: the gateway responds to hidden data as if it did not exist. Keys and rights are cached for at most
-`REMEMBERED_S` seconds, so a revoked key is refused within that time. Access to a log entry is decided on a state that
+`CACHE_TTL_S` seconds, so a revoked key is refused within that time. Access to a log entry is decided on a state that
 includes the entry, because a stream never returns to an entry that it has skipped.
 """
 
@@ -33,8 +33,8 @@ from functools import partial
 from typing import Generic, NamedTuple, TypeVar
 
 from comity.api.gateway.viewers import DEVICES as DEVICES  # these four stood here before
-from comity.api.gateway.viewers import RECORDS_AT_ONCE as RECORDS_AT_ONCE
-from comity.api.gateway.viewers import SOLD, parted
+from comity.api.gateway.viewers import RECORDS_PER_QUERY as RECORDS_PER_QUERY
+from comity.api.gateway.viewers import RESALABLE_ROLES, former_devices
 from comity.api.gateway.viewers import Principal as Principal
 from comity.api.gateway.viewers import Viewers as Viewers
 from comity.api.problems import Problem
@@ -50,10 +50,10 @@ from comity.ledger.algorithms import PublicKey
 from comity.ledger.errors import Misuse
 from comity.ledger.statement import is_participant_id
 
-REMEMBERED_S = 2.0
-REMEMBERED_MAX = 4_096
+CACHE_TTL_S = 2.0
+CACHE_SIZE = 4_096
 # Everybody who seals an envelope must be able to verify the recipient's key.
-OPEN_KINDS = frozenset({"registry.publish_envelope_key"})
+PUBLIC_KINDS = frozenset({"registry.publish_envelope_key"})
 SEES_ALL_PREFIX = "customs."
 SEES_ALL_ROLES = frozenset({"auditor"})
 
@@ -74,7 +74,7 @@ Records = Callable[[Iterable[str]], Awaitable[dict[str, bytes]]]
 V = TypeVar("V")
 
 
-class ShortMemory(Generic[V]):
+class TtlCache(Generic[V]):
     """A size-limited cache whose entries expire after a fixed time."""
 
     def __init__(self, seconds: float, maximum: int, clock: Callable[[], float]) -> None:
@@ -136,7 +136,7 @@ class _CachedViewers(NamedTuple):
     whose: _SharedQuery[_RecordViewers]
 
 
-class Access:
+class AccessControl:
     """Authenticates callers and checks what they may see, using ledger records read through `records`."""
 
     def __init__(
@@ -170,9 +170,9 @@ class Access:
         self._genesis_sha256 = genesis_sha256
         self._count_without_ledger = count_without_ledger
         self._clock = wall_clock
-        self._principals: ShortMemory[Principal] = ShortMemory(REMEMBERED_S, REMEMBERED_MAX, wall_clock)
+        self._principals: TtlCache[Principal] = TtlCache(CACHE_TTL_S, CACHE_SIZE, wall_clock)
         self._final_size = final_size
-        self._viewers: ShortMemory[_CachedViewers] = ShortMemory(REMEMBERED_S, REMEMBERED_MAX, wall_clock)
+        self._viewers: TtlCache[_CachedViewers] = TtlCache(CACHE_TTL_S, CACHE_SIZE, wall_clock)
 
     @property
     def now_s(self) -> float:
@@ -225,7 +225,7 @@ class Access:
                 detail = f"genesis_sha256: expected {own.hex()}, got {token.genesis_sha256.hex()}"
                 raise Problem("token_wrong_audience", detail)
 
-    async def still(self, principal: Principal) -> Principal:
+    async def refresh_principal(self, principal: Principal) -> Principal:
         """Return the caller with its current rights, for long-lived streams. Raises a Problem if its key is invalid."""
         participant = await self._participant(principal.id)
         key = None if participant is None else participant.key(principal.kid)
@@ -269,12 +269,12 @@ class Access:
         self, principal: Principal, kind: str, issuer: str, subject: str, index: int = -1
     ) -> bool:
         """Return whether `principal` may see a statement. `index` is its log index, if it is final."""
-        if principal.sees_all or kind in OPEN_KINDS:
+        if principal.sees_all or kind in PUBLIC_KINDS:
             return True
         contract = kind_parts(kind)[0]
         if issuer == principal.id and principal.roles & SIGNERS.get(kind, principal.roles):
-            is_sold = bool(principal.roles & SOLD) and contract == "escort"
-            return not is_sold or not (await self._record_viewers(contract, subject, index)).named.were_before(
+            is_sold = bool(principal.roles & RESALABLE_ROLES) and contract == "escort"
+            return not is_sold or not (await self._record_viewers(contract, subject, index)).named.ended_before_key_of(
                 principal
             )
         return contract_of(contract) is not None and await self.may_see_record(principal, contract, subject, index)
@@ -364,8 +364,8 @@ class Access:
         """Return, for each list of UCRs, the declarants and their successors."""
         keys = sorted({f"declaration/{ucr}" for ucrs in loads for ucr in ucrs})
         declarants: dict[str, str] = {}
-        for start in range(0, len(keys), RECORDS_AT_ONCE):
-            found = await self._records(keys[start : start + RECORDS_AT_ONCE])
+        for start in range(0, len(keys), RECORDS_PER_QUERY):
+            found = await self._records(keys[start : start + RECORDS_PER_QUERY])
             declarants |= {key: read_record("declaration", raw)[1].declarant for key, raw in found.items()}
         successors = await self._successors(set(declarants.values()))
         owners = (frozenset(filter(None, (declarants.get(f"declaration/{ucr}") for ucr in ucrs))) for ucrs in loads)
@@ -378,7 +378,7 @@ def _with_ids(viewers: Viewers, ids: frozenset[str]) -> Viewers:
 
 def _named_by_movement(movement: Movement) -> Viewers:
     members, speakers = movement_members(movement), movement_authors(movement)
-    return Viewers(members, active_terminal_authorities(movement), speakers, parted(movement))
+    return Viewers(members, active_terminal_authorities(movement), speakers, former_devices(movement))
 
 
 def _named_by_declaration(declaration: Declaration) -> Viewers:

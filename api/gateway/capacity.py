@@ -12,7 +12,7 @@ from collections.abc import Hashable
 from functools import lru_cache
 from typing import Any
 
-from comity.api.gateway.access import REMEMBERED_MAX, REMEMBERED_S, SEES_ALL_PREFIX, Access, ShortMemory
+from comity.api.gateway.access import CACHE_SIZE, CACHE_TTL_S, SEES_ALL_PREFIX, AccessControl, TtlCache
 from comity.api.gateway.viewers import Principal
 from comity.api.problems import Problem
 from comity.ledger.algorithms import PublicKey
@@ -20,7 +20,7 @@ from comity.ledger.errors import LedgerError
 from comity.ledger.statement import parse_statement
 
 RESERVE_DIVISOR = 8
-_FEW_PLACES = 4
+_FEW_SLOTS = 4
 # One customs participant, whose program may loop too, holds at most this part of the reserve.
 _CUSTOMS_SHARE_DIVISOR = 4
 _IPV6_SUBSCRIBER_BITS = 64
@@ -48,7 +48,7 @@ def is_customs(principal: Principal) -> bool:
     return any(role.startswith(SEES_ALL_PREFIX) for role in principal.roles)
 
 
-class Places:
+class SlotCounter:
     """Counts the slots of one kind that each caller holds."""
 
     def __init__(self) -> None:
@@ -58,8 +58,8 @@ class Places:
     def has_room(self, holder: Hashable, total: int, share_percent: int) -> bool:
         """Return whether an ordinary caller may take another slot."""
         held, reserve = self._held[holder], total // RESERVE_DIVISOR
-        kept_free = reserve if held < _FEW_PLACES else 2 * reserve
-        return self.used < total - kept_free and held < max(_FEW_PLACES, total * share_percent // 100)
+        kept_free = reserve if held < _FEW_SLOTS else 2 * reserve
+        return self.used < total - kept_free and held < max(_FEW_SLOTS, total * share_percent // 100)
 
     def has_reserve(self, holder: Hashable, total: int) -> bool:
         """Return whether a customs participant may take a reserved slot."""
@@ -79,11 +79,9 @@ class Places:
 class CustomsCheck:
     """Checks whether a token or a statement is from customs. It is used only when slots are scarce."""
 
-    def __init__(self, access: Access) -> None:
+    def __init__(self, access: AccessControl) -> None:
         self._access = access
-        self._keys: ShortMemory[tuple[PublicKey | None]] = ShortMemory(
-            REMEMBERED_S, REMEMBERED_MAX, lambda: access.now_s
-        )
+        self._keys: TtlCache[tuple[PublicKey | None]] = TtlCache(CACHE_TTL_S, CACHE_SIZE, lambda: access.now_s)
 
     async def token_holder(self, authorization: str) -> str | None:
         """Return the customs participant that the token proves, or None."""
@@ -112,7 +110,7 @@ class CustomsCheck:
             key = None
             principal = await self._access.principal(participant, kid)
             if principal is not None and is_customs(principal):
-                await self._access.still(principal)  # raises unless the key is in force
+                await self._access.refresh_principal(principal)  # raises unless the key is in force
                 key = await self._access.key_of(participant, kid)
             cached = (key,)
             self._keys.put(name, cached)

@@ -23,29 +23,29 @@ from comity.api.attachments.kinds import ENVELOPE, GOODS, references_of
 from comity.api.formats.codes import CodeTables
 from comity.api.gateway._binding import LedgerBinding
 from comity.api.gateway._queries import fetch_visible_statement, may_see_entry
-from comity.api.gateway.access import REMEMBERED_S, Access, Principal
-from comity.api.gateway.cache.proofs import GivenProofs
-from comity.api.gateway.cache.tiles import GivenTiles
-from comity.api.gateway.capacity import RESERVE_DIVISOR, CustomsCheck, Places, is_customs
+from comity.api.gateway.access import CACHE_TTL_S, AccessControl, Principal
+from comity.api.gateway.cache.proofs import ProofCache
+from comity.api.gateway.cache.tiles import TileCache
+from comity.api.gateway.capacity import RESERVE_DIVISOR, CustomsCheck, SlotCounter, is_customs
 from comity.api.gateway.config import GatewayConfig
-from comity.api.gateway.counts import Counts
-from comity.api.gateway.enrolments import Asking
-from comity.api.gateway.expiry import Ending, file_endings
-from comity.api.gateway.files.copying import Copier
-from comity.api.gateway.files.erasures import Erasing
-from comity.api.gateway.files.legal_holds import Holding
-from comity.api.gateway.files.notices import Notices
-from comity.api.gateway.files.opening import Opener
-from comity.api.gateway.files.service import Attaching
+from comity.api.gateway.counts import StateCountCache
+from comity.api.gateway.enrolments import EnrolmentQueue
+from comity.api.gateway.expiry import Ending, file_expiries
+from comity.api.gateway.files.copying import AttachmentCopier
+from comity.api.gateway.files.erasures import ErasureRequests
+from comity.api.gateway.files.legal_holds import LegalHolds
+from comity.api.gateway.files.notices import NoticeStore
+from comity.api.gateway.files.opening import SealedDataOpener
+from comity.api.gateway.files.service import AttachmentService
 from comity.api.gateway.files.store import AttachmentStore
-from comity.api.gateway.gate_alerts import Attended
+from comity.api.gateway.gate_alerts import GateAlerts
 from comity.api.gateway.metrics import GatewayMetrics
-from comity.api.gateway.reference_check import Listing
-from comity.api.gateway.refusals import Refusals
+from comity.api.gateway.reference_check import ReferenceChecker
+from comity.api.gateway.rejection_filter import RejectionFilter
 from comity.api.gateway.upstream.feed import EntryFeed
 from comity.api.gateway.upstream.pool import ValidatorPool
-from comity.api.gateway.upstream.submission import Signed
-from comity.api.problems import Problem, of_malformed
+from comity.api.gateway.upstream.submission import IncomingStatement
+from comity.api.problems import Problem, problem_from_malformed
 from comity.api.proto import validator_pb2 as wire
 from comity.contracts.attachment_references import document_references
 from comity.ledger.errors import Malformed
@@ -55,9 +55,9 @@ from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.tiles import ENTRIES
 
 # Concurrent documents built from a complete history or declaration. Each needs memory and a CPU-bound thread.
-DOCUMENTS_AT_ONCE = 2
+CONCURRENT_DOCUMENTS = 2
 HEARTBEAT_S = 15.0
-RECHECK_S = 30.0  # how often an idle stream rechecks its caller; before it sends an event, `REMEMBERED_S` applies
+RECHECK_S = 30.0  # how often an idle stream rechecks its caller; before it sends an event, `CACHE_TTL_S` applies
 LAGGING_PAUSE_S = 0.05
 # One participant may hold at most one in this many of the allowed event streams.
 STREAMS_SHARE = 8
@@ -66,7 +66,7 @@ STATUS_PROOF_TYPE = "application/vnd.comity.status-proof+cbor"
 
 
 @dataclass(frozen=True, slots=True)
-class Event:
+class StreamEvent:
     """An item of an event stream: a final statement or, if `statement` is None, only the stream's position."""
 
     index: int
@@ -83,7 +83,7 @@ def _own_expiries(config: GatewayConfig) -> list[Ending]:
         files.append((f"CA certificate of {config.authority}", config.tls.authority_ca))
     if config.public_tls is not None:
         files.append((f"public certificate of {config.name}", config.public_tls.certificate))
-    return file_endings(files)
+    return file_expiries(files)
 
 
 class Gateway:
@@ -95,7 +95,7 @@ class Gateway:
         self.config = config
         self.pool = pool
         self.binding = LedgerBinding(pool)
-        self.access = Access(
+        self.access = AccessControl(
             config.origin,
             pool.records,
             wall_clock,
@@ -106,52 +106,54 @@ class Gateway:
             count_without_ledger=lambda role: self.metrics.tokens_without_ledger.labels(role).inc(),
         )
         self.feed = EntryFeed(pool)
-        self.given_proofs: GivenProofs[wire.ProofReply] = GivenProofs()
-        self.given_receipts: GivenProofs[wire.ReceiptsReply] = GivenProofs()
+        self.given_proofs: ProofCache[wire.ProofReply] = ProofCache()
+        self.given_receipts: ProofCache[wire.ReceiptsReply] = ProofCache()
         self._known_signers = self._log_keys = b""
         self._parsed_checkpoint = pool.finality.checkpoint
-        self.given_tiles = GivenTiles()
-        self.counts = Counts(pool)
+        self.given_tiles = TileCache()
+        self.counts = StateCountCache(pool)
         # The store comes first: it creates the folder and locks other gateways out.
         store = None if config.attachments is None else AttachmentStore(config.attachments, time.time)
         folder = None if config.attachments is None else config.attachments.directory
-        self.notices = Notices(folder, config.authority)
+        self.notices = NoticeStore(folder, config.authority)
         self.cursors = SecretBox(self.notices.cursor_key)
-        self.asking = Asking(notices=self.notices)
-        self.attended = Attended(notices=self.notices)
+        self.asking = EnrolmentQueue(notices=self.notices)
+        self.attended = GateAlerts(notices=self.notices)
         access, binding = self.access, self.binding
-        self.holding = Holding(config, pool=pool, access=access, binding=binding, store=store)
-        self.erasing = Erasing(config, pool=pool, access=access, binding=binding, store=store, holds=self.holding)
+        self.holding = LegalHolds(config, pool=pool, access=access, binding=binding, store=store)
+        self.erasing = ErasureRequests(
+            config, pool=pool, access=access, binding=binding, store=store, holds=self.holding
+        )
         self.code_tables = CodeTables(config.code_tables)
-        self.refusals = Refusals(pool, access)
+        self.refusals = RejectionFilter(pool, access)
         # Read once at startup, as TLS does.
         self.endings = _own_expiries(config)
         self.metrics = GatewayMetrics(
             pool, store, self.endings, lambda: self.access.unbound_taken, self.erasing.open_requests
         )
         self.copier = self._create_copier(store)
-        self.attaching = Attaching(
+        self.attaching = AttachmentService(
             store, authority=config.authority, pool=pool, access=access, holds=self.holding, copier=self.copier
         )
-        self.opener = Opener(
+        self.opener = SealedDataOpener(
             config, pool=pool, access=access, attachments=self.attaching, openings=self.metrics.openings
         )
-        self.listing = Listing(config.reference, self._is_on_log, self.metrics.registry)
-        self.documents = asyncio.Semaphore(DOCUMENTS_AT_ONCE)
+        self.listing = ReferenceChecker(config.reference, self._is_on_log, self.metrics.registry)
+        self.documents = asyncio.Semaphore(CONCURRENT_DOCUMENTS)
         self.heartbeat_s = HEARTBEAT_S
         self.recheck_s = RECHECK_S
-        self.shown_recheck_s = REMEMBERED_S
+        self.shown_recheck_s = CACHE_TTL_S
         self.event_streams = 0
         self._streams_of: Counter[str] = Counter()
-        self._stream_places = Places()
+        self._stream_places = SlotCounter()
         self.customs = CustomsCheck(self.access)
         self.stopping = asyncio.Event()
 
-    def _create_copier(self, store: AttachmentStore | None) -> Copier | None:
+    def _create_copier(self, store: AttachmentStore | None) -> AttachmentCopier | None:
         config = self.config
         if store is None or config.attachments is None or config.copying is None:
             return None
-        return Copier(
+        return AttachmentCopier(
             config,
             config.copying,
             config.attachments.directory,
@@ -169,7 +171,7 @@ class Gateway:
 
     # ---- statements
 
-    def signed(self, raw: bytes) -> Signed:
+    def signed(self, raw: bytes) -> IncomingStatement:
         """Parse a submitted statement and collect the files and codes that it refers to. Validators check the
         signature.
         """
@@ -179,17 +181,17 @@ class Gateway:
         try:
             statement = parse_statement(raw)
         except Malformed as error:
-            raise of_malformed(error.code, str(error.args[0])) from error
+            raise problem_from_malformed(error.code, str(error.args[0])) from error
         references = references_of(statement.kind, statement.payload)
         envelope = next((sha256 for sha256, kind in references.items() if kind is ENVELOPE), None)
         goods = next((sha256 for sha256, kind in references.items() if kind is GOODS), None)
         unlisted = self.listing.tables.unlisted(statement.kind, statement.payload)
         documents = document_references(statement.kind, statement.payload)
-        return Signed(
+        return IncomingStatement(
             statement.id, raw, envelope, unlisted, goods, self.binding.is_for_other_ledger(statement), documents
         )
 
-    async def require(self, signed: Signed) -> None:
+    async def require(self, signed: IncomingStatement) -> None:
         """Raise a Problem unless the statement may be forwarded: right ledger, files present, codes listed, capacity
         free.
         """
@@ -319,7 +321,7 @@ class Gateway:
 
     # ---- event streams
 
-    async def events(self, principal: Principal, first: int, subject: str = "") -> AsyncIterator[Event]:
+    async def events(self, principal: Principal, first: int, subject: str = "") -> AsyncIterator[StreamEvent]:
         """Yield the final statements that the caller may see, from index `first`, without gaps or duplicates.
 
         At least every `heartbeat_s`, an event without a statement reports the stream's position. A stream that starts
@@ -332,10 +334,10 @@ class Gateway:
         caller_size = 0  # log size when the caller's rights were last read
         is_changed = False
         if 0 < finality.size <= position:
-            yield Event(position - 1)
+            yield StreamEvent(position - 1)
         while not self.stopping.is_set():
             if clock_s() - checked_s >= self.recheck_s:
-                principal = await self.access.still(principal)
+                principal = await self.access.refresh_principal(principal)
                 checked_s = clock_s()
             if position >= finality.size:
                 try:
@@ -343,7 +345,7 @@ class Gateway:
                         await finality.beyond(position)
                 except TimeoutError:
                     reported_s = clock_s()
-                    yield Event(position - 1)
+                    yield StreamEvent(position - 1)
                 continue
             page = await self.feed.page(position, subject)
             if page.next <= position:
@@ -357,24 +359,24 @@ class Gateway:
                 # such statements, so it rechecks whenever the log has grown.
                 if is_changed or (subject and entry.index >= caller_size):
                     caller_size = finality.size
-                    principal = await self.access.still(principal)
+                    principal = await self.access.refresh_principal(principal)
                     checked_s = clock_s()
                 is_changed = statement.sub == principal.id and statement.kind.startswith("registry.")
                 about = statement.kind, statement.iss, statement.sub, entry.index
                 if not await self.access.may_see_statement(principal, *about):
                     continue
                 if clock_s() - checked_s >= self.shown_recheck_s:
-                    principal = await self.access.still(principal)
+                    principal = await self.access.refresh_principal(principal)
                     checked_s = clock_s()
                     if not await self.access.may_see_statement(principal, *about):
                         continue
                 shown, reported_s = entry.index, clock_s()
-                yield Event(entry.index, entry.height, entry.block_time_ms, statement)
+                yield StreamEvent(entry.index, entry.height, entry.block_time_ms, statement)
             position = page.next
             # Do not report every page: page boundaries depend on other listeners and would leak their activity.
             if shown != position - 1 and (position >= finality.size or clock_s() - reported_s >= self.heartbeat_s):
                 reported_s = clock_s()
-                yield Event(position - 1)
+                yield StreamEvent(position - 1)
 
     def admit_stream(self, principal: Principal, address: str = "") -> None:
         """Raise a Problem unless this participant may open another event stream from this address."""

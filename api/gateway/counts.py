@@ -1,7 +1,7 @@
 """Counts movements and declarations by state, and shares the result between concurrent callers.
 
-Guarantees: the counts are at most `KEPT_S` old. They are cached because every open console polls them, and each state
-needs its own query to a validator.
+Guarantees: the counts are at most `CACHE_TTL_S` old. They are cached because every open console polls them, and each
+state needs its own query to a validator.
 """
 
 from __future__ import annotations
@@ -14,13 +14,13 @@ from comity.contracts.declaration.record import ACCEPTED, LODGED, REGISTERED, UN
 from comity.contracts.escort.v3.contract import ESCORT_3
 from comity.contracts.queries.lists import ALL, DECLARATIONS, MOVEMENTS, OPEN, phase_of
 
-COUNTED_TO = 1_000
-KEPT_S = 2.0
+COUNT_LIMIT = 1_000
+CACHE_TTL_S = 2.0
 UNDER_WAY = tuple(state for state in ESCORT_3.machines[0].states if phase_of(state) == OPEN)
 _WAITING = (LODGED, REGISTERED, ACCEPTED, UNDER_CONTROL)
 
 
-class Counts:
+class StateCountCache:
     """A short-lived cache of the number of movements and declarations in each state."""
 
     def __init__(self, pool: ValidatorPool) -> None:
@@ -33,7 +33,8 @@ class Counts:
         clock_s = asyncio.get_running_loop().time()
         counting = self._counting
         is_stale = counting is None or (
-            counting.done() and (clock_s - self._since_s > KEPT_S or counting.cancelled() or bool(counting.exception()))
+            counting.done()
+            and (clock_s - self._since_s > CACHE_TTL_S or counting.cancelled() or bool(counting.exception()))
         )
         if counting is None or is_stale:
             self._since_s = clock_s
@@ -47,8 +48,8 @@ class Counts:
         return {
             "movements": dict(zip(UNDER_WAY, found, strict=False)),
             "declarations": dict(zip(_WAITING, found[len(UNDER_WAY) :], strict=True)),
-            "counted_to": COUNTED_TO,
+            "counted_to": COUNT_LIMIT,
         }
 
     async def _count_list(self, name: str, facets: tuple[tuple[str, ...], ...]) -> int:
-        return (await self._pool.listed(name, facets, count_to=COUNTED_TO)).count
+        return (await self._pool.listed(name, facets, count_to=COUNT_LIMIT)).count

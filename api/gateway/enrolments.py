@@ -11,16 +11,16 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from comity.api.gateway.files.notices import Notice, Notices, Rules
+from comity.api.gateway.files.notices import Notice, NoticeRules, NoticeStore
 from comity.ledger.algorithms import PublicKey
 
-KEPT_S = 3_600.0
-MAX_ASKED = 256
-MAX_OF_ADDRESS = 32
+TTL_S = 3_600.0
+MAX_REQUESTS = 256
+MAX_REQUESTS_PER_ADDRESS = 32
 
 
 @dataclass(frozen=True, slots=True)
-class Asked:
+class PendingEnrolment:
     """An enrolment request as it was submitted. Its claims are unverified."""
 
     participant: str
@@ -31,17 +31,17 @@ class Asked:
     since_s: float
 
 
-class Asking:
+class EnrolmentQueue:
     """The queue of pending enrolment requests. `clock` returns seconds since the epoch. Calls block on the disk."""
 
-    def __init__(self, clock: Callable[[], float] = time.time, notices: Notices | None = None) -> None:
+    def __init__(self, clock: Callable[[], float] = time.time, notices: NoticeStore | None = None) -> None:
         self._clock = clock
-        self._notices = notices or Notices()
+        self._notices = notices or NoticeStore()
 
     @property
-    def _rules(self) -> Rules:
+    def _rules(self) -> NoticeRules:
         too_many = "too many enrolment requests are pending: try again later"
-        return Rules("enrolment", KEPT_S, MAX_ASKED, MAX_OF_ADDRESS, too_many)
+        return NoticeRules("enrolment", TTL_S, MAX_REQUESTS, MAX_REQUESTS_PER_ADDRESS, too_many)
 
     def ask(
         self, participant: str, key: PublicKey, roles: tuple[str, ...], description: str | None, address: str
@@ -53,10 +53,10 @@ class Asking:
         content = {"participant": participant, "key": key.cose_key.hex(), "roles": roles, "description": description}
         self._notices.put(self._rules, Notice(key.kid.hex(), address, self._clock(), content))
 
-    def waiting(self) -> list[Asked]:
+    def waiting(self) -> list[PendingEnrolment]:
         """Return the unexpired requests, oldest first."""
         return [
-            Asked(
+            PendingEnrolment(
                 content["participant"],
                 PublicKey.from_canonical_cose_key(bytes.fromhex(content["key"])),
                 tuple(content["roles"]),
@@ -69,7 +69,7 @@ class Asking:
 
     def settle(self, kid: bytes) -> None:
         """Remove the request for a key that has been enrolled."""
-        self._notices.take_down(self._rules, kid.hex())
+        self._notices.remove_notice(self._rules, kid.hex())
 
     def sweep(self) -> None:
         """Delete expired requests, because they contain personal names."""

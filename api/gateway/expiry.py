@@ -14,9 +14,9 @@ from pathlib import Path
 from cryptography import x509
 from prometheus_client import CollectorRegistry, Gauge
 
-WARNED_DAYS = (7, 30, 90)
+WARNING_DAYS = (7, 30, 90)
 DAY_MS = 86_400_000
-MAX_TOLD = 3
+MAX_WARNINGS_SHOWN = 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,7 +33,7 @@ class Ending:
         left_ms = self.ends_ms - now_ms
         if left_ms <= 0:
             return 0
-        return next((days for days in WARNED_DAYS if left_ms <= days * DAY_MS), None)
+        return next((days for days in WARNING_DAYS if left_ms <= days * DAY_MS), None)
 
     def in_words(self, now_ms: int) -> str:
         date = datetime.datetime.fromtimestamp(self.ends_ms // 1000, datetime.UTC).date().isoformat()
@@ -42,24 +42,24 @@ class Ending:
         return f"{self.what} expires in {(self.ends_ms - now_ms) // DAY_MS} days, on {date}"
 
 
-def certificate_endings(what: str, pem: bytes) -> list[Ending]:
+def certificate_expiries(what: str, pem: bytes) -> list[Ending]:
     """Return the expiry of every certificate in PEM data. Raises ValueError if there is none."""
     certificates = x509.load_pem_x509_certificates(pem)
     return [Ending(what, int(each.not_valid_after_utc.timestamp()) * 1000) for each in certificates]
 
 
-def file_endings(files: Iterable[tuple[str, Path]]) -> list[Ending]:
+def file_expiries(files: Iterable[tuple[str, Path]]) -> list[Ending]:
     """Return the expiries of certificate files. Unreadable files are skipped: they are reported where they are used."""
     found = []
     for what, path in files:
         try:
-            found += certificate_endings(what, path.read_bytes())
+            found += certificate_expiries(what, path.read_bytes())
         except (OSError, ValueError):
             continue
     return found
 
 
-def nearing(endings: Iterable[Ending], now_ms: int) -> list[Ending]:
+def expiring_soon(endings: Iterable[Ending], now_ms: int) -> list[Ending]:
     """Return the expiries that need a warning, earliest first."""
     near = [each for each in endings if each.within_days(now_ms) is not None]
     return sorted(near, key=lambda each: (each.ends_ms, each.what))
@@ -67,11 +67,11 @@ def nearing(endings: Iterable[Ending], now_ms: int) -> list[Ending]:
 
 def warning(near: list[Ending], now_ms: int) -> str:
     """Format expiry warnings as one line, which is empty if there are none."""
-    line = "; ".join(each.in_words(now_ms) for each in near[:MAX_TOLD])
-    return line + (f"; and {len(near) - MAX_TOLD} more" if len(near) > MAX_TOLD else "")
+    line = "; ".join(each.in_words(now_ms) for each in near[:MAX_WARNINGS_SHOWN])
+    return line + (f"; and {len(near) - MAX_WARNINGS_SHOWN} more" if len(near) > MAX_WARNINGS_SHOWN else "")
 
 
-class EndingGauges:
+class ExpiryGauges:
     """Prometheus gauges for each expiry time, and for the number of expiries within each warning period."""
 
     def __init__(self, prefix: str, registry: CollectorRegistry) -> None:
@@ -95,6 +95,6 @@ class EndingGauges:
             earliest[each.what] = min(each.ends_ms, earliest.get(each.what, each.ends_ms))
         for what, ends_ms in earliest.items():
             self._ends.labels(what).set(ends_ms / 1000)
-        for days in (0, *WARNED_DAYS):
+        for days in (0, *WARNING_DAYS):
             left_ms = days * DAY_MS
             self._within.labels(str(days)).set(sum(ends_ms - now_ms <= left_ms for ends_ms in earliest.values()))

@@ -28,7 +28,7 @@ Message = MutableMapping[str, Any]
 Receive = Callable[[], Awaitable[Message]]
 Send = Callable[[Message], Awaitable[None]]
 App = Callable[[Scope, Receive, Send], Awaitable[None]]
-Answer = Callable[[Request, Gateway, str], Awaitable[Response]]
+Handler = Callable[[Request, Gateway, str], Awaitable[Response]]
 
 CHECKPOINT = "/log/checkpoint"
 TILES = "/log/tile/"
@@ -37,11 +37,11 @@ _match_proof = re.compile(r"/v1/statements/([0-9a-f]{64})/proof", re.ASCII).full
 
 
 @dataclass(frozen=True, slots=True)
-class Operation:
+class FastPathOperation:
     """A fast-path handler, with the operation id that labels its metrics."""
 
     operation_id: str
-    answer: Answer
+    answer: Handler
 
 
 async def _checkpoint(request: Request, gateway: Gateway, _: str) -> Response:
@@ -52,12 +52,12 @@ async def _proof(request: Request, gateway: Gateway, statement_id: str) -> Respo
     return await get_proof(statement_id, gateway, await caller_of(request))
 
 
-_CHECKPOINT = Operation("getLogCheckpoint", _checkpoint)
-_TILE = Operation("getTile", get_tile)
-_PROOF = Operation("getProof", _proof)
+_CHECKPOINT = FastPathOperation("getLogCheckpoint", _checkpoint)
+_TILE = FastPathOperation("getTile", get_tile)
+_PROOF = FastPathOperation("getProof", _proof)
 
 
-def operation_of(scope: Scope) -> tuple[Operation, str] | None:
+def operation_of(scope: Scope) -> tuple[FastPathOperation, str] | None:
     """Return the fast-path operation of a request and its path argument, or None if FastAPI should handle it."""
     if scope["type"] != "http" or scope["method"] != "GET" or scope["query_string"] or scope.get("root_path"):
         return None
@@ -70,7 +70,7 @@ def operation_of(scope: Scope) -> tuple[Operation, str] | None:
     return None if proof is None else (_PROOF, proof[1])
 
 
-class Frequent:
+class FastPathMiddleware:
     """ASGI middleware that serves frequent requests directly, bypassing FastAPI's router."""
 
     def __init__(self, app: App, gateway: Gateway) -> None:

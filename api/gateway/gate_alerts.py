@@ -11,24 +11,24 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from comity.api.gateway.files.notices import Notice, Notices, Rules
+from comity.api.gateway.files.notices import Notice, NoticeRules, NoticeStore
 
-KEPT_S = 120.0
-MAX_LANES_OF_TERMINAL = 32
+TTL_S = 120.0
+MAX_LANES_PER_TERMINAL = 32
 MAX_LANES = 1_024
 
 
-class Attended:
+class GateAlerts:
     """The active alerts of gate lanes. `clock` returns seconds since the epoch. Calls block on the disk."""
 
-    def __init__(self, clock: Callable[[], float] = time.time, notices: Notices | None = None) -> None:
+    def __init__(self, clock: Callable[[], float] = time.time, notices: NoticeStore | None = None) -> None:
         self._clock = clock
-        self._notices = notices or Notices()
+        self._notices = notices or NoticeStore()
 
     @property
-    def _rules(self) -> Rules:
+    def _rules(self) -> NoticeRules:
         too_many = "too many lanes need a person: report it again later"
-        return Rules("gate", KEPT_S, MAX_LANES, MAX_LANES_OF_TERMINAL, too_many)
+        return NoticeRules("gate", TTL_S, MAX_LANES, MAX_LANES_PER_TERMINAL, too_many)
 
     def tell(self, terminal: str, lane: str, row: dict[str, Any]) -> None:
         """Store the alert of a lane, replacing its previous one. Raises Problem("overloaded") if there are too many."""
@@ -37,7 +37,7 @@ class Attended:
 
     def settle(self, terminal: str, lane: str) -> None:
         """Clear the alert of a lane that no longer needs a person."""
-        self._notices.take_down(self._rules, _name(terminal, lane))
+        self._notices.remove_notice(self._rules, _name(terminal, lane))
 
     def sweep(self) -> None:
         """Delete expired alerts."""

@@ -23,7 +23,7 @@ import structlog
 
 from comity.api.gateway.capacity import address_group
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.upstream.finality import Waiting
+from comity.api.gateway.upstream.finality import FinalityWaiter
 from comity.api.gateway.upstream.submit_results import Accepted, Answer, Refused, Rejected, Unavailable, problem_of
 from comity.api.problems import Problem
 from comity.api.proto import gateway_pb2 as wire
@@ -31,11 +31,11 @@ from comity.api.proto import gateway_pb2_grpc as service
 
 REPLY_MAX_STATUSES = 512
 REQUEST_MAX_STATEMENTS = 1_024
-TAKE_AT_ONCE_STATEMENTS = 256
+INTAKE_BATCH_STATEMENTS = 256
 MESSAGE_MAX_BYTES = 4 * 1024 * 1024
-HALF_CLOSED_PATIENCE_S = 30.0
+HALF_CLOSED_TIMEOUT_S = 30.0
 # A caller that reads nothing for this long loses its stream. Its statements stay submitted.
-UNFETCHED_PATIENCE_S = 120.0
+UNREAD_TIMEOUT_S = 120.0
 # Each unread status takes 1.5 kB of memory, and an anonymous caller can cause them.
 UNFETCHED_MAX_STATUSES = 1_024
 FAULT_RETRY_AFTER_MS = 5_000
@@ -73,7 +73,7 @@ class SubmitSession:
         self._room = asyncio.Event()
         self._room.set()
         self._unanswered = 0
-        self._finals: dict[int, Waiting] = {}
+        self._finals: dict[int, FinalityWaiter] = {}
         self._serial = 0
         self._input_ended = False
         self._closed = False
@@ -84,7 +84,7 @@ class SubmitSession:
         total = len(request.statements)
         too_many = f"message has too many statements: expected at most {REQUEST_MAX_STATEMENTS}, got {total}"
         for position, raw in enumerate(request.statements):
-            if position % TAKE_AT_ONCE_STATEMENTS == 0:
+            if position % INTAKE_BATCH_STATEMENTS == 0:
                 await self._room_for_more()
             if position >= REQUEST_MAX_STATEMENTS:
                 self._push(_refusal(self._gateway.id_of(raw), Problem("too_many", too_many)))
@@ -173,7 +173,7 @@ class SubmitSession:
             if self._input_ended and not self._has_pending():
                 return
             try:
-                async with asyncio.timeout(HALF_CLOSED_PATIENCE_S if self._input_ended else None):
+                async with asyncio.timeout(HALF_CLOSED_TIMEOUT_S if self._input_ended else None):
                     await self._wake.wait()
             except TimeoutError:
                 return
@@ -260,7 +260,7 @@ async def _try_write(context: Any, message: wire.SubmitReply | wire.Event) -> bo
     `context.abort` is not used, because it would also wait for the caller.
     """
     try:
-        async with asyncio.timeout(UNFETCHED_PATIENCE_S):
+        async with asyncio.timeout(UNREAD_TIMEOUT_S):
             await context.write(message)
     except TimeoutError:
         context.set_code(grpc.StatusCode.DEADLINE_EXCEEDED)

@@ -22,9 +22,9 @@ from starlette.middleware.cors import CORSMiddleware
 from starlette.requests import ClientDisconnect
 from starlette.routing import Match, Route
 
-from comity.api.gateway._admission import RequestAdmission, needs_place
+from comity.api.gateway._admission import RequestAdmission, needs_slot
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.fast_path import App, Frequent, Message, Receive, Scope, Send
+from comity.api.gateway.fast_path import App, FastPathMiddleware, Message, Receive, Scope, Send
 from comity.api.gateway.models import ProblemDocument
 from comity.api.gateway.routes import (
     attachments,
@@ -109,7 +109,7 @@ Every `GET` also works as `HEAD`. `OPTIONS` lists the methods of an address.
 """
 
 
-class Measured:
+class AdmissionMiddleware:
     """ASGI middleware that limits open requests and measures the time until each response starts.
 
     Metrics are labelled by operation, never by path, which callers control. At most `REQUESTS_MAX` requests run at
@@ -141,7 +141,7 @@ class Measured:
             await send(message)
 
         holder = None
-        if needs_place(scope):
+        if needs_slot(scope):
             holder, receive = await self._admission.admit(scope, receive, REQUESTS_MAX)
             if holder is None:
                 detail = "too many requests are open, in all or from your address"
@@ -199,8 +199,8 @@ def create_app(gateway: Gateway) -> FastAPI:
         openapi_url="/openapi.json",
     )
     app.state.gateway = gateway
-    app.add_middleware(Frequent, gateway=gateway)
-    app.add_middleware(Measured, gateway=gateway)  # the last is the outermost
+    app.add_middleware(FastPathMiddleware, gateway=gateway)
+    app.add_middleware(AdmissionMiddleware, gateway=gateway)  # the last is the outermost
     if gateway.config.cors_origins:
         # Without credentials: callers prove themselves by tokens and signatures, never by cookies.
         app.add_middleware(

@@ -16,10 +16,10 @@ from comity.contracts.registry.succession import MAX_SUCCESSIONS, successor_in_r
 # Problems that mean the validators have no lists: they are still building them, or run an older release.
 NO_LISTS = ("index_incomplete", "validators_unreachable")
 # The maximum number of records scanned for one page, however few of them match.
-LOOKED_AT_MAX = 2_000
-MORE_AT_ONCE_MAX = 500
+SCAN_MAX_RECORDS = 2_000
+BATCH_MAX_RECORDS = 500
 SUCCESSORS = successor_key("")
-SUCCESSIONS_LOOKED_AT = 10_000
+SUCCESSIONS_SCAN_LIMIT = 10_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,8 +51,8 @@ async def _predecessors(gateway: Gateway, successor: str) -> tuple[str, ...]:
     """Return the companies that a declarant has succeeded. Their records are listed under their original ids."""
     rows: dict[str, str] = {}
     after, more = "", True
-    while more and len(rows) < SUCCESSIONS_LOOKED_AT:
-        page = await gateway.pool.list_records(SUCCESSORS, after, MORE_AT_ONCE_MAX)
+    while more and len(rows) < SUCCESSIONS_SCAN_LIMIT:
+        page = await gateway.pool.list_records(SUCCESSORS, after, BATCH_MAX_RECORDS)
         rows |= {each.key.removeprefix(SUCCESSORS): successor_in_row(each.value) for each in page.records}
         more = page.more and bool(page.records)
         after = page.records[-1].key if page.records else after
@@ -89,9 +89,9 @@ async def listed_records(
         scanned += len(reply.records)
         if not reply.more:
             return ListedRecords(found, None)
-        if scanned >= LOOKED_AT_MAX:
+        if scanned >= SCAN_MAX_RECORDS:
             return ListedRecords(found, at.decode("latin-1"))
-        batch_size = min(2 * batch_size, MORE_AT_ONCE_MAX)
+        batch_size = min(2 * batch_size, BATCH_MAX_RECORDS)
 
 
 async def listed_page(

@@ -17,7 +17,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Protocol
 
-from comity.api.gateway.viewers import RECORDS_AT_ONCE, Principal, Viewers
+from comity.api.gateway.viewers import RECORDS_PER_QUERY, Principal, Viewers
 from comity.api.problems import Problem
 from comity.contracts.catalogue import contract_of, read_record
 from comity.contracts.declaration.record import Declaration
@@ -31,7 +31,7 @@ from comity.contracts.views import declaration_view, movement_view
 SCAN_MAX_RECORDS = 1_000
 NUMBER = "number"
 # Maps the identifier names that users give to the kinds in the index.
-ASKED: dict[str, str] = {
+INDEX_KINDS: dict[str, str] = {
     "ucr": "ucr",
     "number": NUMBER,
     "kz_number": NUMBER,
@@ -69,15 +69,15 @@ class FoundRecords(Protocol):
     def size(self) -> int: ...
 
 
-class Ledger(Protocol):
+class RecordSource(Protocol):
     """A source in which records are found and read: the validators or an archive."""
 
     async def find(self, kind: str, identifier: str, after: bytes, limit: int) -> FoundRecords: ...
     async def records(self, keys: Iterable[str]) -> dict[str, bytes]: ...
 
 
-class Rights(Protocol):
-    """Decides who may see records: `api.gateway.access.Access`, or an archive, whose reader sees everything."""
+class RecordAccess(Protocol):
+    """Decides who may see records: `api.gateway.access.AccessControl`, or an archive, whose reader sees everything."""
 
     async def may_see_declaration(self, principal: Principal, ucr: str) -> bool: ...
     async def declarations_viewers(self, declarations: Sequence[Declaration]) -> list[Viewers]: ...
@@ -85,7 +85,7 @@ class Rights(Protocol):
 
 
 @dataclass(frozen=True, slots=True)
-class Question:
+class IdentifierQuery:
     """A query for one identifier, in canonical form, of one index kind."""
 
     kind: str
@@ -96,7 +96,7 @@ class Question:
 
 
 @dataclass(frozen=True, slots=True)
-class Position:
+class LookupPosition:
     """The start of a page of results: which query, and after which index position."""
 
     question: int = 0
@@ -106,22 +106,22 @@ class Position:
         return f"{self.question}.{self.after.hex()}"
 
     @classmethod
-    def decode(cls, text: str) -> Position:
+    def decode(cls, text: str) -> LookupPosition:
         question, _, after = text.partition(".")
         return cls(int(question), bytes.fromhex(after))
 
 
 @dataclass(frozen=True, slots=True)
-class Page:
+class LookupResults:
     found: list[dict[str, Any]]
-    next: Position | None
+    next: LookupPosition | None
     size: int
 
 
-def questions_of(asked: Mapping[str, str], text: str) -> tuple[Question, ...]:
+def parse_queries(asked: Mapping[str, str], text: str) -> tuple[IdentifierQuery, ...]:
     """Build queries for the named identifiers, or for every kind that `text` may be. Raises Problem."""
     if bool(asked) == bool(text):
-        raise Problem("bad_request", f"expected q, or one of {', '.join(ASKED)}")
+        raise Problem("bad_request", f"expected q, or one of {', '.join(INDEX_KINDS)}")
     if text:
         return _guess_queries(text)
     questions = []
@@ -132,18 +132,20 @@ def questions_of(asked: Mapping[str, str], text: str) -> tuple[Question, ...]:
             kind, error = found.errors[0]
             meant = f"; {found.meant[0][1]} would be one" if found.meant else ""
             raise Problem("bad_identifier", f"{name}: {error}{meant} (expected {kind.form})")
-        questions.append(Question(ASKED[name], identifier))
+        questions.append(IdentifierQuery(INDEX_KINDS[name], identifier))
     return tuple(questions)
 
 
-def _guess_queries(text: str) -> tuple[Question, ...]:
+def _guess_queries(text: str) -> tuple[IdentifierQuery, ...]:
     found = identify(text)
     names = [(reading.kind.name, text) for reading in found.readings]
     names += [(kind.name, spelled) for kind, spelled in found.meant]
-    questions = dict.fromkeys(Question(ASKED[name], identifier) for name, identifier in names if name in ASKED)
+    questions = dict.fromkeys(
+        IdentifierQuery(INDEX_KINDS[name], identifier) for name, identifier in names if name in INDEX_KINDS
+    )
     if any(question.kind == "ucr" for question in questions):
         # Where no form is registered for a country, its declaration numbers have that of a UCR.
-        questions[Question(NUMBER, text)] = None
+        questions[IdentifierQuery(NUMBER, text)] = None
     if not questions:
         nearest = "; ".join(str(error) for _, error in found.errors[:2])
         raise Problem("bad_identifier", f"q: not an identifier that can be looked up: {nearest}")
@@ -151,61 +153,66 @@ def _guess_queries(text: str) -> tuple[Question, ...]:
 
 
 async def look_up(
-    pool: Ledger, access: Rights, caller: Principal, asked: Sequence[Question], start: Position, limit: int
-) -> Page:
+    pool: RecordSource,
+    access: RecordAccess,
+    caller: Principal,
+    asked: Sequence[IdentifierQuery],
+    start: LookupPosition,
+    limit: int,
+) -> LookupResults:
     """Return a page of the matching records that the caller may see, newest first for each identifier."""
     questions = await _resolve_numbers(pool, access, caller, asked)
     found: list[dict[str, Any]] = []
     seen: set[str] = set()
     at, scanned, size = start, 0, 0
     # Grow the batch size, or a small page over mostly hidden records would need one query per record.
-    width = min(limit + 1, RECORDS_AT_ONCE)
-    full: Position | None = None
+    width = min(limit + 1, RECORDS_PER_QUERY)
+    full: LookupPosition | None = None
     while at.question < len(questions):
         question = questions[at.question]
         reply = await pool.find(question.kind, question.identifier, at.after, min(width, SCAN_MAX_RECORDS - scanned))
-        width = min(2 * width, RECORDS_AT_ONCE)
+        width = min(2 * width, RECORDS_PER_QUERY)
         size = max(size, reply.size)
         shown = await _visible_documents(pool, access, caller, question, reply.found)
         for each, document in zip(reply.found, shown, strict=True):
             if document is not None and each.key not in seen:
                 if full is not None:
-                    return Page(found, full, size)
+                    return LookupResults(found, full, size)
                 seen.add(each.key)
                 found.append(document)
                 if len(found) == limit:
                     # Scan on to the next visible record: `next` must not reveal that hidden ones exist.
-                    full = Position(at.question, each.position)
-            at = Position(at.question, each.position)
+                    full = LookupPosition(at.question, each.position)
+            at = LookupPosition(at.question, each.position)
             scanned += 1
         if not reply.found or not reply.more:
-            at = Position(at.question + 1)
+            at = LookupPosition(at.question + 1)
         if scanned >= SCAN_MAX_RECORDS:
             break
-    return Page(found, at if at.question < len(questions) else None, size)
+    return LookupResults(found, at if at.question < len(questions) else None, size)
 
 
 async def _resolve_numbers(
-    pool: Ledger, access: Rights, caller: Principal, asked: Iterable[Question]
-) -> list[Question]:
+    pool: RecordSource, access: RecordAccess, caller: Principal, asked: Iterable[IdentifierQuery]
+) -> list[IdentifierQuery]:
     """Replace each national number by the UCR of its declaration, if the caller may see that declaration."""
-    questions: dict[Question, None] = {}
+    questions: dict[IdentifierQuery, None] = {}
     for question in asked:
         if question.kind != NUMBER:
             questions[question] = None
             continue
-        reply = await pool.find(question.kind, question.identifier, b"", RECORDS_AT_ONCE)
+        reply = await pool.find(question.kind, question.identifier, b"", RECORDS_PER_QUERY)
         if not reply.found:  # handle an unknown number exactly like a hidden one
             questions[question] = None
         for each in reply.found:
             name, _, subject = each.key.partition("/")
             follows = name == DECLARATION.name and await access.may_see_declaration(caller, subject)
-            questions[Question("ucr", subject) if follows else question] = None
+            questions[IdentifierQuery("ucr", subject) if follows else question] = None
     return list(questions)
 
 
 async def _visible_documents(
-    pool: Ledger, access: Rights, caller: Principal, question: Question, found: Sequence[FoundRecord]
+    pool: RecordSource, access: RecordAccess, caller: Principal, question: IdentifierQuery, found: Sequence[FoundRecord]
 ) -> list[dict[str, Any] | None]:
     """Return a JSON document for each match, or None for a record that the caller may not see."""
     if not found:
@@ -222,8 +229,8 @@ async def _visible_documents(
     declarations = {key: record for key, record in records.items() if isinstance(record, Declaration)}
     carried = {f"declaration/{ucr}" for movement in movements.values() for ucr, _ in movement.plan.declarations}
     more = sorted(carried - declarations.keys())
-    for first in range(0, len(more), RECORDS_AT_ONCE):
-        reply = await pool.records(more[first : first + RECORDS_AT_ONCE])
+    for first in range(0, len(more), RECORDS_PER_QUERY):
+        reply = await pool.records(more[first : first + RECORDS_PER_QUERY])
         declarations |= {key: read_record(DECLARATION.name, value)[1] for key, value in reply.items()}
     viewers = dict(zip(movements, await access.movements_viewers(list(movements.values())), strict=True))
     viewers |= zip(declarations, await access.declarations_viewers(list(declarations.values())), strict=True)
@@ -242,7 +249,7 @@ async def _visible_documents(
 def _document(
     each: FoundRecord,
     record: Any,
-    question: Question,
+    question: IdentifierQuery,
     declarations: Mapping[str, Declaration],
 ) -> dict[str, Any]:
     """Return the JSON document of one match. `declarations` has those that the caller may see, by key."""

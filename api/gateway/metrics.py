@@ -8,7 +8,7 @@ from contextlib import contextmanager
 
 from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, generate_latest
 
-from comity.api.gateway.expiry import Ending, EndingGauges
+from comity.api.gateway.expiry import Ending, ExpiryGauges
 from comity.api.gateway.files._copy_metrics import CopyMetrics
 from comity.api.gateway.files.store import AttachmentStore
 from comity.api.gateway.upstream.pool import ValidatorPool
@@ -35,7 +35,7 @@ class GatewayMetrics:
         self._open_erasures = erasures_asked
         self.registry = CollectorRegistry()
         self._endings = endings
-        self._ending_gauges = EndingGauges("comity_gateway", self.registry)
+        self._ending_gauges = ExpiryGauges("comity_gateway", self.registry)
         self._requests = Counter(
             "comity_gateway_requests", "HTTP requests", ["operation", "status"], registry=self.registry
         )

@@ -14,8 +14,8 @@ import structlog
 from prometheus_client import CollectorRegistry, Counter, Gauge
 
 from comity.api.gateway.config import ReferenceFiles
-from comity.api.gateway.reference_tables import TableError, Tables, read_tables
-from comity.api.gateway.upstream.submission import Signed
+from comity.api.gateway.reference_tables import ReferenceTables, TableError, read_tables
+from comity.api.gateway.upstream.submission import IncomingStatement
 from comity.api.problems import Problem
 
 CHECK_FILES_S = 5.0
@@ -24,7 +24,7 @@ MAX_NAMED = 10
 log = structlog.get_logger("comity.api.gateway.reference_check")
 
 
-class Listing:
+class ReferenceChecker:
     """Checks the codes in statements against the reference tables. `is_on_log` tests a statement id."""
 
     def __init__(
@@ -37,7 +37,7 @@ class Listing:
         self._files = files
         self._is_on_log = is_on_log
         self._seen = self._stamps()
-        self.tables = Tables() if files is None else read_tables(files.unlocode, files.hs)
+        self.tables = ReferenceTables() if files is None else read_tables(files.unlocode, files.hs)
         self.fault = ""
         self._count = Counter(
             "comity_gateway_unlisted", "Statements with a code in no reference table", ["how"], registry=registry
@@ -48,7 +48,7 @@ class Listing:
             "comity_gateway_reference_fault", "1 while a changed reference table cannot be reloaded", registry=registry
         ).set_function(lambda: float(bool(self.fault)))
 
-    async def require(self, signed: Signed) -> None:
+    async def require(self, signed: IncomingStatement) -> None:
         """Raise if a code in a statement is in no table, unless the statement is on the log already."""
         if not signed.unlisted:
             return
@@ -62,7 +62,7 @@ class Listing:
         self._count.labels("refused").inc()
         raise Problem("not_listed", named, statement_id=signed.id.hex(), field=signed.unlisted[0].path)
 
-    async def keep_fresh(self) -> None:
+    async def watch_files(self) -> None:
         """Reload the tables whenever their files change, until cancelled."""
         while self._files is not None:
             await asyncio.sleep(CHECK_FILES_S)

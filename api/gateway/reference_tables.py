@@ -93,7 +93,7 @@ class Locode:
 
 
 @dataclass(frozen=True, slots=True)
-class Goods:
+class TariffLine:
     """A line of the Harmonized System or of a national tariff: a goods code and its description."""
 
     code: str
@@ -101,7 +101,7 @@ class Goods:
 
 
 @dataclass(frozen=True, slots=True)
-class Unlisted:
+class UnlistedCode:
     """A payload field whose code is missing from the reference table that should list it."""
 
     path: str
@@ -113,11 +113,11 @@ class Unlisted:
 
 
 @dataclass(frozen=True, slots=True)
-class Tables:
+class ReferenceTables:
     """The loaded tables of places and goods codes. An empty table accepts every code."""
 
     locodes: Mapping[str, Locode] = field(default_factory=dict)
-    goods: Mapping[str, Goods] = field(default_factory=dict)
+    goods: Mapping[str, TariffLine] = field(default_factory=dict)
     _countries: frozenset[str] = field(init=False)
     _chapters: frozenset[str] = field(init=False)
     _refined: frozenset[str] = field(init=False)  # codes of six or more digits that have longer codes below them
@@ -149,13 +149,13 @@ class Tables:
         prefixes = (code[:width] for width in _SUBDIVIDED_DIGITS)
         return next((prefix for prefix in prefixes if prefix in self.goods and prefix not in self._refined), "")
 
-    def line_of(self, code: str) -> list[Goods]:
+    def line_of(self, code: str) -> list[TariffLine]:
         """Return the line of a code and its parent headings, the chapter first; empty if it is not listed."""
         if not self.goods or code not in self.goods:
             return []
         return [self.goods[code[:width]] for width in GOODS_DIGITS if width <= len(code) and code[:width] in self.goods]
 
-    def unlisted(self, kind: str, payload: Mapping[Any, Any]) -> tuple[Unlisted, ...]:
+    def unlisted(self, kind: str, payload: Mapping[Any, Any]) -> tuple[UnlistedCode, ...]:
         """Return the unlisted places and goods codes of a payload. Malformed codes are left to the contracts."""
         walk = _WALKS.get(kind)
         if walk is None or not (self.locodes or self.goods):
@@ -167,7 +167,7 @@ class Tables:
             )
             try:
                 if not lists(text):
-                    found.append(Unlisted(path, text, table))
+                    found.append(UnlistedCode(path, text, table))
             except IdentifierError:
                 continue
         return tuple(found)
@@ -224,12 +224,12 @@ _WALKS: dict[str, _Walk] = {
 # ---- reading the files
 
 
-def read_tables(locode_paths: Iterable[Path], goods_path: Path | None) -> Tables:
+def read_tables(locode_paths: Iterable[Path], goods_path: Path | None) -> ReferenceTables:
     """Read the UN/LOCODE files and the goods table. Raises TableError."""
     locodes: dict[str, Locode] = {}
     for path in locode_paths:
         locodes.update(read_locodes(path))
-    return Tables(locodes, {} if goods_path is None else read_goods(goods_path))
+    return ReferenceTables(locodes, {} if goods_path is None else read_goods(goods_path))
 
 
 def read_locodes(path: Path) -> dict[str, Locode]:
@@ -278,9 +278,9 @@ def _angle(text: str, digits: int, signs: str, most_degrees: int) -> int | None:
     return -udeg if sign in "SW" else udeg
 
 
-def read_goods(path: Path) -> dict[str, Goods]:
+def read_goods(path: Path) -> dict[str, TariffLine]:
     """Read the goods codes in one Harmonized System file. Raises TableError."""
-    found: dict[str, Goods] = {}
+    found: dict[str, TariffLine] = {}
     for line, row in _rows(path, _GOODS_HEADINGS, ("code", "description")):
         if not any(map(str.isdigit, row["code"])):
             continue  # totals and sections
@@ -295,7 +295,7 @@ def read_goods(path: Path) -> dict[str, Goods]:
             )
         if code in found:
             raise TableError(f"{path}:{line}: {code} is in the table twice")
-        found[code] = Goods(code, description)
+        found[code] = TariffLine(code, description)
     if not found:
         raise TableError(f"{path}: expected goods codes, got none")
     return found

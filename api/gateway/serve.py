@@ -43,7 +43,7 @@ from comity.api.runtime.tracing import tracer_of
 
 __all__ = [
     "GatewayConfig",
-    "Listening",
+    "ListenAddresses",
     "PublicTlsPaths",
     "RequestLimits",
     "TlsPaths",
@@ -62,7 +62,7 @@ SWEEP_INTERVAL_S = 3600.0
 log = structlog.get_logger("comity.api.gateway.serve")
 
 
-class Listening(NamedTuple):
+class ListenAddresses(NamedTuple):
     """The addresses that a gateway listens on, with the ports that the system chose."""
 
     http_host: str
@@ -86,7 +86,7 @@ async def serve_gateway(
     config: GatewayConfig,
     *,
     stop: asyncio.Event | None = None,
-    on_listening: Callable[[Listening], None] | None = None,
+    on_listening: Callable[[ListenAddresses], None] | None = None,
     handle_signals: bool = True,
 ) -> None:
     """Run one gateway until a stop signal arrives or `stop` is set.
@@ -130,7 +130,7 @@ async def serve_gateway(
         ]
         if gateway.copier is not None:
             sweeping.append(asyncio.create_task(keep_running(gateway.copier.run, "copying")))
-        rereading = asyncio.create_task(keep_running(gateway.listing.keep_fresh, "reference"))
+        rereading = asyncio.create_task(keep_running(gateway.listing.watch_files, "reference"))
         log.info("gateway_listening", gateway=config.name, **listening._asdict())
         if on_listening is not None:
             on_listening(listening)
@@ -225,9 +225,9 @@ def _http_listeners(config: GatewayConfig, gateway: Gateway) -> list[_HttpListen
     return [public, _HttpListener(_http_server(create_metrics_app(gateway), None), sock)]
 
 
-def _listening(config: GatewayConfig, fronts: list[_HttpListener], grpc_port: int) -> Listening:
+def _listening(config: GatewayConfig, fronts: list[_HttpListener], grpc_port: int) -> ListenAddresses:
     public, *metrics = (front.sock.getsockname()[1] for front in fronts)
-    listening = Listening(config.http_host, public, config.grpc_host, grpc_port)
+    listening = ListenAddresses(config.http_host, public, config.grpc_host, grpc_port)
     return listening._replace(metrics_host=config.metrics_host, metrics_port=metrics[0]) if metrics else listening
 
 

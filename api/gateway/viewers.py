@@ -10,11 +10,11 @@ from comity.contracts.escort.reservations import NOT_STARTED
 from comity.contracts.escort.v1_2.late_reports import UNDER_WAY
 from comity.contracts.kernel.machine import ESEAL, TERMINAL, TRUCK
 
-RECORDS_AT_ONCE = 200
+RECORDS_PER_QUERY = 200
 # These roles sign for themselves, so they keep access to the records that they signed about.
 DEVICES = frozenset({TERMINAL, TRUCK, ESEAL})
 # These devices can be sold and then get a new key. They see nothing that ended before that key became valid.
-SOLD = frozenset({TRUCK, ESEAL})
+RESALABLE_ROLES = frozenset({TRUCK, ESEAL})
 _ONGOING_STATES = frozenset({*NOT_STARTED, *UNDER_WAY, SENT_BACK})
 
 
@@ -29,16 +29,16 @@ class Principal:
     kid: bytes
     since_ms: int = 0
 
-    def came_after(self, time_ms: int) -> bool:
+    def has_key_newer_than(self, time_ms: int) -> bool:
         """Return whether the caller is a truck or electronic seal whose key became valid after `time_ms`."""
-        return bool(self.roles & SOLD) and self.since_ms > time_ms
+        return bool(self.roles & RESALABLE_ROLES) and self.since_ms > time_ms
 
 
 @dataclass(frozen=True, slots=True)
 class Viewers:
     """Who may see a record: participants by id, all terminals of some authorities, and devices that signed about it.
 
-    `parted` has the time at which each former truck or electronic seal stopped taking part.
+    `former_devices` has the time at which each former truck or electronic seal stopped taking part.
     """
 
     ids: frozenset[str] = frozenset()
@@ -46,19 +46,19 @@ class Viewers:
     speakers: frozenset[str] = frozenset()
     parted: Mapping[str, int] = field(default_factory=dict)
 
-    def were_before(self, principal: Principal) -> bool:
+    def ended_before_key_of(self, principal: Principal) -> bool:
         """Return whether the caller's part in the record ended before its key became valid, under a previous owner."""
-        return principal.id in self.parted and principal.came_after(self.parted[principal.id])
+        return principal.id in self.parted and principal.has_key_newer_than(self.parted[principal.id])
 
     def include(self, principal: Principal) -> bool:
-        if self.were_before(principal):
+        if self.ended_before_key_of(principal):
             return principal.sees_all
         at_work = TERMINAL in principal.roles and principal.authority in self.terminals_of
         spoke = principal.id in self.speakers and bool(principal.roles & DEVICES)
         return principal.sees_all or principal.id in self.ids or at_work or spoke
 
 
-def parted(movement: Movement) -> dict[str, int]:
+def former_devices(movement: Movement) -> dict[str, int]:
     """Return the trucks and electronic seals that no longer take part in a movement, with the time each stopped."""
     until = {truck: until_ms for truck, until_ms in movement.former_trucks if truck != movement.truck}
     # The first version of the contract does not note when a journey ended.

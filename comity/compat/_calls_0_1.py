@@ -60,7 +60,7 @@ def _pool_dwell(current: _Current, self: Any, post: str, first_day: int, last_da
     return current(self, DwellQuery(post=post, first_day=first_day, last_day=last_day, size=size))
 
 
-@adapts("comity.api.gateway.upstream.submission:Batch.__init__")
+@adapts("comity.api.gateway.upstream.submission:SubmissionBatch.__init__")
 def _batch(current: _Current, self: Any, pool: Any, statements: Any, *, until_final: bool) -> None:
     current(self, pool, statements, pool.streams.submit, until_final=until_final)
 

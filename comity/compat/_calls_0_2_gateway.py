@@ -19,7 +19,7 @@ def _dependencies(gateway: Any) -> dict[str, Any]:
     return {"pool": gateway.pool, "access": gateway.access, "binding": gateway.binding}
 
 
-@adapts("comity.api.gateway.files.service:Attaching.__init__")
+@adapts("comity.api.gateway.files.service:AttachmentService.__init__")
 def _attachment_service(current: _Current, self: Any, gateway: Any, limits: Any) -> None:
     from comity.api.gateway.files.store import AttachmentStore
 
@@ -40,16 +40,16 @@ def _signed_requests(current: _Current, self: Any, gateway: Any, file_name: str)
     current(self, None if limits is None else limits.directory, file_name, **_dependencies(gateway))
 
 
-@adapts("comity.api.gateway.files.legal_holds:Holding.__init__")
+@adapts("comity.api.gateway.files.legal_holds:LegalHolds.__init__")
 def _legal_holds(current: _Current, self: Any, gateway: Any) -> None:
     current(self, gateway.config, store=gateway.attaching.kept, **_dependencies(gateway))
 
 
-@adapts("comity.api.gateway.files.erasures:Erasing.__init__")
+@adapts("comity.api.gateway.files.erasures:ErasureRequests.__init__")
 def _erasure_requests(current: _Current, self: Any, gateway: Any) -> None:
     current(self, gateway.config, store=gateway.attaching.kept, holds=gateway.holding, **_dependencies(gateway))
 
 
-@adapts("comity.api.gateway.refusals:Refusals.__init__")
+@adapts("comity.api.gateway.rejection_filter:RejectionFilter.__init__")
 def _rejection_filter(current: _Current, self: Any, gateway: Any) -> None:
     current(self, gateway.pool, gateway.access)

@@ -40,6 +40,7 @@ MODULES: Final[dict[str, str]] = {
     "api.gateway.listing": "api.gateway.reference_check",
     "api.gateway.parts": "api.gateway.supervisor",
     "api.gateway.proof_questions": "api.gateway.upstream.proof_batcher",
+    "api.gateway.refusals": "api.gateway.rejection_filter",
     "api.gateway.streams": "api.gateway.upstream.streams",
     "api.gateway.submission": "api.gateway.upstream.submission",
     "api.gateway.traces": "api.gateway.upstream.traces",
@@ -350,20 +351,209 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     "api.epcis.mapping": {
         "Row": "EventMapping",
     },
+    "api.gateway.access": {
+        "Access": "AccessControl",
+        "OPEN_KINDS": "PUBLIC_KINDS",
+        "RECORDS_AT_ONCE": "RECORDS_PER_QUERY",
+        "REMEMBERED_MAX": "CACHE_SIZE",
+        "REMEMBERED_S": "CACHE_TTL_S",
+        "ShortMemory": "TtlCache",
+    },
+    "api.gateway.cache.proofs": {
+        "GIVEN_MAX_BYTES": "CACHE_MAX_BYTES",
+        "GivenProofs": "ProofCache",
+    },
+    "api.gateway.cache.tiles": {
+        "GivenTiles": "TileCache",
+        "KEPT_MAX_BYTES": "CACHE_MAX_BYTES",
+    },
     "api.gateway.core": {
+        "DOCUMENTS_AT_ONCE": "CONCURRENT_DOCUMENTS",
+        "Event": "StreamEvent",
         "STATEMENT_ID_BYTES": "api.gateway._queries:STATEMENT_ID_BYTES",
+    },
+    "api.gateway.counts": {
+        "COUNTED_TO": "COUNT_LIMIT",
+        "Counts": "StateCountCache",
+        "KEPT_S": "CACHE_TTL_S",
+    },
+    "api.gateway.enrolments": {
+        "Asked": "PendingEnrolment",
+        "Asking": "EnrolmentQueue",
+        "KEPT_S": "TTL_S",
+        "MAX_ASKED": "MAX_REQUESTS",
+        "MAX_OF_ADDRESS": "MAX_REQUESTS_PER_ADDRESS",
+    },
+    "api.gateway.expiry": {
+        "EndingGauges": "ExpiryGauges",
+        "MAX_TOLD": "MAX_WARNINGS_SHOWN",
+        "WARNED_DAYS": "WARNING_DAYS",
+        "certificate_endings": "certificate_expiries",
+        "file_endings": "file_expiries",
+        "nearing": "expiring_soon",
+    },
+    "api.gateway.fast_path": {
+        "Answer": "Handler",
+        "Frequent": "FastPathMiddleware",
+        "Operation": "FastPathOperation",
+    },
+    "api.gateway.files.attachment_index": {
+        "File": "IndexedFile",
+    },
+    "api.gateway.files.erasures": {
+        "Erasing": "ErasureRequests",
+    },
+    "api.gateway.files.legal_holds": {
+        "Held": "HoldCoverage",
+        "Holding": "LegalHolds",
+    },
+    "api.gateway.files.notices": {
+        "Notices": "NoticeStore",
+        "Rules": "NoticeRules",
+        "of_disk": "disk_problem",
+    },
+    "api.gateway.files.service": {
+        "Attaching": "AttachmentService",
+        "KEY_LOOKS": "KEY_LOOKUP_ATTEMPTS",
+        "KEY_LOOK_S": "KEY_LOOKUP_PAUSE_S",
+        "UPLOADS_OF_ONE_MAX": "UPLOADS_PER_PARTICIPANT_MAX",
+    },
+    "api.gateway.files.signed_records": {
+        "Kept": "StoredRequest",
+    },
+    "api.gateway.files.store": {
+        "Deleted": "AttachmentDeleted",
+        "DirectoryTaken": "DirectoryLocked",
+        "Entry": "AttachmentInfo",
+    },
+    "api.gateway.gate_alerts": {
+        "Attended": "GateAlerts",
+        "KEPT_S": "TTL_S",
+        "MAX_LANES_OF_TERMINAL": "MAX_LANES_PER_TERMINAL",
+    },
+    "api.gateway.grpc_service": {
+        "HALF_CLOSED_PATIENCE_S": "HALF_CLOSED_TIMEOUT_S",
+        "TAKE_AT_ONCE_STATEMENTS": "INTAKE_BATCH_STATEMENTS",
+        "UNFETCHED_PATIENCE_S": "UNREAD_TIMEOUT_S",
+    },
+    "api.gateway.http": {
+        "Measured": "AdmissionMiddleware",
+    },
+    "api.gateway.lists": {
+        "LOOKED_AT_MAX": "SCAN_MAX_RECORDS",
+        "MORE_AT_ONCE_MAX": "BATCH_MAX_RECORDS",
+        "SUCCESSIONS_LOOKED_AT": "SUCCESSIONS_SCAN_LIMIT",
+    },
+    "api.gateway.lookup": {
+        "ASKED": "INDEX_KINDS",
+        "Ledger": "RecordSource",
+        "Page": "LookupResults",
+        "Position": "LookupPosition",
+        "Question": "IdentifierQuery",
+        "Rights": "RecordAccess",
+        "questions_of": "parse_queries",
+    },
+    "api.gateway.reference_check": {
+        "Listing": "ReferenceChecker",
+    },
+    "api.gateway.reference_tables": {
+        "Goods": "TariffLine",
+        "Tables": "ReferenceTables",
+        "Unlisted": "UnlistedCode",
+    },
+    "api.gateway.rejection_filter": {
+        "Refusals": "RejectionFilter",
+    },
+    "api.gateway.routes.certificates": {
+        "HEARD_S": "CHECKPOINT_WAIT_S",
+    },
+    "api.gateway.routes.common": {
+        "body_within": "read_body",
+        "identified": "validate_identifier",
+    },
+    "api.gateway.routes.console": {
+        "described": "render_api_docs",
+    },
+    "api.gateway.routes.enrolments": {
+        "ask_to_be_enrolled": "request_enrolment",
+    },
+    "api.gateway.routes.events": {
+        "first_of": "first_event_index",
     },
     "api.gateway.routes.formats": {
         "DESCRIBED": "compat._removed:DESCRIBED",
+        "FIRST_HEARD_S": "FIRST_CHECKPOINT_WAIT_S",
+        "preferred": "preferred_media_type",
+    },
+    "api.gateway.routes.gates": {
+        "ask_for_person": "report_gate_alert",
+        "go_on_without_person": "clear_gate_alert",
+    },
+    "api.gateway.routes.log": {
+        "A_MINUTE": "CACHE_ONE_MINUTE",
+        "FOR_EVER": "CACHE_IMMUTABLE",
+        "is_known": "etag_matches",
+        "tagged": "etag_response",
+        "takes_gzip": "accepts_gzip",
+    },
+    "api.gateway.routes.paging": {
+        "POSITIONS": "POSITION_FORMAT_VERSION",
+        "page_items": "page_size",
     },
     "api.gateway.routes.records": {
         "CURSOR_CHECK_BYTES": "api.gateway.routes.paging:CURSOR_CHECK_BYTES",
+        "DUE_AT_FIRST": "DUE_FIRST_BATCH",
+        "DUE_LOOKED_AT": "DUE_SCAN_LIMIT",
+        "page_items": "page_size",
+    },
+    "api.gateway.routes.status": {
+        "for_everybody": "redact_state",
+    },
+    "api.gateway.routes.work": {
+        "get_beginnings": "get_creating_actions",
+    },
+    "api.gateway.serve": {
+        "Listening": "ListenAddresses",
     },
     "api.gateway.upstream.channel": {
+        "InFlight": "InFlightStatement",
+        "Lane": "ValidatorChannel",
         "task_is_cancelled": "api.gateway.supervisor:task_is_cancelled",
+    },
+    "api.gateway.upstream.finality": {
+        "Finality": "FinalityTracker",
+        "Waiting": "FinalityWaiter",
+    },
+    "api.gateway.upstream.pool": {
+        "Age": "Freshness",
+        "Wait": "InterruptibleWait",
+    },
+    "api.gateway.upstream.proof_batcher": {
+        "Ask": "FetchProofs",
+        "ProofQuestions": "ProofBatcher",
+    },
+    "api.gateway.upstream.streams": {
+        "GATHER_MAX_S": "BATCH_DELAY_MAX_S",
+        "GATHER_PART": "BATCH_DELAY_FRACTION",
+        "STREAMS_DOWN_PATIENCE_S": "STREAMS_DOWN_TIMEOUT_S",
+    },
+    "api.gateway.upstream.submission": {
+        "Batch": "SubmissionBatch",
+        "Signed": "IncomingStatement",
+        "Submitted": "SubmissionResult",
+    },
+    "api.gateway.viewers": {
+        "RECORDS_AT_ONCE": "RECORDS_PER_QUERY",
+        "SOLD": "RESALABLE_ROLES",
+        "parted": "former_devices",
     },
     "api.history": {
         "Recorded": "RecordedStatement",
+    },
+    "api.problems": {
+        "of_malformed": "problem_from_malformed",
+        "of_rejection": "problem_from_rejection",
+        "of_untrue": "problem_from_untrue",
     },
     "api.runtime.connection_errors": {
         "TOLD_AGAIN_S": "LOG_INTERVAL_S",
@@ -784,6 +974,44 @@ NAMES: Final[dict[str, dict[str, str]]] = {
 
 # Current module -> current class -> released name of a method or attribute -> its current name.
 MEMBERS: Final[dict[str, dict[str, dict[str, str]]]] = {
+    "api.gateway.access": {
+        "AccessControl": {
+            "still": "refresh_principal",
+        },
+    },
+    "api.gateway.files.legal_holds": {
+        "LegalHolds": {
+            "check_free": "check_file_not_held",
+        },
+    },
+    "api.gateway.files.notices": {
+        "NoticeStore": {
+            "take_down": "remove_notice",
+        },
+    },
+    "api.gateway.files.service": {
+        "AttachmentService": {
+            "whose_batch": "first_naming_subject",
+        },
+    },
+    "api.gateway.reference_check": {
+        "ReferenceChecker": {
+            "keep_fresh": "watch_files",
+        },
+    },
+    "api.gateway.upstream.pool": {
+        "ValidatorPool": {
+            "said_to_be_final": "reported_final_size",
+        },
+    },
+    "api.gateway.viewers": {
+        "Principal": {
+            "came_after": "has_key_newer_than",
+        },
+        "Viewers": {
+            "were_before": "ended_before_key_of",
+        },
+    },
     "consensus.log": {
         "Log": {
             "unvouched": "uncommitted_since_start",

@@ -11,7 +11,7 @@ from typing import cast
 from prometheus_client import CollectorRegistry
 
 from comity.api.gateway.metrics import GatewayMetrics
-from comity.api.gateway.reference_check import Listing
+from comity.api.gateway.reference_check import ReferenceChecker
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.nodes.metrics import Metrics
 from comity.nodes.monitoring.status import GAUGES
@@ -34,7 +34,7 @@ def registries() -> tuple[CollectorRegistry, CollectorRegistry]:
     validator = Metrics("validator")
     validator.gauges(lambda: dict.fromkeys(GAUGES, 0.0), GAUGES)
     gateway = GatewayMetrics(cast(ValidatorPool, None)).registry
-    Listing(None, cast(Callable[[bytes], Awaitable[bool]], None), gateway)
+    ReferenceChecker(None, cast(Callable[[bytes], Awaitable[bool]], None), gateway)
     return validator.registry, gateway
 
 

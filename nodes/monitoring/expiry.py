@@ -18,7 +18,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import islice
 
-from comity.api.gateway.expiry import DAY_MS, WARNED_DAYS, Ending, certificate_endings, nearing
+from comity.api.gateway.expiry import DAY_MS, WARNING_DAYS, Ending, certificate_expiries, expiring_soon
 from comity.contracts.kernel.working_set import StateView, UnreadableRecord
 from comity.contracts.registry.record import ACTIVE, Participant, decode_authority, decode_participant
 from comity.contracts.releases import Missing, missing_ahead
@@ -42,7 +42,7 @@ def own_certificates(config: ValidatorConfig, files: Files) -> list[Ending]:
     found = []
     for what, path in named:
         try:
-            found += certificate_endings(what, files.read(path))
+            found += certificate_expiries(what, files.read(path))
         except (OSError, ValueError, KeyError):
             continue
     return found
@@ -62,7 +62,7 @@ class Counted:
     """One walk through everybody: how many were looked at, and how many have ended or do within each warned day."""
 
     participants: int = 0
-    within_days: dict[int, int] = field(default_factory=lambda: dict.fromkeys((0, *WARNED_DAYS), 0))
+    within_days: dict[int, int] = field(default_factory=lambda: dict.fromkeys((0, *WARNING_DAYS), 0))
 
     def count(self, participant: Participant, now_ms: int) -> None:
         self.participants += 1
@@ -161,7 +161,7 @@ class Expiry:
 
     def nearing(self) -> list[Ending]:
         """What an operator is to be told of now."""
-        return nearing(self.endings(), self._clock.now_ms())
+        return expiring_soon(self.endings(), self._clock.now_ms())
 
     def _participants(self) -> Iterator[Participant]:
         for authority in self._config.authorities:

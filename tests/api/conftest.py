@@ -18,7 +18,7 @@ from comity.api.gateway import serve
 from comity.api.gateway.config import AttachmentLimits, GatewayConfig, RequestLimits, ValidatorEndpoint
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.http import create_app
-from comity.api.gateway.serve import Listening, serve_gateway
+from comity.api.gateway.serve import ListenAddresses, serve_gateway
 from comity.api.gateway.upstream import channel, streams
 from comity.api.gateway.upstream import pool as validators_module
 from comity.api.gateway.upstream.pool import ValidatorPool
@@ -36,7 +36,7 @@ def short_times(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(validators_module, "HEALTH_INTERVAL_S", 0.1)
     monkeypatch.setattr(validators_module, "HEALTH_TIMEOUT_S", 0.8)
     monkeypatch.setattr(channel, "BACKOFF_MAX_S", 0.3)
-    monkeypatch.setattr(streams, "STREAMS_DOWN_PATIENCE_S", 0.6)
+    monkeypatch.setattr(streams, "STREAMS_DOWN_TIMEOUT_S", 0.6)
 
 
 @pytest.fixture
@@ -138,7 +138,7 @@ async def running(
         return create_app(gateway)
 
     monkeypatch.setattr(serve, "create_app", create)
-    listening: asyncio.Future[Listening] = asyncio.get_running_loop().create_future()
+    listening: asyncio.Future[ListenAddresses] = asyncio.get_running_loop().create_future()
     serving = asyncio.create_task(
         serve_gateway(config, stop=stop, on_listening=listening.set_result, handle_signals=False)
     )

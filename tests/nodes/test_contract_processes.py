@@ -12,7 +12,7 @@ import pytest
 from click.testing import CliRunner
 
 from comity.api.client.http import Client, NotFound, RejectedStatement, TokenSigner
-from comity.api.problems import of_rejection
+from comity.api.problems import problem_from_rejection
 from comity.contracts.replay import ContractReplay
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.archive.export import export_archive
@@ -128,7 +128,7 @@ def test_the_command_of_the_page_makes_a_network_that_has_the_contract(
 
 
 def test_a_rejected_statement_is_shown_with_what_to_do_about_it() -> None:
-    known = of_rejection(500, "certificate_unknown").document()
+    known = problem_from_rejection(500, "certificate_unknown").document()
     assert _advice(RejectedStatement("rejected", known)) == {
         "outcome_code": 500,
         "do": "Check the number, or issue it.",

@@ -13,7 +13,7 @@ from typing import Generic, TypeVar
 
 from comity.api.proto import validator_pb2 as wire
 
-GIVEN_MAX_BYTES = 32 * 1024 * 1024
+CACHE_MAX_BYTES = 32 * 1024 * 1024
 # Estimated memory of an entry and its key, in addition to its content.
 OVERHEAD_BYTES = 512
 
@@ -21,10 +21,10 @@ OVERHEAD_BYTES = 512
 Reply = TypeVar("Reply", wire.ProofReply, wire.ReceiptsReply)
 
 
-class GivenProofs(Generic[Reply]):
+class ProofCache(Generic[Reply]):
     """An LRU cache of proof or receipt replies, keyed by statement id and request options."""
 
-    def __init__(self, max_bytes: int = GIVEN_MAX_BYTES) -> None:
+    def __init__(self, max_bytes: int = CACHE_MAX_BYTES) -> None:
         self._max_bytes = max_bytes
         self._replies: OrderedDict[bytes, Reply] = OrderedDict()
         self.size_bytes = 0

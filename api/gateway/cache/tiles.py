@@ -17,15 +17,15 @@ from collections import OrderedDict
 from comity.ledger.merkle import HASH_BYTES
 
 # Enough for the full tiles of a log with a million entries.
-KEPT_MAX_BYTES = 36 * 1024 * 1024
+CACHE_MAX_BYTES = 36 * 1024 * 1024
 # Estimated memory of an entry and its key, in addition to the hashes.
 OVERHEAD_BYTES = 256
 
 
-class GivenTiles:
+class TileCache:
     """An LRU cache of the widest known hash tile for each (level, index)."""
 
-    def __init__(self, max_bytes: int = KEPT_MAX_BYTES) -> None:
+    def __init__(self, max_bytes: int = CACHE_MAX_BYTES) -> None:
         self._max_bytes = max_bytes
         self._tiles: OrderedDict[tuple[int, int], bytes] = OrderedDict()
         self.size_bytes = 0

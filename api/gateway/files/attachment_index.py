@@ -29,7 +29,7 @@ CREATE TABLE IF NOT EXISTS files (
 """
 
 
-class File(NamedTuple):
+class IndexedFile(NamedTuple):
     """The index row of one attachment: the fields of its file header, and its size."""
 
     sha256: bytes
@@ -75,7 +75,7 @@ class AttachmentIndex:
         with self._as_os_errors(), self._db:
             self._db.execute("INSERT OR IGNORE INTO about VALUES (?, ?)", (subject, sha256))
 
-    def keep(self, files: Iterable[File], subject: str | None = None) -> None:
+    def keep(self, files: Iterable[IndexedFile], subject: str | None = None) -> None:
         """Add files in one transaction, and link them to `subject` if it is given."""
         with self._as_os_errors(), self._db:
             for file in files:
@@ -83,12 +83,12 @@ class AttachmentIndex:
                 if subject is not None:
                     self._db.execute("INSERT OR IGNORE INTO about VALUES (?, ?)", (subject, file.sha256))
 
-    def kept(self, first_byte: int) -> dict[bytes, File]:
+    def kept(self, first_byte: int) -> dict[bytes, IndexedFile]:
         """Return the indexed files whose hashes start with this byte."""
         bounds = bytes([first_byte]) + bytes(31), bytes([first_byte]) + b"\xff" * 31
         with self._as_os_errors():
             rows = self._db.execute("SELECT * FROM files WHERE sha256 BETWEEN ? AND ?", bounds)
-            return {row[0]: File(*row) for row in rows}
+            return {row[0]: IndexedFile(*row) for row in rows}
 
     def forget(self, hashes: Iterable[bytes]) -> None:
         """Remove files that no longer exist from the index. Their subjects are retained."""

@@ -32,12 +32,12 @@ from comity.api.client.errors import ClientError, NotFound, ProblemError, Unexpe
 from comity.api.client.exchange import Retry
 from comity.api.client.request_driver import TokenSigner
 from comity.api.gateway._binding import LedgerBinding
-from comity.api.gateway.access import Access
+from comity.api.gateway.access import AccessControl
 from comity.api.gateway.config import CopySettings, CopySource, GatewayConfig
 from comity.api.gateway.files._copy_metrics import CopyMetrics
 from comity.api.gateway.files._copy_queue import CopyQueue, PartialFiles, WantedFile
 from comity.api.gateway.files._references import FileReferences
-from comity.api.gateway.files.store import AttachmentStore, Deleted, QuotaExceeded
+from comity.api.gateway.files.store import AttachmentDeleted, AttachmentStore, QuotaExceeded
 from comity.api.gateway.supervisor import keep_running
 from comity.api.gateway.upstream.feed import PAGE_MAX_ENTRIES
 from comity.api.gateway.upstream.pool import ValidatorPool
@@ -115,7 +115,7 @@ class _Source:
         return hashlib.sha256(self.url.encode()).hexdigest()[:12]
 
 
-class Copier:
+class AttachmentCopier:
     """Copies missing attachments from other gateways in the background. `run` works until it is cancelled."""
 
     def __init__(
@@ -125,7 +125,7 @@ class Copier:
         directory: Path,
         *,
         pool: ValidatorPool,
-        access: Access,
+        access: AccessControl,
         binding: LedgerBinding,
         store: AttachmentStore,
         metrics: CopyMetrics,
@@ -399,7 +399,7 @@ class Copier:
         # Like the original, a copy belongs to its first signer, for both reading and erasure.
         sender = file.issuer if file.issuer and owner == file.subject else await self._first_signer(file.sha256, owner)
         put = partial(self._store.put, file.sha256, KINDS[file.kind], sender, data, owner, is_copy=True)
-        with suppress(Deleted):
+        with suppress(AttachmentDeleted):
             if await asyncio.to_thread(put):
                 self._metrics.files.labels(file.kind).inc()
 

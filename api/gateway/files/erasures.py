@@ -17,11 +17,11 @@ from typing import Any
 
 from comity.api.attachments.erasure import parse_erasure
 from comity.api.gateway._binding import LedgerBinding
-from comity.api.gateway.access import Access, Principal
+from comity.api.gateway.access import AccessControl, Principal
 from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.files._references import require_store
-from comity.api.gateway.files.legal_holds import Holding
-from comity.api.gateway.files.signed_records import Kept
+from comity.api.gateway.files.legal_holds import LegalHolds
+from comity.api.gateway.files.signed_records import StoredRequest
 from comity.api.gateway.files.signed_requests import SignedRequests, signed_view
 from comity.api.gateway.files.store import AttachmentStore
 from comity.api.gateway.upstream.pool import ValidatorPool
@@ -34,7 +34,7 @@ RECORDS = "erasures"  # name of the database file in the attachments folder
 OPEN_MAX = 10_000
 
 
-class Erasing(SignedRequests):
+class ErasureRequests(SignedRequests):
     """Validates and stores signed erasure requests and the responses to them."""
 
     def __init__(
@@ -42,10 +42,10 @@ class Erasing(SignedRequests):
         config: GatewayConfig,
         *,
         pool: ValidatorPool,
-        access: Access,
+        access: AccessControl,
         binding: LedgerBinding,
         store: AttachmentStore | None,
-        holds: Holding,
+        holds: LegalHolds,
     ) -> None:
         directory = None if config.attachments is None else config.attachments.directory
         super().__init__(directory, RECORDS, pool=pool, access=access, binding=binding)
@@ -96,7 +96,7 @@ class Erasing(SignedRequests):
                 raise Problem("not_erased", f"{sha256.hex()} is not deleted here")
 
 
-def erasure_view(kept: Kept) -> dict[str, Any]:
+def erasure_view(kept: StoredRequest) -> dict[str, Any]:
     erasure = parse_erasure(kept.signed)
     erased = None if erasure.erased is None else [each.hex() for each in erasure.erased]
     return signed_view(erasure.statement, kept, erased=erased, refused=erasure.refusal, open=kept.open)

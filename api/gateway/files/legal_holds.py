@@ -19,10 +19,10 @@ from typing import Any
 from comity.api.attachments.holds import MAX_HOLDS, Hold, parse_hold
 from comity.api.attachments.kinds import TELEMETRY, references_of
 from comity.api.gateway._binding import LedgerBinding
-from comity.api.gateway.access import RECORDS_AT_ONCE, Access, Principal
+from comity.api.gateway.access import RECORDS_PER_QUERY, AccessControl, Principal
 from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.files._references import FileReferences, require_store
-from comity.api.gateway.files.signed_records import Kept
+from comity.api.gateway.files.signed_records import StoredRequest
 from comity.api.gateway.files.signed_requests import SignedRequests, signed_view
 from comity.api.gateway.files.store import AttachmentStore
 from comity.api.gateway.upstream.pool import ValidatorPool
@@ -40,7 +40,7 @@ RECORDS = "holds"  # name of the database file in the attachments folder; a hold
 
 
 @dataclass(frozen=True, slots=True)
-class Held:
+class HoldCoverage:
     """The subjects and files that active legal holds cover. Each value is the subject of the covering hold."""
 
     subjects: Mapping[str, str]
@@ -60,7 +60,7 @@ class _ReferencedHashes:
     hashes: set[bytes] = field(default_factory=set)
 
 
-class Holding(SignedRequests):
+class LegalHolds(SignedRequests):
     """Stores legal holds and determines which files they protect from deletion."""
 
     def __init__(
@@ -68,7 +68,7 @@ class Holding(SignedRequests):
         config: GatewayConfig,
         *,
         pool: ValidatorPool,
-        access: Access,
+        access: AccessControl,
         binding: LedgerBinding,
         store: AttachmentStore | None,
     ) -> None:
@@ -122,11 +122,11 @@ class Holding(SignedRequests):
             return True
         return bool(await asyncio.to_thread(require_store(self._store).about, subject))
 
-    async def standing(self, subject: str = "") -> list[Kept]:
+    async def standing(self, subject: str = "") -> list[StoredRequest]:
         """Return the holds that have not been lifted: on one subject, or on all if `subject` is empty."""
         return await asyncio.to_thread(self.records.open, subject)
 
-    async def held(self) -> Held:
+    async def held(self) -> HoldCoverage:
         """Return what the active holds cover. Raises Problem if the validators cannot be queried."""
         subjects: dict[str, str] = {}
         for kept in await self.standing():
@@ -140,13 +140,13 @@ class Holding(SignedRequests):
         for subject, held in subjects.items():
             for sha256 in await self._referenced_hashes(subject):
                 named.setdefault(sha256, held)
-        return Held(subjects, named)
+        return HoldCoverage(subjects, named)
 
     async def _subjects_of_participant(self, participant: str) -> AsyncIterator[str]:
         """Yield the declarations that a participant lodged and the movements that it drove."""
         after = b""
         while True:
-            reply = await self._pool.find("participant", participant, after, RECORDS_AT_ONCE)
+            reply = await self._pool.find("participant", participant, after, RECORDS_PER_QUERY)
             raw = await self._pool.records([each.key for each in reply.found]) if reply.found else {}
             for key, value in raw.items():
                 name, _, subject = key.partition("/")
@@ -175,7 +175,7 @@ class Holding(SignedRequests):
             named.next = index + 1
         return named.hashes
 
-    async def check_free(self, sha256: bytes) -> None:
+    async def check_file_not_held(self, sha256: bytes) -> None:
         """Raise Problem("held") if a legal hold covers an attachment. The caller must hold the `changing` lock."""
         held = await self.held()
         about = await asyncio.to_thread(require_store(self._store).whose, sha256)
@@ -192,7 +192,7 @@ class Holding(SignedRequests):
             raise Problem("held", f"{subject} is held since {day} by {hold.statement.iss}: {hold.reason}")
 
 
-def hold_view(kept: Kept) -> dict[str, Any]:
+def hold_view(kept: StoredRequest) -> dict[str, Any]:
     hold = parse_hold(kept.signed)
     lifts = None if hold.lifts is None else [each.hex() for each in hold.lifts]
     return signed_view(hold.statement, kept, reason=hold.reason, lifts=lifts, stands=kept.open)

@@ -46,13 +46,13 @@ _DELETE_EXPIRED = "DELETE FROM notices WHERE kind = ? AND abs(? - at_s) >= ?"
 log = structlog.get_logger("comity.api.gateway.files.notices")
 
 
-def of_disk(error: OSError) -> Problem:
+def disk_problem(error: OSError) -> Problem:
     """Convert a disk error into a retryable Problem, because an operator may free space."""
     detail = f"disk error at the gateway: {error.strerror or error}"
     return Problem("overloaded", detail, retry_after_ms=RETRY_AFTER_MS)
 
 
-class Rules(NamedTuple):
+class NoticeRules(NamedTuple):
     """The lifetime and limits for one kind of notice, and the error message for exceeding a limit."""
 
     kind: str
@@ -71,7 +71,7 @@ class Notice(NamedTuple):
     content: dict[str, Any]
 
 
-class Notices:
+class NoticeStore:
     """An SQLite store of expiring notices, shared between gateways of one authority.
 
     Calls block on the disk and are thread-safe. They raise Problem("overloaded") if the disk cannot be read or written.
@@ -123,7 +123,7 @@ class Notices:
                 detail = f"disk error at the gateway: {error}"
                 raise Problem("overloaded", detail, retry_after_ms=RETRY_AFTER_MS) from error
 
-    def put(self, rules: Rules, notice: Notice) -> None:
+    def put(self, rules: NoticeRules, notice: Notice) -> None:
         """Store a notice, replacing one of the same name. Raises Problem("overloaded") if there are too many."""
         kind, name, sender = rules.kind, notice.name, notice.sender
         with self._write_transaction() as db:
@@ -135,19 +135,19 @@ class Notices:
             row = (kind, name, sender, notice.at_s, json.dumps(notice.content))
             db.execute("INSERT OR REPLACE INTO notices (kind, name, sender, at_s, content) VALUES (?, ?, ?, ?, ?)", row)
 
-    def all(self, rules: Rules, now_s: float) -> list[Notice]:
+    def all(self, rules: NoticeRules, now_s: float) -> list[Notice]:
         """Return the unexpired notices of one kind, oldest first."""
         sql = "SELECT name, sender, at_s, content FROM notices WHERE kind = ? AND abs(? - at_s) < ? ORDER BY at_s, name"
         with self._as_problems():
             rows = self._db.execute(sql, (rules.kind, now_s, rules.kept_s)).fetchall()
         return [Notice(name, sender, at_s, json.loads(content)) for name, sender, at_s, content in rows]
 
-    def take_down(self, rules: Rules, name: str) -> None:
+    def remove_notice(self, rules: NoticeRules, name: str) -> None:
         """Remove a notice that no longer needs attention."""
         with self._write_transaction() as db:
             db.execute("DELETE FROM notices WHERE kind = ? AND name = ?", (rules.kind, name))
 
-    def sweep(self, rules: Rules, now_s: float) -> None:
+    def sweep(self, rules: NoticeRules, now_s: float) -> None:
         """Delete the expired notices of one kind."""
         with self._write_transaction() as db:
             db.execute(_DELETE_EXPIRED, (rules.kind, now_s, rules.kept_s))

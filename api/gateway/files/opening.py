@@ -32,11 +32,11 @@ from comity.api.attachments.documents import (
 from comity.api.attachments.envelope import find_box, open_envelope, parse_envelope
 from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, Kind
 from comity.api.attachments.sealing import unseal_content, unseal_figures
-from comity.api.gateway.access import Access, Principal
+from comity.api.gateway.access import AccessControl, Principal
 from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.files._opening_log import LoggedOpening, OpeningLog
-from comity.api.gateway.files.notices import of_disk
-from comity.api.gateway.files.service import Attaching
+from comity.api.gateway.files.notices import disk_problem
+from comity.api.gateway.files.service import AttachmentService
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import Problem
 from comity.contracts.attachment_references import document_references
@@ -96,11 +96,17 @@ class ListedFile:
     description: Description | None = None
 
 
-class Opener:
+class SealedDataOpener:
     """Decrypts on behalf of entitled callers, and logs it. Every method raises one of `PROBLEMS`."""
 
     def __init__(
-        self, config: GatewayConfig, *, pool: ValidatorPool, access: Access, attachments: Attaching, openings: Counter
+        self,
+        config: GatewayConfig,
+        *,
+        pool: ValidatorPool,
+        access: AccessControl,
+        attachments: AttachmentService,
+        openings: Counter,
     ) -> None:
         self._authority = config.authority
         self._pool = pool
@@ -187,7 +193,7 @@ class Opener:
         try:
             return await asyncio.to_thread(self._log.page, subject, after, limit)
         except OSError as error:
-            raise of_disk(error) from error
+            raise disk_problem(error) from error
 
     # ---- access
 
@@ -308,7 +314,7 @@ class Opener:
             await asyncio.to_thread(self._log.append, opening)
         except OSError as error:
             log.error("opening_not_logged", error=str(error))
-            raise of_disk(error) from error
+            raise disk_problem(error) from error
         self._openings.labels(kind).inc()
 
 

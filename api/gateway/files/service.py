@@ -25,15 +25,15 @@ from comity.api.attachments.documents import DECLARANT, parse_document_header
 from comity.api.attachments.envelope import Box, parse_envelope
 from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, TELEMETRY, Kind, references_of
 from comity.api.gateway._queries import fetch_skew_hard_s, fetch_visible_statement
-from comity.api.gateway.access import Access, Principal
+from comity.api.gateway.access import AccessControl, Principal
 from comity.api.gateway.files._references import FileReferences, require_store
-from comity.api.gateway.files.copying import Copier
-from comity.api.gateway.files.legal_holds import Holding
-from comity.api.gateway.files.notices import of_disk
-from comity.api.gateway.files.store import AttachmentStore, Deleted, Entry, QuotaExceeded
+from comity.api.gateway.files.copying import AttachmentCopier
+from comity.api.gateway.files.legal_holds import LegalHolds
+from comity.api.gateway.files.notices import disk_problem
+from comity.api.gateway.files.store import AttachmentDeleted, AttachmentInfo, AttachmentStore, QuotaExceeded
 from comity.api.gateway.upstream.pool import ValidatorPool
-from comity.api.gateway.upstream.submission import Signed
-from comity.api.problems import Problem, of_rejection
+from comity.api.gateway.upstream.submission import IncomingStatement
+from comity.api.problems import Problem, problem_from_rejection
 from comity.contracts.catalogue import read_record
 from comity.contracts.declaration.goods_list import unfold
 from comity.contracts.declaration.record import declaration_key
@@ -46,18 +46,18 @@ from comity.ledger.tlog.note import parse_note
 
 # Uploads are buffered in memory, so their number is limited in total and per participant.
 UPLOADS_MAX = 32
-UPLOADS_OF_ONE_MAX = 2
+UPLOADS_PER_PARTICIPANT_MAX = 2
 _DOWNLOADS_MAX = 32
-_DOWNLOADS_OF_ONE_MAX = 8
+_DOWNLOADS_PER_PARTICIPANT_MAX = 8
 # An unknown key may be about to be enrolled: the number of look-ups, and the pause between them.
-KEY_LOOKS = 5
-KEY_LOOK_S = 0.2
+KEY_LOOKUP_ATTEMPTS = 5
+KEY_LOOKUP_PAUSE_S = 0.2
 _NOT_COPIED_RETRY_MS = 5_000
 # Uploads by these roles are about the uploader itself: its telemetry or its declarations.
 _FILE_SUBJECT_ROLES = frozenset({"truck", "eseal", "declarant"})
 
 
-class Attaching:
+class AttachmentService:
     """Uploads, reads and deletes the attachments of one gateway, and enforces who may do so."""
 
     def __init__(
@@ -66,9 +66,9 @@ class Attaching:
         *,
         authority: str,
         pool: ValidatorPool,
-        access: Access,
-        holds: Holding,
-        copier: Copier | None,
+        access: AccessControl,
+        holds: LegalHolds,
+        copier: AttachmentCopier | None,
     ) -> None:
         self._store = store
         self._authority = authority
@@ -122,7 +122,7 @@ class Attaching:
             statement = await self._visible_statement(principal, statement_id)
             if sha256 in references_of(statement.kind, statement.payload):
                 is_copy = statement.iss != principal.id
-                about = await self.whose_batch(sha256) or (None if kind is TELEMETRY else statement.sub)
+                about = await self.first_naming_subject(sha256) or (None if kind is TELEMETRY else statement.sub)
         try:
             # A copy was checked when it was first lodged, against the keys of that time.
             if kind is ENVELOPE and not is_copy:
@@ -135,7 +135,7 @@ class Attaching:
             raise Problem("bad_attachment", str(error)) from error
         except Untrue as error:
             raise Problem("attachment_differs", str(error.args[0])) from error
-        except Deleted as error:
+        except AttachmentDeleted as error:
             raise Problem("attachment_deleted", str(error)) from error
         except QuotaExceeded as error:
             raise Problem("attachments_full", str(error)) from error
@@ -154,11 +154,11 @@ class Attaching:
 
     def uploading(self, principal: Principal) -> AbstractContextManager[None]:
         """Reserve memory for an upload. Raises Problem("overloaded") if too many are in progress."""
-        return _slot(self._uploading, principal, UPLOADS_MAX, UPLOADS_OF_ONE_MAX, "received")
+        return _slot(self._uploading, principal, UPLOADS_MAX, UPLOADS_PER_PARTICIPANT_MAX, "received")
 
     def downloading(self, principal: Principal) -> AbstractContextManager[None]:
         """Reserve memory for a file until it has been sent. Raises Problem("overloaded")."""
-        return _slot(self._downloading, principal, _DOWNLOADS_MAX, _DOWNLOADS_OF_ONE_MAX, "sent")
+        return _slot(self._downloading, principal, _DOWNLOADS_MAX, _DOWNLOADS_PER_PARTICIPANT_MAX, "sent")
 
     async def _check_document_recipients(self, sealed_to: tuple[Box, ...]) -> None:
         allowed = {DECLARANT, *await self.envelope_keys()}
@@ -204,14 +204,16 @@ class Attaching:
             found[name] = EnvelopeKeys(name) if raw is None else decode_envelope_keys(raw)
         return found
 
-    async def get(self, principal: Principal, sha256: bytes, statement_id: bytes | None) -> tuple[Entry, bytes]:
+    async def get(
+        self, principal: Principal, sha256: bytes, statement_id: bytes | None
+    ) -> tuple[AttachmentInfo, bytes]:
         """Return an attachment and its metadata. Raises Problem("not_found") if it is absent or the caller may not read
         it.
         """
         entry = await self.entry(principal, sha256, statement_id)
         return entry, await self.read(entry)
 
-    async def read(self, entry: Entry, part: range | None = None) -> bytes:
+    async def read(self, entry: AttachmentInfo, part: range | None = None) -> bytes:
         """Return the bytes of an entry that the caller was allowed to read, or a part of them.
 
         Reading the first part verifies the whole file, so that a damaged one is noticed here, too.
@@ -224,7 +226,7 @@ class Attaching:
             raise Problem("not_found")
         return data if part is None else data[: len(part)]
 
-    async def entry(self, principal: Principal, sha256: bytes, statement_id: bytes | None) -> Entry:
+    async def entry(self, principal: Principal, sha256: bytes, statement_id: bytes | None) -> AttachmentInfo:
         """Return the metadata of an attachment that the caller may read, without reading its bytes."""
         entry = self.store.entry(sha256)
         if entry is not None and await self._may_read(principal, entry, statement_id):
@@ -253,7 +255,7 @@ class Attaching:
         if principal.sees_all:
             return kind
         # Otherwise, signing another subject's hash would tell whether this gateway has that file.
-        if await self.whose_batch(sha256) != statement.sub:
+        if await self.first_naming_subject(sha256) != statement.sub:
             return None
         if kind is DOCUMENT:
             return kind if await self._is_declarant(principal, statement.sub) else None
@@ -264,8 +266,8 @@ class Attaching:
         raw = (await self._pool.records([key])).get(key)
         return raw is not None and await self._access.acts_for(principal, read_record("declaration", raw)[1].declarant)
 
-    async def _may_read(self, principal: Principal, entry: Entry, statement_id: bytes | None) -> bool:
-        if principal.sees_all or (principal.id == entry.by and not principal.came_after(1000 * entry.stored_s)):
+    async def _may_read(self, principal: Principal, entry: AttachmentInfo, statement_id: bytes | None) -> bool:
+        if principal.sees_all or (principal.id == entry.by and not principal.has_key_newer_than(1000 * entry.stored_s)):
             return True
         if entry.kind is ENVELOPE or statement_id is None:
             return False
@@ -276,18 +278,18 @@ class Attaching:
             return await self._is_about(entry, statement.sub) and await self._is_declarant(principal, statement.sub)
         return statement.iss == entry.by or await self._is_about(entry, statement.sub)
 
-    async def _is_about(self, entry: Entry, subject: str) -> bool:
+    async def _is_about(self, entry: AttachmentInfo, subject: str) -> bool:
         """Return whether another sender's file belongs to this subject. Signing its hash is no proof of that."""
         subjects = await asyncio.to_thread(self.store.subjects, entry.sha256)
         if subjects or entry.kind is not TELEMETRY:
             return subject in subjects
         # No subject is stored if a terminal uploaded it for a truck, or an older release copied it.
-        whose = await self.whose_batch(entry.sha256)
+        whose = await self.first_naming_subject(entry.sha256)
         if whose is not None:
             await asyncio.to_thread(self.store.note_subject, entry.sha256, whose)
         return subject == whose
 
-    async def whose_batch(self, sha256: bytes) -> str | None:
+    async def first_naming_subject(self, sha256: bytes) -> str | None:
         """Return the subject whose statement first named a file; None if none did or the index is unavailable."""
         return await self._references.first_subject_if_indexed(sha256)
 
@@ -361,17 +363,17 @@ class Attaching:
             raise Problem("not_found")
         store, holds = self.store, self._holds
         async with holds.changing:
-            await holds.check_free(sha256)
+            await holds.check_file_not_held(sha256)
             try:
                 was_here = await asyncio.to_thread(store.delete, sha256, absent=absent)
                 if self._copier is not None and (was_here or absent):
                     await asyncio.to_thread(self._copier.forget, sha256)
             except OSError as error:  # the deletion must be recorded on disk first
-                raise of_disk(error) from error
+                raise disk_problem(error) from error
             if not was_here and not absent:
                 raise Problem("not_found")
 
-    async def require(self, signed: Signed) -> None:
+    async def require(self, signed: IncomingStatement) -> None:
         """Raise a Problem unless the files that a statement names are present, or the statement is already on the log.
 
         A statement with an invalid signature passes unchecked, so that it cannot be used to probe for files.
@@ -398,14 +400,14 @@ class Attaching:
             "envelope_missing", f"envelope {wanted.hex()} is not at this gateway", statement_id=signed.id.hex()
         )
 
-    async def _is_signature_valid(self, signed: Signed) -> bool:
+    async def _is_signature_valid(self, signed: IncomingStatement) -> bool:
         """Return whether the signature is valid. Raises Problem("key_unknown") after waiting as long as validators
         do.
         """
         statement = parse_statement(signed.raw)
-        for attempt in range(KEY_LOOKS):
+        for attempt in range(KEY_LOOKUP_ATTEMPTS):
             if attempt:
-                await asyncio.sleep(KEY_LOOK_S)
+                await asyncio.sleep(KEY_LOOKUP_PAUSE_S)
             key = await self._access.key_of(statement.iss, statement.kid)
             if key is not None:
                 try:
@@ -413,11 +415,11 @@ class Attaching:
                 except Untrue:
                     return False
                 return True
-        problem = of_rejection(Outcome.KEY_UNKNOWN, Outcome.KEY_UNKNOWN.fact)
+        problem = problem_from_rejection(Outcome.KEY_UNKNOWN, Outcome.KEY_UNKNOWN.fact)
         problem.statement_id = signed.id.hex()
         raise problem
 
-    async def _require_documents(self, signed: Signed) -> None:
+    async def _require_documents(self, signed: IncomingStatement) -> None:
         """Raise unless each document is here and about the statement's subject, or was named about it before."""
         if not signed.documents:
             return
@@ -436,7 +438,7 @@ class Attaching:
         entry = None if self._store is None else self._store.entry(sha256)
         return entry is not None and entry.kind is DOCUMENT and subject in self.store.subjects(sha256)
 
-    async def _require_goods(self, signed: Signed) -> None:
+    async def _require_goods(self, signed: IncomingStatement) -> None:
         """Raise a Problem unless the goods list is present and matches the statement. Validators never see the list."""
         if signed.goods is None:
             return
@@ -461,7 +463,7 @@ class Attaching:
             problem.statement_id = signed.id.hex()
             raise problem
 
-    async def _check_subject(self, signed: Signed, wanted: bytes) -> None:
+    async def _check_subject(self, signed: IncomingStatement, wanted: bytes) -> None:
         """Raise a Problem unless the envelope is about the same subject as the statement that names it."""
         data = await asyncio.to_thread(self.store.get, wanted)
         if data is None:  # it was just found to be damaged

@@ -31,7 +31,7 @@ _OPEN = f"(done = 0 AND NOT EXISTS ({_LATER}))"
 
 
 @dataclass(frozen=True, slots=True)
-class Kept:
+class StoredRequest:
     """A stored signed statement. `number` is its position, and `open` is true for a request that is not closed yet."""
 
     number: int
@@ -71,7 +71,7 @@ class SignedRecords:
             sql = "INSERT OR IGNORE INTO erasures (id, subject, done, at_s, signed) VALUES (?, ?, ?, ?, ?)"
             return self._db.execute(sql, row).rowcount == 1
 
-    def page(self, subject: str, after: int, limit: int, open_only: bool = False) -> list[Kept]:
+    def page(self, subject: str, after: int, limit: int, open_only: bool = False) -> list[StoredRequest]:
         """Return the records after position `after`, oldest first; only those of `subject` unless it is empty."""
         sql = f"SELECT number, at_s, {_OPEN}, signed FROM erasures e WHERE number > ?"
         sql += " AND subject = ?" if subject else ""
@@ -79,19 +79,19 @@ class SignedRecords:
         values = (after, subject, limit) if subject else (after, limit)
         with self._as_os_errors():
             rows = self._db.execute(f"{sql} ORDER BY number LIMIT ?", values).fetchall()
-        return [Kept(number, at_s, bool(is_open), signed) for number, at_s, is_open, signed in rows]
+        return [StoredRequest(number, at_s, bool(is_open), signed) for number, at_s, is_open, signed in rows]
 
     def has(self, statement_id: bytes) -> bool:
         """Return whether a statement with this id is stored."""
         with self._as_os_errors():
             return self._db.execute("SELECT 1 FROM erasures WHERE id = ?", (statement_id,)).fetchone() is not None
 
-    def open(self, subject: str = "") -> list[Kept]:
+    def open(self, subject: str = "") -> list[StoredRequest]:
         """Return all open requests, oldest first; only those of `subject` unless it is empty."""
         sql = f"SELECT number, at_s, signed FROM erasures e WHERE {_OPEN} AND (? = '' OR subject = ?) ORDER BY number"
         with self._as_os_errors():
             rows = self._db.execute(sql, (subject, subject)).fetchall()
-        return [Kept(number, at_s, True, signed) for number, at_s, signed in rows]
+        return [StoredRequest(number, at_s, True, signed) for number, at_s, signed in rows]
 
     def open_requests(self) -> int:
         """Return the number of open requests."""

@@ -15,9 +15,9 @@ from pathlib import Path
 from typing import Any
 
 from comity.api.gateway._binding import LedgerBinding
-from comity.api.gateway.access import Access, Principal
-from comity.api.gateway.files.notices import of_disk
-from comity.api.gateway.files.signed_records import Kept, SignedRecords
+from comity.api.gateway.access import AccessControl, Principal
+from comity.api.gateway.files.notices import disk_problem
+from comity.api.gateway.files.signed_records import SignedRecords, StoredRequest
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import Problem
 from comity.contracts.governance.v4.binding import REQUIRED_ROLES_KEYS, must_bind, required_roles
@@ -30,7 +30,13 @@ class SignedRequests:
     """Verifies, stores and lists signed requests. A gateway without an attachments folder accepts none."""
 
     def __init__(
-        self, directory: Path | None, file_name: str, *, pool: ValidatorPool, access: Access, binding: LedgerBinding
+        self,
+        directory: Path | None,
+        file_name: str,
+        *,
+        pool: ValidatorPool,
+        access: AccessControl,
+        binding: LedgerBinding,
     ) -> None:
         self._pool = pool
         self._access = access
@@ -54,7 +60,7 @@ class SignedRequests:
         try:
             new = await asyncio.to_thread(self.records.add, *row)
         except OSError as error:
-            raise of_disk(error) from error
+            raise disk_problem(error) from error
         return {"id": statement.id_hex, "new": new}
 
     async def check_signer(self, principal: Principal, statement: Statement) -> None:
@@ -76,7 +82,7 @@ class SignedRequests:
 
     async def page(
         self, principal: Principal, subject: str, after: int, limit: int, open_only: bool = False
-    ) -> tuple[list[Kept], int | None]:
+    ) -> tuple[list[StoredRequest], int | None]:
         """Return a page of records, and the position after which the next page starts. For customs and auditors
         only.
         """
@@ -86,7 +92,7 @@ class SignedRequests:
         return found[:limit], found[limit - 1].number if len(found) > limit else None
 
 
-def signed_view(statement: Statement, kept: Kept, **said: Any) -> dict[str, Any]:
+def signed_view(statement: Statement, kept: StoredRequest, **said: Any) -> dict[str, Any]:
     """Return the JSON view of a stored statement: signer, subject, the given fields, and the signed bytes."""
     return {
         "id": statement.id_hex,

@@ -32,7 +32,7 @@ from comity.api.attachments.documents import parse_document_header
 from comity.api.attachments.envelope import parse_envelope
 from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, HASH_BYTES, KINDS, TELEMETRY, Kind
 from comity.api.gateway.config import AttachmentLimits
-from comity.api.gateway.files.attachment_index import AttachmentIndex, File
+from comity.api.gateway.files.attachment_index import AttachmentIndex, IndexedFile
 from comity.contracts.declaration.goods_list import parse_goods_list
 from comity.ledger.cbor import decode, encode
 from comity.ledger.errors import LedgerError, Malformed, Untrue
@@ -52,7 +52,7 @@ DIRECTORY_MODE = 0o700
 
 
 @dataclass(frozen=True, slots=True)
-class Entry:
+class AttachmentInfo:
     """The metadata of a stored attachment."""
 
     sha256: bytes
@@ -72,11 +72,11 @@ class QuotaExceeded(Exception):
     """The storage quota of the participant or of the gateway is exhausted."""
 
 
-class Deleted(Exception):
+class AttachmentDeleted(Exception):
     """The attachment was deleted at this gateway and cannot be stored again."""
 
 
-class DirectoryTaken(Exception):
+class DirectoryLocked(Exception):
     """Another process has locked the attachments folder."""
 
 
@@ -87,7 +87,7 @@ class AttachmentStore:
         self._limits = limits
         self._clock = wall_clock
         self._root = limits.directory
-        self._entries: dict[bytes, Entry] = {}
+        self._entries: dict[bytes, AttachmentInfo] = {}
         self._used_by: Counter[str] = Counter()
         # Running totals by kind: there may be millions of files, and metrics are read on the event loop.
         self._number_of: Counter[str] = Counter()
@@ -101,7 +101,7 @@ class AttachmentStore:
             fcntl.flock(self._lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except OSError as error:
             self._lock.close()
-            raise DirectoryTaken(f"{self._root}: another gateway keeps its attachments here") from error
+            raise DirectoryLocked(f"{self._root}: another gateway keeps its attachments here") from error
         for name in (PARTIAL, DAMAGED):
             (self._root / name).mkdir(exist_ok=True, mode=DIRECTORY_MODE)
         self._index = AttachmentIndex(self._root / INDEX)
@@ -125,7 +125,9 @@ class AttachmentStore:
             for name in sorted(os.listdir(folder)):
                 file = known.pop(_hash_in(name), None)
                 if file is not None and file.kind in KINDS:
-                    self._add(Entry(file.sha256, KINDS[file.kind], file.sender, file.stored_s, file.size_bytes))
+                    self._add(
+                        AttachmentInfo(file.sha256, KINDS[file.kind], file.sender, file.stored_s, file.size_bytes)
+                    )
                     continue
                 entry = self._read(folder / name)
                 if entry is not None:
@@ -136,7 +138,7 @@ class AttachmentStore:
             if known:
                 self._index.forget(known)
 
-    def _read(self, path: Path) -> Entry | None:
+    def _read(self, path: Path) -> AttachmentInfo | None:
         """Read the metadata of a file that is missing from the index, after an upgrade or a crash."""
         try:
             with path.open("rb") as file:
@@ -158,7 +160,7 @@ class AttachmentStore:
         """Return the number of files and their total bytes for each kind."""
         return {name: (self._number_of[name], self._bytes_of[name]) for name in KINDS}
 
-    def entry(self, sha256: bytes) -> Entry | None:
+    def entry(self, sha256: bytes) -> AttachmentInfo | None:
         """Return the metadata of a stored file, or None. Does not access the disk."""
         return self._entries.get(sha256)
 
@@ -211,12 +213,12 @@ class AttachmentStore:
         if got != sha256:
             raise Untrue("attachment_hash_differs", f"expected bytes of hash {sha256.hex()}, got {got.hex()}")
         kind.check(data)
-        entry = Entry(sha256, kind, by, int(self._clock()), len(data))
+        entry = AttachmentInfo(sha256, kind, by, int(self._clock()), len(data))
         with self._changing:
             if sha256 in self._entries:
                 return False
             if self._index.is_deleted(sha256):
-                raise Deleted(f"{sha256.hex()} was deleted here, and cannot be uploaded again")
+                raise AttachmentDeleted(f"{sha256.hex()} was deleted here, and cannot be uploaded again")
             self._check_quota(entry, is_copy=is_copy)
             subject = subject_in(kind, data) or about
             # Index first: the next start removes the row of a file that was never written.
@@ -321,7 +323,7 @@ class AttachmentStore:
         name = sha256.hex()
         return self._root / name[:2] / name
 
-    def _check_quota(self, entry: Entry, *, is_copy: bool) -> None:
+    def _check_quota(self, entry: AttachmentInfo, *, is_copy: bool) -> None:
         limits = self._limits
         if not is_copy and self._used_by[entry.by] + entry.taken_bytes > limits.participant_quota_bytes:
             raise QuotaExceeded(
@@ -330,7 +332,7 @@ class AttachmentStore:
         if self.used_bytes + entry.taken_bytes > limits.quota_bytes:
             raise QuotaExceeded(f"this gateway has used its quota of {limits.quota_bytes} bytes of attachments")
 
-    def _write(self, entry: Entry, data: bytes) -> None:
+    def _write(self, entry: AttachmentInfo, data: bytes) -> None:
         header = encode((entry.kind.name, entry.by, entry.stored_s))
         path = self._path(entry.sha256)
         partial = self._root / PARTIAL / path.name
@@ -356,14 +358,14 @@ class AttachmentStore:
         self.damaged += not aside.exists()
         path.replace(aside)
 
-    def _add(self, entry: Entry) -> None:
+    def _add(self, entry: AttachmentInfo) -> None:
         self._entries[entry.sha256] = entry
         self._number_of[entry.kind.name] += 1
         self._bytes_of[entry.kind.name] += entry.size_bytes
         self._used_by[entry.by] += entry.taken_bytes
         self.used_bytes += entry.taken_bytes
 
-    def _forget(self, entry: Entry) -> bool:
+    def _forget(self, entry: AttachmentInfo) -> bool:
         if self._entries.pop(entry.sha256, None) is None:
             return False
         self._number_of[entry.kind.name] -= 1
@@ -388,8 +390,8 @@ def subject_in(kind: Kind, data: bytes) -> str | None:
     return _SUBJECTS[kind](data) if kind in _SUBJECTS else None
 
 
-def _row_of(entry: Entry) -> File:
-    return File(entry.sha256, entry.kind.name, entry.by, entry.stored_s, entry.size_bytes)
+def _row_of(entry: AttachmentInfo) -> IndexedFile:
+    return IndexedFile(entry.sha256, entry.kind.name, entry.by, entry.stored_s, entry.size_bytes)
 
 
 def _hash_in(name: str) -> bytes:
@@ -400,7 +402,7 @@ def _hash_in(name: str) -> bytes:
         return b""
 
 
-def _read_header(file: BinaryIO, sha256: bytes, file_bytes: int) -> Entry:
+def _read_header(file: BinaryIO, sha256: bytes, file_bytes: int) -> AttachmentInfo:
     """Parse the header of an attachment file. Raises Malformed if it is invalid."""
     start = file.read(len(MAGIC) + HEADER_LENGTH_BYTES)
     length = int.from_bytes(start[len(MAGIC) :], "big")
@@ -412,10 +414,10 @@ def _read_header(file: BinaryIO, sha256: bytes, file_bytes: int) -> Entry:
     kind, by, stored_s = cast("tuple[str, str, int]", decode(header))
     if kind not in KINDS:
         raise Malformed("bad_attachment_file", f"expected one of {', '.join(KINDS)}, got {kind!r:.40}")
-    return Entry(sha256, KINDS[kind], by, stored_s, file_bytes - file.tell())
+    return AttachmentInfo(sha256, KINDS[kind], by, stored_s, file_bytes - file.tell())
 
 
-def _read_bytes(file: BinaryIO, entry: Entry) -> bytes:
+def _read_bytes(file: BinaryIO, entry: AttachmentInfo) -> bytes:
     """Read the content after the header. Raises Untrue if its hash does not match."""
     data = file.read(entry.kind.max_bytes + 1)
     if hashlib.sha256(data).digest() != entry.sha256:

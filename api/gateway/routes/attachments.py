@@ -15,17 +15,17 @@ from fastapi.responses import Response
 from comity.api.attachments.kinds import DOCUMENT, KIND_OF_MEDIA_TYPE, PHOTO, kind_of
 from comity.api.gateway.examples import EXAMPLE_ID, EXAMPLE_UCR
 from comity.api.gateway.files.models import AttachmentResult, AttachmentsAbout, DeletedAttachment, EnvelopeKeysDocument
-from comity.api.gateway.files.store import Entry
+from comity.api.gateway.files.store import AttachmentInfo
 from comity.api.gateway.routes._downloads import Download, download_headers, requested_range
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
     NO_STORE,
     CallerDep,
     GatewayDep,
-    body_within,
     example,
     json_response,
     problems,
+    read_body,
 )
 from comity.api.gateway.routes.statements import statement_id_of
 from comity.api.problems import Problem
@@ -134,7 +134,7 @@ async def put_attachment(
     gateway.attaching.admit(caller, kind)
     with gateway.attaching.uploading(caller):
         timeout_s = UPLOAD_TIMEOUT_S * (_DOCUMENT_TIMEOUT_FACTOR if kind is DOCUMENT else 1)
-        data = await body_within(request, kind.max_bytes, timeout_s)
+        data = await read_body(request, kind.max_bytes, timeout_s)
         if not data:
             raise Problem("empty_body")
         new = await gateway.attaching.put(caller, digest, kind, data, copied_for)
@@ -187,7 +187,7 @@ async def get_attachment(
         return Download(data, entry.kind.media_type, headers, slot.pop_all().close, 200 if part is None else 206)
 
 
-def _headers_of(entry: Entry) -> dict[str, str]:
+def _headers_of(entry: AttachmentInfo) -> dict[str, str]:
     suffix = "jpg" if entry.kind is PHOTO else entry.kind.name
     return {**download_headers(f"{entry.sha256.hex()}.{suffix}"), "Accept-Ranges": "bytes"}
 

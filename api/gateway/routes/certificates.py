@@ -18,7 +18,7 @@ from comity.api.certificates.builder import NoSuchMovement, certificate_of_entri
 from comity.api.gateway.access import Principal
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.routes.common import AUTHENTICATION, NO_STORE, CallerDep, GatewayDep, problems
-from comity.api.gateway.routes.formats import preferred
+from comity.api.gateway.routes.formats import preferred_media_type
 from comity.api.gateway.routes.subjects import MrnInPath, check_sees_movement
 from comity.api.gateway.upstream.feed import PAGE_MAX_ENTRIES, FeedEntry
 from comity.api.problems import Problem
@@ -35,7 +35,7 @@ from comity.ledger.tlog.policy_succession import continuing
 from comity.ledger.tlog.trust import parse_trust_file
 
 _STATEMENT_START = b"\xd2"
-HEARD_S = 1.0
+CHECKPOINT_WAIT_S = 1.0
 PDF = "application/pdf"
 Language = Literal["en", "ru", "kk", "zh"]
 _PRINTING = asyncio.Semaphore(1)  # each PDF takes a second of CPU time
@@ -107,7 +107,7 @@ async def _current_status_proof(gateway: Gateway, mrn: str) -> StatusProof | Non
     with suppress(Problem, Malformed):
         proof = parse_status_proof(await gateway.status_proof(movement_key(mrn)))
         if proof.value is not None:
-            async with asyncio.timeout(HEARD_S):  # the validator's checkpoint may not have arrived here yet
+            async with asyncio.timeout(CHECKPOINT_WAIT_S):  # the validator's checkpoint may not have arrived here yet
                 await gateway.pool.finality.beyond(proof.checkpoint.size - 1)
             return proof
     return None
@@ -191,7 +191,7 @@ async def get_certificate(
     second: Annotated[Language | None, Query(description="A second language, beside the first one.")] = None,
 ) -> Response:
     await check_sees_movement(gateway, caller, mrn)
-    media_type = preferred(request.headers.get("accept", ""), (MEDIA_TYPE, PDF))
+    media_type = preferred_media_type(request.headers.get("accept", ""), (MEDIA_TYPE, PDF))
     async with gateway.documents:
         raw = await _certificate(gateway, caller, mrn, declarations)
         if media_type == PDF:

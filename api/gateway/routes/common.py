@@ -80,7 +80,7 @@ def too_large(limit_bytes: int, got_bytes: int | str) -> Problem:
     return Problem("too_large", f"body is too large: expected at most {limit_bytes} bytes, got {got_bytes}")
 
 
-async def body_within(request: Request, limit_bytes: int, timeout_s: float | None = None) -> bytes:
+async def read_body(request: Request, limit_bytes: int, timeout_s: float | None = None) -> bytes:
     """Read the request body. Raises a Problem as soon as it is too large or too slow, or if it is compressed."""
     coding = request.headers.get("content-encoding", "identity").strip().lower()
     if coding not in ("", "identity"):
@@ -106,7 +106,7 @@ async def body_within(request: Request, limit_bytes: int, timeout_s: float | Non
     return b"".join(chunks)
 
 
-def identified(parse: Callable[[str], object], text: str) -> str:
+def validate_identifier(parse: Callable[[str], object], text: str) -> str:
     """Validate an identifier from a URL and return it. Raises a Problem that may suggest the intended one."""
     try:
         return exactly(parse, text)

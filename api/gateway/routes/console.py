@@ -70,10 +70,10 @@ async def get_console(
 async def get_docs(request: Request) -> Response:
     """Return the API description as an HTML page that loads nothing from other sites."""
     headers = {**HEADERS, "Content-Security-Policy": _DOCS_POLICY}
-    return HTMLResponse(described(request.app.openapi()), headers=headers)
+    return HTMLResponse(render_api_docs(request.app.openapi()), headers=headers)
 
 
-def described(document: dict[str, Any]) -> str:
+def render_api_docs(document: dict[str, Any]) -> str:
     """Render the operations of an OpenAPI description as an HTML page."""
     sections = []
     for path, operations in document["paths"].items():

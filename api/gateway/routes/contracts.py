@@ -23,9 +23,9 @@ from comity.api.gateway.routes.common import (
     Consistency,
     GatewayDep,
     example,
-    identified,
     json_response,
     problems,
+    validate_identifier,
 )
 from comity.api.problems import Problem
 from comity.contracts.catalogue import CONTRACT_NAMES, contract_of, read_record
@@ -97,7 +97,7 @@ async def get_record(
     declared = contract_of(contract)
     if declared is None:
         raise Problem("not_found")
-    identified(declared.subject.parse, subject)
+    validate_identifier(declared.subject.parse, subject)
     if not await gateway.access.may_see_record(caller, contract, subject):
         raise Problem("not_found")
     key = declared.record.key(subject)

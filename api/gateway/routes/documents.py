@@ -20,11 +20,11 @@ from comity.api.gateway.routes.common import (
     CallerDep,
     GatewayDep,
     example,
-    identified,
     json_response,
     problems,
+    validate_identifier,
 )
-from comity.api.gateway.routes.paging import Limit, list_response, page_items, position_of
+from comity.api.gateway.routes.paging import Limit, list_response, page_size, position_of
 from comity.api.gateway.routes.subjects import UcrInPath
 from comity.contracts.kernel.identifiers import parse_ucr
 
@@ -95,7 +95,7 @@ _CONTENT_EXAMPLE = {"consignee": "Tacheng Grain Co", "value": {"amount": 594_000
     },
 )
 async def list_documents(ucr: UcrInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
-    record, files = await gateway.opener.files(caller, identified(parse_ucr, ucr))
+    record, files = await gateway.opener.files(caller, validate_identifier(parse_ucr, ucr))
     listing = {"subject": record.ucr, "version": record.version, "files": [_file_view(each) for each in files]}
     return json_response(listing, 200, NO_STORE)
 
@@ -118,7 +118,7 @@ async def list_documents(ucr: UcrInPath, gateway: GatewayDep, caller: CallerDep)
     },
 )
 async def open_document(ucr: UcrInPath, sha256: Sha256, gateway: GatewayDep, caller: CallerDep) -> Response:
-    subject, digest = identified(parse_ucr, ucr), attachment_hash(sha256)
+    subject, digest = validate_identifier(parse_ucr, ucr), attachment_hash(sha256)
     with ExitStack() as slot:
         slot.enter_context(gateway.attaching.downloading(caller))
         document = await gateway.opener.document(caller, subject, digest, purpose="download")
@@ -141,7 +141,7 @@ async def open_document(ucr: UcrInPath, sha256: Sha256, gateway: GatewayDep, cal
     },
 )
 async def open_content(ucr: UcrInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
-    opened = await gateway.opener.declaration(caller, identified(parse_ucr, ucr), purpose="read")
+    opened = await gateway.opener.declaration(caller, validate_identifier(parse_ucr, ucr), purpose="read")
     head = {"subject": opened.record.ucr, "version": opened.record.version, "statement": opened.statement.hex()}
     return json_response({**head, "content": _json_value(opened.content)}, 200, NO_STORE)
 
@@ -165,7 +165,7 @@ async def list_openings(
     limit: Limit = None,
 ) -> Response:
     filters = "\n".join((gateway.config.origin, gateway.config.name, caller.id, "openings", about))
-    after, count = int(position_of(cursor, filters, gateway.cursors) or 0), page_items(gateway, limit)
+    after, count = int(position_of(cursor, filters, gateway.cursors) or 0), page_size(gateway, limit)
     found = await gateway.opener.log_page(caller, about, after, count + 1)
     views = [
         {

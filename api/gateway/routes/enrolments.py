@@ -20,10 +20,10 @@ from comity.api.gateway.routes.common import (
     NO_STORE,
     CallerDep,
     GatewayDep,
-    body_within,
     example,
     json_response,
     problems,
+    read_body,
 )
 from comity.api.problems import Problem
 from comity.contracts.catalogue import read_record
@@ -77,8 +77,8 @@ _THUMBPRINT: Hex32 = "6f1c2f6b0c9d7a3e5b8d4f20a1c3e5f7092b4d6f8a1c3e5072b4d6f809
         **problems("bad_request", "bad_identifier", "too_large", "body_too_slow", "overloaded"),
     },
 )
-async def ask_to_be_enrolled(request: Request, gateway: GatewayDep) -> Response:
-    body = await body_within(request, MAX_BODY_BYTES)
+async def request_enrolment(request: Request, gateway: GatewayDep) -> Response:
+    body = await read_body(request, MAX_BODY_BYTES)
     try:
         requested = EnrolmentRequest.model_validate_json(body)
         parse_participant_id(requested.participant)

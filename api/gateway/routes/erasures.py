@@ -15,13 +15,13 @@ from comity.api.gateway.routes.common import (
     NO_STORE,
     CallerDep,
     GatewayDep,
-    body_within,
     example,
     json_response,
     problems,
+    read_body,
     signed_body,
 )
-from comity.api.gateway.routes.paging import Limit, list_response, page_items, position_of
+from comity.api.gateway.routes.paging import Limit, list_response, page_size, position_of
 from comity.ledger.statement import MAX_STATEMENT_BYTES
 
 router = APIRouter(tags=["attachments"])
@@ -71,7 +71,7 @@ _EXAMPLE = {
     },
 )
 async def put_erasure(request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
-    raw = await body_within(request, MAX_STATEMENT_BYTES)
+    raw = await read_body(request, MAX_STATEMENT_BYTES)
     return json_response(await gateway.erasing.take(caller, raw), 200, NO_STORE)
 
 
@@ -101,6 +101,6 @@ async def list_erasures(
     # The cursor includes the gateway's name, because positions refer to its own database.
     filters = "\n".join((gateway.config.origin, gateway.config.name, caller.id, "erasures", about, str(open_only)))
     after = int(position_of(cursor, filters, gateway.cursors) or 0)
-    found, following = await gateway.erasing.page(caller, about, after, page_items(gateway, limit), open_only)
+    found, following = await gateway.erasing.page(caller, about, after, page_size(gateway, limit), open_only)
     views = [erasure_view(each) for each in found]
     return list_response("erasures", views, None if following is None else str(following), filters, gateway.cursors)

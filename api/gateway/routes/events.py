@@ -12,7 +12,7 @@ from fastapi.responses import StreamingResponse
 
 from comity.api.gateway.access import Principal
 from comity.api.gateway.capacity import client_of
-from comity.api.gateway.core import Event, Gateway
+from comity.api.gateway.core import Gateway, StreamEvent
 from comity.api.gateway.examples import EXAMPLE_EVENT, EXAMPLE_UCR
 from comity.api.gateway.routes.common import AUTHENTICATION, CallerDep, GatewayDep, problems
 from comity.api.problems import Problem
@@ -24,7 +24,7 @@ _EXAMPLE = f"id: 4711\nevent: statement\ndata: {json.dumps(EXAMPLE_EVENT)}\n\n: 
 router = APIRouter(tags=["events"])
 
 
-def encode_event(event: Event) -> bytes:
+def encode_event(event: StreamEvent) -> bytes:
     """Encode an event in the WHATWG server-sent events format. Without a statement, it only advances the event id."""
     statement = event.statement
     if statement is None:
@@ -44,7 +44,7 @@ def encode_event(event: Event) -> bytes:
     return f"id: {event.index}\nevent: statement\ndata: {json.dumps(data, separators=(',', ':'))}\n\n".encode()
 
 
-def first_of(from_index: int | None, last_event_id: str | None) -> int:
+def first_event_index(from_index: int | None, last_event_id: str | None) -> int:
     """Return the first log index to stream: the one after `Last-Event-ID`, or else `from_index`, or else 0."""
     if last_event_id is not None and last_event_id != "":
         if not (last_event_id.isascii() and last_event_id.isdigit() and len(last_event_id) <= 19):
@@ -99,7 +99,7 @@ async def get_events(
     last_event_id: Annotated[str | None, Header(description="The id of the last event that you have received.")] = None,
     address: Annotated[str, Depends(_address)] = "",
 ) -> StreamingResponse:
-    first = first_of(from_index, last_event_id)
+    first = first_event_index(from_index, last_event_id)
     gateway.admit_stream(caller, address)
     headers = {"Cache-Control": "no-store", "X-Accel-Buffering": "no"}
     return StreamingResponse(

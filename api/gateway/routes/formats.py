@@ -32,10 +32,10 @@ from comity.api.gateway.routes.common import (
     NO_STORE,
     CallerDep,
     GatewayDep,
-    body_within,
     example,
     json_response,
     problems,
+    read_body,
 )
 from comity.api.gateway.routes.subjects import MrnInPath, UcrInPath, check_sees_declaration, check_sees_movement
 from comity.api.gateway.upstream.feed import FeedPage
@@ -53,7 +53,7 @@ from comity.ledger.parsing.toml_text import TomlText
 
 # A declaration of 999 items has tens of thousands of elements, and parsing it is CPU-bound.
 IMPORT_MAX_BYTES = MAX_FILE_BYTES
-FIRST_HEARD_S = 1.0
+FIRST_CHECKPOINT_WAIT_S = 1.0
 EPCIS = epcis.MEDIA_TYPE
 JSON_LD = "application/ld+json"
 JSON = "application/json"
@@ -107,7 +107,7 @@ _XML_SHOWN = {"schema": {"type": "string"}, "example": _EXAMPLE_XML}
 _PROBLEMS = problems("bad_request", "bad_identifier", *AUTHENTICATION, "not_found", "validators_unreachable")
 
 
-def preferred(accept: str, offered: tuple[str, ...]) -> str:
+def preferred_media_type(accept: str, offered: tuple[str, ...]) -> str:
     """Return the offered media type that `Accept` prefers (RFC 9110 section 12.5.1), or else the first one."""
     qualities: dict[str, float] = {}
     for part in accept[:1024].split(","):
@@ -135,7 +135,7 @@ async def history_of(gateway: Gateway, subject: str) -> History:
     """Return all final entries about a subject."""
     finality = gateway.pool.finality
     with suppress(TimeoutError):
-        async with asyncio.timeout(FIRST_HEARD_S):  # a gateway that has just started has no checkpoint yet
+        async with asyncio.timeout(FIRST_CHECKPOINT_WAIT_S):  # a gateway that has just started has no checkpoint yet
             await finality.beyond(0)
     status, size = gateway.pool.best_status(), finality.size
     if status is None or size == 0:
@@ -371,7 +371,7 @@ async def post_import(
         raise Problem("bad_request", "set: expected FIELD=VALUE")
     # Parsing competes with statements for CPU, so each caller may import only a few files at a time.
     with gateway.attaching.uploading(caller):
-        raw = await body_within(request, IMPORT_MAX_BYTES)
+        raw = await read_body(request, IMPORT_MAX_BYTES)
         if not raw:
             raise Problem("empty_body")
         status = gateway.pool.best_status()

@@ -22,10 +22,10 @@ from comity.api.gateway.routes.common import (
     NO_STORE,
     CallerDep,
     GatewayDep,
-    body_within,
     example,
     json_response,
     problems,
+    read_body,
 )
 from comity.api.problems import Problem
 from comity.contracts.kernel.machine import OFFICER, SYSTEM, TERMINAL
@@ -122,10 +122,10 @@ def _terminal(gateway: Gateway, caller: Principal) -> str:
         **problems("bad_request", *AUTHENTICATION, "not_found", "too_large", "body_too_slow", "overloaded"),
     },
 )
-async def ask_for_person(lane: Lane, request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
+async def report_gate_alert(lane: Lane, request: Request, gateway: GatewayDep, caller: CallerDep) -> Response:
     terminal = _terminal(gateway, caller)
     try:
-        need = Need.model_validate_json(await body_within(request, MAX_BODY_BYTES))
+        need = Need.model_validate_json(await read_body(request, MAX_BODY_BYTES))
     except ValidationError as error:
         first = error.errors()[0]
         where = ".".join(map(str, first["loc"])) or "body"
@@ -142,7 +142,7 @@ async def ask_for_person(lane: Lane, request: Request, gateway: GatewayDep, call
     response_model=Told,
     responses={200: example({"told": True}), **problems(*AUTHENTICATION, "not_found", "overloaded")},
 )
-async def go_on_without_person(lane: Lane, gateway: GatewayDep, caller: CallerDep) -> Response:
+async def clear_gate_alert(lane: Lane, gateway: GatewayDep, caller: CallerDep) -> Response:
     await asyncio.to_thread(gateway.attended.settle, _terminal(gateway, caller), lane)
     return json_response({"told": True}, 200, NO_STORE)
 

@@ -33,9 +33,9 @@ from comity.ledger.tlog.tiles import ENTRIES, parse_tile_path, tile_width
 
 # A checkpoint may be cached but must be revalidated, because it changes with every block.
 REVALIDATE = {"Cache-Control": "no-cache"}
-FOR_EVER = "max-age=31536000, immutable"
+CACHE_IMMUTABLE = "max-age=31536000, immutable"
 # A partial tile never changes either, but the full tile soon replaces it.
-A_MINUTE = "max-age=60"
+CACHE_ONE_MINUTE = "max-age=60"
 GZIP_LEVEL = 5
 # Smaller bodies are compressed faster than a thread starts.
 GZIP_THREAD_BYTES = 16 * 1024
@@ -59,13 +59,13 @@ def _missing_problem(gateway: Gateway, is_in: Callable[[int], bool], detail: str
     `is_in` tests whether a log of a given final size contains the item. `GET /v1/status` may already have reported that
     size.
     """
-    reported_size = gateway.pool.said_to_be_final()
+    reported_size = gateway.pool.reported_final_size()
     if reported_size is None or is_in(reported_size):
         return Problem("state_not_final", "its checkpoint is on the way to this gateway", retry_after_ms=1_000)
     return Problem("not_found", detail)
 
 
-def takes_gzip(header: str) -> bool:
+def accepts_gzip(header: str) -> bool:
     """Return whether an Accept-Encoding header (RFC 9110 section 12.5.3) accepts gzip."""
     weights = {}
     for part in header.lower().split(","):
@@ -75,16 +75,16 @@ def takes_gzip(header: str) -> bool:
     return gzip_weight not in ("q=0", "q=0.0", "q=0.00", "q=0.000")
 
 
-def is_known(request: Request, tag: str) -> bool:
+def etag_matches(request: Request, tag: str) -> bool:
     """Return whether the request's If-None-Match header matches the entity tag (RFC 9110 section 13.1.2)."""
     header = request.headers.get("if-none-match", "")[:MAX_ENTITY_TAGS_CHARS]
     return any(each.strip().removeprefix("W/") in (tag, "*") for each in header.split(","))
 
 
-def tagged(request: Request, content: bytes, media_type: str, tag: str, headers: Mapping[str, str]) -> Response:
+def etag_response(request: Request, content: bytes, media_type: str, tag: str, headers: Mapping[str, str]) -> Response:
     """Return a response with an entity tag: the content, only its headers for HEAD, or 304 if the tag matches."""
     everything = {**headers, "ETag": tag}
-    if is_known(request, tag):
+    if etag_matches(request, tag):
         return Response(status_code=304, headers=everything)
     if request.method == "HEAD":
         return Response(headers={**everything, "Content-Length": str(len(content))}, media_type=media_type)
@@ -93,7 +93,7 @@ def tagged(request: Request, content: bytes, media_type: str, tag: str, headers:
 
 def _note_response(request: Request, note: bytes) -> Response:
     tag = f'"{hashlib.sha256(note).hexdigest()[:32]}"'
-    return tagged(request, note, "text/plain; charset=utf-8", tag, REVALIDATE)
+    return etag_response(request, note, "text/plain; charset=utf-8", tag, REVALIDATE)
 
 
 @router.get(
@@ -238,14 +238,14 @@ async def get_tile(request: Request, gateway: GatewayDep, path: TilePath) -> Res
         raise _missing_problem(
             gateway, lambda size: width <= tile_width(level, index, size), "beyond the newest final checkpoint"
         )
-    max_age = FOR_EVER if width == TILE_WIDTH else A_MINUTE
+    max_age = CACHE_IMMUTABLE if width == TILE_WIDTH else CACHE_ONE_MINUTE
     headers = {"Cache-Control": f"{'private' if level == ENTRIES else 'public'}, {max_age}"}
-    compressed = level == ENTRIES and takes_gzip(request.headers.get("accept-encoding", ""))
+    compressed = level == ENTRIES and accepts_gzip(request.headers.get("accept-encoding", ""))
     if level == ENTRIES:
         headers["Vary"] = "Accept-Encoding, Authorization"
     # The path includes the width, so its content never changes.
     tag = f'"{path}{"+gzip" if compressed else ""}"'
-    if is_known(request, tag):
+    if etag_matches(request, tag):
         return Response(status_code=304, headers={**headers, "ETag": tag})
     data = await gateway.tile(full_path, level, index, width)
     if data is None:
@@ -253,7 +253,7 @@ async def get_tile(request: Request, gateway: GatewayDep, path: TilePath) -> Res
     if compressed:
         headers["Content-Encoding"] = "gzip"
         data = await asyncio.to_thread(_gzip, data) if len(data) > GZIP_THREAD_BYTES else _gzip(data)
-    return tagged(request, data, "application/octet-stream", tag, headers)
+    return etag_response(request, data, "application/octet-stream", tag, headers)
 
 
 def _gzip(data: bytes) -> bytes:

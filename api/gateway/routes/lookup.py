@@ -8,7 +8,7 @@ from fastapi import APIRouter, Query
 from fastapi.responses import Response
 
 from comity.api.gateway.examples import EXAMPLE_MRN, EXAMPLE_UCR
-from comity.api.gateway.lookup import ASKED, Position, look_up, questions_of
+from comity.api.gateway.lookup import INDEX_KINDS, LookupPosition, look_up, parse_queries
 from comity.api.gateway.models import LookupPage
 from comity.api.gateway.routes.common import (
     AUTHENTICATION,
@@ -19,7 +19,7 @@ from comity.api.gateway.routes.common import (
     json_response,
     problems,
 )
-from comity.api.gateway.routes.paging import Limit, decode_cursor, encode_cursor, page_items
+from comity.api.gateway.routes.paging import Limit, decode_cursor, encode_cursor, page_size
 from comity.api.problems import Problem
 from comity.contracts.identify import MAX_TEXT_CHARS
 
@@ -98,13 +98,15 @@ async def get_lookup(
     limit: Limit = None,
 ) -> Response:
     given = (ucr, number, kz_number, cn_number, mrn, container, seal, vehicle, truck, participant)
-    named = {name: text for name, text in zip(ASKED, given, strict=True) if text}
+    named = {name: text for name, text in zip(INDEX_KINDS, given, strict=True) if text}
     if len(named) > 1:
         raise Problem("bad_request", f"expected one identifier, got {', '.join(named)}")
-    questions = questions_of(named, q)
+    questions = parse_queries(named, q)
     filters = "\n".join((gateway.config.origin, caller.id, *(f"{each.kind} {each.identifier}" for each in questions)))
-    start = Position() if cursor is None else Position.decode(decode_cursor(cursor, filters, gateway.cursors))
-    page = await look_up(gateway.pool, gateway.access, caller, questions, start, page_items(gateway, limit))
+    start = (
+        LookupPosition() if cursor is None else LookupPosition.decode(decode_cursor(cursor, filters, gateway.cursors))
+    )
+    page = await look_up(gateway.pool, gateway.access, caller, questions, start, page_size(gateway, limit))
     document = {
         "looked_for": [each.document() for each in questions],
         "found": page.found,

@@ -9,7 +9,7 @@ from fastapi.responses import Response
 
 from comity.api.gateway.examples import EXAMPLE_CHANGE_REPLY, EXAMPLE_MEMBERSHIP
 from comity.api.gateway.network_models import ChangeReply, MembershipDocument
-from comity.api.gateway.routes.common import NO_STORE, GatewayDep, body_within, example, json_response, problems
+from comity.api.gateway.routes.common import NO_STORE, GatewayDep, example, json_response, problems, read_body
 from comity.api.problems import Problem
 from comity.ledger.tlog.membership import MAX_CHANGE_BYTES
 
@@ -79,7 +79,7 @@ async def get_membership(gateway: GatewayDep) -> Response:
     },
 )
 async def change_membership(request: Request, gateway: GatewayDep) -> Response:
-    note = await body_within(request, MAX_CHANGE_BYTES)
+    note = await read_body(request, MAX_CHANGE_BYTES)
     reply = await gateway.pool.change_membership(note)
     if reply.state == "refused":
         raise Problem("change_refused", f"{reply.code}: {reply.detail}")

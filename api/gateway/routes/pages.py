@@ -11,7 +11,7 @@ from typing import Any
 from fastapi import Request
 from fastapi.responses import Response
 
-from comity.api.gateway.routes.log import tagged
+from comity.api.gateway.routes.log import etag_response
 from comity.api.problems import Problem
 
 MEDIA_TYPES = {
@@ -47,4 +47,4 @@ def page_response(request: Request, pages: Mapping[str, bytes], name: str, heade
     if content is None:
         raise Problem("not_found")
     tag = f'"{sha256(content).hexdigest()[:32]}"'
-    return tagged(request, content, MEDIA_TYPES[name.rpartition(".")[2]], tag, headers)
+    return etag_response(request, content, MEDIA_TYPES[name.rpartition(".")[2]], tag, headers)

@@ -22,7 +22,7 @@ CURSOR_CHECK_BYTES = 8
 Limit = Annotated[int | None, Query(ge=1, description="Maximum number of items; 50 by default.")]
 
 
-def page_items(gateway: Gateway, asked: int | None) -> int:
+def page_size(gateway: Gateway, asked: int | None) -> int:
     """Return the requested or default page size. Raises a Problem if it exceeds the gateway's limit."""
     limits = gateway.config.limits
     if asked is None:
@@ -36,7 +36,7 @@ def page_items(gateway: Gateway, asked: int | None) -> int:
 # gateway's key (`Gateway.cursors`), and a gateway with another key refuses it. This per-process key is the default.
 _PROCESS_BOX = SecretBox(random_bytes(SecretBox.KEY_SIZE))
 # Cursors survive restarts and upgrades. Increment this whenever the format of a position changes.
-POSITIONS = 1
+POSITION_FORMAT_VERSION = 1
 
 
 def position_of(cursor: str | None, filters: str, box: SecretBox = _PROCESS_BOX) -> str:
@@ -71,4 +71,4 @@ def decode_cursor(cursor: str, filters: str, box: SecretBox = _PROCESS_BOX) -> s
 
 
 def _digest(filters: str) -> bytes:
-    return hashlib.sha256(f"{POSITIONS}\n{filters}".encode()).digest()[:CURSOR_CHECK_BYTES]
+    return hashlib.sha256(f"{POSITION_FORMAT_VERSION}\n{filters}".encode()).digest()[:CURSOR_CHECK_BYTES]

@@ -32,8 +32,16 @@ from comity.api.gateway.routes.common import (
     json_response,
     problems,
 )
-from comity.api.gateway.routes.formats import EPCIS, JSON, JSON_LD, XML, declaration_wco, movement_epcis, preferred
-from comity.api.gateway.routes.paging import Limit, list_response, page_items, position_of
+from comity.api.gateway.routes.formats import (
+    EPCIS,
+    JSON,
+    JSON_LD,
+    XML,
+    declaration_wco,
+    movement_epcis,
+    preferred_media_type,
+)
+from comity.api.gateway.routes.paging import Limit, list_response, page_size, position_of
 from comity.api.gateway.routes.paging import decode_cursor as decode_cursor  # these two stood here before
 from comity.api.gateway.routes.paging import encode_cursor as encode_cursor
 from comity.api.gateway.routes.subjects import (
@@ -44,7 +52,7 @@ from comity.api.gateway.routes.subjects import (
     check_sees_movement,
     check_sees_participant,
 )
-from comity.api.gateway.viewers import parted
+from comity.api.gateway.viewers import former_devices
 from comity.api.problems import Problem
 from comity.contracts.catalogue import read_record
 from comity.contracts.escort.record import Movement, movement_authors
@@ -54,8 +62,8 @@ from comity.contracts.registry.record import Participant
 SCAN_PAGE_RECORDS = 200
 SCAN_MAX_RECORDS = 2_000
 DUE_MAX_S = 30 * 86_400
-DUE_LOOKED_AT = 200
-DUE_AT_FIRST = 5
+DUE_SCAN_LIMIT = 200
+DUE_FIRST_BATCH = 5
 MOVEMENT_PREFIX = "escort/"
 PARTICIPANT_PREFIX = "registry/"
 
@@ -107,7 +115,7 @@ async def get_declaration(
     consistency: Consistency = "local",
 ) -> Response:
     await check_sees_declaration(gateway, caller, ucr)
-    if preferred(request.headers.get("accept", ""), (JSON, XML)) == XML:
+    if preferred_media_type(request.headers.get("accept", ""), (JSON, XML)) == XML:
         return await declaration_wco(gateway, ucr)
     key = f"declaration/{ucr}"
     raw, size = await _record(gateway, key, consistency)
@@ -133,7 +141,7 @@ async def get_movement(
     consistency: Consistency = "local",
 ) -> Response:
     await check_sees_movement(gateway, caller, mrn)
-    media_type = preferred(request.headers.get("accept", ""), (JSON, EPCIS, JSON_LD))
+    media_type = preferred_media_type(request.headers.get("accept", ""), (JSON, EPCIS, JSON_LD))
     if media_type != JSON:
         return await movement_epcis(gateway, mrn, media_type)
     key = f"{MOVEMENT_PREFIX}{mrn}"
@@ -171,7 +179,7 @@ async def list_movements(
     cursor: Annotated[str | None, Query(max_length=256, description="`next` of the previous page.")] = None,
     limit: Limit = None,
 ) -> Response:
-    limit = page_items(gateway, limit)
+    limit = page_size(gateway, limit)
     wanted_states = tuple(filter(None, state or ()))
     if due_within_s is not None:
         if wanted_states or carrier:
@@ -218,7 +226,7 @@ async def _still_visible_views(
     """
 
     def is_doubtful(movement: Movement) -> bool:
-        return caller.id in movement_authors(movement) or caller.id in parted(movement)
+        return caller.id in movement_authors(movement) or caller.id in former_devices(movement)
 
     doubtful = [] if caller.sees_all else [each for _, each, _ in found if is_doubtful(each)]
     seen = await _visible(gateway, caller, doubtful) if doubtful else []
@@ -230,8 +238,8 @@ async def _due(gateway: Gateway, caller: Principal, within_s: int, after: str, l
     """Return a page of the movements whose deadline is within `within_s`. There are usually none, so start small."""
     until_s = time.time() + within_s
     views: list[dict[str, Any]] = []
-    at, more, asked, scanned = after.encode("latin-1"), True, DUE_AT_FIRST, 0
-    while more and scanned < DUE_LOOKED_AT:
+    at, more, asked, scanned = after.encode("latin-1"), True, DUE_FIRST_BATCH, 0
+    while more and scanned < DUE_SCAN_LIMIT:
         reply = await gateway.pool.listed(DUE, ((),), after=at, limit=asked)
         read = [(each.position, *read_record("escort", each.value)) for each in reply.records]
         due = [each for each in read if (each[2].deadline_s or until_s) <= until_s]
@@ -244,7 +252,7 @@ async def _due(gateway: Gateway, caller: Principal, within_s: int, after: str, l
                 views.append(kind.view(movement))
         more = reply.more and len(due) == len(read)
         scanned += len(read)
-        asked = DUE_LOOKED_AT - DUE_AT_FIRST
+        asked = DUE_SCAN_LIMIT - DUE_FIRST_BATCH
     return ListedPage(views, at.decode("latin-1") if more else None)
 
 
@@ -308,7 +316,7 @@ async def list_participants(
     cursor: Annotated[str | None, Query(max_length=256, description="`next` of the previous page.")] = None,
     limit: Limit = None,
 ) -> Response:
-    limit = page_items(gateway, limit)
+    limit = page_size(gateway, limit)
     filters = "\n".join((gateway.config.origin, caller.id, "participants", str(flagged_min), role))
     after = position_of(cursor, filters, gateway.cursors)
 

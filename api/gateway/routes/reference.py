@@ -8,7 +8,7 @@ from fastapi import APIRouter, Path
 from fastapi.responses import Response
 
 from comity.api.gateway.models import GoodsDocument, PlaceDocument
-from comity.api.gateway.routes.common import GatewayDep, example, identified, json_response, problems
+from comity.api.gateway.routes.common import GatewayDep, example, json_response, problems, validate_identifier
 from comity.api.problems import Problem
 from comity.contracts.kernel.identifiers import parse_hs
 
@@ -85,9 +85,9 @@ async def get_goods(
 ) -> Response:
     tables = gateway.listing.tables
     if len(code) in (8, 13) and code.isascii() and code.isdigit():
-        identified(parse_hs, code[:6])
+        validate_identifier(parse_hs, code[:6])
     elif len(code) not in (2, 4):
-        identified(parse_hs, code)
+        validate_identifier(parse_hs, code)
     if not tables.goods:
         raise Problem("not_found", "this gateway has no table of goods codes")
     line = tables.line_of(tables.nearest_line(code))

@@ -25,12 +25,12 @@ from comity.api.gateway.routes.common import (
     CallerDep,
     Consistency,
     GatewayDep,
-    body_within,
     example,
     json_response,
     problems,
+    read_body,
 )
-from comity.api.gateway.upstream.submission import Batch, Signed, Submitted
+from comity.api.gateway.upstream.submission import IncomingStatement, SubmissionBatch, SubmissionResult
 from comity.api.gateway.upstream.submit_results import (
     DEFAULT_RETRY_AFTER_MS,
     Accepted,
@@ -38,7 +38,7 @@ from comity.api.gateway.upstream.submit_results import (
     Unavailable,
     problem_of,
 )
-from comity.api.problems import Problem, of_malformed, retry_after_s
+from comity.api.problems import Problem, problem_from_malformed, retry_after_s
 from comity.ledger.errors import Malformed
 from comity.ledger.statement import MAX_STATEMENT_BYTES, parse_statement, parse_statement_sequence
 
@@ -175,10 +175,10 @@ async def submit_statements(
         timeout_ms = limits.final_timeout_ms if until_final else limits.submit_timeout_ms
     media_type = request.headers.get("content-type", "").partition(";")[0].strip().lower()
     if media_type == COSE:
-        raw = await body_within(request, MAX_STATEMENT_BYTES)
+        raw = await read_body(request, MAX_STATEMENT_BYTES)
         return await _submit_one(gateway, raw, until_final, _deadline_s(timeout_ms))
     if media_type == CBOR_SEQUENCE:
-        data = await body_within(request, limits.sequence_max_bytes)
+        data = await read_body(request, limits.sequence_max_bytes)
         return await _submit_sequence(gateway, data, until_final, _deadline_s(timeout_ms))
     raise Problem("unsupported_media_type", f"expected {COSE} or {CBOR_SEQUENCE}, got {media_type[:80]!r}")
 
@@ -188,7 +188,7 @@ def _deadline_s(timeout_ms: int) -> float:
     return asyncio.get_running_loop().time() + timeout_ms / 1000
 
 
-async def _require(gateway: Gateway, signed: Signed, deadline_s: float) -> None:
+async def _require(gateway: Gateway, signed: IncomingStatement, deadline_s: float) -> None:
     """Run `Gateway.require` for a statement, and raise a Problem if it does not finish by the deadline."""
     try:
         async with asyncio.timeout_at(deadline_s):
@@ -203,7 +203,7 @@ async def _submit_one(gateway: Gateway, raw: bytes, until_final: bool, deadline_
         raise Problem("empty_body")
     signed = gateway.signed(raw)
     await _require(gateway, signed, deadline_s)
-    batch = Batch(gateway.pool, [signed], gateway.refusals.submit, until_final=until_final)
+    batch = SubmissionBatch(gateway.pool, [signed], gateway.refusals.submit, until_final=until_final)
     (submitted,) = await batch.wait(deadline_s - asyncio.get_running_loop().time())
     gateway.metrics.count_answer(submitted.answer)
     problem = problem_of(submitted.answer)
@@ -220,9 +220,9 @@ async def _submit_sequence(gateway: Gateway, data: bytes, until_final: bool, dea
     try:
         raws = parse_statement_sequence(data, gateway.config.limits.sequence_max_statements)
     except Malformed as error:
-        raise of_malformed(error.code, str(error.args[0])) from error
+        raise problem_from_malformed(error.code, str(error.args[0])) from error
     results: list[dict[str, Any] | None] = []
-    good: list[Signed] = []
+    good: list[IncomingStatement] = []
     retry_after_ms = 0
     # Checks get half of the time, so that checked statements can still be answered. A retry handles the rest.
     begun_s = asyncio.get_running_loop().time()
@@ -239,7 +239,7 @@ async def _submit_sequence(gateway: Gateway, data: bytes, until_final: bool, dea
             if problem.is_for_later:
                 retry_after_ms = max(retry_after_ms, problem.retry_after_ms, 1)
     submitted = iter(
-        await Batch(gateway.pool, good, gateway.refusals.submit, until_final=until_final).wait(
+        await SubmissionBatch(gateway.pool, good, gateway.refusals.submit, until_final=until_final).wait(
             deadline_s - asyncio.get_running_loop().time()
         )
     )
@@ -256,7 +256,7 @@ async def _submit_sequence(gateway: Gateway, data: bytes, until_final: bool, dea
     return json_response({"results": results}, 200, headers)
 
 
-def _result(signed: Signed, submitted: Submitted) -> dict[str, Any]:
+def _result(signed: IncomingStatement, submitted: SubmissionResult) -> dict[str, Any]:
     answer = submitted.answer
     if isinstance(answer, Accepted):
         more: dict[str, Any] = {}

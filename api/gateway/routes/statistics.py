@@ -23,7 +23,7 @@ from comity.api.gateway.routes.common import (
     json_response,
     problems,
 )
-from comity.api.gateway.routes.paging import Limit, page_items
+from comity.api.gateway.routes.paging import Limit, page_size
 from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire
 from comity.contracts.kernel.identifiers import IdentifierError
@@ -201,7 +201,7 @@ async def get_passages(
 ) -> Response:
     if not caller.sees_all:
         raise Problem("not_found")
-    limit = page_items(gateway, limit)
+    limit = page_size(gateway, limit)
     query = wire.PassagesQuery(within=within, side=side or "", interval=interval, skip=skip, limit=limit)
     reply = await gateway.pool.passages(query)
     passages = [

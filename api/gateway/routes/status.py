@@ -11,7 +11,7 @@ from fastapi.responses import Response
 
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.examples import EXAMPLE_STATUS
-from comity.api.gateway.expiry import Ending, nearing
+from comity.api.gateway.expiry import Ending, expiring_soon
 from comity.api.gateway.network_models import Health, NetworkStatus
 from comity.api.gateway.routes.common import NO_STORE, GatewayDep, example, json_response
 from comity.api.gateway.upstream.channel import HEALTH_MISSES_MAX
@@ -23,7 +23,7 @@ router = APIRouter(tags=["status"])
 _FILES_OF_A_TOKEN = re.compile(r"(pkcs11:[^\s?]*)\?\S*?(?=:?(?:\s|$))")
 
 
-def for_everybody(state: str) -> str:
+def redact_state(state: str) -> str:
     """Remove PKCS#11 file paths from a validator's state text. Its own `/readyz` and log have the full text."""
     return _FILES_OF_A_TOKEN.sub(r"\1", state)
 
@@ -46,7 +46,7 @@ def network_status(gateway: Gateway) -> dict[str, Any]:
                 "size": status.size if status else 0,
                 "final_size": status.final_size if status else 0,
                 "halted": status.halted if status else "",
-                "state": for_everybody(status.state) if reachable and status else "",
+                "state": redact_state(status.state) if reachable and status else "",
             }
         )
     authorities = [
@@ -67,7 +67,7 @@ def network_status(gateway: Gateway) -> dict[str, Any]:
         "authority": gateway.config.authority,
         "token_audience": audience_of(gateway.config.origin, gateway.config.authority),
         "genesis_sha256": None if genesis_sha256 is None else genesis_sha256.hex(),
-        "state": for_everybody(best.state) if best else _no_validator_state(gateway),
+        "state": redact_state(best.state) if best else _no_validator_state(gateway),
         "state_code": (best.state_code or ("ready" if best.ready else "unknown")) if best else "no_validator",
         "ready": best is not None and best.ready and not best.halted,
         "size": best.size if best else 0,
@@ -135,7 +135,7 @@ def _expiries(gateway: Gateway) -> list[dict[str, Any]]:
     }
     return [
         {"what": each.what, **_named(each.what), "ends_ms": each.ends_ms, "within_days": each.within_days(now_ms)}
-        for each in nearing({*reported, *gateway.endings}, now_ms)
+        for each in expiring_soon({*reported, *gateway.endings}, now_ms)
     ]
 
 

@@ -9,7 +9,7 @@ from fastapi import Path
 from comity.api.gateway.access import Principal
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.examples import EXAMPLE_MRN, EXAMPLE_UCR
-from comity.api.gateway.routes.common import identified
+from comity.api.gateway.routes.common import validate_identifier
 from comity.api.problems import Problem
 from comity.contracts.kernel.identifiers import parse_mrn, parse_participant_id, parse_ucr
 
@@ -23,20 +23,20 @@ ParticipantInPath = Annotated[str, Path(description="Participant id.", examples=
 
 async def check_sees_declaration(gateway: Gateway, caller: Principal, ucr: str) -> None:
     """Raise a Problem unless `ucr` is a valid UCR and the caller may see its declaration."""
-    identified(parse_ucr, ucr)
+    validate_identifier(parse_ucr, ucr)
     if not await gateway.access.may_see_declaration(caller, ucr):
         raise Problem("not_found")
 
 
 async def check_sees_movement(gateway: Gateway, caller: Principal, mrn: str) -> None:
     """Raise a Problem unless `mrn` is a valid MRN and the caller may see its movement."""
-    identified(parse_mrn, mrn)
+    validate_identifier(parse_mrn, mrn)
     if not await gateway.access.may_see_movement(caller, mrn):
         raise Problem("not_found")
 
 
 def check_sees_participant(caller: Principal, participant_id: str) -> None:
     """Raise a Problem unless the participant id is valid and the caller may see that participant."""
-    identified(parse_participant_id, participant_id)
+    validate_identifier(parse_participant_id, participant_id)
     if not caller.sees_all and caller.id != participant_id:
         raise Problem("not_found")

@@ -15,7 +15,7 @@ from fastapi.responses import Response
 
 from comity.api.gateway.access import Principal
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.counts import COUNTED_TO
+from comity.api.gateway.counts import COUNT_LIMIT
 from comity.api.gateway.examples import EXAMPLE_MRN, EXAMPLE_UCR
 from comity.api.gateway.lists import listed_page, listed_records, viewers_of
 from comity.api.gateway.models import BeginningsDocument, CountsDocument, DeclarationPage, PossibleDocument, WorkPage
@@ -29,7 +29,7 @@ from comity.api.gateway.routes.common import (
     problems,
 )
 from comity.api.gateway.routes.contracts import MAX_CONTRACT_CHARS
-from comity.api.gateway.routes.paging import Limit, list_response, page_items, position_of
+from comity.api.gateway.routes.paging import Limit, list_response, page_size, position_of
 from comity.api.problems import Problem
 from comity.contracts.catalogue import CONTRACT_NAMES, contract_of, read_record
 from comity.contracts.execute import contract_key
@@ -61,7 +61,7 @@ _POSSIBLE = {
     "to": ["started", "at_border", "offered", "handed_over"],
     "refused": {"outcome_code": 302, "outcome": "movement_transition_not_allowed"},
 }
-_COUNTS = {"movements": {"started": 63, "held": 1}, "declarations": {"lodged": 4}, "counted_to": COUNTED_TO}
+_COUNTS = {"movements": {"started": 63, "held": 1}, "declarations": {"lodged": 4}, "counted_to": COUNT_LIMIT}
 _MOVEMENT = {"mrn": EXAMPLE_MRN, "state": "held", "pending": [{"event": "resume or abort", "by": "kz-kgd"}]}
 _WORK = {
     "key": f"escort/{EXAMPLE_MRN}",
@@ -120,7 +120,7 @@ async def list_declarations(
     limit: Limit = None,
     declarant: Annotated[str, Query(max_length=64, description="Only those that this participant lodged.")] = "",
 ) -> Response:
-    limit = page_items(gateway, limit)
+    limit = page_size(gateway, limit)
     if month is None and (heading or recognised is not None):
         raise Problem("bad_request", "heading and recognised: allowed only together with month")
     if month is not None and (status or recognition or not caller.sees_all):
@@ -171,7 +171,7 @@ async def get_work(
     cursor: Cursor = None,
     limit: Limit = None,
 ) -> Response:
-    limit = page_items(gateway, limit)
+    limit = page_size(gateway, limit)
     filters = "\n".join((gateway.config.origin, caller.id, WORK, str(contract), *sorted(caller.roles)))
     after = position_of(cursor, filters, gateway.cursors)
     facets = ((caller.authority, caller.id), tuple(sorted(caller.roles)), (contract,) if contract else ())
@@ -209,7 +209,7 @@ async def get_work(
         **problems("bad_request", *AUTHENTICATION, "not_found", "validators_unreachable"),
     },
 )
-async def get_beginnings(contract: ContractInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
+async def get_creating_actions(contract: ContractInPath, gateway: GatewayDep, caller: CallerDep) -> Response:
     if contract_of(contract) is None:
         raise Problem("not_found")
     actions = await _AllowedActions.of(gateway, caller)
@@ -267,7 +267,7 @@ async def get_possible(
     summary="How many movements and declarations there are in each state",
     description=(
         "For customs of either authority and auditors. Counts unfinished movements by state, and "
-        f"declarations that await the home authority's decision by status. Counting stops at {COUNTED_TO}. "
+        f"declarations that await the home authority's decision by status. Counting stops at {COUNT_LIMIT}. "
         "The counts are cached for two seconds."
     ),
     response_model=CountsDocument,

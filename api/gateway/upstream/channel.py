@@ -1,6 +1,6 @@
 """The state of a gateway's connection to one validator: its gRPC channel, open stream and in-flight statements.
 
-`Lane.rank` orders validators by local state alone, and `Backoff` spreads out reconnection attempts.
+`ValidatorChannel.rank` orders validators by local state alone, and `Backoff` spreads out reconnection attempts.
 `api.gateway.upstream.streams` opens the streams and delivers the responses.
 """
 
@@ -60,7 +60,7 @@ class Backoff:
 
 
 @dataclass(slots=True, eq=False)
-class InFlight:
+class InFlightStatement:
     """A submitted statement that has no response yet, and the callbacks that wait for it."""
 
     tag: int
@@ -73,7 +73,7 @@ class InFlight:
     orphaned_since_s: float = 0.0
 
 
-class Lane:
+class ValidatorChannel:
     """The connection to one validator: its gRPC channel, open stream and in-flight statements."""
 
     def __init__(self, endpoint: ValidatorEndpoint, channel: grpc.aio.Channel) -> None:
@@ -84,9 +84,9 @@ class Lane:
         self.misses = 0
         self.ahead_until_s = float("-inf")
         self.status: wire.ValidatorStatus | None = None
-        self.queue: deque[InFlight] = deque()
+        self.queue: deque[InFlightStatement] = deque()
         self.wake = asyncio.Event()
-        self.in_flight: dict[int, InFlight] = {}
+        self.in_flight: dict[int, InFlightStatement] = {}
         self.submit_call: Any = None
         self.follow_call: Any = None
 

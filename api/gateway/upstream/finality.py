@@ -15,7 +15,7 @@ import structlog
 log = structlog.get_logger("comity.api.gateway.upstream.finality")
 
 
-class Waiting:
+class FinalityWaiter:
     """A handle for a callback that waits for finality. `cancel` is idempotent and has no effect after the callback."""
 
     __slots__ = ("_cancelled", "callback")
@@ -30,13 +30,13 @@ class Waiting:
             self._cancelled()
 
 
-class Finality:
+class FinalityTracker:
     """Tracks the newest checkpoint that both authorities cosigned, and the callers that wait for a later one."""
 
     def __init__(self) -> None:
         self.size = 0
         self.checkpoint = b""
-        self._heap: list[tuple[int, int, Waiting]] = []
+        self._heap: list[tuple[int, int, FinalityWaiter]] = []
         self._cancelled = 0
         self._order = count()
         self._beyond: set[asyncio.Future[None]] = set()
@@ -46,9 +46,9 @@ class Finality:
         """The number of callbacks that wait for an entry to become final."""
         return len(self._heap) - self._cancelled
 
-    def when_final(self, index: int, callback: Callable[[], None]) -> Waiting:
+    def when_final(self, index: int, callback: Callable[[], None]) -> FinalityWaiter:
         """Call `callback` when entry `index` is final, immediately if it already is."""
-        waiting = Waiting(callback, self._one_cancelled)
+        waiting = FinalityWaiter(callback, self._one_cancelled)
         if index < self.size:
             waiting.callback = None
             callback()

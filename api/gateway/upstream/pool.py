@@ -23,13 +23,13 @@ import structlog
 
 from comity.api.gateway.config import ValidatorEndpoint
 from comity.api.gateway.supervisor import keep_running, task_is_cancelled
-from comity.api.gateway.upstream.channel import HEALTH_MISSES_MAX, Backoff, Lane, channel_to
-from comity.api.gateway.upstream.finality import Finality
-from comity.api.gateway.upstream.proof_batcher import ProofQuestions
+from comity.api.gateway.upstream.channel import HEALTH_MISSES_MAX, Backoff, ValidatorChannel, channel_to
+from comity.api.gateway.upstream.finality import FinalityTracker
+from comity.api.gateway.upstream.proof_batcher import ProofBatcher
 from comity.api.gateway.upstream.streams import SubmitStreams
 from comity.api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, NOT_CONFIRMED
 from comity.api.gateway.upstream.traces import StatementTraces
-from comity.api.gateway.viewers import RECORDS_AT_ONCE
+from comity.api.gateway.viewers import RECORDS_PER_QUERY
 from comity.api.problems import Problem
 from comity.api.proto import validator_pb2 as wire
 from comity.api.runtime.connection_errors import ReachabilityTracker, detail_of
@@ -59,7 +59,7 @@ Indexed = TypeVar("Indexed", wire.FindReply, wire.DwellReply, wire.PassagesReply
 Reply = TypeVar("Reply")
 
 
-class Age(Enum):
+class Freshness(Enum):
     """Whether a response includes all entries known to be final. `UNSAID` means that the response does not show it."""
 
     CURRENT = 1
@@ -67,7 +67,7 @@ class Age(Enum):
     UNSAID = 3
 
 
-class Wait(Protocol):
+class InterruptibleWait(Protocol):
     """A pending wait for responses that can be ended early at shutdown."""
 
     def give_up(self) -> None: ...
@@ -87,9 +87,9 @@ class ValidatorPool:
         request_timeout_s: float = 5.0,
         tracer: Tracer | None = None,
     ) -> None:
-        self.finality = Finality()
+        self.finality = FinalityTracker()
         self.unreachable = ReachabilityTracker(log)
-        self._lanes = [Lane(endpoint, channel_to(endpoint, credentials)) for endpoint in validators]
+        self._lanes = [ValidatorChannel(endpoint, channel_to(endpoint, credentials)) for endpoint in validators]
         self._request_timeout_s = request_timeout_s
         self._tasks: list[asyncio.Task[None]] = []
         self._follow_again = asyncio.Event()
@@ -102,11 +102,11 @@ class ValidatorPool:
             opened=self._follow_again.set,
             traces=None if tracer is None else StatementTraces(tracer, self.finality),
         )
-        self._proof_batcher = ProofQuestions(self._query_proofs)
+        self._proof_batcher = ProofBatcher(self._query_proofs)
         # Entries that a response reported as final, although their checkpoint may not have arrived yet.
         self._shown_final = 0
         self.stopping = False
-        self.waits: set[Wait] = set()
+        self.waits: set[InterruptibleWait] = set()
 
     # ---- lifecycle
 
@@ -141,7 +141,7 @@ class ValidatorPool:
     # ---- validator status
 
     @property
-    def lanes(self) -> Sequence[Lane]:
+    def lanes(self) -> Sequence[ValidatorChannel]:
         return self._lanes
 
     def best_status(self) -> wire.ValidatorStatus | None:
@@ -151,7 +151,7 @@ class ValidatorPool:
                 return lane.status
         return None
 
-    def said_to_be_final(self) -> int | None:
+    def reported_final_size(self) -> int | None:
         """Return the largest final size that a validator has reported, or None. Its checkpoint may not be here yet."""
         sizes = [lane.status.final_size for lane in self._lanes if lane.status is not None]
         return max(sizes, default=None)
@@ -163,12 +163,12 @@ class ValidatorPool:
             return ()
         return tuple(authority.name for authority in status.authorities if not authority.reachable)
 
-    def _ranked(self) -> list[Lane]:
+    def _ranked(self) -> list[ValidatorChannel]:
         return [lane for _, lane in sorted(enumerate(self._lanes), key=lambda pair: pair[1].rank(pair[0]))]
 
     # ---- health, finality, time-outs
 
-    async def _run_health(self, lane: Lane) -> None:
+    async def _run_health(self, lane: ValidatorChannel) -> None:
         reported_size = 0
         while True:
             try:
@@ -188,7 +188,7 @@ class ValidatorPool:
             self._reconsider_following()
             await asyncio.sleep(HEALTH_INTERVAL_S)
 
-    def _should_follow(self, lane: Lane) -> bool:
+    def _should_follow(self, lane: ValidatorChannel) -> bool:
         """Return whether to follow this validator's checkpoints: it receives the statements, or was recently ahead."""
         if not lane.up or lane.misses >= HEALTH_MISSES_MAX:
             return False
@@ -200,7 +200,7 @@ class ValidatorPool:
                 _cancel(lane.follow_call)
         self._follow_again.set()
 
-    async def _run_follow(self, lane: Lane) -> None:
+    async def _run_follow(self, lane: ValidatorChannel) -> None:
         """Receive final checkpoints from one validator whenever it should be followed."""
         backoff = Backoff()
         while True:
@@ -233,7 +233,7 @@ class ValidatorPool:
         method: str,
         request: Any,
         reply_type: type[Reply],
-        age: Callable[[Reply, int], Age],
+        age: Callable[[Reply, int], Freshness],
     ) -> Reply:
         """Query the validators from best to worst, in two rounds with a pause, within one overall time-out.
 
@@ -256,7 +256,7 @@ class ValidatorPool:
                 try:
                     reply: Reply = await getattr(lane.stub, method)(request, timeout=timeout_s)
                     found = age(reply, known)
-                    if found is Age.UNSAID:
+                    if found is Freshness.UNSAID:
                         found, reply = await self._query_after_status(lane, method, request, timeout_s, known)
                 except grpc.aio.AioRpcError as error:
                     details = error.details() or ""
@@ -265,7 +265,7 @@ class ValidatorPool:
                     if details.startswith(NOT_CONFIRMED):
                         unconfirmed = details.removeprefix(NOT_CONFIRMED)
                     continue
-                if found is Age.CURRENT:
+                if found is Freshness.CURRENT:
                     self._shown_final = max(self._shown_final, _shown_as_final(reply))
                     return reply
                 behind = ever_behind = True
@@ -279,13 +279,13 @@ class ValidatorPool:
         raise Problem("validators_unreachable", detail, retry_after_ms=DEFAULT_RETRY_AFTER_MS)
 
     async def _query_after_status(
-        self, lane: Lane, method: str, request: Any, timeout_s: float, known: int
-    ) -> tuple[Age, Any]:
+        self, lane: ValidatorChannel, method: str, request: Any, timeout_s: float, known: int
+    ) -> tuple[Freshness, Any]:
         """Check that the validator has caught up, then repeat the query: the first response may predate that."""
         lane.status = await lane.stub.GetStatus(wire.StatusQuery(), timeout=timeout_s)
         if lane.status.final_size < known:
-            return Age.BEHIND, None
-        return Age.CURRENT, await getattr(lane.stub, method)(request, timeout=timeout_s)
+            return Freshness.BEHIND, None
+        return Freshness.CURRENT, await getattr(lane.stub, method)(request, timeout=timeout_s)
 
     async def statement(self, statement_id: bytes, *, linearizable: bool = False) -> wire.StatementInfo:
         query = wire.StatementQuery(id=statement_id, linearizable=linearizable)
@@ -319,7 +319,7 @@ class ValidatorPool:
             "GetFurther",
             wire.FurtherQuery(),
             wire.FurtherReply,
-            lambda reply, _: Age.CURRENT if reply.checkpoint else Age.UNSAID,
+            lambda reply, _: Freshness.CURRENT if reply.checkpoint else Freshness.UNSAID,
         )
 
     async def receipts(self, statement_id: bytes, authority: str = "") -> wire.ReceiptsReply:
@@ -342,11 +342,11 @@ class ValidatorPool:
         return await self._query("GetRecords", query, wire.RecordsReply, _age_of_records)
 
     async def records(self, keys: Iterable[str]) -> dict[str, bytes]:
-        """Return the existing records with these keys, split into queries of at most `RECORDS_AT_ONCE` keys."""
+        """Return the existing records with these keys, split into queries of at most `RECORDS_PER_QUERY` keys."""
         asked = list(keys)
         found: dict[str, bytes] = {}
-        for first in range(0, len(asked), RECORDS_AT_ONCE):
-            reply = await self.records_reply(asked[first : first + RECORDS_AT_ONCE])
+        for first in range(0, len(asked), RECORDS_PER_QUERY):
+            reply = await self.records_reply(asked[first : first + RECORDS_PER_QUERY])
             found |= {record.key: record.value for record in reply.records}
         return found
 
@@ -416,11 +416,11 @@ class ValidatorPool:
         """Query a log index. Responses from a validator that is still building the index are discarded."""
         incomplete: list[Indexed] = []
 
-        def age(reply: Indexed, known: int) -> Age:
+        def age(reply: Indexed, known: int) -> Freshness:
             if not reply.complete:
                 incomplete.append(reply)
-                return Age.BEHIND
-            return Age.CURRENT if current(reply, known) else Age.BEHIND
+                return Freshness.BEHIND
+            return Freshness.CURRENT if current(reply, known) else Freshness.BEHIND
 
         try:
             return await self._query(method, query, reply_type, age)
@@ -475,7 +475,7 @@ class ValidatorPool:
             raise Problem("validators_unreachable", detail, retry_after_ms=DEFAULT_RETRY_AFTER_MS)
         return found
 
-    async def _evidence_of(self, lane: Lane) -> list[wire.EvidenceBundle]:
+    async def _evidence_of(self, lane: ValidatorChannel) -> list[wire.EvidenceBundle]:
         """Fetch all evidence bundles of one validator, page by page."""
         bundles: dict[str, wire.EvidenceBundle] = {}
         for _ in range(MAX_EVIDENCE_MESSAGES):
@@ -501,45 +501,45 @@ def _shown_as_final(reply: object) -> int:
     return 0
 
 
-def _age_of_statement(reply: wire.StatementInfo, known: int) -> Age:
+def _age_of_statement(reply: wire.StatementInfo, known: int) -> Freshness:
     if not reply.found:
-        return Age.UNSAID
-    return Age.CURRENT if reply.final or reply.index >= known else Age.BEHIND
+        return Freshness.UNSAID
+    return Freshness.CURRENT if reply.final or reply.index >= known else Freshness.BEHIND
 
 
-def _age_of_proof(reply: wire.ProofReply, known: int) -> Age:
-    return Age.CURRENT if reply.found and reply.final and reply.proof else Age.UNSAID
+def _age_of_proof(reply: wire.ProofReply, known: int) -> Freshness:
+    return Freshness.CURRENT if reply.found and reply.final and reply.proof else Freshness.UNSAID
 
 
-def _age_of_receipts(reply: wire.ReceiptsReply, known: int) -> Age:
-    return Age.CURRENT if reply.found and reply.final else Age.UNSAID
+def _age_of_receipts(reply: wire.ReceiptsReply, known: int) -> Freshness:
+    return Freshness.CURRENT if reply.found and reply.final else Freshness.UNSAID
 
 
-def _age_of_status(reply: wire.StatusProofReply, known: int) -> Age:
-    return Age.CURRENT if reply.size >= known or not reply.size else Age.BEHIND
+def _age_of_status(reply: wire.StatusProofReply, known: int) -> Freshness:
+    return Freshness.CURRENT if reply.size >= known or not reply.size else Freshness.BEHIND
 
 
-def _age_of_anything(reply: object, known: int) -> Age:
-    return Age.CURRENT
+def _age_of_anything(reply: object, known: int) -> Freshness:
+    return Freshness.CURRENT
 
 
-def _age_of_entries(reply: wire.EntriesReply, known: int) -> Age:
+def _age_of_entries(reply: wire.EntriesReply, known: int) -> Freshness:
     """Treat an empty page as the end of the log only if the validator has all final entries."""
-    return Age.CURRENT if reply.entries or reply.next >= known else Age.BEHIND
+    return Freshness.CURRENT if reply.entries or reply.next >= known else Freshness.BEHIND
 
 
-def _age_of_tile(reply: wire.TileReply, known: int) -> Age:
-    return Age.CURRENT if reply.found else Age.UNSAID
+def _age_of_tile(reply: wire.TileReply, known: int) -> Freshness:
+    return Freshness.CURRENT if reply.found else Freshness.UNSAID
 
 
-def _age_of_pass(reply: wire.PassReply, known: int) -> Age:
+def _age_of_pass(reply: wire.PassReply, known: int) -> Freshness:
     if not reply.crossing_pass:
-        return Age.UNSAID if reply.refused in REFUSED_BY_STATE else Age.CURRENT
-    return Age.CURRENT if parse_pass(reply.crossing_pass).facts.size >= known else Age.BEHIND
+        return Freshness.UNSAID if reply.refused in REFUSED_BY_STATE else Freshness.CURRENT
+    return Freshness.CURRENT if parse_pass(reply.crossing_pass).facts.size >= known else Freshness.BEHIND
 
 
-def _age_of_records(reply: wire.RecordsReply, known: int) -> Age:
-    return Age.CURRENT if reply.size >= known else Age.BEHIND
+def _age_of_records(reply: wire.RecordsReply, known: int) -> Freshness:
+    return Freshness.CURRENT if reply.size >= known else Freshness.BEHIND
 
 
 def _cancel(call: Any) -> None:

@@ -17,13 +17,13 @@ from comity.api.gateway.upstream.submit_results import MAX_PROOFS
 from comity.api.proto import validator_pb2 as wire
 
 # Takes statement ids. Returns one reply for each, in order, or no replies at all.
-Ask = Callable[[Sequence[bytes]], Awaitable[Sequence[wire.ProofReply]]]
+FetchProofs = Callable[[Sequence[bytes]], Awaitable[Sequence[wire.ProofReply]]]
 
 
-class ProofQuestions:
+class ProofBatcher:
     """Combines concurrent proof requests into batches. `proof` works only while `run` is running."""
 
-    def __init__(self, ask: Ask) -> None:
+    def __init__(self, ask: FetchProofs) -> None:
         self._ask = ask
         self._waiting: deque[tuple[bytes, asyncio.Future[wire.ProofReply | None]]] = deque()
         self._arrived = asyncio.Event()

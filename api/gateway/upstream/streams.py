@@ -21,17 +21,17 @@ import grpc.aio
 import structlog
 
 from comity.api.gateway.supervisor import task_is_cancelled
-from comity.api.gateway.upstream.channel import Backoff, Callback, InFlight, Lane
+from comity.api.gateway.upstream.channel import Backoff, Callback, InFlightStatement, ValidatorChannel
 from comity.api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, Answer, Unavailable, answer_of
 from comity.api.gateway.upstream.traces import StatementTraces
 from comity.api.proto import validator_pb2 as wire
 
 BATCH_MAX_STATEMENTS = 256
 BATCH_MAX_BYTES = 512 * 1024
-GATHER_PART = 0.25
-GATHER_MAX_S = 0.04
+BATCH_DELAY_FRACTION = 0.25
+BATCH_DELAY_MAX_S = 0.04
 CONNECT_TIMEOUT_S = 2.0
-STREAMS_DOWN_PATIENCE_S = 2.0
+STREAMS_DOWN_TIMEOUT_S = 2.0
 SWEEP_INTERVAL_S = 0.1
 
 # Exceptions that gRPC raises when a call ends while it is in use.
@@ -48,7 +48,7 @@ class SubmitStreams:
 
     def __init__(
         self,
-        lanes: Sequence[Lane],
+        lanes: Sequence[ValidatorChannel],
         *,
         in_flight_max: int,
         in_flight_max_bytes: int,
@@ -66,9 +66,9 @@ class SubmitStreams:
         self._opened = opened
         self.in_flight_bytes = 0
         self.resent = 0
-        self._by_id: dict[bytes, InFlight] = {}
-        self._by_deadline: deque[InFlight] = deque()
-        self._orphans: deque[InFlight] = deque()
+        self._by_id: dict[bytes, InFlightStatement] = {}
+        self._by_deadline: deque[InFlightStatement] = deque()
+        self._orphans: deque[InFlightStatement] = deque()
         self._tags = count(1)
         self._closing = False
 
@@ -109,7 +109,7 @@ class SubmitStreams:
             callback(Unavailable("overloaded", detail, DEFAULT_RETRY_AFTER_MS))
             return
         deadline_s = asyncio.get_running_loop().time() + self._timeout_s
-        item = InFlight(next(self._tags), statement_id, raw, deadline_s, [callback])
+        item = InFlightStatement(next(self._tags), statement_id, raw, deadline_s, [callback])
         self._by_id[statement_id] = item
         self.in_flight_bytes += len(raw)
         self._by_deadline.append(item)
@@ -117,7 +117,7 @@ class SubmitStreams:
             self.traces.taken(statement_id)
         self._dispatch(item)
 
-    def _dispatch(self, item: InFlight) -> None:
+    def _dispatch(self, item: InFlightStatement) -> None:
         """Queue a statement on the best open stream, or keep it until a stream opens."""
         best = self._best_stream(item.tried)
         if best is None:
@@ -129,14 +129,14 @@ class SubmitStreams:
         best.queue.append(item)
         best.wake.set()
 
-    def _best_stream(self, tried: tuple[str, ...]) -> Lane | None:
+    def _best_stream(self, tried: tuple[str, ...]) -> ValidatorChannel | None:
         """Return the best open stream, preferring one that has not been tried."""
         open_lanes = [(position, lane) for position, lane in enumerate(self._lanes) if lane.up]
         if not open_lanes:
             return None
         return min(open_lanes, key=lambda pair: (pair[1].name in tried, *pair[1].rank(pair[0])))[1]
 
-    def _answer(self, item: InFlight, answer: Answer) -> None:
+    def _answer(self, item: InFlightStatement, answer: Answer) -> None:
         if item.answered:
             return  # the same statement may be in flight again by now
         item.answered = True
@@ -152,7 +152,7 @@ class SubmitStreams:
             except Exception:
                 log.error("not_told", what="an answer", exc_info=True)
 
-    def _take_result(self, lane: Lane, result: wire.Result) -> None:
+    def _take_result(self, lane: ValidatorChannel, result: wire.Result) -> None:
         item = lane.in_flight.pop(result.tag, None)
         if item is None or item.answered:
             return
@@ -171,7 +171,7 @@ class SubmitStreams:
 
     # ---- one stream
 
-    async def _run_stream(self, lane: Lane) -> None:
+    async def _run_stream(self, lane: ValidatorChannel) -> None:
         backoff = Backoff()
         while True:
             try:
@@ -201,7 +201,7 @@ class SubmitStreams:
             self._stream_closed(lane, reason)
             await asyncio.sleep(backoff.next_s())
 
-    async def _pump(self, lane: Lane, call: Any, backoff: Backoff) -> None:
+    async def _pump(self, lane: ValidatorChannel, call: Any, backoff: Backoff) -> None:
         """Run the writer and the reader of a stream until either stops."""
         writer = asyncio.create_task(self._write(lane, call))
         reader = asyncio.create_task(self._read(lane, call, backoff))
@@ -215,7 +215,7 @@ class SubmitStreams:
             call.cancel()
             await asyncio.gather(writer, reader, return_exceptions=True)
 
-    async def _write(self, lane: Lane, call: Any) -> None:
+    async def _write(self, lane: ValidatorChannel, call: Any) -> None:
         queue = lane.queue
         item_type = wire.SubmitRequest.Item
         while True:
@@ -234,7 +234,7 @@ class SubmitStreams:
                     if len(queue) < BATCH_MAX_STATEMENTS:
                         await asyncio.sleep(self._batching_delay_s(lane))
 
-    def _batching_delay_s(self, lane: Lane) -> float:
+    def _batching_delay_s(self, lane: ValidatorChannel) -> float:
         """Return the batching delay before the next message. Every message costs the validator CPU time.
 
         The delay is a fraction of the oldest statement's waiting time, so it is short while the validator keeps up.
@@ -243,15 +243,15 @@ class SubmitStreams:
         if oldest is None:
             return 0.0
         waited_s = asyncio.get_running_loop().time() - (oldest.deadline_s - self._timeout_s)
-        return min(GATHER_MAX_S, waited_s * GATHER_PART)
+        return min(BATCH_DELAY_MAX_S, waited_s * BATCH_DELAY_FRACTION)
 
-    async def _read(self, lane: Lane, call: Any, backoff: Backoff) -> None:
+    async def _read(self, lane: ValidatorChannel, call: Any, backoff: Backoff) -> None:
         async for reply in call:
             backoff.reset()
             for result in reply.results:
                 self._take_result(lane, result)
 
-    def _stream_opened(self, lane: Lane) -> None:
+    def _stream_opened(self, lane: ValidatorChannel) -> None:
         lane.up = True
         log.info("validator_stream_opened", validator=lane.name)
         self._opened()
@@ -261,7 +261,7 @@ class SubmitStreams:
                 item.tried = ()
                 self._dispatch(item)
 
-    def _stream_closed(self, lane: Lane, reason: str) -> None:
+    def _stream_closed(self, lane: ValidatorChannel, reason: str) -> None:
         if lane.up and not self._closing:
             log.warning("validator_stream_closed", validator=lane.name, reason=reason, in_flight=len(lane.in_flight))
         lane.up = False
@@ -286,7 +286,7 @@ class SubmitStreams:
                     self._answer(item, self._out_of_time(f"no answer within {self._timeout_s:g} s"))
             while self._orphans:
                 oldest = self._orphans[0]
-                if not oldest.answered and now_s - oldest.orphaned_since_s < STREAMS_DOWN_PATIENCE_S:
+                if not oldest.answered and now_s - oldest.orphaned_since_s < STREAMS_DOWN_TIMEOUT_S:
                     break
                 item = self._orphans.popleft()
                 if not item.answered:

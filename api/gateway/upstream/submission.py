@@ -11,8 +11,8 @@ from contextlib import suppress
 from functools import partial
 from typing import NamedTuple, TypeAlias
 
-from comity.api.gateway.reference_tables import Unlisted
-from comity.api.gateway.upstream.finality import Waiting
+from comity.api.gateway.reference_tables import UnlistedCode
+from comity.api.gateway.upstream.finality import FinalityWaiter
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, Accepted, Answer, Unavailable
 
@@ -20,7 +20,7 @@ from comity.api.gateway.upstream.submit_results import DEFAULT_RETRY_AFTER_MS, A
 Submit: TypeAlias = Callable[[bytes, bytes, Callable[[Answer], None]], None]
 
 
-class Signed(NamedTuple):
+class IncomingStatement(NamedTuple):
     """A submitted statement, with the hashes of the files that it requires and its codes that no reference table
     lists.
     """
@@ -28,13 +28,13 @@ class Signed(NamedTuple):
     id: bytes
     raw: bytes
     envelope: bytes | None = None
-    unlisted: tuple[Unlisted, ...] = ()
+    unlisted: tuple[UnlistedCode, ...] = ()
     goods: bytes | None = None
     is_for_other_ledger: bool = False
     documents: tuple[bytes, ...] = ()
 
 
-class Submitted(NamedTuple):
+class SubmissionResult(NamedTuple):
     """The result of submitting one statement: the response, whether it became final, and any unreachable
     authorities.
     """
@@ -44,14 +44,16 @@ class Submitted(NamedTuple):
     missing_authorities: tuple[str, ...] = ()
 
 
-class Batch:
-    """Statements submitted together. `wait` returns one `Submitted` for each, in order."""
+class SubmissionBatch:
+    """Statements submitted together. `wait` returns one `SubmissionResult` for each, in order."""
 
-    def __init__(self, pool: ValidatorPool, statements: Sequence[Signed], submit: Submit, *, until_final: bool) -> None:
+    def __init__(
+        self, pool: ValidatorPool, statements: Sequence[IncomingStatement], submit: Submit, *, until_final: bool
+    ) -> None:
         self._pool = pool
         self._until_final = until_final
         self._answers: list[Answer | None] = [None] * len(statements)
-        self._waiting: list[Waiting] = []
+        self._waiting: list[FinalityWaiter] = []
         self._left = len(statements)
         self._done: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         for position, statement in enumerate(statements):
@@ -76,7 +78,7 @@ class Batch:
         if not self._done.done():
             self._done.set_result(None)
 
-    async def wait(self, timeout_s: float) -> list[Submitted]:
+    async def wait(self, timeout_s: float) -> list[SubmissionResult]:
         """Wait at most `timeout_s`, and return the result of each statement in order."""
         self._pool.waits.add(self)
         try:
@@ -94,7 +96,7 @@ class Batch:
                 answer = self._unanswered()
             final = isinstance(answer, Accepted) and answer.index < final_size
             missing = () if final or not self._until_final else self._pool.missing_authorities()
-            submitted.append(Submitted(answer, final, missing))
+            submitted.append(SubmissionResult(answer, final, missing))
         return submitted
 
     def _unanswered(self) -> Unavailable:

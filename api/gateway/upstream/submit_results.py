@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TypeAlias
 
-from comity.api.problems import Problem, of_malformed, of_rejection, of_untrue
+from comity.api.problems import Problem, problem_from_malformed, problem_from_rejection, problem_from_untrue
 from comity.api.proto import validator_pb2 as wire
 
 
@@ -89,9 +89,9 @@ def problem_of(answer: Answer) -> Problem | None:
     if isinstance(answer, Accepted):
         return None
     if isinstance(answer, Rejected):
-        return of_rejection(answer.code, answer.name, answer.detail)
+        return problem_from_rejection(answer.code, answer.name, answer.detail)
     if isinstance(answer, Refused):
-        return (of_malformed if answer.malformed else of_untrue)(answer.code, answer.detail)
+        return (problem_from_malformed if answer.malformed else problem_from_untrue)(answer.code, answer.detail)
     return Problem(
         answer.code,
         answer.detail,

@@ -6,7 +6,7 @@ import time
 from functools import partial
 from typing import TYPE_CHECKING
 
-from comity.api.gateway.upstream.finality import Finality
+from comity.api.gateway.upstream.finality import FinalityTracker
 from comity.api.gateway.upstream.submit_results import Accepted, Answer, Refused, Rejected
 
 if TYPE_CHECKING:  # OpenTelemetry is loaded only when tracing is configured
@@ -16,7 +16,7 @@ if TYPE_CHECKING:  # OpenTelemetry is loaded only when tracing is configured
 class StatementTraces:
     """Records tracing spans for submitted statements until they are final. Use it only from the event loop."""
 
-    def __init__(self, tracer: Tracer, finality: Finality) -> None:
+    def __init__(self, tracer: Tracer, finality: FinalityTracker) -> None:
         self._tracer = tracer
         self._finality = finality
         self._began_ns: dict[bytes, int] = {}

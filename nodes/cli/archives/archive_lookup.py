@@ -14,7 +14,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from comity.api.gateway.lookup import Position, look_up, questions_of
+from comity.api.gateway.lookup import LookupPosition, look_up, parse_queries
 from comity.api.gateway.viewers import Principal, Viewers
 from comity.api.problems import Problem
 from comity.contracts.archived_state import ArchivedState
@@ -58,10 +58,10 @@ class ArchiveLookup:
     def find(self, identifier: str, *, kind: str = "", page_items: int = 100) -> Iterator[dict[str, Any]]:
         """Every record that an identifier belongs to, newest first; its kind guessed if not said."""
         try:
-            questions = questions_of({kind: identifier} if kind else {}, "" if kind else identifier)
+            questions = parse_queries({kind: identifier} if kind else {}, "" if kind else identifier)
         except Problem as problem:
             stop(problem.detail, EXIT_MISUSE)
-        at: Position | None = Position()
+        at: LookupPosition | None = LookupPosition()
         while at is not None:
             page = asyncio.run(look_up(_Files(self), _Everything(), _READER, questions, at, page_items))
             yield from page.found

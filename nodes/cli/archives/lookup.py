@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from comity.api.client.http import Client
     from comity.nodes.cli.archives.archive_lookup import ArchiveLookup
 
-# As in api.gateway.lookup.ASKED, which the light install does not have; tests hold the two against each other.
+# As in api.gateway.lookup.INDEX_KINDS, which the light install does not have; tests hold the two against each other.
 KINDS = ("ucr", "number", "kz_number", "cn_number", "mrn", "container", "seal", "vehicle", "truck", "participant")
 MAX_FOUND = 100_000
 _DAY_MS = 86_400_000

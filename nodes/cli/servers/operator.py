@@ -320,7 +320,7 @@ def gateway_run(path: Path) -> None:
     from comity.api.runtime.logs import capture_python_logs, configure_logs, silence_grpc
 
     silence_grpc()
-    from comity.api.gateway.files.store import DirectoryTaken
+    from comity.api.gateway.files.store import DirectoryLocked
     from comity.api.gateway.reference_tables import TableError
     from comity.api.gateway.serve import run_gateway
     from comity.nodes.config import ConfigError, load_gateway_config
@@ -335,7 +335,7 @@ def gateway_run(path: Path) -> None:
             run_gateway(config)
     except TableError as error:
         _misuse(f"{config.name} cannot read its reference tables: {error}")
-    except DirectoryTaken as error:
+    except DirectoryLocked as error:
         click.echo(f"error: {error}; stop it, or give this one its own directory under [attachments]", err=True)
         raise SystemExit(EXIT_UNAVAILABLE) from error
     except OSError as error:

@@ -19,7 +19,7 @@ from fastapi import FastAPI
 
 from comity.api.gateway.access import Principal
 from comity.api.gateway.config import AttachmentLimits, GatewayConfig, ValidatorEndpoint
-from comity.api.gateway.core import Event, Gateway
+from comity.api.gateway.core import Gateway, StreamEvent
 from comity.api.gateway.grpc_service import DeviceService
 from comity.api.gateway.http import create_app
 from comity.api.gateway.reference_tables import read_tables
@@ -68,10 +68,10 @@ def ledger_of(story: Story[RealLedger]) -> FakeLedger:
     return served
 
 
-class UntilNow(Gateway):
+class FiniteStreamGateway(Gateway):
     """A gateway whose event streams end at the end of the log."""
 
-    async def events(self, principal: Principal, first: int, subject: str = "") -> AsyncIterator[Event]:
+    async def events(self, principal: Principal, first: int, subject: str = "") -> AsyncIterator[StreamEvent]:
         async for event in super().events(principal, first, subject):
             if event.statement is None:
                 return
@@ -84,7 +84,7 @@ class Answer:
     body: bytes
 
 
-class Asked(ABC):
+class GatewayProbe(ABC):
     """A client for one gateway under test."""
 
     app: FastAPI
@@ -102,7 +102,7 @@ class Asked(ABC):
         """Make one gRPC call."""
 
 
-class AskedHere(Asked):
+class InProcessProbe(GatewayProbe):
     """A gateway that is called directly, without sockets."""
 
     def __init__(self, gateway: Gateway, now_ms: int) -> None:
@@ -159,12 +159,12 @@ class AskedHere(Asked):
         context = Context(token)
         try:
             reply = await getattr(DeviceService(self.gateway), method)(request, context)
-        except Ended as ended:
+        except CallAborted as ended:
             return ended.code, context.written
         return grpc.StatusCode.OK, context.written if reply is None else [reply]
 
 
-class Ended(Exception):
+class CallAborted(Exception):
     """A gRPC call was aborted with this status."""
 
     def __init__(self, code: grpc.StatusCode) -> None:
@@ -189,11 +189,11 @@ class Context:
         self.written.append(message)
 
     async def abort(self, code: grpc.StatusCode, details: str = "", trailing: Any = ()) -> None:
-        raise Ended(code)
+        raise CallAborted(code)
 
 
 @asynccontextmanager
-async def both_gateways(story: Story[RealLedger], directory: Path) -> AsyncIterator[dict[str, AskedHere]]:
+async def both_gateways(story: Story[RealLedger], directory: Path) -> AsyncIterator[dict[str, InProcessProbe]]:
     """Yield the gateway of each authority, by authority name."""
     (directory / "locodes.csv").write_text(LOCODES, encoding="utf-8")
     (directory / "hs.csv").write_text(GOODS, encoding="utf-8")
@@ -214,7 +214,7 @@ async def both_gateways(story: Story[RealLedger], directory: Path) -> AsyncItera
                 envelope_keys=(ENVELOPE_KEYS[authority],),
             )
             pool = ValidatorPool(config.validators, None)
-            gateway = UntilNow(config, pool, wall_clock=lambda: now_ms / 1000)
+            gateway = FiniteStreamGateway(config, pool, wall_clock=lambda: now_ms / 1000)
             gateway.listing.tables = tables
             stack.push_async_callback(gateway.close)
             await pool.start()
@@ -222,5 +222,5 @@ async def both_gateways(story: Story[RealLedger], directory: Path) -> AsyncItera
                 await pool.finality.beyond(story.book.size - 1)
                 while pool.best_status() is None or not all(lane.up for lane in pool.lanes):  # noqa: ASYNC110
                     await asyncio.sleep(0.005)
-            gateways[authority] = AskedHere(gateway, now_ms)
+            gateways[authority] = InProcessProbe(gateway, now_ms)
         yield gateways

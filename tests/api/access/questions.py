@@ -1,6 +1,6 @@
 """The requests that probe access to a gateway: at least one for each operation.
 
-`unasked` lists operations without a request, and a test fails if there are any.
+`uncovered_handlers` lists operations without a request, and a test fails if there are any.
 """
 
 from __future__ import annotations
@@ -225,7 +225,7 @@ def route_of(routes: Iterable[Route], question: Question) -> Route:
     return next(route for route in routes if route.matches(scope)[0] is Match.FULL)
 
 
-def unasked(routes: Iterable[Route], asked: Iterable[Question | Call]) -> list[str]:
+def uncovered_handlers(routes: Iterable[Route], asked: Iterable[Question | Call]) -> list[str]:
     """Return the handlers that no request covers. Handlers are compared, because HEAD often shares GET's."""
     questions = [each for each in asked if isinstance(each, Question)]
     answering = {route_of(routes, question).endpoint for question in questions}

@@ -25,7 +25,7 @@ from comity.ledger.statement import Statement, sign_statement
 from comity.nodes.config import load_gateway_config
 from comity.nodes.provisioning.rehearsal_network import Network
 from tests.api import tales
-from tests.api.access.network import ACCEPTED, AUTHORITIES, EVIDENCE, Answer, Asked
+from tests.api.access.network import ACCEPTED, AUTHORITIES, EVIDENCE, Answer, GatewayProbe
 from tests.api.conftest import bearer
 from tests.api.gateway.reference_tables_support import GOODS, LOCODES
 from tests.contracts import corridor as c
@@ -102,7 +102,7 @@ class RunningBook:
             self.said.append(statement)
 
 
-class AskedThere(Asked):
+class SocketProbe(GatewayProbe):
     """A gateway that is called over its sockets."""
 
     def __init__(self, network: Network, url: str, authority: str, http: httpx.AsyncClient, stub: Any) -> None:
@@ -156,7 +156,7 @@ class AskedThere(Asked):
 
 
 @asynccontextmanager
-async def running_gateways(processes: Processes) -> AsyncIterator[dict[str, AskedThere]]:
+async def running_gateways(processes: Processes) -> AsyncIterator[dict[str, SocketProbe]]:
     """Yield the gateway of each authority, by authority name."""
     network = processes.network
     async with AsyncExitStack() as stack:
@@ -166,11 +166,11 @@ async def running_gateways(processes: Processes) -> AsyncIterator[dict[str, Aske
             url = await stack.enter_async_context(gateway_of(processes, authority))
             address = next(each.grpc_address for each in network.gateways if each.authority == authority)
             channel = await stack.enter_async_context(grpc.aio.insecure_channel(str(address)))
-            gateways[authority] = AskedThere(network, url, authority, http, GatewayStub(channel))
+            gateways[authority] = SocketProbe(network, url, authority, http, GatewayStub(channel))
         yield gateways
 
 
-async def end_the_story(processes: Processes, book: RunningBook, gateways: Mapping[str, AskedThere]) -> None:
+async def end_the_story(processes: Processes, book: RunningBook, gateways: Mapping[str, SocketProbe]) -> None:
     """Submit a last public statement that marks the end of gRPC streams, and wait until it is final at both
     gateways.
     """
@@ -182,7 +182,7 @@ async def end_the_story(processes: Processes, book: RunningBook, gateways: Mappi
     for gateway in gateways.values():
         gateway.last_id = last.id
 
-        async def told(gateway: AskedThere = gateway) -> bool:
+        async def told(gateway: SocketProbe = gateway) -> bool:
             paths = (f"/v1/statements/{last.id_hex}", "/log/further/checkpoint")
             return all([(await gateway.ask("GET", path, gateway.token("kz/auditor"))).status == 200 for path in paths])
 

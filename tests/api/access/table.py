@@ -19,8 +19,8 @@ from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, TELEMETRY
 from comity.ledger.algorithms import PrivateKey
 from tests.api import tales
 from tests.api.access import story as s
-from tests.api.access.network import AUTHORITIES, Answer, Asked, both_gateways
-from tests.api.access.questions import Call, Question, calls, questions, route_of, served, unasked
+from tests.api.access.network import AUTHORITIES, Answer, GatewayProbe, both_gateways
+from tests.api.access.questions import Call, Question, calls, questions, route_of, served, uncovered_handlers
 
 PAGE, NAME = "docs/access.md", "access"
 NOBODY = ""
@@ -116,7 +116,7 @@ class Table:
     missing: tuple[str, ...]
 
 
-async def found_in(gateway: Asked, question: Question | Call, token: str) -> frozenset[str] | None:
+async def found_in(gateway: GatewayProbe, question: Question | Call, token: str) -> frozenset[str] | None:
     """Return the items in the response, which are usually empty, or None if the request was refused."""
     if isinstance(question, Call):
         code, written = await gateway.call(question.name, question.request, token)
@@ -147,7 +147,7 @@ def _seen_from(side: str, who: str) -> str:
     return f"{OTHER_SIDE if own == OWN_SIDE else OWN_SIDE}/{name}"
 
 
-async def _line(gateway: Asked, side: str, question: Question | Call, what: str) -> Line:
+async def _line(gateway: GatewayProbe, side: str, question: Question | Call, what: str) -> Line:
     if question.found is None and await found_in(gateway, question, "") is not None:
         # A token never reduces access: what is public is also served with one.
         return Line(what, frozenset(READERS), frozenset())
@@ -171,7 +171,7 @@ async def _line(gateway: Asked, side: str, question: Question | Call, what: str)
     return Line(what, frozenset(whole), frozenset(part))
 
 
-def _name_of(question: Question | Call, gateway: Asked) -> str:
+def _name_of(question: Question | Call, gateway: GatewayProbe) -> str:
     if isinstance(question, Call):
         name = f"gRPC `{question.name}`"
     else:
@@ -181,7 +181,7 @@ def _name_of(question: Question | Call, gateway: Asked) -> str:
     return f"{name} {question.about}".strip()
 
 
-async def leave(gateways: Mapping[str, Asked], story: s.Story[Any]) -> None:
+async def leave(gateways: Mapping[str, GatewayProbe], story: s.Story[Any]) -> None:
     """Upload the files that statements name: by their owners at home, and as an officer's copies at the other side."""
     for kind, data, who, statement in (
         (ENVELOPE, story.envelope, s.DECLARANT, story.last("declaration.lodge", s.UCR)),
@@ -198,7 +198,7 @@ async def leave(gateways: Mapping[str, Asked], story: s.Story[Any]) -> None:
                 raise AssertionError((whole, answer))
 
 
-async def _keys(gateway: Asked, asked: Iterable[Question]) -> dict[str, str]:
+async def _keys(gateway: GatewayProbe, asked: Iterable[Question]) -> dict[str, str]:
     """Return the access that each key state gives, compared with an officer and with an anonymous caller."""
     guarded = [each for each in asked if each.method == "GET" and not each.sided]
     guarded = [each for each in guarded if await found_in(gateway, each, "") is None]
@@ -226,7 +226,7 @@ async def make_table() -> Table:
             return await table_of(gateways, story)
 
 
-async def table_of(gateways: Mapping[str, Asked], story: s.Story[Any]) -> Table:
+async def table_of(gateways: Mapping[str, GatewayProbe], story: s.Story[Any]) -> Table:
     """Return the results of every request by every participant at both gateways."""
     home, asked = gateways[OWN_SIDE], questions(story)
     lines = []
@@ -239,7 +239,7 @@ async def table_of(gateways: Mapping[str, Asked], story: s.Story[Any]) -> Table:
             other = await _line(gateways[OTHER_SIDE], OTHER_SIDE, question, f"{what}, {elsewhere}")
             if (other.whole, other.part) != (line.whole, line.part):
                 lines.append(other)
-    missing = unasked(served(home.app), (*asked, *calls(story)))
+    missing = uncovered_handlers(served(home.app), (*asked, *calls(story)))
     return Table(tuple(lines), await _keys(home, asked), tuple(missing))
 
 

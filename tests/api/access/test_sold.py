@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from comity.api.gateway.viewers import Principal, Viewers, parted
+from comity.api.gateway.viewers import Principal, Viewers, former_devices
 from comity.contracts.escort.record import Movement
 from tests.api import tales
 from tests.api.access import story as s
@@ -46,7 +46,7 @@ async def test_a_new_key_gives_no_access_to_journeys_that_ended_before_it_became
 
 def test_a_trucks_part_ends_with_the_journey_or_when_another_truck_takes_the_goods() -> None:
     def sees(movement: Movement, truck: str, since_ms: int) -> bool:
-        viewers = Viewers(frozenset({truck}), parted=parted(movement))
+        viewers = Viewers(frozenset({truck}), parted=former_devices(movement))
         return viewers.include(Principal(truck, "kz-kgd", frozenset({"truck"}), False, b"", since_ms))
 
     under_way = c.at("started").movement(c.MRN)
@@ -66,7 +66,7 @@ def test_a_journey_under_the_first_version_ends_too() -> None:
     for state in ("arrived", "discharged"):
         over = c.at(state, 1).movement(c.MRN)
         assert over.journey_ended_ms is None
-        assert parted(over)[over.truck] == over.since_ms, state
+        assert former_devices(over)[over.truck] == over.since_ms, state
     given_up = c.at("started", 1).movement(c.MRN).amended(state="aborted")
-    assert given_up.truck in parted(given_up)
-    assert parted(c.at("handed_over", 1).movement(c.MRN)) == {}
+    assert given_up.truck in former_devices(given_up)
+    assert former_devices(c.at("handed_over", 1).movement(c.MRN)) == {}

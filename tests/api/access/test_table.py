@@ -11,7 +11,7 @@ from starlette.routing import Route
 from comity.api.gateway.http import ALL_ROUTES
 from comity.nodes.docgen.tables import fill
 from tests.api.access import story
-from tests.api.access.questions import calls, questions, unasked
+from tests.api.access.questions import calls, questions, uncovered_handlers
 from tests.api.access.table import NAME, PAGE, make_table, rendered
 
 DOCUMENT = Path(__file__).resolve().parents[3] / PAGE
@@ -31,6 +31,6 @@ def test_an_operation_without_an_access_request_is_reported() -> None:
 
     told = story.in_memory()
     asked = [each for each in (*questions(told), *calls(told)) if getattr(each, "path", "") != "/openapi.json"]
-    assert unasked(ALL_ROUTES, asked) == []
+    assert uncovered_handlers(ALL_ROUTES, asked) == []
     new = Route("/v1/secrets", secrets, methods=["POST"])
-    assert unasked([*ALL_ROUTES, new], asked[:-1]) == ["['POST'] /v1/secrets", "gRPC Events"]
+    assert uncovered_handlers([*ALL_ROUTES, new], asked[:-1]) == ["['POST'] /v1/secrets", "gRPC Events"]

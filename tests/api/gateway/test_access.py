@@ -15,7 +15,7 @@ from typing import Any
 import jwt
 import pytest
 
-from comity.api.gateway.access import REMEMBERED_S, Access
+from comity.api.gateway.access import CACHE_TTL_S, AccessControl
 from comity.api.problems import PROBLEMS, Problem, type_of
 from comity.api.tokens import TOKEN_MAX_BYTES, _accepted_names, parse_token, sign_token, verify_token
 from comity.contracts.catalogue import CONTRACTS
@@ -43,7 +43,7 @@ DECLARANT = "kz/declarant/astyk"
 
 
 class Asking:
-    """An `Access` over a fake ledger, with a clock that a test moves."""
+    """An `AccessControl` over a fake ledger, with a clock that a test moves."""
 
     def __init__(self) -> None:
         self.ledger = FakeLedger()
@@ -51,7 +51,7 @@ class Asking:
         self.now_s = time.time()
         self.questions = 0
         self.failing = -1  # the query that fails
-        self.access = Access(ORIGIN, self.records, lambda: self.now_s)
+        self.access = AccessControl(ORIGIN, self.records, lambda: self.now_s)
 
     async def records(self, keys: Any) -> dict[str, bytes]:
         self.questions += 1
@@ -84,7 +84,8 @@ async def test_a_token_for_one_authority_is_refused_by_the_other(asking: Asking)
     """Otherwise one side's gateway could replay a token at the other side's."""
     key, now_s = asking.people[DECLARANT], int(asking.now_s)
     gateways = {
-        name: Access(ORIGIN, asking.records, lambda: asking.now_s, authority=name) for name in ("kz-kgd", "cn-gacc")
+        name: AccessControl(ORIGIN, asking.records, lambda: asking.now_s, authority=name)
+        for name in ("kz-kgd", "cn-gacc")
     }
     for name, gateway in gateways.items():
         token = sign_token(key, issuer=DECLARANT, origin=ORIGIN, now_s=now_s, authority=name)
@@ -100,7 +101,7 @@ AT: dict[str, Any] = {"audiences": (ORIGIN,), "now_s": 1_001.5}
 
 @pytest.mark.parametrize("aud", [f"{ORIGIN}#", f"{ORIGIN}#kz", f"{ORIGIN}#kz-kgd#", f"{ORIGIN}#KZ-KGD", "#kz-kgd"])
 async def test_an_almost_correct_audience_is_refused(asking: Asking, aud: str) -> None:
-    gateway = Access(ORIGIN, asking.records, lambda: asking.now_s, authority="kz-kgd")
+    gateway = AccessControl(ORIGIN, asking.records, lambda: asking.now_s, authority="kz-kgd")
     with pytest.raises(Problem) as caught:
         await gateway.authenticate(f"Bearer {bearer(asking.people[DECLARANT], DECLARANT, aud=aud)}")
     assert caught.value.code == "token_wrong_audience"
@@ -110,7 +111,7 @@ async def test_a_token_of_an_older_client_is_accepted_and_counted_until_the_oper
     asking: Asking,
 ) -> None:
     token = f"Bearer {bearer(asking.people[DECLARANT], DECLARANT)}"
-    lenient = Access(ORIGIN, asking.records, lambda: asking.now_s, authority="kz-kgd")
+    lenient = AccessControl(ORIGIN, asking.records, lambda: asking.now_s, authority="kz-kgd")
     assert (await lenient.authenticate(token)).id == DECLARANT
     assert lenient.unbound_taken == 1
     bound = sign_token(
@@ -118,7 +119,7 @@ async def test_a_token_of_an_older_client_is_accepted_and_counted_until_the_oper
     )
     await lenient.authenticate(f"Bearer {bound}")
     assert lenient.unbound_taken == 1
-    strict = Access(ORIGIN, asking.records, lambda: asking.now_s, authority="kz-kgd", unbound_tokens=False)
+    strict = AccessControl(ORIGIN, asking.records, lambda: asking.now_s, authority="kz-kgd", unbound_tokens=False)
     with pytest.raises(Problem) as caught:
         await strict.authenticate(token)
     assert caught.value.code == "token_wrong_audience"
@@ -216,10 +217,10 @@ async def test_a_revoked_key_is_refused_within_seconds(asking: Asking, state: st
     principal = await asking.access.authenticate(f"Bearer {token}")
     enrol(asking.ledger, with_key_state(person, state))
     await asking.access.authenticate(f"Bearer {token}")
-    asking.now_s += REMEMBERED_S + 0.1
+    asking.now_s += CACHE_TTL_S + 0.1
     assert await asking.refused(token) == "token_untrusted"
     with pytest.raises(Problem, match="token_untrusted"):
-        await asking.access.still(principal)
+        await asking.access.refresh_principal(principal)
 
 
 async def test_setting_the_clock_back_does_not_extend_cached_access(asking: Asking) -> None:
@@ -343,9 +344,9 @@ async def test_a_former_declarant_of_a_movement_is_refused_within_seconds(asking
     carrier, declarant = [await _asks(asking, who) for who in (record.plan.carrier, DECLARANT)]
     assert await asking.access.may_see_movement(carrier, MRNS[0])
     put_movement(asking.ledger, replace(record, plan=replace(record.plan, declarations=((OTHER_UCR, 1),))))
-    asking.now_s += 0.9 * REMEMBERED_S
+    asking.now_s += 0.9 * CACHE_TTL_S
     assert await asking.access.may_see_movement(declarant, MRNS[0])
-    asking.now_s += 0.2 * REMEMBERED_S
+    asking.now_s += 0.2 * CACHE_TTL_S
     assert not await asking.access.may_see_movement(declarant, MRNS[0])
 
 
@@ -377,7 +378,7 @@ async def test_a_former_officer_no_longer_sees_its_decisions(asking: Asking) -> 
     decided = "escort.start", "kz-kgd/clerk", MRNS[0]
     for roles, sees in ((("customs.officer",), True), (("declarant",), False), (("carrier",), False)):
         enrol(asking.ledger, participant("kz-kgd/clerk", key, roles))
-        asking.now_s += 2 * REMEMBERED_S
+        asking.now_s += 2 * CACHE_TTL_S
         clerk = await asking.access.authenticate(f"Bearer {bearer(key, 'kz-kgd/clerk')}")
         assert await asking.access.may_see_movement(clerk, MRNS[0]) is sees, roles
         assert await asking.access.may_see_statement(clerk, *decided) is sees, roles
@@ -473,12 +474,12 @@ async def test_only_a_terminal_sees_an_offer_and_only_while_it_is_open(asking: A
     gate = await _asks(asking, GATES["cn"])
     assert await asking.access.may_see_movement(gate, MRNS[0])
     put_movement(asking.ledger, movement(MRNS[0], state="returned"))  # both sides decided so
-    asking.now_s += REMEMBERED_S + 0.1
+    asking.now_s += CACHE_TTL_S + 0.1
     assert not await asking.access.may_see_movement(gate, MRNS[0])
     # The terminal that took the movement over keeps access to it.
     read = Reading((), 1, GATES["cn"], 1, bytes(32))
     put_movement(asking.ledger, replace(movement(MRNS[0], state="discharged"), acceptance=read))
-    asking.now_s += REMEMBERED_S + 0.1
+    asking.now_s += CACHE_TTL_S + 0.1
     assert await asking.access.may_see_movement(gate, MRNS[0])
 
 

@@ -25,9 +25,9 @@ from comity.api.gateway.files.store import (
     DAY_S,
     INDEX,
     PARTIAL,
+    AttachmentDeleted,
     AttachmentStore,
-    Deleted,
-    DirectoryTaken,
+    DirectoryLocked,
     QuotaExceeded,
 )
 from comity.contracts.declaration.commitments import Opening
@@ -327,7 +327,7 @@ def test_a_clock_that_is_years_ahead_for_a_moment_deletes_nothing(opened: Opener
 
 def test_a_second_gateway_on_the_same_folder_is_refused(opened: Opener) -> None:
     store = opened()
-    with pytest.raises(DirectoryTaken, match="another gateway"):
+    with pytest.raises(DirectoryLocked, match="another gateway"):
         opened()
     store.close()
     opened()
@@ -371,7 +371,7 @@ def test_a_deleted_or_expired_file_cannot_be_stored_again(opened: Opener, clock:
     store.close()
     again = opened()
     for data in (erased, old, batch(3)):
-        with pytest.raises(Deleted):
+        with pytest.raises(AttachmentDeleted):
             again.put(sha(data), TELEMETRY, OTHER, data)
         assert again.is_deleted(sha(data))
     assert (len(again), again.used_bytes) == (0, 0)

@@ -11,7 +11,7 @@ import uvloop
 
 from comity.api.gateway import connections, http
 from comity.api.gateway.config import GatewayConfig
-from comity.api.gateway.serve import Listening, serve_gateway
+from comity.api.gateway.serve import ListenAddresses, serve_gateway
 from tests.api.fakes import ORIGIN, FakeLedger, FakeValidator
 
 ALIVE = b"GET /healthz HTTP/1.1\r\nhost: a\r\n\r\n"
@@ -27,7 +27,7 @@ def run(request: pytest.FixtureRequest) -> Callable[..., None]:
         validator = FakeValidator("kz-kgd-1", FakeLedger())
         endpoint = await validator.start()
         stop = asyncio.Event()
-        listening: asyncio.Future[Listening] = asyncio.get_running_loop().create_future()
+        listening: asyncio.Future[ListenAddresses] = asyncio.get_running_loop().create_future()
         config = GatewayConfig("g", "kz-kgd", ORIGIN, (endpoint,))
         serving = asyncio.create_task(serve_gateway(config, stop=stop, on_listening=listening.set_result))
         try:

@@ -11,7 +11,7 @@ from comity.api.gateway import fast_path
 from comity.api.gateway.fast_path import operation_of
 from tests.api.conftest import Running
 from tests.api.fakes import signed_statement
-from tests.api.log_http_support import grow
+from tests.api.gateway.routes.log_http_support import grow
 
 ID = "ab" * 32
 

@@ -20,9 +20,9 @@ from comity.api.client.exchange import (
 from comity.api.client.grpc import DeviceClient
 from comity.api.client.http import TokenSigner
 from comity.api.gateway.grpc_service import (
+    INTAKE_BATCH_STATEMENTS,
     REQUEST_MAX_STATEMENTS,
     STATUS_CODES,
-    TAKE_AT_ONCE_STATEMENTS,
     UNFETCHED_MAX_STATUSES,
     SubmitSession,
 )
@@ -174,7 +174,7 @@ class _Unread:
 async def test_unread_refusals_do_not_accumulate_without_limit(running: Running) -> None:
     unread = _Unread(running, 1_000)
     assert not await unread.take(wire.SubmitRequest(statements=[b""] * 50_000))
-    assert len(unread.session._outbox) < 1_000 + TAKE_AT_ONCE_STATEMENTS
+    assert len(unread.session._outbox) < 1_000 + INTAKE_BATCH_STATEMENTS
 
 
 async def test_an_anonymous_caller_uses_little_memory_however_much_it_sends(running: Running) -> None:
@@ -182,11 +182,11 @@ async def test_an_anonymous_caller_uses_little_memory_however_much_it_sends(runn
     for _ in range(20):
         if not await unread.take(wire.SubmitRequest(statements=[b""] * REQUEST_MAX_STATEMENTS)):
             break
-    assert len(unread.session._outbox) <= UNFETCHED_MAX_STATUSES + TAKE_AT_ONCE_STATEMENTS
+    assert len(unread.session._outbox) <= UNFETCHED_MAX_STATUSES + INTAKE_BATCH_STATEMENTS
 
 
 async def test_an_unread_stream_releases_its_slot(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("comity.api.gateway.grpc_service.UNFETCHED_PATIENCE_S", 0.3)
+    monkeypatch.setattr("comity.api.gateway.grpc_service.UNREAD_TIMEOUT_S", 0.3)
 
     def is_open() -> bool:
         return b'comity_gateway_streams{kind="submit"} 1.0' in running.gateway.metrics.exposition()

@@ -11,7 +11,7 @@ import pytest
 
 from comity.api.attachments.holds import parse_hold, sign_hold, sign_lift
 from comity.api.attachments.kinds import ENVELOPE, PHOTO
-from comity.api.gateway.files.legal_holds import Holding
+from comity.api.gateway.files.legal_holds import LegalHolds
 from comity.api.gateway.files.models import HoldPage
 from comity.api.problems import Problem, code_of
 from comity.contracts.telemetry import Fix, batch_payload, encode_telemetry
@@ -97,7 +97,7 @@ async def test_a_hold_protects_earlier_and_later_files_from_expiry_across_a_rest
     gateway = later.gateway
     gateway.holding.close()
     # Read the holds from the disk again, as a new process would.
-    gateway.holding = gateway.attaching._holds = Holding(
+    gateway.holding = gateway.attaching._holds = LegalHolds(
         gateway.config, pool=gateway.pool, access=gateway.access, binding=gateway.binding, store=gateway.attaching.store
     )
     assert await later.gateway.attaching.sweep() == 1

@@ -10,7 +10,7 @@ import structlog
 from structlog.testing import capture_logs
 
 from comity.api.gateway.http import ALL_ROUTES
-from comity.api.gateway.routes.formats import JSON, XML, preferred
+from comity.api.gateway.routes.formats import JSON, XML, preferred_media_type
 from comity.api.problems import type_of
 from tests.api.conftest import Running
 from tests.api.fakes import signed_statement
@@ -85,7 +85,7 @@ async def test_a_compressed_request_body_is_refused_with_a_clear_error(running: 
     ],
 )
 def test_a_media_range_applies_if_nothing_more_specific_matches(accept: str, chosen: str) -> None:
-    assert preferred(accept, (JSON, XML)) == chosen
+    assert preferred_media_type(accept, (JSON, XML)) == chosen
 
 
 def test_every_operation_is_among_the_checked_routes() -> None:

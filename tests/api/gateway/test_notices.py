@@ -12,9 +12,9 @@ import pytest
 from comity.api.gateway import enrolments
 from comity.api.gateway.config import AttachmentLimits, GatewayConfig
 from comity.api.gateway.core import Gateway
-from comity.api.gateway.enrolments import Asking
-from comity.api.gateway.files.notices import SHARED, Notices
-from comity.api.gateway.gate_alerts import Attended
+from comity.api.gateway.enrolments import EnrolmentQueue
+from comity.api.gateway.files.notices import SHARED, NoticeStore
+from comity.api.gateway.gate_alerts import GateAlerts
 from comity.api.gateway.http import create_app
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.problems import Problem
@@ -86,14 +86,14 @@ async def test_gateways_that_share_a_folder_show_and_clear_the_same_notices(star
 
 
 def test_an_authority_does_not_see_the_other_authoritys_requests(tmp_path: Path) -> None:
-    own, other = Notices(tmp_path, "kz-kgd"), Notices(tmp_path, "cn-gacc")
-    Asking(notices=own).ask(PERSON, KEYS[0], ("auditor",), None, "a")
-    assert (len(Asking(notices=own).waiting()), Asking(notices=other).waiting()) == (1, [])
+    own, other = NoticeStore(tmp_path, "kz-kgd"), NoticeStore(tmp_path, "cn-gacc")
+    EnrolmentQueue(notices=own).ask(PERSON, KEYS[0], ("auditor",), None, "a")
+    assert (len(EnrolmentQueue(notices=own).waiting()), EnrolmentQueue(notices=other).waiting()) == (1, [])
 
 
 def test_the_limits_apply_to_all_gateways_together(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(enrolments, "MAX_OF_ADDRESS", 2)
-    one, two = (Asking(notices=Notices(tmp_path, "kz-kgd")) for _ in range(2))
+    monkeypatch.setattr(enrolments, "MAX_REQUESTS_PER_ADDRESS", 2)
+    one, two = (EnrolmentQueue(notices=NoticeStore(tmp_path, "kz-kgd")) for _ in range(2))
     one.ask(PERSON, KEYS[0], ("auditor",), None, "a")
     two.ask(PERSON, KEYS[1], ("auditor",), None, "a")
     for each in (one, two):
@@ -105,7 +105,7 @@ def test_the_limits_apply_to_all_gateways_together(tmp_path: Path, monkeypatch: 
 
 def test_concurrent_writes_by_gateways_lose_nothing(tmp_path: Path) -> None:
     with ThreadPoolExecutor(4) as threads:  # they also create the file concurrently
-        gateways = list(threads.map(lambda _: Attended(notices=Notices(tmp_path, "kz-kgd")), range(4)))
+        gateways = list(threads.map(lambda _: GateAlerts(notices=NoticeStore(tmp_path, "kz-kgd")), range(4)))
         told = [(each, f"kz/terminal/gate-{n}", str(lane)) for n, each in enumerate(gateways) for lane in range(8)]
         list(threads.map(lambda each: each[0].tell(each[1], each[2], {"since_ms": 1}), told))
     assert {(row["terminal"], row["lane"]) for row in gateways[0].rows()} == {each[1:] for each in told}
@@ -113,7 +113,7 @@ def test_concurrent_writes_by_gateways_lose_nothing(tmp_path: Path) -> None:
 
 def test_a_clock_that_is_set_back_loses_no_request(tmp_path: Path) -> None:
     now_s = 10_000.0
-    waiting = Asking(lambda: now_s, Notices(tmp_path, "kz-kgd"))
+    waiting = EnrolmentQueue(lambda: now_s, NoticeStore(tmp_path, "kz-kgd"))
     waiting.ask(PERSON, KEYS[0], ("auditor",), None, "a")
     now_s -= 60
     waiting.ask(PERSON, KEYS[1], ("auditor",), None, "a")
@@ -122,20 +122,20 @@ def test_a_clock_that_is_set_back_loses_no_request(tmp_path: Path) -> None:
 
 def test_an_expired_request_leaves_nothing_on_disk(tmp_path: Path) -> None:
     now_s = 10_000.0
-    waiting = Asking(lambda: now_s, Notices(tmp_path, "kz-kgd"))
+    waiting = EnrolmentQueue(lambda: now_s, NoticeStore(tmp_path, "kz-kgd"))
     waiting.ask(PERSON, KEYS[0], ("auditor",), "A. Omarova", "a")
     (file,) = (tmp_path / SHARED).iterdir()
     assert b"Omarova" in file.read_bytes()
     waiting.sweep()
     assert len(waiting.waiting()) == 1
-    now_s += enrolments.KEPT_S
+    now_s += enrolments.TTL_S
     waiting.sweep()
     assert b"Omarova" not in file.read_bytes()
 
 
 def test_a_request_is_not_acknowledged_on_a_full_disk(tmp_path: Path) -> None:
-    notices = Notices(tmp_path, "kz-kgd")
-    waiting = Asking(notices=notices)
+    notices = NoticeStore(tmp_path, "kz-kgd")
+    waiting = EnrolmentQueue(notices=notices)
     waiting.ask(PERSON, KEYS[0], ("auditor",), None, "a")
     notices._db.execute("PRAGMA max_page_count = 1")  # SQLite caps the file at its current size
     with pytest.raises(Problem, match="disk is full"):
@@ -146,9 +146,9 @@ def test_a_request_is_not_acknowledged_on_a_full_disk(tmp_path: Path) -> None:
 def test_an_unusable_folder_is_named_in_the_error(tmp_path: Path) -> None:
     (tmp_path / SHARED).write_text("")
     with pytest.raises(OSError, match=f"{SHARED}: File exists"):
-        Notices(tmp_path, "kz-kgd")
+        NoticeStore(tmp_path, "kz-kgd")
     (tmp_path / SHARED).unlink()
     (tmp_path / SHARED).mkdir()
     (tmp_path / SHARED / "kz-kgd.sqlite").write_text("no database, but long enough to be read as one" * 40)
     with pytest.raises(OSError, match=r"kz-kgd\.sqlite: file is not a database"):
-        Notices(tmp_path, "kz-kgd")
+        NoticeStore(tmp_path, "kz-kgd")

@@ -13,9 +13,16 @@ from prometheus_client import CollectorRegistry
 
 from comity.api.gateway import reference_tables as reference
 from comity.api.gateway.config import ReferenceFiles
-from comity.api.gateway.reference_check import Listing
-from comity.api.gateway.reference_tables import TableError, Tables, Unlisted, read_goods, read_locodes, read_tables
-from comity.api.gateway.upstream.submission import Signed
+from comity.api.gateway.reference_check import ReferenceChecker
+from comity.api.gateway.reference_tables import (
+    ReferenceTables,
+    TableError,
+    UnlistedCode,
+    read_goods,
+    read_locodes,
+    read_tables,
+)
+from comity.api.gateway.upstream.submission import IncomingStatement
 from comity.api.problems import Problem
 from tests.api.gateway.reference_tables_support import GOODS, LOCODES, lodged
 
@@ -30,11 +37,11 @@ def paths(tmp_path: Path) -> tuple[Path, Path]:
 
 
 @pytest.fixture
-def tables(paths: tuple[Path, Path]) -> Tables:
+def tables(paths: tuple[Path, Path]) -> ReferenceTables:
     return read_tables(paths[:1], paths[1])
 
 
-def test_places_are_read_with_their_plain_names_and_positions(tables: Tables) -> None:
+def test_places_are_read_with_their_plain_names_and_positions(tables: ReferenceTables) -> None:
     assert set(tables.locodes) == {"CNBKT", "CNLUH", "ARUSH"}
     assert tables.locodes["CNBKT"].document() == {
         "code": "CNBKT",
@@ -80,7 +87,7 @@ def test_a_tariff_may_have_lines_of_eight_ten_and_thirteen_digits(tmp_path: Path
     assert [each.code for each in tables.line_of(tables.nearest_line("1001990090"))] == ["100199", "10019900"]
 
 
-def test_a_goods_code_is_shown_under_its_headings(tables: Tables) -> None:
+def test_a_goods_code_is_shown_under_its_headings(tables: ReferenceTables) -> None:
     assert [each.code for each in tables.line_of("1005900001")] == ["10", "1005", "100590", "1005900001"]
     assert [each.description for each in tables.line_of("1001")] == ["Cereals", "Wheat and meslin"]
     assert tables.line_of("999999") == []
@@ -96,7 +103,9 @@ def test_a_goods_code_is_shown_under_its_headings(tables: Tables) -> None:
         ("CN/NEWPOST@46660000,82750000", True),  # a local post has no UN/LOCODE
     ],
 )
-def test_a_place_is_checked_only_if_the_table_covers_its_country(tables: Tables, text: str, listed: bool) -> None:
+def test_a_place_is_checked_only_if_the_table_covers_its_country(
+    tables: ReferenceTables, text: str, listed: bool
+) -> None:
     assert tables.lists_place(text) == listed
 
 
@@ -113,14 +122,14 @@ def test_a_place_is_checked_only_if_the_table_covers_its_country(tables: Tables,
         ("9801000000", True),
     ],
 )
-def test_a_goods_code_is_checked_to_the_depth_of_the_table(tables: Tables, text: str, listed: bool) -> None:
+def test_a_goods_code_is_checked_to_the_depth_of_the_table(tables: ReferenceTables, text: str, listed: bool) -> None:
     assert tables.lists_goods(text) == listed
 
 
-def test_every_field_with_a_code_that_is_not_listed_is_named(tables: Tables) -> None:
+def test_every_field_with_a_code_that_is_not_listed_is_named(tables: ReferenceTables) -> None:
     assert tables.unlisted("declaration.lodge", lodged("100199", "100198", "100598")) == (
-        Unlisted("content.goods[1].hs", "100198", "goods codes"),
-        Unlisted("content.goods[2].hs", "100598", "goods codes"),
+        UnlistedCode("content.goods[1].hs", "100198", "goods codes"),
+        UnlistedCode("content.goods[2].hs", "100598", "goods codes"),
     )
     plan = {"exit_post": "KZ/BAKHTY@46660000,82750000", "entry_post": "CNXXX", "route": ["CNBKT", "CNYYY"]}
     assert [each.path for each in tables.unlisted("escort.plan", plan)] == ["entry_post", "route[1]"]
@@ -139,13 +148,15 @@ def test_every_field_with_a_code_that_is_not_listed_is_named(tables: Tables) -> 
         ("escort.plan", {"entry_post": "nowhere", "route": "CNXXX"}),
     ],
 )
-def test_missing_and_malformed_codes_are_not_checked(tables: Tables, kind: str, payload: dict[str, Any]) -> None:
+def test_missing_and_malformed_codes_are_not_checked(
+    tables: ReferenceTables, kind: str, payload: dict[str, Any]
+) -> None:
     assert tables.unlisted(kind, payload) == ()
 
 
 def test_without_tables_nothing_is_checked() -> None:
-    assert Tables().unlisted("declaration.lodge", lodged("100198")) == ()
-    assert Tables().lists_place("CNXXX")
+    assert ReferenceTables().unlisted("declaration.lodge", lodged("100198")) == ()
+    assert ReferenceTables().lists_place("CNXXX")
 
 
 @pytest.mark.parametrize(
@@ -231,7 +242,7 @@ def saved(text: str, separator: str, above: str = "", codec: str = "utf-8") -> b
     ids=["semicolons", "tabs in UTF-16", "a title", "Excel's own line", "Russian headings", "codes in groups"],
 )
 def test_a_table_of_goods_is_the_same_however_a_spreadsheet_saves_it(
-    tmp_path: Path, tables: Tables, data: bytes
+    tmp_path: Path, tables: ReferenceTables, data: bytes
 ) -> None:
     (tmp_path / "saved.csv").write_bytes(data)
     assert read_goods(tmp_path / "saved.csv") == tables.goods
@@ -251,7 +262,9 @@ HEADING = "Change,Country,Location,Name,NameWoDiacritics,Subdivision,Function,St
     ],
     ids=["semicolons", "a title alone", "a separator at the end", "a heading", "a title and a heading"],
 )
-def test_a_table_of_places_is_the_same_with_a_heading_or_without(tmp_path: Path, tables: Tables, data: bytes) -> None:
+def test_a_table_of_places_is_the_same_with_a_heading_or_without(
+    tmp_path: Path, tables: ReferenceTables, data: bytes
+) -> None:
     (tmp_path / "saved.csv").write_bytes(data)
     assert read_locodes(tmp_path / "saved.csv") == tables.locodes
 
@@ -270,14 +283,14 @@ def test_a_table_has_limits(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, pat
 # ---- checking statements
 
 
-def listing(paths: tuple[Path, Path], *, refuse: bool = True, on_log: bool = False) -> Listing:
+def listing(paths: tuple[Path, Path], *, refuse: bool = True, on_log: bool = False) -> ReferenceChecker:
     async def is_on_log(_: bytes) -> bool:
         return on_log
 
-    return Listing(ReferenceFiles(paths[:1], paths[1], refuse), is_on_log, CollectorRegistry())
+    return ReferenceChecker(ReferenceFiles(paths[:1], paths[1], refuse), is_on_log, CollectorRegistry())
 
 
-UNLISTED = Signed(bytes(32), b"", None, (Unlisted("content.goods[0].hs", "100198", "goods codes"),))
+UNLISTED = IncomingStatement(bytes(32), b"", None, (UnlistedCode("content.goods[0].hs", "100198", "goods codes"),))
 
 
 async def test_an_unlisted_code_is_refused_with_its_field_name(paths: tuple[Path, Path]) -> None:

@@ -21,7 +21,7 @@ from cryptography.x509.oid import NameOID
 
 from comity.api.gateway import serve
 from comity.api.gateway.config import GatewayConfig, RequestLimits, TlsPaths, ValidatorEndpoint
-from comity.api.gateway.serve import Listening, serve_gateway
+from comity.api.gateway.serve import ListenAddresses, serve_gateway
 from tests.api.fakes import ORIGIN, FakeLedger, FakeValidator, signed_statement
 
 COSE = {"content-type": "application/cose"}
@@ -73,7 +73,7 @@ def write_tls(folder: Path, ca: Ca, trusted: Ca, name: str) -> TlsPaths:
 async def submit_through(config: GatewayConfig) -> int:
     """The status of one submission through a gateway that runs for it alone."""
     stop = asyncio.Event()
-    listening: asyncio.Future[Listening] = asyncio.get_running_loop().create_future()
+    listening: asyncio.Future[ListenAddresses] = asyncio.get_running_loop().create_future()
     serving = asyncio.create_task(serve_gateway(config, stop=stop, on_listening=listening.set_result))
     where = await listening
     async with httpx.AsyncClient(base_url=f"http://127.0.0.1:{where.http_port}", timeout=10) as http:
@@ -149,7 +149,7 @@ async def test_the_gateway_uses_the_configured_limits(limits: RequestLimits) -> 
 async def test_metrics_are_not_served_unless_an_address_is_given() -> None:
     config = GatewayConfig("g", "kz-kgd", ORIGIN, (ValidatorEndpoint("kz-kgd-1", "127.0.0.1", 1),))
     stop = asyncio.Event()
-    listening: asyncio.Future[Listening] = asyncio.get_running_loop().create_future()
+    listening: asyncio.Future[ListenAddresses] = asyncio.get_running_loop().create_future()
     serving = asyncio.create_task(serve_gateway(config, stop=stop, on_listening=listening.set_result))
     where = await listening
     assert where.metrics_port is None
@@ -166,7 +166,7 @@ async def test_stopping_ends_open_streams_soon_and_answers_in_flight_statements(
     endpoint = await validator.start()
     config = GatewayConfig("g", "kz-kgd", ORIGIN, (endpoint,))
     stop = asyncio.Event()
-    listening: asyncio.Future[Listening] = asyncio.get_running_loop().create_future()
+    listening: asyncio.Future[ListenAddresses] = asyncio.get_running_loop().create_future()
     serving = asyncio.create_task(serve_gateway(config, stop=stop, on_listening=listening.set_result))
     where = await listening
     async with httpx.AsyncClient(base_url=f"http://127.0.0.1:{where.http_port}", timeout=20) as http:

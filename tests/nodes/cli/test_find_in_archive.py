@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from comity.api.gateway.access import Access, Principal
-from comity.api.gateway.lookup import Position, look_up, questions_of
+from comity.api.gateway.access import AccessControl, Principal
+from comity.api.gateway.lookup import LookupPosition, look_up, parse_queries
 from comity.nodes.cli.archives import archive_lookup
 from comity.nodes.execution.log_index import LogIndex
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
@@ -40,10 +40,10 @@ class Validators:
         return {key: value for key in keys if (value := self.chain.state.get(key)) is not None}
 
     def answer(self, text: str, kind: str = "") -> list[dict[str, Any]]:
-        questions = questions_of({kind: text} if kind else {}, "" if kind else text)
-        access = Access(ORIGIN, self.records)
+        questions = parse_queries({kind: text} if kind else {}, "" if kind else text)
+        access = AccessControl(ORIGIN, self.records)
         found: list[dict[str, Any]] = []
-        at: Position | None = Position()
+        at: LookupPosition | None = LookupPosition()
         while at is not None:
             page = asyncio.run(look_up(self, access, AUDITOR, questions, at, 100))
             found, at = found + page.found, page.next

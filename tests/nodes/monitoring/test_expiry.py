@@ -12,7 +12,15 @@ from typing import Any, cast
 import pytest
 from prometheus_client import CollectorRegistry, generate_latest
 
-from comity.api.gateway.expiry import DAY_MS, Ending, EndingGauges, certificate_endings, file_endings, nearing, warning
+from comity.api.gateway.expiry import (
+    DAY_MS,
+    Ending,
+    ExpiryGauges,
+    certificate_expiries,
+    expiring_soon,
+    file_expiries,
+    warning,
+)
 from comity.contracts.governance.record import proposal_key
 from comity.contracts.registry.record import REVOKED, Key, Participant, participant_key
 from comity.ledger.cbor import encode
@@ -55,12 +63,12 @@ class MovedClock:
 )
 def test_an_end_is_told_at_its_day_and_not_a_millisecond_before(before_ms: int, days: int | None) -> None:
     assert END.within_days(NOW_MS - before_ms) == days
-    assert bool(nearing([END], NOW_MS - before_ms)) is (days is not None)
+    assert bool(expiring_soon([END], NOW_MS - before_ms)) is (days is not None)
 
 
 def test_the_nearest_stands_first_and_a_crowd_is_counted() -> None:
     ends = [Ending(f"key {number}", NOW_MS + number * DAY_MS) for number in (5, 2, 4, 1, 3)]
-    assert warning(nearing(ends, NOW_MS), NOW_MS) == (
+    assert warning(expiring_soon(ends, NOW_MS), NOW_MS) == (
         "key 1 expires in 1 days, on 2026-11-23; key 2 expires in 2 days, on 2026-11-24; "
         "key 3 expires in 3 days, on 2026-11-25; and 2 more"
     )
@@ -70,7 +78,7 @@ def test_the_nearest_stands_first_and_a_crowd_is_counted() -> None:
 
 def test_metrics_say_when_each_ends_and_how_many_are_near() -> None:
     registry = CollectorRegistry()
-    gauges = EndingGauges("comity", registry)
+    gauges = ExpiryGauges("comity", registry)
     gauges.set([END, Ending("CA", NOW_MS + 40 * DAY_MS), Ending("CA", NOW_MS + 400 * DAY_MS)], NOW_MS - DAY_MS)
     text = generate_latest(registry).decode()
     assert float(re.findall(r"kz-kgd-1\"} (\S+)", text)[0]) == NOW_MS / 1000
@@ -88,8 +96,8 @@ def test_a_certificates_end_is_read_from_its_file_and_a_file_that_is_none_is_lef
     file.write_bytes(authority.certificate_pem)
     other.write_bytes(b"no certificate")
     ends_ms = int(authority.certificate.not_valid_after_utc.timestamp()) * 1000
-    assert certificate_endings("CA", authority.certificate_pem) == [Ending("CA", ends_ms)]
-    assert file_endings([("CA", file), ("x", other), ("y", tmp_path / "absent")]) == [Ending("CA", ends_ms)]
+    assert certificate_expiries("CA", authority.certificate_pem) == [Ending("CA", ends_ms)]
+    assert file_expiries([("CA", file), ("x", other), ("y", tmp_path / "absent")]) == [Ending("CA", ends_ms)]
 
 
 def _with_ends(participant: Participant, *ends_ms: int | None) -> Participant:

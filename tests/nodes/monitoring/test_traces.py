@@ -18,7 +18,7 @@ from opentelemetry.proto.resource.v1.resource_pb2 import Resource
 from opentelemetry.proto.trace.v1.trace_pb2 import ResourceSpans, ScopeSpans, Span
 
 from comity.api.client.http import AsyncClient
-from comity.api.gateway.serve import Listening, serve_gateway
+from comity.api.gateway.serve import ListenAddresses, serve_gateway
 from comity.api.runtime import spans
 from comity.nodes.config import ConfigError, load_gateway_config, load_validator_config
 from comity.nodes.membership.identity import load_identity
@@ -77,7 +77,7 @@ async def test_a_statement_is_one_trace_through_gateway_and_validator(tmp_path: 
         config = load_validator_config(each.config)
         validators.append(Validator(config, load_identity(config)))
         await validators[-1].start()
-    listening: asyncio.Future[Listening] = asyncio.get_running_loop().create_future()
+    listening: asyncio.Future[ListenAddresses] = asyncio.get_running_loop().create_future()
     stop = asyncio.Event()
     serving = asyncio.create_task(
         serve_gateway(

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from comity.api.gateway.enrolments import Asking
-from comity.api.gateway.files.notices import Notices
+from comity.api.gateway.enrolments import EnrolmentQueue
+from comity.api.gateway.files.notices import NoticeStore
 from comity.ledger.algorithms import ES256, PrivateKey
 from comity.nodes.config import load_gateway_config
 from comity.nodes.exit_status import EXIT_HOLDS, EXIT_MISUSE
@@ -44,8 +44,10 @@ def test_the_documented_command_makes_one_that_validators_will_know(border: Path
     assert first.attachments is not None
     assert second.attachments is not None
     person = PrivateKey.generate(ES256).public
-    Asking(notices=Notices(first.attachments.directory, "kz-kgd")).ask("kz-kgd/officer", person, ("auditor",), None, "")
-    (asked,) = Asking(notices=Notices(second.attachments.directory, "kz-kgd")).waiting()
+    EnrolmentQueue(notices=NoticeStore(first.attachments.directory, "kz-kgd")).ask(
+        "kz-kgd/officer", person, ("auditor",), None, ""
+    )
+    (asked,) = EnrolmentQueue(notices=NoticeStore(second.attachments.directory, "kz-kgd")).waiting()
     assert asked.key == person
     # Once more, nothing is written over it.
     assert run(*words[1:]).exit_code == EXIT_MISUSE

@@ -6,12 +6,12 @@ import asyncio
 
 import pytest
 
-from comity.api.gateway.cache.proofs import OVERHEAD_BYTES, GivenProofs
+from comity.api.gateway.cache.proofs import OVERHEAD_BYTES, ProofCache
 from comity.api.proto import validator_pb2 as wire
 from comity.ledger.tlog.note import NoteSigner
 from tests.api.conftest import Running
 from tests.api.fakes import signed_statement
-from tests.api.log_http_support import grow
+from tests.api.gateway.routes.log_http_support import grow
 
 
 def reply(number: int, *, final: bool = True) -> wire.ProofReply:
@@ -19,7 +19,7 @@ def reply(number: int, *, final: bool = True) -> wire.ProofReply:
 
 
 def test_the_cache_is_bounded_and_evicts_the_least_recently_used() -> None:
-    given: GivenProofs[wire.ProofReply] = GivenProofs(max_bytes=3 * (OVERHEAD_BYTES + 100))
+    given: ProofCache[wire.ProofReply] = ProofCache(max_bytes=3 * (OVERHEAD_BYTES + 100))
     for number in range(3):
         given.keep(bytes([number]), reply(number))
     assert given.get(b"\x00") is not None
@@ -33,7 +33,7 @@ def test_the_cache_is_bounded_and_evicts_the_least_recently_used() -> None:
 
 
 def test_only_final_proofs_are_cached() -> None:
-    given: GivenProofs[wire.ProofReply] = GivenProofs()
+    given: ProofCache[wire.ProofReply] = ProofCache()
     given.keep(b"\x00", reply(0, final=False))
     given.keep(b"\x01", wire.ProofReply(found=False))
     assert len(given) == 0

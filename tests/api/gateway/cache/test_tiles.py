@@ -5,11 +5,11 @@ from __future__ import annotations
 from hypothesis import given as having
 from hypothesis import strategies as st
 
-from comity.api.gateway.cache.tiles import OVERHEAD_BYTES, GivenTiles
+from comity.api.gateway.cache.tiles import OVERHEAD_BYTES, TileCache
 from comity.ledger.merkle import HASH_BYTES, TILE_WIDTH
 from comity.ledger.tlog.tiles import tile_path
 from tests.api.conftest import Running
-from tests.api.log_http_support import grow
+from tests.api.gateway.routes.log_http_support import grow
 
 
 def tile(width: int, first: int = 0) -> bytes:
@@ -17,7 +17,7 @@ def tile(width: int, first: int = 0) -> bytes:
 
 
 def test_a_narrower_tile_is_served_from_a_wider_one_but_not_the_reverse() -> None:
-    tiles = GivenTiles()
+    tiles = TileCache()
     tiles.keep(0, 3, 100, tile(100))
     assert tiles.get(0, 3, 7) == tile(7)
     assert tiles.get(0, 3, 100) == tile(100)
@@ -28,7 +28,7 @@ def test_a_narrower_tile_is_served_from_a_wider_one_but_not_the_reverse() -> Non
 
 
 def test_a_tile_of_the_wrong_length_is_not_cached() -> None:
-    tiles = GivenTiles()
+    tiles = TileCache()
     for wrong in (b"", tile(99), tile(101), tile(100)[:-1]):
         tiles.keep(0, 0, 100, wrong)
     assert (len(tiles), tiles.size_bytes) == (0, 0)
@@ -36,7 +36,7 @@ def test_a_tile_of_the_wrong_length_is_not_cached() -> None:
 
 def test_two_contradictory_tiles_are_both_dropped() -> None:
     for first, second in ((5, 9), (9, 5), (7, 7)):
-        tiles = GivenTiles()
+        tiles = TileCache()
         tiles.keep(0, 0, first, tile(first))
         tiles.keep(0, 0, second, tile(second, first=1))
         assert tiles.get(0, 0, 1) is None
@@ -45,7 +45,7 @@ def test_two_contradictory_tiles_are_both_dropped() -> None:
 
 def test_the_cache_is_bounded_and_evicts_the_least_recently_used() -> None:
     each = 10 * HASH_BYTES + OVERHEAD_BYTES
-    tiles = GivenTiles(max_bytes=3 * each)
+    tiles = TileCache(max_bytes=3 * each)
     for index in range(3):
         tiles.keep(0, index, 10, tile(10, index))
     assert tiles.get(0, 0, 10) is not None
@@ -60,7 +60,7 @@ def test_the_cache_is_bounded_and_evicts_the_least_recently_used() -> None:
 def test_any_sequence_of_requests_gives_the_tiles_of_the_log(
     steps: list[tuple[bool, int, int]],
 ) -> None:
-    tiles = GivenTiles(max_bytes=2_000)
+    tiles = TileCache(max_bytes=2_000)
     for keep, index, width in steps:
         right = tile(width, first=1000 * index)
         if keep:

@@ -8,7 +8,7 @@ from functools import partial
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity.api.gateway.upstream.finality import Finality, Waiting
+from comity.api.gateway.upstream.finality import FinalityTracker, FinalityWaiter
 
 STEPS = st.lists(
     st.one_of(
@@ -22,7 +22,7 @@ STEPS = st.lists(
 
 @given(STEPS)
 def test_each_waiter_is_released_once_when_its_entry_is_final_unless_cancelled(steps: list[tuple[str, int]]) -> None:
-    finality = Finality()
+    finality = FinalityTracker()
     released: list[int] = []
     waiting = []
     expected: list[int] = []
@@ -51,7 +51,7 @@ def test_each_waiter_is_released_once_when_its_entry_is_final_unless_cancelled(s
 
 
 def test_cancelled_waiters_are_freed_while_finality_stalls() -> None:
-    finality = Finality()
+    finality = FinalityTracker()
     patient = [finality.when_final(index, lambda: None) for index in range(10)]
     for index in range(10_000):
         finality.when_final(index, lambda: None).cancel()
@@ -60,9 +60,9 @@ def test_cancelled_waiters_are_freed_while_finality_stalls() -> None:
 
 
 def test_a_callback_may_cancel_other_waiters_of_the_same_checkpoint() -> None:
-    finality = Finality()
+    finality = FinalityTracker()
     released: list[int] = []
-    others: list[Waiting] = []
+    others: list[FinalityWaiter] = []
 
     def first() -> None:
         released.append(0)
@@ -78,14 +78,14 @@ def test_a_callback_may_cancel_other_waiters_of_the_same_checkpoint() -> None:
 
 
 def test_an_older_checkpoint_that_comes_late_changes_nothing() -> None:
-    finality = Finality()
+    finality = FinalityTracker()
     finality.advance(10, b"ten")
     finality.advance(7, b"seven")
     assert (finality.size, finality.checkpoint) == (10, b"ten")
 
 
 async def test_cancelled_waits_for_a_larger_size_are_freed() -> None:
-    finality = Finality()
+    finality = FinalityTracker()
     for _ in range(3):
         try:
             async with asyncio.timeout(0.01):

@@ -128,8 +128,8 @@ async def test_statements_are_batched_while_a_response_is_slow(
 ) -> None:
     gathered, sleep = asyncio.Event(), asyncio.sleep
     await submit(pool, signed_statement().raw)
-    monkeypatch.setattr(streams, "GATHER_PART", 1e9)
-    monkeypatch.setattr(streams, "GATHER_MAX_S", 77)
+    monkeypatch.setattr(streams, "BATCH_DELAY_FRACTION", 1e9)
+    monkeypatch.setattr(streams, "BATCH_DELAY_MAX_S", 77)
     monkeypatch.setattr(asyncio, "sleep", lambda seconds: gathered.wait() if seconds == 77 else sleep(seconds))
     for validator in validators:
         validator.answer_delay_s = 0.2

@@ -10,7 +10,7 @@ import pytest
 
 from comity.api.gateway.upstream import pool as validators_module
 from comity.api.gateway.upstream.pool import ValidatorPool
-from comity.api.gateway.upstream.proof_batcher import ProofQuestions
+from comity.api.gateway.upstream.proof_batcher import ProofBatcher
 from comity.api.gateway.upstream.submit_results import MAX_PROOFS, Accepted
 from comity.api.proto import validator_pb2 as wire
 from comity.ledger.merkle import leaf_hash
@@ -94,7 +94,7 @@ async def test_no_request_is_left_waiting_when_the_batcher_is_not_running() -> N
         await asyncio.sleep(3600)
         return ()
 
-    questions = ProofQuestions(ask)
+    questions = ProofBatcher(ask)
     assert await questions.proof(bytes(32)) is None  # it has not begun
     running = asyncio.create_task(questions.run())
     await asyncio.sleep(0)
@@ -114,7 +114,7 @@ async def test_a_batch_with_too_many_replies_is_discarded_and_the_next_is_still_
     async def ask(ids: Sequence[bytes]) -> Sequence[wire.ProofReply]:
         return [proof] * given.pop(0)
 
-    questions = ProofQuestions(ask)
+    questions = ProofBatcher(ask)
     running = asyncio.create_task(questions.run())
     await asyncio.sleep(0)
     assert await questions.proof(bytes(32)) is None

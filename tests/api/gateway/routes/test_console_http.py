@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 from comity.api.gateway import enrolments
-from comity.api.gateway.enrolments import Asking
+from comity.api.gateway.enrolments import EnrolmentQueue
 from comity.api.gateway.models import EnrolmentRequests
 from comity.api.gateway.routes.pages import pages_of
 from comity.api.problems import Problem, type_of
@@ -113,9 +113,9 @@ async def test_an_invalid_enrolment_request_is_refused(running: Running) -> None
 
 
 def test_a_flood_fills_only_its_own_quota_and_all_requests_expire(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(enrolments, "MAX_OF_ADDRESS", 2)
+    monkeypatch.setattr(enrolments, "MAX_REQUESTS_PER_ADDRESS", 2)
     now_s = 1000.0
-    waiting = Asking(lambda: now_s)
+    waiting = EnrolmentQueue(lambda: now_s)
     keys = [PrivateKey.generate(ES256).public for _ in range(4)]
     for key in keys[:2]:
         waiting.ask(PERSON, key, ("auditor",), None, "a")
@@ -124,5 +124,5 @@ def test_a_flood_fills_only_its_own_quota_and_all_requests_expire(monkeypatch: p
         waiting.ask(PERSON, keys[2], ("auditor",), None, "a")
     waiting.ask(PERSON, keys[3], ("auditor",), None, "b")
     assert len(waiting.waiting()) == 3
-    now_s += enrolments.KEPT_S
+    now_s += enrolments.TTL_S
     assert waiting.waiting() == []

@@ -23,7 +23,7 @@ from comity.nodes.transport.certificates import create_authority, issue
 from tests.api.conftest import Running
 from tests.api.fakes import ORIGIN, signed_statement
 
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "gateways.md"
+PAGE = Path(__file__).resolve().parents[3] / "docs" / "gateways.md"
 TRUCK = "kz/truck/t-001"
 MAIN = """
 daemon off;

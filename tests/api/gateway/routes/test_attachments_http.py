@@ -537,7 +537,7 @@ async def test_telemetry_uploaded_by_others_belongs_to_the_subject_that_named_it
 
 
 async def test_strangers_learn_nothing_of_envelopes(running: Running, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("comity.api.gateway.files.service.KEY_LOOK_S", 0.01)
+    monkeypatch.setattr("comity.api.gateway.files.service.KEY_LOOKUP_PAUSE_S", 0.01)
     publish_keys(running)
     envelope = seal_envelope("24KZKGDASTYK000000001", OPENINGS, KEYS).encode()
     await put(running, DECLARANT, envelope, ENVELOPE.media_type)

@@ -13,7 +13,7 @@ from comity.api.proto import validator_pb2 as wire
 from comity.ledger.tlog.note import parse_note
 from tests.api.conftest import Running, until
 from tests.api.fakes import ORIGIN, signed_statement
-from tests.api.log_http_support import grow
+from tests.api.gateway.routes.log_http_support import grow
 
 
 async def test_there_is_no_checkpoint_until_both_authorities_have_cosigned(running: Running) -> None:

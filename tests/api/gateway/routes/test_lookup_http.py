@@ -23,8 +23,8 @@ from comity.nodes.cli.archives.lookup import KINDS
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
 from tests.api.client.http_support import signer
 from tests.api.conftest import Running
+from tests.api.gateway.routes.records_http_support import mrns
 from tests.api.people import MRNS, OTHER_UCR, UCR, declaration, movement, put_declaration, put_movement
-from tests.api.records_http_support import mrns
 
 OFFICER = "kz-kgd/officer"
 BOX = "CSQU3054383"
@@ -236,7 +236,7 @@ async def test_the_client_finds_page_after_page(running: Running) -> None:
 
 
 def test_the_command_and_the_gateway_know_the_same_kinds() -> None:
-    assert set(KINDS) == set(lookup.ASKED)
+    assert set(KINDS) == set(lookup.INDEX_KINDS)
     assert RequestLimits().page_max_items >= 100
 
 

@@ -12,7 +12,7 @@ import asyncio
 from functools import partial
 
 from comity.api.gateway._queries import fetch_skew_hard_s
-from comity.api.gateway.access import Access
+from comity.api.gateway.access import AccessControl
 from comity.api.gateway.upstream.channel import Callback
 from comity.api.gateway.upstream.pool import ValidatorPool
 from comity.api.gateway.upstream.submit_results import Answer, Rejected
@@ -25,10 +25,10 @@ _UNKNOWN = {name: contract.unknown for name in CONTRACT_NAMES if (contract := co
 _REVEALING_OUTCOMES = frozenset((int(Outcome.SIDE_NOT_ALLOWED), *map(int, _UNKNOWN.values())))
 
 
-class Refusals:
+class RejectionFilter:
     """Forwards statements to the validators and masks rejections that would reveal a hidden record."""
 
-    def __init__(self, pool: ValidatorPool, access: Access) -> None:
+    def __init__(self, pool: ValidatorPool, access: AccessControl) -> None:
         self._pool = pool
         self._access = access
         self._tasks: set[asyncio.Task[None]] = set()

@@ -6,7 +6,7 @@ import jsonschema
 import pytest
 
 from comity.api.gateway.models import ProblemDocument, RecordDocument
-from comity.api.problems import of_rejection, type_of
+from comity.api.problems import problem_from_rejection, type_of
 from comity.contracts.catalogue import CONTRACTS, read_record
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.working_set import UnreadableRecord
@@ -108,7 +108,7 @@ async def test_every_outcome_says_without_a_token_what_to_do(running: Running) -
 
 @pytest.mark.parametrize("outcome", [Outcome.DECLARATION_NOT_RELEASED, Outcome.KEY_REVOKED, Outcome.SIDE_NOT_ALLOWED])
 async def test_a_problem_leads_to_the_page_of_its_outcome(running: Running, outcome: Outcome) -> None:
-    document = of_rejection(int(outcome), outcome.fact).document()
+    document = problem_from_rejection(int(outcome), outcome.fact).document()
     ProblemDocument.model_validate(document)
     page = (await running.http.get(document["help"])).json()
     assert page["outcome"] == document["outcome"]

@@ -24,8 +24,8 @@ from comity.contracts.escort.record import IncidentReport
 from comity.contracts.execute import contract_key
 from comity.ledger.cbor import encode
 from tests.api.conftest import Running
+from tests.api.gateway.routes.records_http_support import mrns
 from tests.api.people import UCR, declaration, movement, put_declaration, put_movement
-from tests.api.records_http_support import mrns
 
 OFFICER, PARTNER = "kz-kgd/officer", "cn-gacc/system"
 

@@ -14,10 +14,10 @@ import pytest
 
 from comity.api.client.http import AsyncClient, Client, TokenSigner
 from comity.api.epcis.document import movement_document
-from comity.api.gateway.core import DOCUMENTS_AT_ONCE
+from comity.api.gateway.core import CONCURRENT_DOCUMENTS
 from comity.api.gateway.models import ImportReport
 from comity.api.gateway.routes import formats
-from comity.api.gateway.routes.formats import EPCIS, JSON, JSON_LD, XML, preferred
+from comity.api.gateway.routes.formats import EPCIS, JSON, JSON_LD, XML, preferred_media_type
 from comity.api.history import read_archive
 from comity.api.problems import code_of, type_of
 from comity.api.proto import validator_pb2 as wire
@@ -76,7 +76,7 @@ async def tell(running: Running, held_back: int = 0) -> None:
     ],
 )
 def test_the_accept_header_selects_the_format_and_invalid_values_are_ignored(accept: str, chosen: str) -> None:
-    assert preferred(accept, (JSON, EPCIS, JSON_LD)) == chosen
+    assert preferred_media_type(accept, (JSON, EPCIS, JSON_LD)) == chosen
 
 
 async def test_a_movement_is_returned_as_epcis_events_on_request(running: Running) -> None:
@@ -243,7 +243,7 @@ async def test_the_number_of_documents_built_concurrently_is_limited(
     path, officer = f"/v1/movements/{MRN}/events", running.auth(OFFICER)
     answers = await asyncio.gather(*(running.http.get(path, headers=officer) for _ in range(6)))
     assert {answer.status_code for answer in answers} == {200}
-    assert most == DOCUMENTS_AT_ONCE
+    assert most == CONCURRENT_DOCUMENTS
 
 
 async def test_importing_needs_a_token(running: Running) -> None:

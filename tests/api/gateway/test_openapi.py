@@ -13,9 +13,17 @@ from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.http import create_app
 from comity.api.gateway.network_models import Health, NetworkStatus
-from comity.api.gateway.routes.status import for_everybody
+from comity.api.gateway.routes.status import redact_state
 from comity.api.gateway.upstream.pool import ValidatorPool
-from comity.api.problems import CONTENT_TYPE, OUTCOME_PROBLEMS, PROBLEMS, Problem, code_of, of_malformed, type_of
+from comity.api.problems import (
+    CONTENT_TYPE,
+    OUTCOME_PROBLEMS,
+    PROBLEMS,
+    Problem,
+    code_of,
+    problem_from_malformed,
+    type_of,
+)
 from comity.contracts.kernel.outcome import Outcome
 from tests.api.conftest import Running, until
 from tests.api.fakes import ORIGIN, signed_statement
@@ -167,9 +175,9 @@ async def test_the_state_of_the_network_is_named_in_plain_words(running: Running
 )
 def test_the_public_status_hides_the_path_of_a_pin_file(files: str) -> None:
     told = "cosigns nothing until its key is back: pkcs11:token=kz;object=log{}: the token is not there; there is b"
-    assert for_everybody(told.format(files)) == told.format("")
-    assert for_everybody(f"away: pkcs11:token=kz{files}") == "away: pkcs11:token=kz"
-    assert for_everybody("ready? yes") == "ready? yes"
+    assert redact_state(told.format(files)) == told.format("")
+    assert redact_state(f"away: pkcs11:token=kz{files}") == "away: pkcs11:token=kz"
+    assert redact_state("ready? yes") == "ready? yes"
 
 
 def test_types_are_urns_that_lead_back_to_their_codes() -> None:
@@ -185,7 +193,7 @@ def test_outcomes_that_have_a_type_of_their_own_are_outcomes() -> None:
 
 
 def test_a_code_newer_than_the_table_is_still_a_problem_of_its_kind() -> None:
-    assert of_malformed("brand_new", "why").document()["type"] == type_of("malformed_statement")
+    assert problem_from_malformed("brand_new", "why").document()["type"] == type_of("malformed_statement")
     assert Problem("overloaded", retry_after_ms=1).headers() == {"Retry-After": "1"}
     assert Problem("overloaded", retry_after_ms=1001).headers() == {"Retry-After": "2"}
     assert Problem("not_found").headers() == {}

@@ -10,12 +10,13 @@ import pytest
 from nacl.secret import SecretBox
 
 from comity.api.gateway.config import RequestLimits
-from comity.api.gateway.files.notices import Notices
+from comity.api.gateway.files.notices import NoticeStore
 from comity.api.gateway.models import MovementPage, ParticipantPage, RecordDocument
 from comity.api.gateway.routes import records
 from comity.api.gateway.routes.records import decode_cursor, encode_cursor
 from comity.api.problems import Problem, type_of
 from tests.api.conftest import Running
+from tests.api.gateway.routes.records_http_support import mrns
 from tests.api.people import (
     MRNS,
     OTHER_UCR,
@@ -27,7 +28,6 @@ from tests.api.people import (
     put_declaration,
     put_movement,
 )
-from tests.api.records_http_support import mrns
 
 BOX = "CSQU3054383"
 
@@ -176,9 +176,9 @@ async def test_a_cursor_works_after_a_restart_and_at_a_gateway_that_shares_the_f
     limits = running.gateway.config.attachments
     assert limits is not None
     # like a gateway that has just started
-    running.gateway.cursors = SecretBox(Notices(limits.directory, "kz-kgd").cursor_key)
+    running.gateway.cursors = SecretBox(NoticeStore(limits.directory, "kz-kgd").cursor_key)
     assert {**(await running.http.get(query, headers=officer)).json(), "next": ""} == {**second, "next": ""}
-    running.gateway.cursors = SecretBox(Notices().cursor_key)
+    running.gateway.cursors = SecretBox(NoticeStore().cursor_key)
     refused = await running.http.get(query, headers=officer)
     assert refused.json()["type"] == type_of("bad_cursor")
 

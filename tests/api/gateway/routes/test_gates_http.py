@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from comity.api.client.http import AsyncClient, TokenSigner
-from comity.api.gateway.gate_alerts import KEPT_S, MAX_LANES_OF_TERMINAL, Attended
+from comity.api.gateway.gate_alerts import MAX_LANES_PER_TERMINAL, TTL_S, GateAlerts
 from comity.api.problems import Problem
 from tests.api.conftest import Running
 from tests.api.fakes import ORIGIN
@@ -42,12 +42,12 @@ async def test_an_invalid_report_is_refused_with_the_field_name(running: Running
 
 def test_alerts_expire_and_their_number_is_limited() -> None:
     now_s = [0.0]
-    attended = Attended(lambda: now_s[0])
-    for lane in range(MAX_LANES_OF_TERMINAL):
+    attended = GateAlerts(lambda: now_s[0])
+    for lane in range(MAX_LANES_PER_TERMINAL):
         attended.tell(GATE, str(lane), {"since_ms": lane})
     with pytest.raises(Problem):
         attended.tell(GATE, "more", {"since_ms": 0})
     attended.tell("kz/terminal/gate-2", "1", {"since_ms": 99})
     assert attended.rows()[-1]["terminal"] == "kz/terminal/gate-2"
-    now_s[0] = KEPT_S
+    now_s[0] = TTL_S
     assert attended.rows() == []
