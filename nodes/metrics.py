@@ -10,7 +10,7 @@ from typing import Protocol
 
 from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, ProcessCollector, generate_latest
 
-from comity.api.gateway.expiry import Ending, ExpiryGauges
+from comity.api.gateway.expiry import ExpiryGauges, ExpiryTime
 
 
 class _CosignerHealth(Protocol):
@@ -92,7 +92,7 @@ class Metrics:
         # Open file descriptors and their limit, among others: a store that cannot open a file cannot go on.
         ProcessCollector(registry=registry)
         self._endings = ExpiryGauges("comity", registry)
-        self._read_endings: Callable[[], tuple[Iterable[Ending], int]] = lambda: ((), 0)
+        self._read_endings: Callable[[], tuple[Iterable[ExpiryTime], int]] = lambda: ((), 0)
         self._further = _FurtherGauges(registry)
         self.without_ledger = Counter(
             "comity_statements_without_ledger",
@@ -161,7 +161,7 @@ class Metrics:
             name: Gauge(f"comity_{name}", meaning, registry=self.registry) for name, meaning in meanings.items()
         }
 
-    def endings(self, read: Callable[[], tuple[Iterable[Ending], int]]) -> None:
+    def endings(self, read: Callable[[], tuple[Iterable[ExpiryTime], int]]) -> None:
         """Tell what ends by itself: `read` gives it, and the time, when somebody asks."""
         self._read_endings = read
 

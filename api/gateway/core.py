@@ -30,7 +30,7 @@ from comity.api.gateway.capacity import RESERVE_DIVISOR, CustomsCheck, SlotCount
 from comity.api.gateway.config import GatewayConfig
 from comity.api.gateway.counts import StateCountCache
 from comity.api.gateway.enrolments import EnrolmentQueue
-from comity.api.gateway.expiry import Ending, file_expiries
+from comity.api.gateway.expiry import ExpiryTime, file_expiries
 from comity.api.gateway.files.copying import AttachmentCopier
 from comity.api.gateway.files.erasures import ErasureRequests
 from comity.api.gateway.files.legal_holds import LegalHolds
@@ -75,7 +75,7 @@ class StreamEvent:
     statement: Statement | None = None
 
 
-def _own_expiries(config: GatewayConfig) -> list[Ending]:
+def _own_expiries(config: GatewayConfig) -> list[ExpiryTime]:
     """Return the expiry times of the certificates that the gateway presents and trusts."""
     files = []
     if config.tls is not None:

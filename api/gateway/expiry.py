@@ -20,7 +20,7 @@ MAX_WARNINGS_SHOWN = 3
 
 
 @dataclass(frozen=True, slots=True)
-class Ending:
+class ExpiryTime:
     """The expiry time of a certificate or key, such as `certificate of kz-kgd-1`. `ends_ms` is Unix time."""
 
     what: str
@@ -42,13 +42,13 @@ class Ending:
         return f"{self.what} expires in {(self.ends_ms - now_ms) // DAY_MS} days, on {date}"
 
 
-def certificate_expiries(what: str, pem: bytes) -> list[Ending]:
+def certificate_expiries(what: str, pem: bytes) -> list[ExpiryTime]:
     """Return the expiry of every certificate in PEM data. Raises ValueError if there is none."""
     certificates = x509.load_pem_x509_certificates(pem)
-    return [Ending(what, int(each.not_valid_after_utc.timestamp()) * 1000) for each in certificates]
+    return [ExpiryTime(what, int(each.not_valid_after_utc.timestamp()) * 1000) for each in certificates]
 
 
-def file_expiries(files: Iterable[tuple[str, Path]]) -> list[Ending]:
+def file_expiries(files: Iterable[tuple[str, Path]]) -> list[ExpiryTime]:
     """Return the expiries of certificate files. Unreadable files are skipped: they are reported where they are used."""
     found = []
     for what, path in files:
@@ -59,13 +59,13 @@ def file_expiries(files: Iterable[tuple[str, Path]]) -> list[Ending]:
     return found
 
 
-def expiring_soon(endings: Iterable[Ending], now_ms: int) -> list[Ending]:
+def expiring_soon(endings: Iterable[ExpiryTime], now_ms: int) -> list[ExpiryTime]:
     """Return the expiries that need a warning, earliest first."""
     near = [each for each in endings if each.within_days(now_ms) is not None]
     return sorted(near, key=lambda each: (each.ends_ms, each.what))
 
 
-def warning(near: list[Ending], now_ms: int) -> str:
+def warning(near: list[ExpiryTime], now_ms: int) -> str:
     """Format expiry warnings as one line, which is empty if there are none."""
     line = "; ".join(each.in_words(now_ms) for each in near[:MAX_WARNINGS_SHOWN])
     return line + (f"; and {len(near) - MAX_WARNINGS_SHOWN} more" if len(near) > MAX_WARNINGS_SHOWN else "")
@@ -88,7 +88,7 @@ class ExpiryGauges:
             registry=registry,
         )
 
-    def set(self, endings: Iterable[Ending], now_ms: int) -> None:
+    def set(self, endings: Iterable[ExpiryTime], now_ms: int) -> None:
         self._ends.clear()
         earliest: dict[str, int] = {}
         for each in endings:

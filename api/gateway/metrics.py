@@ -8,7 +8,7 @@ from contextlib import contextmanager
 
 from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, generate_latest
 
-from comity.api.gateway.expiry import Ending, ExpiryGauges
+from comity.api.gateway.expiry import ExpiryGauges, ExpiryTime
 from comity.api.gateway.files._copy_metrics import CopyMetrics
 from comity.api.gateway.files.store import AttachmentStore
 from comity.api.gateway.upstream.pool import ValidatorPool
@@ -25,7 +25,7 @@ class GatewayMetrics:
         self,
         pool: ValidatorPool,
         attachments: AttachmentStore | None = None,
-        endings: Sequence[Ending] = (),
+        endings: Sequence[ExpiryTime] = (),
         unbound_tokens: Callable[[], int] = lambda: 0,
         erasures_asked: Callable[[], int] = lambda: 0,
     ) -> None:

@@ -385,6 +385,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "MAX_OF_ADDRESS": "MAX_REQUESTS_PER_ADDRESS",
     },
     "api.gateway.expiry": {
+        "Ending": "ExpiryTime",
         "EndingGauges": "ExpiryGauges",
         "MAX_TOLD": "MAX_WARNINGS_SHOWN",
         "WARNED_DAYS": "WARNING_DAYS",

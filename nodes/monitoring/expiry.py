@@ -18,7 +18,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import islice
 
-from comity.api.gateway.expiry import DAY_MS, WARNING_DAYS, Ending, certificate_expiries, expiring_soon
+from comity.api.gateway.expiry import DAY_MS, WARNING_DAYS, ExpiryTime, certificate_expiries, expiring_soon
 from comity.contracts.kernel.working_set import StateView, UnreadableRecord
 from comity.contracts.registry.record import ACTIVE, Participant, decode_authority, decode_participant
 from comity.contracts.releases import Missing, missing_ahead
@@ -35,7 +35,7 @@ MAX_PARTICIPANTS = 500
 COUNTED_AT_ONCE = 200
 
 
-def own_certificates(config: ValidatorConfig, files: Files) -> list[Ending]:
+def own_certificates(config: ValidatorConfig, files: Files) -> list[ExpiryTime]:
     """Of the node itself and of every CA that it believes. What cannot be read is the transport's to complain of."""
     named = [(f"certificate of {config.name}", config.certificate)]
     named += [(f"CA certificate of {each.name}", each.ca_certificate) for each in config.authorities]
@@ -48,13 +48,13 @@ def own_certificates(config: ValidatorConfig, files: Files) -> list[Ending]:
     return found
 
 
-def key_endings(participant: Participant, now_ms: int) -> list[Ending]:
+def key_endings(participant: Participant, now_ms: int) -> list[ExpiryTime]:
     """The last end of a participant's keys; none if one goes on without end, or all have ended for long."""
     counting = [key for key in participant.keys if key.state == ACTIVE]
     ends_ms = [key.valid_until_ms for key in counting if key.valid_until_ms is not None]
     if not ends_ms or len(ends_ms) < len(counting) or max(ends_ms) < now_ms - 90 * DAY_MS:
         return []
-    return [Ending(f"key of {participant.id}", max(ends_ms))]
+    return [ExpiryTime(f"key of {participant.id}", max(ends_ms))]
 
 
 @dataclass(slots=True)
@@ -127,14 +127,14 @@ class Expiry:
         self._records = records
         self._clock = clock
         self._certificates = own_certificates(config, files)
-        self._keys: list[Ending] = []
+        self._keys: list[ExpiryTime] = []
         self._releases: list[Missing] = []
         self._asked_s: float | None = None
 
-    def endings(self) -> list[Ending]:
+    def endings(self) -> list[ExpiryTime]:
         """All that has an end, near or not."""
         self._ask()
-        peers = [Ending(f"certificate of {name}", ends_ms) for name, ends_ms in sorted(self._peers().items())]
+        peers = [ExpiryTime(f"certificate of {name}", ends_ms) for name, ends_ms in sorted(self._peers().items())]
         return [*self._certificates, *peers, *self._keys]
 
     def counted(self) -> Counted:
@@ -159,7 +159,7 @@ class Expiry:
                 self._releases = missing_ahead(self._state)
                 self._crowd.walk(now_ms)
 
-    def nearing(self) -> list[Ending]:
+    def nearing(self) -> list[ExpiryTime]:
         """What an operator is to be told of now."""
         return expiring_soon(self.endings(), self._clock.now_ms())
 

@@ -11,7 +11,7 @@ from fastapi.responses import Response
 
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.examples import EXAMPLE_STATUS
-from comity.api.gateway.expiry import Ending, expiring_soon
+from comity.api.gateway.expiry import ExpiryTime, expiring_soon
 from comity.api.gateway.network_models import Health, NetworkStatus
 from comity.api.gateway.routes.common import NO_STORE, GatewayDep, example, json_response
 from comity.api.gateway.upstream.channel import HEALTH_MISSES_MAX
@@ -131,7 +131,10 @@ def _expiries(gateway: Gateway) -> list[dict[str, Any]]:
     """Return the certificates and keys of this gateway and its validators that expire soon."""
     now_ms = time.time_ns() // 1_000_000
     reported = {
-        Ending(each.what, each.ends_ms) for lane in gateway.pool.lanes if lane.status for each in lane.status.endings
+        ExpiryTime(each.what, each.ends_ms)
+        for lane in gateway.pool.lanes
+        if lane.status
+        for each in lane.status.endings
     }
     return [
         {"what": each.what, **_named(each.what), "ends_ms": each.ends_ms, "within_days": each.within_days(now_ms)}

@@ -14,8 +14,8 @@ from prometheus_client import CollectorRegistry, generate_latest
 
 from comity.api.gateway.expiry import (
     DAY_MS,
-    Ending,
     ExpiryGauges,
+    ExpiryTime,
     certificate_expiries,
     expiring_soon,
     file_expiries,
@@ -33,7 +33,7 @@ from tests.contracts.governing import Governed, contract
 
 NOW = datetime.datetime(2026, 11, 22, tzinfo=datetime.UTC)
 NOW_MS = int(NOW.timestamp()) * 1000
-END = Ending("certificate of kz-kgd-1", NOW_MS)
+END = ExpiryTime("certificate of kz-kgd-1", NOW_MS)
 
 
 class MovedClock:
@@ -67,7 +67,7 @@ def test_an_end_is_told_at_its_day_and_not_a_millisecond_before(before_ms: int, 
 
 
 def test_the_nearest_stands_first_and_a_crowd_is_counted() -> None:
-    ends = [Ending(f"key {number}", NOW_MS + number * DAY_MS) for number in (5, 2, 4, 1, 3)]
+    ends = [ExpiryTime(f"key {number}", NOW_MS + number * DAY_MS) for number in (5, 2, 4, 1, 3)]
     assert warning(expiring_soon(ends, NOW_MS), NOW_MS) == (
         "key 1 expires in 1 days, on 2026-11-23; key 2 expires in 2 days, on 2026-11-24; "
         "key 3 expires in 3 days, on 2026-11-25; and 2 more"
@@ -79,7 +79,7 @@ def test_the_nearest_stands_first_and_a_crowd_is_counted() -> None:
 def test_metrics_say_when_each_ends_and_how_many_are_near() -> None:
     registry = CollectorRegistry()
     gauges = ExpiryGauges("comity", registry)
-    gauges.set([END, Ending("CA", NOW_MS + 40 * DAY_MS), Ending("CA", NOW_MS + 400 * DAY_MS)], NOW_MS - DAY_MS)
+    gauges.set([END, ExpiryTime("CA", NOW_MS + 40 * DAY_MS), ExpiryTime("CA", NOW_MS + 400 * DAY_MS)], NOW_MS - DAY_MS)
     text = generate_latest(registry).decode()
     assert float(re.findall(r"kz-kgd-1\"} (\S+)", text)[0]) == NOW_MS / 1000
     assert 'comity_ends_within_days{days="7"} 1.0' in text
@@ -96,8 +96,8 @@ def test_a_certificates_end_is_read_from_its_file_and_a_file_that_is_none_is_lef
     file.write_bytes(authority.certificate_pem)
     other.write_bytes(b"no certificate")
     ends_ms = int(authority.certificate.not_valid_after_utc.timestamp()) * 1000
-    assert certificate_expiries("CA", authority.certificate_pem) == [Ending("CA", ends_ms)]
-    assert file_expiries([("CA", file), ("x", other), ("y", tmp_path / "absent")]) == [Ending("CA", ends_ms)]
+    assert certificate_expiries("CA", authority.certificate_pem) == [ExpiryTime("CA", ends_ms)]
+    assert file_expiries([("CA", file), ("x", other), ("y", tmp_path / "absent")]) == [ExpiryTime("CA", ends_ms)]
 
 
 def _with_ends(participant: Participant, *ends_ms: int | None) -> Participant:
@@ -110,7 +110,7 @@ def test_a_participant_with_one_key_without_end_is_not_told_of() -> None:
     assert key_endings(registrar, NOW_MS) == []
     assert key_endings(_with_ends(registrar, NOW_MS, None), NOW_MS) == []
     assert key_endings(_with_ends(registrar, NOW_MS, NOW_MS + 5), NOW_MS) == [
-        Ending("key of kz-kgd/registrar", NOW_MS + 5)
+        ExpiryTime("key of kz-kgd/registrar", NOW_MS + 5)
     ]
 
 
