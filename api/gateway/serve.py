@@ -91,7 +91,7 @@ async def serve_gateway(
 ) -> None:
     """Run one gateway until a stop signal arrives or `stop` is set.
 
-    Raises OSError if an address cannot be bound, and DirectoryTaken if another gateway uses the attachments folder.
+    Raises OSError if an address cannot be bound, and DirectoryLocked if another gateway uses the attachments folder.
     """
     stop = stop or asyncio.Event()
     limits = config.limits
