@@ -1,0 +1,57 @@
+# `make docs` builds the manual. The site loads nothing from other hosts, and its search works from the file system.
+site_name: Comity
+site_dir: build/site
+theme:
+  name: material
+  font: false
+  features: [navigation.tabs, content.code.copy, search.highlight]
+  palette:
+    - {media: "(prefers-color-scheme: light)", scheme: default}
+    - {media: "(prefers-color-scheme: dark)", scheme: slate}
+extra:
+  polyfills: [vendor/iframe-worker/shim.js]
+hooks: [tests/site_hooks.py]
+plugins:
+  - search
+  - offline
+  - mkdocstrings:
+      handlers:
+        python:
+          options:
+            # The packages below `comity` are links, which static analysis does not follow.
+            force_inspection: true
+            show_root_heading: true
+            show_source: false
+            show_bases: false
+            filters: ["!^_"]
+            separate_signature: true
+            docstring_style: null
+markdown_extensions:
+  - tables
+  - pymdownx.superfences
+  - toc:
+      permalink: true
+      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
+validation:
+  omitted_files: warn
+  anchors: warn
+nav:
+  - Home: [index.md, start/practice.md, demo.md, changelog.md]
+  - Carrier: [start/carrier.md, proofs.md, devices.md]
+  - Declarant: [start/declarant.md, national-formats.md, spreadsheets.md, declarations.md, privacy.md]
+  - Officer: [start/officer.md, console.md, decmessage.md, governance.md, dwell-times.md]
+  - Operator:
+      - start/operator.md
+      - install.md
+      - configuration.md
+      - gateways.md
+      - monitoring.md
+      - repair.md
+      - members.md
+      - hardware-keys.md
+      - corridors.md
+      - performance.md
+  - Auditor: [start/auditor.md, audit.md, threat-model.md, access.md, model/README.md]
+  - Integrator: [start/integrator.md, client.md, api.md, http.md, wco.md, epcis.md, formats.md, c2sp.md]
+  - Contributor: [start/contributor.md, architecture.md, design.md, writing-a-contract.md, testing.md, test-results.md]
+  - Reference: [commands.md, contracts.md, outcomes.md, limits.md, metrics.md]
