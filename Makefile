@@ -60,7 +60,7 @@ check: setup
 # The manual as a site, in build/site. It works from the file system, search included.
 docs: setup
 	@$(BIN)/python -c 'import mkdocstrings_handlers.python' 2>/dev/null || $(BIN)/pip install --quiet --disable-pip-version-check --require-hashes -r requirements/docs.txt
-	$(BIN)/mkdocs build --strict
+	NO_MKDOCS_2_WARNING=1 $(BIN)/mkdocs build --strict
 	@echo "open build/site/index.html"
 
 bench: setup

@@ -18,8 +18,7 @@ plugins:
       handlers:
         python:
           options:
-            # The packages below `comity` are links, which static analysis does not follow.
-            force_inspection: true
+            allow_inspection: false
             show_root_heading: true
             show_source: false
             show_bases: false

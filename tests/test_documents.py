@@ -54,7 +54,6 @@ def test_the_tests_that_a_page_has_its_reader_run_are_there() -> None:
             assert any(re.search(rf"def test_\w*{name}", (ROOT / file).read_text()) for file in files.split())
 
 
-def test_every_page_is_reachable_from_the_readme() -> None:
-    readme = (ROOT / "README.md").read_text()
-    unlinked = [p.name for p in (ROOT / "docs").glob("*.md") if f"docs/{p.name}" not in readme]
-    assert unlinked == []
+def test_every_page_is_in_the_navigation_of_the_site() -> None:
+    listed = set(re.findall(r"[\w/-]+\.md", (ROOT / "mkdocs.yml").read_text()))
+    assert listed == {page.relative_to(ROOT / "docs").as_posix() for page in (ROOT / "docs").rglob("*.md")}
