@@ -1,6 +1,5 @@
-"""Executes committed blocks one after the other, each with one atomic write, and keeps the indexes beside the state.
+"""Executes committed blocks in order, each with one atomic write, and maintains the indexes next to the state.
 
-Promises: every validator gets the same state. After a restart it continues where the disk ends.
-
-Does not: sign before the write is on the disk.
+Every validator reaches the same state, and resumes from its stored state after a restart. Nothing is signed before its
+write is on disk.
 """

@@ -1,9 +1,9 @@
 """Takes committed blocks from the Raft log and executes them: on the event loop, or in a thread if they are large.
 
-Promises: each block is executed once, in order, until this validator halts. Execution, signing and the making of
-indexes never run in two threads at once. If the disk cannot be written, execution waits and tries again.
+Each block is executed once, in order, until this validator halts. Execution, signing and index building never run in
+two threads at once. If the disk cannot be written, execution waits and retries.
 
-Does not: know what a block does (`nodes.execution.executor`), or send answers (the validator does).
+`nodes.execution.executor` executes a single block, and the validator sends the responses.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ DISK_RETRY_S = 0.5
 
 
 class Applying:
-    """`run` for as long as the validator lives. Whoever else touches what execution writes holds `executing`."""
+    """Executes committed blocks in order. Other code that touches what execution writes must hold `executing`."""
 
     def __init__(
         self,
@@ -57,26 +57,26 @@ class Applying:
         self._clock = clock
         self._thread = thread
         self._quick_max_bytes = quick_max_bytes
-        self._absorb = absorb
+        self._on_executed = absorb
         self._halt = halt
         self._halted = halted
         self._hand_over = hand_over
         self._log = structlog.get_logger().bind(part="validator")
         self._recent_s = 0.0
-        self._lists_asked = asyncio.Event()
+        self._listing_requested = asyncio.Event()
         self._listed = asyncio.Event()
         # Execution and signing are never in two threads at once.
         self.executing = asyncio.Lock()
         self.disk_trouble: str | None = None
 
     async def run(self) -> None:
-        """Execute whatever is committed. Returns when this validator has halted; raises what ends it."""
+        """Execute committed blocks until this validator halts. Fatal errors are raised."""
         loop = asyncio.get_running_loop()
         while not self._halted():
             try:
                 blocks = await self._ordering.take(self._execution.applied)
-            except StoreUnavailable as unread:  # they are no longer in memory
-                await self._disk_refused(unread)
+            except StoreUnavailable as unread:  # the blocks had to be read from disk
+                await self._wait_after_disk_error(unread)
                 continue
             while blocks and not self._halted():
                 behind = self._ordering.waiting(blocks[-1][0]) + len(blocks)
@@ -86,18 +86,18 @@ class Applying:
                     else:
                         executed, error = await loop.run_in_executor(self._thread, self.execute_some, blocks, behind)
                 blocks = blocks[len(executed) :]
-                self._absorb(executed)
+                self._on_executed(executed)
                 if error is None:
                     self.disk_trouble = None
                 elif isinstance(error, StoreUnavailable):
-                    await self._disk_refused(error)
+                    await self._wait_after_disk_error(error)
                 elif isinstance(error, Halted | Contradiction):
                     self._halt(str(error))
                 else:
                     raise error
 
-    async def _disk_refused(self, error: StoreUnavailable) -> None:
-        """Say so, let somebody else lead, and wait for a moment before the next try."""
+    async def _wait_after_disk_error(self, error: StoreUnavailable) -> None:
+        """Report a disk error, transfer leadership, and wait before the next attempt."""
         if self.disk_trouble is None:
             self._log.error("disk_unavailable", reason=str(error))
             self._hand_over()
@@ -105,19 +105,20 @@ class Applying:
         await asyncio.sleep(DISK_RETRY_S)
 
     def _is_quick(self, blocks: Sequence[tuple[int, bytes]]) -> bool:
-        """Whether to execute at once: handing a small block to the thread and back costs more than the block itself.
+        """Return whether to execute on the event loop, because handing small blocks to a thread costs more than they
+        do.
 
-        Not while the disk is slow: the event loop has heartbeats to send.
+        Never while the disk is slow: the event loop has to send heartbeats.
         """
         return (
             sum(len(payload) for _, payload in blocks) <= self._quick_max_bytes
             and self._recent_s < QUICK_S
-            and self._checks.idle()  # or execution would wait for a signature check, and heartbeats with it
+            and self._checks.idle()  # otherwise heartbeats would wait for a signature check
             and self.disk_trouble is None
         )
 
     def execute_some(self, blocks: Sequence[tuple[int, bytes]], behind: int) -> tuple[list[Executed], Exception | None]:
-        """In the thread that executes: as many as fit a slice of time, so that answers leave in between."""
+        """Execute as many blocks as fit into one time slice, so that responses can be sent between slices."""
         started = self._clock.monotonic_s()
         executed: list[Executed] = []
         for index, payload in blocks:
@@ -133,7 +134,7 @@ class Applying:
         return executed, None
 
     async def sign_now(self) -> Signed | None:
-        """The newest checkpoint, if its signature had to wait for the clock and need not any longer."""
+        """Sign the newest checkpoint if its signature was delayed and is now possible. Otherwise return None."""
         loop = asyncio.get_running_loop()
         try:
             async with self.executing:
@@ -148,33 +149,34 @@ class Applying:
         return None
 
     async def keep_index(self) -> None:
-        """Make the index cover the log, in between."""
+        """Build the log index between blocks until it covers the whole log."""
         await self._keep_up(self._log_index, "log index")
 
     async def keep_lists(self, lists: StateLists) -> None:
-        """Make the lists of the records whole, in the same way."""
+        """Build the state lists between blocks until they are complete."""
         await self._keep_up(lists, "state lists")
 
     async def list_when_asked(self, lists: StateLists) -> None:
-        """List the records that wait, between blocks. If the disk refuses, they go on waiting.
+        """Add deferred records to the state lists on request, between blocks. After a disk error they stay deferred.
 
-        Not in the task of whoever asks: that ends when the caller hangs up, and would leave a thread without the lock.
+        This is a task of its own: a request's task is cancelled when its client disconnects, which would leave the
+        thread running without the lock.
         """
         loop = asyncio.get_running_loop()
         while True:
-            await self._lists_asked.wait()
+            await self._listing_requested.wait()
             with contextlib.suppress(StoreUnavailable):
                 more = True
                 while more:
                     async with self.executing:
                         more = await loop.run_in_executor(self._thread, lists.list_waiting)
-            self._lists_asked.clear()
+            self._listing_requested.clear()
             self._listed.set()
             self._listed = asyncio.Event()
 
     async def list_waiting(self) -> None:
-        """Ask `list_when_asked`, and wait until it has done what it can."""
-        self._lists_asked.set()
+        """Ask `list_when_asked` to list the deferred records, and wait until it has tried."""
+        self._listing_requested.set()
         await self._listed.wait()
 
     async def _keep_up(self, index: Derived, part: str) -> None:
@@ -182,7 +184,7 @@ class Applying:
         await keep_up(index, self.executing, in_thread, part, blocks_wait=self.is_catching_up)
 
     def is_catching_up(self) -> bool:
-        """So many blocks wait that upkeep gives way to them."""
+        """Return whether so many blocks are waiting that background work should pause."""
         return not self._halted() and self._ordering.waiting(self._execution.applied) > CATCHING_UP_BLOCKS
 
     def close(self) -> None:

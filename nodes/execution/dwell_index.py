@@ -1,14 +1,14 @@
-"""What the index of the log keeps for dwell times: the course of each passage, and each interval that ended.
+"""The dwell-time part of the log index: the progress of each passage, and each completed interval.
 
-Derived from the entries in order, by `contracts.queries.dwell`; `nodes.execution.log_index` says when, and keeps it in
-step with the log.
+`contracts.queries.dwell` derives them from the entries in order. `nodes.execution.log_index` keeps them in step with
+the log.
 
-    index/p/ MRN                                                       -> its course
-    index/d/ post NUL end of the interval in ms, entry, number         -> interval, side, ms that it took
+    index/p/ MRN                                                  -> progress of the passage
+    index/d/ post NUL end of the interval in ms, entry, number    -> interval, side, duration in ms
 
-The entry is the one that showed the interval to have ended: with only those below a size, the figures are of the log as
-it was at that size. So an interval that ended with a decision that was taken back stays, and gets a second row: with
-the entry that took it back, and behind the ms the entry that it takes back.
+The entry in a key is the one that completed the interval, so filtering by entry gives the figures as of any log size.
+If the decision that completed an interval is reverted, the row stays and a second row cancels it. Its key has the
+reverting entry, and its value ends with the reverted entry.
 """
 
 from __future__ import annotations
@@ -28,11 +28,11 @@ _TIME_AND_ENTRY_BYTES = 16
 
 
 class TooMany(Exception):
-    """More intervals were measured than are counted at once."""
+    """A query matches more intervals than can be processed at once."""
 
 
 class Span(NamedTuple):
-    """What is asked about: days by a time so far ahead of UTC, as the first `size` entries show them."""
+    """The range of a dwell-time query: days at a given UTC offset, as of the first `size` entries."""
 
     first_day: int
     last_day: int
@@ -43,7 +43,7 @@ class Span(NamedTuple):
 def dwell_writes(
     get: Callable[[bytes], bytes | None], first: int, statements: Sequence[Statement], time_ms: int
 ) -> dict[bytes, bytes | None]:
-    """What the statements of one block change; `get` sees what the blocks before have written."""
+    """Return the index writes for the statements of one block. `get` reads what earlier blocks wrote."""
     writes: dict[bytes, bytes | None] = {}
     for index, statement in enumerate(statements, first):
         if statement.kind not in FOLLOWED:
@@ -68,31 +68,31 @@ def dwell_writes(
 
 
 def ended_in(writes: Mapping[bytes, bytes | None]) -> Iterator[tuple[str, str, int]]:
-    """Interval, side and ms of each interval that these writes say has ended."""
+    """Yield the name, side and duration in ms of each interval that these writes complete."""
     for key, value in writes.items():
         if value is not None and key.startswith(INTERVAL):
-            interval, side, took_ms, taken_back = _row(value)
-            if taken_back is None:
+            interval, side, took_ms, reverted = _row(value)
+            if reverted is None:
                 yield interval, side, took_ms
 
 
 def measured_in(store: Store, post: str, first_day: int, last_day: int, size: int, most: int) -> Iterator[Measured]:
-    """The intervals that ended on these UTC days; `passages_in` says more."""
+    """Yield the intervals that ended on these UTC days. `passages_in` also gives their entries."""
     return (each for each, _ in passages_in(store, post, Span(first_day, last_day, size), most))
 
 
 def passages_in(store: Store, post: str, span: Span, most: int) -> Iterator[tuple[Measured, int]]:
-    """The intervals that ended on these days, each with the entry that showed it.
+    """Yield the intervals that ended on these days, each with the entry that completed it.
 
-    At one post, or at every one if none is named. Raises TooMany beyond `most`.
+    An empty `post` means all posts. Raises TooMany if there are more than `most`.
     """
     start = begin_of(span.first_day, span.utc_offset_min).to_bytes(8, "big")
     stop = begin_of(span.last_day + 1, span.utc_offset_min).to_bytes(8, "big")
     count = 0
     for name in [post.encode()] if post else list(_posts(store)):
         prefix = INTERVAL + name + b"\x00"
-        # Of one end: what takes an interval back has the same, and comes behind it.
-        at_once: dict[tuple[int, str, str], Measured] = {}
+        # Intervals with the same end time. A cancelling row has that time too, and sorts after the row that it cancels.
+        same_end: dict[tuple[int, str, str], Measured] = {}
         latest_ms = 0
         for key, value in store.iterate(prefix + start, prefix + stop):
             place = key[len(prefix) :]
@@ -102,26 +102,26 @@ def passages_in(store: Store, post: str, span: Span, most: int) -> Iterator[tupl
             count += 1
             if count > most:
                 raise TooMany(f"more than {most} intervals were measured: ask for one post, or for fewer days")
-            interval, side, took_ms, taken_back = _row(value)
+            interval, side, took_ms, reverted = _row(value)
             ended_ms = int.from_bytes(place[:8], "big")
             if ended_ms != latest_ms:
-                yield from ((each, at) for (at, *_), each in at_once.items())
-                at_once, latest_ms = {}, ended_ms
-            if taken_back is None:
-                at_once[entry, interval, side] = Measured(name.decode(), side, interval, ended_ms, took_ms)
+                yield from ((each, at) for (at, *_), each in same_end.items())
+                same_end, latest_ms = {}, ended_ms
+            if reverted is None:
+                same_end[entry, interval, side] = Measured(name.decode(), side, interval, ended_ms, took_ms)
             else:
-                at_once.pop((taken_back, interval, side), None)
-        yield from ((each, at) for (at, *_), each in at_once.items())
+                same_end.pop((reverted, interval, side), None)
+        yield from ((each, at) for (at, *_), each in same_end.items())
 
 
 def longest_first(found: Iterable[tuple[Measured, int]], interval: str, side: str) -> list[tuple[Measured, int]]:
-    """Those of one interval, at one side or at any, in an order that is the same at every validator."""
+    """Select the passages of one interval and side (empty for any), and sort them by duration, deterministically."""
     wanted = [each for each in found if each[0].interval == interval and side in ("", each[0].side)]
     return sorted(wanted, key=lambda each: (-each[0].took_ms, each[0].ended_ms, each[1], each[0].post))
 
 
 def whole_blocks(chain: Chain, size: int) -> tuple[int, int]:
-    """How many of the first `size` entries are in whole blocks, and the time of the last of these."""
+    """Return how many of the first `size` entries are in complete blocks, and the time of the last such block."""
     if size <= 1:
         return 1, chain.genesis.time_ms
     record = chain.block_of(size - 1)
@@ -131,7 +131,7 @@ def whole_blocks(chain: Chain, size: int) -> tuple[int, int]:
 
 
 def _posts(store: Store) -> Iterator[bytes]:
-    """Every post of which there is an interval, by jumping from one to the next."""
+    """Yield every post that has an interval, skipping from one post's keys to the next."""
     start = INTERVAL
     while (found := next(store.iterate(start, INTERVAL + b"\xff"), None)) is not None:
         name = found[0][len(INTERVAL) :].partition(b"\x00")[0]
@@ -140,7 +140,7 @@ def _posts(store: Store) -> Iterator[bytes]:
 
 
 def _row(value: bytes) -> tuple[str, str, int, int | None]:
-    """Interval, side and ms, and the entry that is taken back if that is what the row says."""
+    """Parse a row into interval, side, duration in ms and, for a cancelling row, the reverted entry."""
     interval, side, *numbers = value.decode(errors="replace").split(" ")
     if interval not in INTERVALS or len(numbers) not in (1, 2) or not all(each.isdecimal() for each in numbers):
         raise UnknownDurableState(f"an interval in the index cannot be read: {value[:80]!r}")

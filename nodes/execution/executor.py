@@ -1,16 +1,15 @@
-"""Executes the blocks of the Raft log, one after the other: one atomic write for each block, and then our signature.
+"""Executes the blocks of the Raft log in order: one atomic write for each block, followed by our signature.
 
-Promises: every validator gets the same ledger from the same Raft log, whatever is in it. A payload that is not a block,
-a block by somebody who is not a validator, and a statement that cannot be parsed are skipped, by rules that look only
-at the bytes and at the ledger before them. A block in which nothing was accepted and no deadline passed changes
-nothing. Block time never decreases: if a block has an earlier time than the last recorded one, it is executed at that
-one's time.
+Guarantees:
+- Every validator derives the same ledger from the same Raft log, whatever it contains. Invalid blocks, blocks from
+  non-validators and unparsable statements are skipped, by rules that depend only on the bytes and the preceding ledger.
+- A block in which nothing was accepted and no deadline passed changes nothing.
+- Block time never decreases: a block with an earlier time is executed at the time of the last recorded block.
+- A statement that would write too much is rejected, and cannot stop a validator. So are the last statements of a block
+  whose writes would not fit into one batch.
 
-No statement stops a validator by the size of what it writes: such a statement is refused. So are the last ones of a
-block that would write more than goes onto the disk at once.
-
-Runs in one thread at a time. If a contract raises an exception, that is a bug: `execute` raises `Halted` before
-anything of that block is written or signed.
+Runs in one thread at a time. An exception in a contract is a bug: `execute` raises `Halted` before anything from that
+block is written or signed.
 """
 
 from __future__ import annotations
@@ -45,17 +44,17 @@ from comity.nodes.ordering.blocks import Block, decode_block
 
 # A block from further in the future than this is not signed until our clock has caught up.
 MAX_AHEAD_MS = 5000
-# While catching up with more blocks than this, only every sixteenth height is signed: the newest one is always.
+# While more blocks than this are waiting, only every sixteenth height is signed. The newest is always signed.
 CATCHING_UP_BLOCKS = 16
 SIGN_EVERY_HEIGHTS = 16
-# What leaves no trace is not worth a synced write each time; after a restart so much of it is executed again.
+# Blocks that change nothing are not worth a synced write each. Up to this many are executed again after a restart.
 ADVANCE_EVERY = 1024
-# Records that one block may write: with its entries and indexes they have to fit one batch of the store.
+# Limit on one block's record changes: they must fit into one store batch with its entries and indexes.
 MAX_CHANGES_BYTES = 128 * 1024 * 1024
 
 
 class Halted(Exception):
-    """Execution cannot go on, and must not: a contract failed, or we were asked to contradict ourselves."""
+    """Execution must stop: a contract failed, or a signature would contradict an earlier one."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,24 +73,24 @@ class Rejected:
 
 @dataclass(frozen=True, slots=True)
 class Unparsable:
-    """In the order, but no statement: no honest validator put it there."""
+    """The result for bytes in a block that are not a valid statement. No honest validator orders such bytes."""
 
     error: Malformed
 
 
 Result = Accepted | Rejected | Unparsable
-# The statements of a block that were accepted; and of each what became of it, see `Execution._take`.
-_Taken: TypeAlias = tuple[list[Statement], list[tuple[bytes, Result | int]]]
+# A block's accepted statements, and the result of every statement (see `_execute_statement`).
+_BlockResults: TypeAlias = tuple[list[Statement], list[tuple[bytes, Result | int]]]
 
 
 @dataclass(frozen=True, slots=True)
 class Executed:
-    """What became of one payload of the order."""
+    """The result of executing one entry of the Raft log."""
 
     index: int
     block: Block | None
     results: tuple[tuple[bytes, Result], ...]
-    # Where the ledger stands after it, if it grew.
+    # The ledger's new checkpoint, or None if it did not grow.
     checkpoint: Checkpoint | None
     height: int
     time_ms: int
@@ -102,7 +101,7 @@ class Executed:
 
 
 class Execution:
-    """See the module. `open_signature` first, then `execute` and `sign_now`, never two of them at once."""
+    """Executes blocks and signs checkpoints. Call `open_signature` first, and never two methods concurrently."""
 
     def __init__(
         self,
@@ -122,8 +121,10 @@ class Execution:
         state_lists: StateLists | None = None,
         on_grown: Callable[[int], None] = lambda _: None,
     ) -> None:
-        """`is_validator`: whether a name had been admitted at an index of the order. `may_cosign`: whether we are a
-        validator whose cosignature counts, now. `clock_doubt`: why our clock is not to be signed with now, or None.
+        """Create the executor.
+
+        `is_validator` returns whether a name was a member at a Raft index. `may_cosign` returns whether our cosignature
+        currently counts. `clock_doubt` returns why our clock cannot be trusted for signing, or None.
         """
         self._chain = chain
         self._store = store
@@ -140,42 +141,44 @@ class Execution:
         self._clock_doubt = clock_doubt
         self._log = structlog.get_logger().bind(part="execution")
         self._state = StateCache(chain.state)
-        # Called with the size of the ledger after each block that grew it, at once and in this thread.
+        # Called in the executing thread with the new ledger size, straight after each block that extends the ledger.
         self.on_grown = on_grown
         self.applied = chain.applied
-        # When the next deadline is due, as of the last block; read by others while we write.
+        # When the next deadline is due, as of the last block. Other threads read it during execution.
         self.next_due_ms = next_deadline_ms(chain.state)
         self._authorities = [authority.name for authority in chain.genesis.authorities]
-        # Why nothing can be signed with our keys now, in words: their token is away. It is tried again by `sign_now`.
+        # Why our keys cannot sign now: their hardware token is unavailable. `sign_now` retries.
         self.key_trouble: str | None = None
-        # Which log keys and CAs count where; another object once both authorities have decided otherwise.
+        # Which log keys and CAs are valid at which heights. Replaced when both authorities decide on a change.
         self.keys = read_authority_keys(chain.state, self._authorities)
 
     # --- signing -----------------------------------------------------------------------------------------------------
 
     def open_signature(self) -> Signed | None:
-        """After a start: make again, bit for bit, the newest signature that was promised to the disk."""
+        """Reproduce, byte for byte, the signature of the last stored intent. Call this after a start."""
         intent = self._cosigner.intent
         if intent is None:
             return None
         if intent.size > self._chain.size:
             raise UnknownDurableState(
-                f"size {intent.size} was signed, but the ledger ends at {self._chain.size}: "
-                "it lost entries after they were vouched for; restore it or start over from the others' archive"
+                f"size {intent.size} was signed, but the ledger ends at {self._chain.size}: it lost entries "
+                "after they were signed; restore it or start over from the others' archive"
             )
         checkpoint = Checkpoint(self._chain.genesis.origin, intent.size, self._chain.root_at(intent.size))
         try:
-            return self._signed(checkpoint, intent, *self._place_of(intent.size))
+            return self._signed(checkpoint, intent, *self._height_and_time_at(intent.size))
         except Contradiction as error:
             raise UnknownDurableState(f"the ledger is not the one that was signed: {error}") from error
 
-    def _place_of(self, size: int) -> tuple[int, int]:
-        """Height and block time of the checkpoint of a size that ended a block."""
+    def _height_and_time_at(self, size: int) -> tuple[int, int]:
+        """Return the height and time of the block that ends at a ledger size."""
         record = self._chain.block_of(size - 1) if size > 1 else None
         return (0, self._chain.genesis.time_ms) if record is None else (record.height, record.time_ms)
 
     def _signed(self, checkpoint: Checkpoint, intent: Intent, height: int, time_ms: int) -> Signed | None:
-        """Sign with what counts there; None, and `key_trouble`, while a key is away. `intent` must be on the disk."""
+        """Sign with the keys valid at this height; `intent` must be on disk. If a key is unavailable, set
+        `key_trouble`.
+        """
         counting = self.keys.all_log_keys_at(height, time_ms)
         try:
             signed = Signed(checkpoint, self._cosigner.sign(checkpoint, intent, counting))
@@ -190,26 +193,26 @@ class Execution:
         return signed
 
     def log_keys_at(self, size: int) -> dict[str, tuple[bytes, ...]]:
-        """The log keys of each authority that may sign the checkpoint of a size that ended a block."""
-        return self.keys.log_keys_of_all_at(*self._place_of(size))
+        """Return, by authority, the log keys that may sign the checkpoint of the block that ends at `size`."""
+        return self.keys.log_keys_of_all_at(*self._height_and_time_at(size))
 
     def unsigned(self) -> bool:
-        """Whether the ledger has grown beyond what was signed, or what was promised to be signed could not be."""
+        """Return whether the ledger has grown since the last signature, or the last intent could not be signed."""
         intent = self._cosigner.intent
         return self._may_cosign() and (
             self.key_trouble is not None or self._chain.size > (intent.size if intent else 0)
         )
 
     def may_sign(self, time_ms: int) -> bool:
-        """Not while our clock is behind the block, nor while it is doubted
-        (`nodes.ordering.peer_clocks.ClockSkewGuard`).
+        """Return whether our clock allows signing a block: it is neither behind the block nor at odds with the
+        peers'.
         """
         return time_ms <= self._clock.now_ms() + MAX_AHEAD_MS and self._clock_doubt() is None
 
     def sign_now(self) -> Signed | None:
-        """Sign where the ledger stands, if it was not and our clock permits."""
+        """Sign the current head of the ledger, if it is unsigned and our clock permits."""
         if self.key_trouble is not None:
-            # What is owed first, for it is on the disk already; and it shows whether the key is back.
+            # Sign the stored intent first. That also shows whether the key is available again.
             owed = self.open_signature()
             if owed is None or not self.unsigned():
                 return owed
@@ -217,7 +220,7 @@ class Execution:
         time_ms = head.last_block.time_ms if head.last_block is not None else self._chain.genesis.time_ms
         if not self.unsigned() or not self.may_sign(time_ms):
             return None
-        # Size and root of one head: two reads could straddle a block.
+        # Take size and root from the same head: two separate reads could straddle a block.
         checkpoint = Checkpoint(self._chain.genesis.origin, head.size, head.root)
         if not self._permits(checkpoint):
             return None
@@ -227,15 +230,15 @@ class Execution:
 
     @property
     def intent(self) -> Intent | None:
-        """The last that was promised to be signed and is on the disk."""
+        """The last signing intent that is on disk."""
         return self._cosigner.intent
 
     # --- executing ---------------------------------------------------------------------------------------------------
 
     def execute(self, index: int, payload: bytes, behind: int) -> Executed:
-        """Take the next payload of the order; `behind` more are waiting.
+        """Execute the next payload of the Raft log. `behind` is the number of payloads waiting after it.
 
-        Raises StoreUnavailable (nothing is written, try again), UnknownDurableState, Halted.
+        Raises StoreUnavailable (nothing was written: retry), UnknownDurableState, Halted.
         """
         started = self._clock.monotonic_s()
         if index != self.applied + 1:
@@ -295,7 +298,7 @@ class Execution:
             ended[:] = ended_in(indexed)
             if self._state_lists is not None:
                 own.update(self._state_lists.additions(changes, checkpoint.size))
-            # Asked about every checkpoint, signed or not: see `nodes.storage.signing_watermark`.
+            # Called for every checkpoint, signed or not: see `nodes.storage.signing_watermark`.
             if self._permits(checkpoint) and sign:
                 intents.append(self._cosigner.intend(checkpoint, self._clock.now_ms() // 1000))
                 own[INTENT_KEY] = intents[0].encode()
@@ -306,11 +309,11 @@ class Execution:
         for interval, side, took_ms in ended:
             self._metrics.dwell_s.labels(interval, side).observe(took_ms / 1000)
         try:
-            self._follow(changes, len(accepted))
+            self._update_memory(changes, len(accepted))
         except StoreUnavailable as error:
-            # Not to be tried again: the block would be all duplicates, and what we remember would stay behind the disk.
+            # A retry is unsafe: the block would be all duplicates, and the state in memory would lag behind the disk.
             raise WriteFailed(
-                f"block {height} is on the disk, and what follows from it not readable: {error}"
+                f"block {height} is on the disk, but the resulting state cannot be read: {error}"
             ) from error
         signed = self._signed(checkpoint, intents[0], height, time_ms) if intents else None
         results = tuple(
@@ -324,8 +327,8 @@ class Execution:
         )
         return self._done(index, block, results, checkpoint, time_ms, signed, started)
 
-    def _follow(self, changes: Mapping[str, bytes | None], accepted: int) -> None:
-        """Let memory follow a block that is on the disk."""
+    def _update_memory(self, changes: Mapping[str, bytes | None], accepted: int) -> None:
+        """Update the state in memory after a block has been written."""
         self.on_grown(self._chain.size)
         self._records.added(changes)
         self._log_index.added(accepted)
@@ -336,26 +339,30 @@ class Execution:
         if CHANGES_WITH in changes:
             self.keys = read_authority_keys(self._chain.state, self._authorities)
 
-    def _execute_what_fits(self, block: Block, time_ms: int) -> tuple[BlockExecution, _Taken, dict[str, bytes | None]]:
-        """Execute a block; if all its statements together would write too much, so many fewer of them."""
+    def _execute_what_fits(
+        self, block: Block, time_ms: int
+    ) -> tuple[BlockExecution, _BlockResults, dict[str, bytes | None]]:
+        """Execute a block, halving the number of accepted statements until its writes fit into one batch."""
         most = len(block.statements)
         while True:
             execution, taken, changes = execute_block(
-                self._state, time_ms, self._chain.height + 1, partial(self._take_all, block, most)
+                self._state, time_ms, self._chain.height + 1, partial(self._execute_statements, block, most)
             )
             if not most or sum(map(len, filter(None, changes.values()))) <= MAX_CHANGES_BYTES:
                 return execution, taken, changes
             most = len(taken[0]) // 2
 
-    def _take_all(self, block: Block, most: int, execution: BlockExecution) -> _Taken:
-        """Accept at most so many statements. Returns those, and what became of each."""
+    def _execute_statements(self, block: Block, most: int, execution: BlockExecution) -> _BlockResults:
+        """Execute a block's statements, accepting at most `most`. Return the accepted ones, and the result of each."""
         accepted: list[Statement] = []
         placed: dict[bytes, int] = {}
         ctis: set[tuple[str, bytes]] = set()
-        found = [(raw, self._take(raw, execution, accepted, placed, ctis, most)) for raw in block.statements]
+        found = [
+            (raw, self._execute_statement(raw, execution, accepted, placed, ctis, most)) for raw in block.statements
+        ]
         return accepted, found
 
-    def _take(
+    def _execute_statement(
         self,
         raw: bytes,
         execution: BlockExecution,
@@ -364,7 +371,9 @@ class Execution:
         ctis: set[tuple[str, bytes]],
         most: int,
     ) -> Result | int:
-        """One statement. An int is twice its position among those accepted in this block, plus 1 for a duplicate."""
+        """Execute one statement. An int result is twice its position among the accepted ones, plus 1 for a
+        duplicate.
+        """
         chain = self._chain
         try:
             statement = self._checks.statement(raw)
@@ -373,7 +382,7 @@ class Execution:
         position = placed.get(statement.id)
         if position is not None:
             return 2 * position + 1
-        # The log has the `cti` of every statement that it has: where that is not found, neither look again.
+        # Every statement in the log has its `cti` indexed, so if that is absent, the id need not be looked up.
         if chain.find_cti(statement.iss, statement.cti) is not None:
             known = chain.find(statement.id)
             if known is None:

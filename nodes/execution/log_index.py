@@ -1,10 +1,10 @@
 """Indexes over the ledger's entries: where each identifier is mentioned, and how long each passage took.
 
-They are made from the entries alone, and never hashed (docs/design.md#look-up-and-dwell-times).
+They are derived from the entries alone, and never hashed (docs/design.md#look-up-and-dwell-times).
 
-Promises: the index covers exactly the entries up to `covered`; its rows are written together with the block from which
-they come. If the index is missing, incomplete or of another version, for example after a snapshot or a repair, it is
-made again while the validator takes part. It answers nothing until it covers all entries.
+The index covers exactly the entries up to `covered`, and a block's rows are written atomically with that block. If the
+index is missing, incomplete or of another version, for example after a snapshot or a repair, it is rebuilt while the
+validator runs. It answers no queries until it covers all entries.
 
 Only the executing thread may call `additions` and `catch_up`. Any thread may call the rest.
 
@@ -33,16 +33,14 @@ from comity.ledger.store.interface import Store, StoreUnavailable, flush
 from comity.ledger.tlog.entry import parse_entry
 from comity.nodes.execution.dwell_index import Span, dwell_writes, passages_in
 
-# Raised when what is written under the keys above changes: an index of another version is made again.
-# Since 2 a declarant is found by its id, since 3 who named a telemetry batch first, since 4 a decision is taken back.
-# Since 5 every kind of attachment is indexed, not only telemetry.
+# Increase this when the rows under the keys above change: an index of another version is rebuilt.
 VERSION = 5
 PREFIX = b"index/"
 AT = b"index/at"
 MENTION = b"index/m/"
 MAX_AT_BYTES = 64
 NUMBER_BYTES = 8
-# Indexed, or deleted, in one go, between which blocks are executed.
+# How much is indexed or deleted in one step. Blocks are executed between steps.
 SLICE_ENTRIES = 256
 DELETE_KEYS = 2_000
 PAUSE_S = 0.02
@@ -53,7 +51,7 @@ MEASURED_MAX = 1_000_000
 
 
 class Incomplete(Exception):
-    """The index does not cover the log yet: so many entries of so many."""
+    """The index is still being built: it covers `covered` of the log's `size` entries."""
 
     def __init__(self, covered: int, size: int) -> None:
         super().__init__(f"the look-up index is being made: {covered} of {size} entries")
@@ -66,21 +64,21 @@ class Found:
     """A record whose statements mention an identifier; `position` is where the next page begins."""
 
     key: str
-    first_entry: int  # of what the record is about, not of the mention
+    first_entry: int  # the first entry about the record's subject, not the first mention
     last_entry: int  # the last that mentions the identifier
     position: bytes
 
 
 class LogIndex:
-    """See the module."""
+    """Finds records by the identifiers that their statements mention, and stores dwell times."""
 
     def __init__(self, store: Store, chain: Chain) -> None:
         self._store = store
         self._chain = chain
-        # Where subjects that are busy begin: to look for it in the chain costs as much as to execute a statement.
+        # Cache of the first entry of active subjects: a look-up in the chain costs as much as executing a statement.
         self._first_entries: dict[str, int] = {}
         stored = store.get(AT)
-        # None: what is there is of another version, or nothing is.
+        # None if the stored index is missing or of another version.
         self._covered = None if stored is None else _decode_at(stored)
         if self._covered is not None and chain.initialised and self._covered > chain.size:
             self._covered = None
@@ -97,14 +95,14 @@ class LogIndex:
     # --- writing -----------------------------------------------------------------------------------------------------
 
     def beginning(self) -> dict[bytes, bytes]:
-        """What to write with a ledger that is new: its genesis record mentions nothing."""
+        """Return the writes that start the index of a new ledger."""
         return {AT: _encode_at(1)}
 
     def begun(self) -> None:
         self._covered = 1
 
     def additions(self, statements: Sequence[Statement], time_ms: int) -> dict[bytes, bytes | None]:
-        """What to write with the next block; nothing while the index is behind the log."""
+        """Return the writes to store with the next block, or none while the index is behind the log."""
         if not self.complete:
             return {}
         first = self._chain.size
@@ -114,18 +112,18 @@ class LogIndex:
         return writes
 
     def added(self, count: int) -> None:
-        """The block of so many statements is on the disk, with its additions."""
+        """Record that a block of `count` statements has been written with its additions."""
         if self._covered == self._chain.size - count - 1:
             self._covered = self._chain.size
 
     def catch_up(self) -> bool:
-        """Index a little more; whether there is more to do. Raises StoreUnavailable, UnknownDurableState."""
+        """Index the next slice, and return whether more remains. Raises StoreUnavailable, UnknownDurableState."""
         if self._covered is None:
             return self._delete_some()
         chain, at = self._chain, self._covered
         if at >= chain.size:
             return False
-        # Whole blocks: the time of a statement stands in the record that follows it.
+        # Index complete blocks: a statement's time is in the block record that follows it.
         record = chain.block_of(at)
         writes: dict[bytes, bytes | None] = {}
 
@@ -140,7 +138,7 @@ class LogIndex:
                 except LedgerError as error:
                     raise UnknownDurableState(f"entry of block {record.height} cannot be read: {error}") from error
                 if not isinstance(entry, Statement):
-                    raise UnknownDurableState(f"block {record.height} has an entry that is no statement")
+                    raise UnknownDurableState(f"block {record.height} has an entry that is not a statement")
                 statements.append(entry)
             writes.update(self._mentions(record.first, statements))
             writes.update(dwell_writes(get, record.first, statements, record.time_ms))
@@ -149,7 +147,7 @@ class LogIndex:
                 break
             record = chain.block_of(after)
         writes[AT] = _encode_at(after)
-        # Synced: how far it reaches may be on the disk with a later block, and these rows in a log that is not.
+        # Synced: otherwise a later block could persist the index position while these rows are lost.
         self._store.write(writes, sync=True)
         self._covered = after
         return after < chain.size
@@ -163,17 +161,17 @@ class LogIndex:
         all_gone = len(batch) < DELETE_KEYS
         if all_gone:
             batch[AT] = _encode_at(1)
-        # Synced for the same reason: rows of another version cannot be read among those that come.
+        # Synced for the same reason: rows of another version must not reappear among the new ones.
         self._store.write(batch, sync=True)
         if all_gone:
             self._covered = 1
             if len(batch) > 1:
-                # Each search for a passage steps over the deleted rows, until LevelDB can merge them away.
+                # Otherwise each passage look-up scans the deleted rows until LevelDB compacts them.
                 flush(self._store)
         return True
 
     def _mentions(self, first: int, statements: Sequence[Statement]) -> dict[bytes, bytes | None]:
-        """Where the statements of one block can be found from."""
+        """Return the index rows for the identifiers that one block's statements mention."""
         writes: dict[bytes, bytes | None] = {}
         begun: dict[str, int] = {}
         for index, statement in enumerate(statements, first):
@@ -189,13 +187,15 @@ class LogIndex:
         return writes
 
     def _first_entry(self, sub: str, begun: Mapping[str, int]) -> int:
-        """The first entry about a subject; those of the block at hand are not in the chain's own index yet."""
+        """Return the first entry about a subject. `begun` has the current block's, which the chain has not indexed
+        yet.
+        """
         first = self._first_entries.get(sub)
         if first is not None:
             return first
         known = self._chain.subject_entries(sub, limit=1)
         if not known or begun[sub] <= known[0]:
-            return begun[sub]  # not remembered: the block may yet not be written
+            return begun[sub]  # not cached: writing the block may still fail
         if len(self._first_entries) >= REMEMBERED_MAX_SUBJECTS:
             self._first_entries.clear()
         self._first_entries[sub] = known[0]
@@ -206,7 +206,7 @@ class LogIndex:
     def find(
         self, kind: str, text: str, *, limit: int, after: bytes = b"", newest_first: bool = True
     ) -> tuple[list[Found], bool]:
-        """Records that mention an identifier, in the order in which they came to be, and whether there are more.
+        """Return a page of the records that mention an identifier, ordered by creation, and whether more follow.
 
         Raises Incomplete.
         """
@@ -234,11 +234,11 @@ class LogIndex:
         return found, False
 
     def measured(self, post: str, first_day: int, last_day: int, size: int, utc_offset_min: int = 0) -> list[Measured]:
-        """The intervals that ended on these days, by the first `size` entries. Raises Incomplete, TooMany."""
+        """Return the intervals that ended on these days, as of the first `size` entries. Raises Incomplete, TooMany."""
         return [each for each, _ in self.passages(post, Span(first_day, last_day, size, utc_offset_min))]
 
     def passages(self, post: str, span: Span) -> list[tuple[Measured, int]]:
-        """The intervals that ended on these days, each with the entry that showed it. Raises Incomplete, TooMany."""
+        """Return the intervals that ended on these days, each with its completing entry. Raises Incomplete, TooMany."""
         if not self.complete:
             raise Incomplete(self.covered, self._chain.size)
         return list(passages_in(self._store, post, span, MEASURED_MAX))
@@ -267,7 +267,7 @@ def _mention_key(kind: str, text: str, since: int, key: str) -> bytes:
 
 
 class Derived(Protocol):
-    """What is made from the ledger and kept beside it."""
+    """An index that is derived from the ledger and can be rebuilt step by step."""
 
     @property
     def complete(self) -> bool: ...
@@ -286,20 +286,21 @@ async def keep_up(
     *,
     blocks_wait: Callable[[], bool] = lambda: False,
 ) -> None:
-    """Make the index cover the log, a slice at a time between blocks; for ever, since no part of a validator ends."""
+    """Build an index one slice at a time between blocks. Never returns, because a validator's tasks must not end."""
     log = structlog.get_logger().bind(part=part)
-    said = index.complete
+    logged_complete = index.complete
     while True:
         if index.complete:
-            if not said:
+            if not logged_complete:
                 log.info("log_index_complete", covered=index.covered)
-            said = True
+            logged_complete = True
             await asyncio.Event().wait()
-        if said:
+        if logged_complete:
             log.info("log_index_behind", covered=index.covered)
-            said = False
+            logged_complete = False
         if blocks_wait():
-            # A slice takes as long as many blocks. The network needs our signature; a colleague can answer look-ups.
+            # A slice takes as long as many blocks. Our signature is more urgent, and another validator can answer
+            # look-ups.
             await asyncio.sleep(RETRY_S)
             continue
         try:

@@ -1,9 +1,8 @@
-"""The names of all records of the state, sorted, so that they can be listed by prefix.
+"""A sorted index of the names of all state records, so that they can be listed by prefix.
 
-The state itself is sorted by the hash of the name, and so cannot answer "all movements". A name is written together
-with the block that makes the record, and is never deleted. A list leaves out names whose record is gone.
-
-Does not: prove anything. Only lists use it.
+The state is sorted by the hash of each name, so it cannot answer "all movements". A name is written with the block that
+creates the record, and is never deleted; listings skip names whose record is gone. The index proves nothing: only
+listings use it.
 """
 
 from __future__ import annotations
@@ -32,31 +31,31 @@ _LISTED_BYTES = tuple(prefix.encode() for prefix in LISTED)
 
 
 def index_keys(names: Iterable[bytes]) -> dict[bytes, bytes]:
-    """What the index says of these names, in UTF-8, all of which are new: for a ledger that is copied."""
+    """Return the index rows for new record names, given in UTF-8. Used when a ledger is copied."""
     return {RECORD_PREFIX + name: b"" for name in names if name.startswith(_LISTED_BYTES)}
 
 
 class RecordIndex:
-    """`additions` and `added` in the thread that executes; `keys` in any."""
+    """Lists record names by prefix. Only the executing thread may call `additions` and `added`."""
 
     def __init__(self, store: Store) -> None:
         self._store = store
         self._known: set[str] = set()
 
     def additions(self, names: Iterable[str]) -> dict[bytes, bytes]:
-        """What to write for names that may be new."""
+        """Return the index writes for names that may be new."""
         return {
             RECORD_PREFIX + name.encode(): b"" for name in names if name not in self._known and name.startswith(LISTED)
         }
 
     def added(self, names: Iterable[str]) -> None:
-        """They are on the disk: do not write them again soon."""
+        """Cache names that have been written, so that they are not written again soon."""
         if len(self._known) > REMEMBERED_MAX_NAMES:
             self._known.clear()
         self._known.update(name for name in names if name.startswith(LISTED))
 
     def keys(self, prefix: str, after: str) -> Iterator[str]:
-        """Names that begin with a prefix, in order, from behind `after` on."""
+        """Yield the names with a prefix in sorted order, starting after `after`."""
         start = RECORD_PREFIX + prefix.encode()[:MAX_NAME_BYTES]
         stop = start + b"\xff"
         if after:

@@ -1,14 +1,12 @@
 """Checks the signatures of statements in threads, before the statements are executed.
 
-`expect` is told of statements as early as possible: when a gateway submits them, when another validator forwards them,
-or when the leader's block arrives, long before it is committed. A thread pool checks them, or processes do
-(`nodes.execution.signature_process`). At execution, `check` waits for a check that is still running. It makes the check
-itself if there was none, for example because the key was enrolled a moment ago.
+Statements are passed to `expect` as early as possible: when a gateway submits them, when another validator forwards
+them, or when the leader's block arrives, long before it is committed. A thread pool checks them, optionally using
+processes (`nodes.execution.signature_process`). During execution, `check` waits for a running check. It verifies the
+signature itself if there was no check, for example because the key was only just enrolled.
 
-Promises: `check` returns only if the statement has a valid signature of the given key. What is remembered never becomes
-wrong, because a `kid` names one key for ever.
-
-Does not: decide whether a key counts. The contracts do, at execution.
+`check` returns only if the statement has a valid signature by the given key. Cached results never go stale, because a
+`kid` always identifies the same key. The contracts decide during execution whether a key is authorised.
 """
 
 from __future__ import annotations
@@ -35,8 +33,9 @@ KNOWN_KEYS_MAX = 50_000
 
 
 class KnownKeys:
-    """The keys of participants, decoded once. A kid names one key for ever, so none grows stale; whether it counts is
-    for execution. Called from the threads that check.
+    """A cache of participants' decoded public keys, used by the checking threads.
+
+    A kid always identifies the same key, so entries never go stale. Execution decides whether a key is authorised.
     """
 
     def __init__(self, chain: Chain) -> None:
@@ -44,7 +43,7 @@ class KnownKeys:
         self._keys: dict[bytes, PublicKey] = {}
 
     def find(self, issuer: str, kid: bytes) -> PublicKey | None:
-        """The key that a kid names, if its issuer has it now."""
+        """Return the key that a kid identifies, or None if the issuer has no such key."""
         key = self._keys.get(kid)
         if key is None:
             record = self._chain.state.get(participant_key(issuer))
@@ -59,7 +58,7 @@ class KnownKeys:
 
 
 class Checked:
-    """One statement and what is known of it. Written by one pool thread, read after `future` is done."""
+    """The result of checking one statement in advance. One pool thread writes it; read it once `future` is done."""
 
     __slots__ = ("future", "malformed", "raw", "statement", "untrue", "verified_kid")
 
@@ -68,27 +67,30 @@ class Checked:
         self.future: concurrent.futures.Future[None] | None = None
         self.statement: Statement | None = None
         self.malformed: Malformed | None = None
-        # None: not looked at, because the key was not known then.
+        # None if the signature is not verified, for example because the key was unknown.
         self.verified_kid: bytes | None = None
         self.untrue: Untrue | None = None
 
     @property
     def abandoned(self) -> bool:
-        """Whether the thread failed before it was done with all that it had: a key could not be read, say."""
+        """Whether the checking thread failed before it finished its chunk, for example because a key was unreadable."""
         future = self.future
         if self.verified_kid is not None or future is None or not future.done():
             return False
         return future.cancelled() or future.exception() is not None
 
     def wait(self) -> None:
-        """Until the thread is done with it; if that takes too long, whoever asks checks for themselves."""
+        """Wait for the checking thread. After a timeout, the caller has to verify the signature itself."""
         if self.verified_kid is None and self.future is not None and not self.future.done():
             with contextlib.suppress(TimeoutError):
                 self.future.result(CHECK_TIMEOUT_S)
 
 
 class SignatureChecks:
-    """`expect`, `forget` belong to the event loop; `check` may be called from the thread that executes."""
+    """Verifies signatures ahead of execution and caches the results.
+
+    Call `expect` and `forget` on the event loop. The executing thread may call `check`.
+    """
 
     def __init__(
         self,
@@ -97,12 +99,12 @@ class SignatureChecks:
         pool: concurrent.futures.Executor,
         processes: Sequence[CheckingProcess] = (),
     ) -> None:
-        """``processes``: as many as the pool has threads, each of which waits for one; none, and the threads check."""
+        """Create the checker. ``processes`` has one process per pool thread, or none if the threads do the checking."""
         self._find_key = find_key
         self._metrics = metrics
         self._known: dict[bytes, Checked] = {}
         self._known_bytes = 0
-        self._under_way: set[concurrent.futures.Future[None]] = set()
+        self._running: set[concurrent.futures.Future[None]] = set()
         self._pool = pool
         self._processes = processes
         self._idle_processes: queue.SimpleQueue[CheckingProcess] = queue.SimpleQueue()
@@ -114,13 +116,13 @@ class SignatureChecks:
         return len(self._known)
 
     def expect(self, raws: Iterable[bytes]) -> list[Checked]:
-        """Begin to check what is not known yet, and return what there is on all of them, in order."""
+        """Start checking the statements that are not cached yet, and return the entries of all of them, in order."""
         result: list[Checked] = []
         fresh: list[Checked] = []
         for raw in raws:
             checked = self._known.get(raw)
             if checked is not None and checked.abandoned:
-                # What failed then may well go now: remembered, it would be refused for as long as this process lives.
+                # Retry: a cached failure would refuse the statement for the life of this process.
                 self.forget([raw])
                 checked = None
             if checked is None:
@@ -130,8 +132,8 @@ class SignatureChecks:
             result.append(checked)
         for start in range(0, len(fresh), self._chunk_statements):
             chunk = fresh[start : start + self._chunk_statements]
-            future = self._pool.submit(self._work, chunk)
-            self._under_way.add(future)
+            future = self._pool.submit(self._check_chunk, chunk)
+            self._running.add(future)
             for checked in chunk:
                 checked.future = future
         while len(self._known) > REMEMBERED_MAX_STATEMENTS or self._known_bytes > REMEMBERED_MAX_BYTES:
@@ -139,25 +141,25 @@ class SignatureChecks:
         return result
 
     def idle(self) -> bool:
-        """Whether no check is under way, so that nobody who asks now would have to wait."""
-        self._under_way = {future for future in self._under_way if not future.done()}
-        return not self._under_way
+        """Return whether no check is running, so that `check` would not have to wait."""
+        self._running = {future for future in self._running if not future.done()}
+        return not self._running
 
     def known(self, raw: bytes) -> Checked | None:
         return self._known.get(raw)
 
     def forget(self, raws: Iterable[bytes]) -> None:
-        """These were executed; nobody will ask again."""
+        """Drop executed statements from the cache."""
         for raw in raws:
             if self._known.pop(raw, None) is not None:
                 self._known_bytes -= len(raw)
 
-    def _work(self, chunk: Sequence[Checked]) -> None:
-        if not self._processes or not self._work_elsewhere(chunk):
-            self._work_here(chunk)
+    def _check_chunk(self, chunk: Sequence[Checked]) -> None:
+        if not self._processes or not self._check_in_process(chunk):
+            self._check_in_thread(chunk)
 
-    def _work_elsewhere(self, chunk: Sequence[Checked]) -> bool:
-        """Have a process look at the chunk; whether one did."""
+    def _check_in_process(self, chunk: Sequence[Checked]) -> bool:
+        """Check a chunk in a helper process. Return False if none was available or it failed."""
         try:
             process = self._idle_processes.get_nowait()
         except queue.Empty:
@@ -175,8 +177,8 @@ class SignatureChecks:
         self._metrics.signature_checks.labels("ahead").inc(sum(each.verified or bool(each.untrue) for each in found))
         return True
 
-    def _work_here(self, chunk: Sequence[Checked]) -> None:
-        looked_at = 0
+    def _check_in_thread(self, chunk: Sequence[Checked]) -> None:
+        checked_count = 0
         for checked in chunk:
             try:
                 statement = checked.statement = parse_statement(checked.raw)
@@ -186,17 +188,17 @@ class SignatureChecks:
             key = self._find_key(statement.iss, statement.kid)
             if key is None:
                 continue
-            looked_at += 1
+            checked_count += 1
             try:
                 verify_statement(statement, key)
             except Untrue as error:
                 checked.untrue = error
             else:
                 checked.verified_kid = key.kid
-        self._metrics.signature_checks.labels("ahead").inc(looked_at)
+        self._metrics.signature_checks.labels("ahead").inc(checked_count)
 
     def statement(self, raw: bytes) -> Statement:
-        """The parsed statement. Raises Malformed."""
+        """Return the parsed statement, from the cache if possible. Raises Malformed."""
         checked = self._known.get(raw)
         if checked is None:
             return parse_statement(raw)
@@ -206,7 +208,7 @@ class SignatureChecks:
         return checked.statement or parse_statement(raw)
 
     def check(self, statement: Statement, key: PublicKey) -> None:
-        """What `contracts` calls at execution. Raises Untrue."""
+        """Verify a statement's signature for `contracts`, using the cached result if there is one. Raises Untrue."""
         checked = self._known.get(statement.raw)
         if checked is not None:
             checked.wait()
@@ -218,7 +220,7 @@ class SignatureChecks:
         verify_statement(statement, key)
 
     def close(self) -> None:
-        """Begin no other check, and wait for those under way: they look for keys in the ledger."""
+        """Cancel queued checks and wait for the running ones, because they read keys from the ledger."""
         self._pool.shutdown(wait=False, cancel_futures=True)
         for process in self._processes:
             process.stop()

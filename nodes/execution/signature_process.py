@@ -1,16 +1,15 @@
-"""Parses statements and checks their signatures in a separate process, so that execution is not slowed down.
+"""Parses statements and checks their signatures in a helper process, so that execution is not slowed down.
 
-`[tuning] signature_processes` says how many such processes there are. The default is none: each costs 30 MB, and helps
-only on a machine with a free core.
+`[tuning] signature_processes` sets the number of helpers. The default is none: each costs 30 MB, and helps only on a
+machine with a free core.
 
-Promises: a statement counts as signed by a key only if the other process has verified that, with the same program
-(`ledger.statement`) and with a key of the thumbprint that the statement names. If the process ends or does not answer,
-`check` returns None, and the caller checks by itself. A new process is started, a few times.
+A statement counts as verified only if the helper checked it with the same code (`ledger.statement`) and with the key
+whose thumbprint the statement names. If the helper exits or does not respond, `check` returns None and the caller
+verifies the signatures itself. The helper is restarted a limited number of times. It decides nothing, caches only keys,
+and exits with the validator.
 
-Does not: decide about a statement, or keep anything but keys. The process ends with the validator.
-
-Between the two processes go frames: a length of four bytes, then `marshal` data. A request is ``(statements, keys)``,
-an answer a list with a tuple for each statement. Nobody stores them.
+The processes exchange frames: a four-byte length, then `marshal` data. A request is ``(statements, keys)``, and a
+response is a list with one tuple per statement. Frames are never stored.
 """
 
 from __future__ import annotations
@@ -34,30 +33,30 @@ from comity.ledger.algorithms import PublicKey
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.statement import MAX_STATEMENT_BYTES, Statement, parse_statement, verify_statement
 
-# In one request, at most.
+# The most statements in one request.
 CHUNK_STATEMENTS: Final = 256
 MAX_FRAME_BYTES: Final = 4 * CHUNK_STATEMENTS * MAX_STATEMENT_BYTES
 LENGTH_BYTES: Final = 4
-# Keys that the other process remembers; then it forgets them all, and is told again what it asks for.
+# Size of the helper's key cache. When full it is cleared, and keys are sent again as needed.
 MAX_KEYS = 50_000
-# Whoever executes waits as long for a check before making it (`nodes.execution.signature_checks.CHECK_TIMEOUT_S`).
+# The same as `nodes.execution.signature_checks.CHECK_TIMEOUT_S`, after which execution verifies by itself.
 ANSWER_TIMEOUT_S = 5.0
-# The first answer comes from an interpreter that has to start.
+# The first response includes the start of the interpreter.
 FIRST_ANSWER_TIMEOUT_S = 60.0
 MAX_STARTS: Final = 3
 
 FindKey = Callable[[str, bytes], PublicKey | None]
 
-# The first element of an answer.
+# The first element of a result tuple.
 MALFORMED, KEY_UNKNOWN, VERIFIED, UNTRUE = range(4)
 
 
 class Gone(Exception):
-    """The other process has ended, or does not do what it should."""
+    """The helper process has exited or broken the protocol."""
 
 
 class Looked:
-    """What is known of one statement."""
+    """The result of parsing and verifying one statement in a helper process."""
 
     __slots__ = ("malformed", "statement", "untrue", "verified")
 
@@ -68,7 +67,7 @@ class Looked:
         self.verified = False
 
 
-# --- in the other process -------------------------------------------------------------------------------------------
+# --- in the helper process --------------------------------------------------------------------------------------------
 
 
 def look(raw: bytes, keys: dict[bytes, PublicKey]) -> tuple[Any, ...]:
@@ -92,7 +91,7 @@ def look(raw: bytes, keys: dict[bytes, PublicKey]) -> tuple[Any, ...]:
 
 
 def answer_all(requests: IO[bytes], answers: IO[bytes]) -> None:
-    """Answer requests until there are no more."""
+    """Respond to requests until the input ends."""
     keys: dict[bytes, PublicKey] = {}
     while True:
         head = requests.read(LENGTH_BYTES)
@@ -114,7 +113,7 @@ def _write_frame(stream: IO[bytes], value: Any) -> None:
 
 
 def main() -> None:
-    """Standard input and output are the two ends; whoever stops the validator does not stop this one by a signal."""
+    """Run the helper on standard input and output, ignoring signals that are meant for the validator."""
     for number in (signal.SIGINT, signal.SIGHUP):
         signal.signal(number, signal.SIG_IGN)
     answer_all(sys.stdin.buffer, sys.stdout.buffer)
@@ -124,7 +123,7 @@ def main() -> None:
 
 
 class CheckingProcess:
-    """The other process, from here. For one thread at a time; started when it is first asked."""
+    """A handle on a helper process that checks signatures. It starts on first use; use from one thread at a time."""
 
     def __init__(
         self, command: Sequence[str] = (sys.executable, "-m", "comity.nodes.execution.signature_process")
@@ -140,9 +139,9 @@ class CheckingProcess:
         return None if self._process is None else self._process.pid
 
     def check(self, raws: Sequence[bytes], find_key: FindKey) -> list[Looked] | None:
-        """Parse and check statements, at most `CHUNK_STATEMENTS`; None if nobody answers.
+        """Parse and check up to `CHUNK_STATEMENTS` statements. Return None if the helper fails.
 
-        ``find_key(issuer, kid)`` gives a key, or None: then a statement is parsed and no more.
+        If ``find_key(issuer, kid)`` returns None, the statement is only parsed.
         """
         if self._starts >= MAX_STARTS and self._process is None:
             return None
@@ -197,7 +196,7 @@ class CheckingProcess:
     def _running(self) -> subprocess.Popen[bytes]:
         if self._process is None:
             if self._starts >= MAX_STARTS:
-                raise Gone("it was started as often as it may be")
+                raise Gone("it has reached the restart limit")
             self._starts += 1
             self._answered = False
             root = str(Path(comity.__file__).parents[1])
@@ -209,25 +208,25 @@ class CheckingProcess:
         return self._process
 
     def stop(self) -> None:
-        """End the other process for good; from any thread. Whoever is being answered checks by themselves."""
+        """Stop the helper permanently, from any thread. A waiting caller then verifies the signatures itself."""
         self._starts = MAX_STARTS
         self.close()
 
     def close(self) -> None:
-        """End the other process; `check` starts another one."""
+        """Kill the helper. The next `check` starts another one."""
         process, self._process = self._process, None
         if process is None:
             return
         process.kill()
         for stream in (process.stdin, process.stdout):
             if stream is not None:
-                with contextlib.suppress(OSError):  # what was still to be written has nobody to read it
+                with contextlib.suppress(OSError):  # buffered data has no reader any more
                     stream.close()
         process.wait()
 
 
 def _read_frame(descriptor: int, timeout_s: float) -> bytes:
-    """Read one frame, or raise `Gone`: waiting is done without the interpreter."""
+    """Read one frame, without holding the interpreter lock while waiting. Raises Gone."""
     deadline_s = time.monotonic() + timeout_s
     poll = select.poll()
     poll.register(descriptor, select.POLLIN)
@@ -238,7 +237,7 @@ def _read_frame(descriptor: int, timeout_s: float) -> bytes:
             raise Gone(f"no answer within {timeout_s:g} s")
         piece = os.read(descriptor, wanted - len(data))
         if not piece:
-            raise Gone("it has ended")
+            raise Gone("it has exited")
         data += piece
         if wanted == LENGTH_BYTES == len(data):
             wanted += int.from_bytes(data, "big")

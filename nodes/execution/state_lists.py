@@ -1,21 +1,23 @@
-"""Lists of the records of the state: by status, by who may see them, and by who must act next.
+"""Lists of state records: by status, by who may see them, and by who must act next.
 
-`contracts.queries.lists` says which record is in which list. The lists are made from the state alone, and never hashed
-(docs/design.md#lists-of-records).
+`contracts.queries.lists` defines which record is in which list. The lists are derived from the state alone, and never
+hashed (docs/design.md#lists-of-records).
 
-Promises: the time for a page depends on the page, not on the number of records. The write that changes a record also
-changes its rows, or notes that it waits for them; no page is given while a record waits. If the lists are missing,
-incomplete or of another version, they are made again between blocks, and answer nothing until they are complete.
+Guarantees:
+- The time to read a page does not depend on the total number of records.
+- The write that changes a record also updates its rows, or marks the record as deferred. No page is returned while a
+  record is deferred.
+- Lists that are missing, incomplete or of another version are rebuilt between blocks, and cannot be read until then.
 
-Records wait only while blocks are large and nobody has asked lately. A crossing changes its rows again and again,
-and where nobody looks, the last time is enough.
+Records are deferred only while blocks are large and nobody has read the lists recently. A crossing changes its rows
+many times, and without readers only the last change matters.
 
 Only the executing thread may call `additions`, `catch_up` and `list_waiting`. Any thread may call the rest.
 
     listed/at                                              -> version, size of the log, the last record that was listed
     listed/r/ list NUL facet NUL ... order, record key     -> nothing
     listed/k/ record key                                   -> the rows of this record
-    listed/w/ record key                                   -> nothing: its rows and its share are those of before
+    listed/w/ record key                                   -> nothing: marks a deferred record, whose rows are stale
     listed/s/ record key                                   -> what this declaration adds to the trade of its month
     listed/t/ month NUL heading NUL home NUL partner       -> the sums: declarations and grams, recognised ones, grams
 """
@@ -41,7 +43,7 @@ from comity.ledger.store.interface import Store
 from comity.nodes.execution.log_index import Incomplete
 from comity.nodes.execution.record_index import RecordIndex
 
-# Raised when `contracts.queries.lists` puts a record elsewhere, or the keys above change: all lists are made again.
+# Increase this when `contracts.queries.lists` or the keys above change: all lists are then rebuilt.
 VERSION = 7
 PREFIX = b"listed/"
 AT = PREFIX + b"at"
@@ -53,11 +55,11 @@ TRADE = PREFIX + b"t/"
 DECLARED = "declaration/"
 LISTED_PREFIXES = ("declaration/", "escort/", "registry/")
 SLICE_RECORDS = 200
-# A block is large if it changes so many records that are listed. A small one also lists so many of those that wait.
+# A block that changes this many listed records is large. A small block also lists this many deferred records.
 LARGE_BLOCK_RECORDS = 8
-# The first who asks waits until all of these are listed.
+# Limits deferred records, because the first reader waits until all of them are listed.
 WAITING_MAX_RECORDS = 4096
-# For so many blocks after a question no record waits: a minute or two of a busy network.
+# No record is deferred for this many blocks after a read: a minute or two on a busy network.
 ASKED_LATELY_BLOCKS = 1000
 PAGE_MAX_LISTED = 500
 COUNT_MAX = 10_000
@@ -76,11 +78,11 @@ class Listed:
 
 
 class RecordsWait(Incomplete):
-    """Some records wait for their rows: `list_waiting`, and ask again."""
+    """Some records are deferred and not listed yet. Call `list_waiting`, then retry."""
 
 
 class StateLists:
-    """See the module."""
+    """Maintains the lists of state records and the monthly trade totals, and reads pages from them."""
 
     def __init__(self, store: Store, chain: Chain, records: RecordIndex) -> None:
         self._store = store
@@ -90,23 +92,23 @@ class StateLists:
         self._changed: dict[str, tuple[Any, tuple[bytes, ...]]] = {}
         self._declarants: dict[str, str] = {}
         self._done = 0
-        # The longest unchanged first: the others are likely to change again.
+        # Deferred records, least recently changed first: the others are likely to change again.
         self._waiting = OrderedDict.fromkeys(
             key[len(WAITING) :].decode() for key, _ in store.iterate(WAITING, WAITING + b"\xff")
         )
-        # Of the write that is being made: who begins or goes on to wait, and who is listed.
-        self._put_off: Sequence[str] = ()
+        # For the write in progress: the records that it defers, and those that it lists.
+        self._deferring: Sequence[str] = ()
         self._listed: Sequence[str] = ()
         self._blocks = 0
-        self._asked_until_block = 0
+        self._eager_until_block = 0
         stored = store.get(AT)
         size, after = (-1, "") if stored is None else _decode_at(stored)
-        # Where blocks were executed without the lists, any record may have changed.
+        # If blocks were executed without updating the lists, any record may have changed.
         self._after = after if chain.initialised and size == chain.size else ""
 
     @property
     def covered(self) -> int:
-        """How many records are listed, while the lists are being made."""
+        """How many records the current rebuild has listed."""
         return self._done
 
     @property
@@ -116,35 +118,35 @@ class StateLists:
     # --- writing -----------------------------------------------------------------------------------------------------
 
     def additions(self, changes: Mapping[str, bytes | None], size: int) -> dict[bytes, bytes | None]:
-        """What to write with the next block, which makes the log so long."""
+        """Return the writes to store with the next block, which extends the log to `size`."""
         self._begin()
         self._blocks += 1
         writes: dict[bytes, bytes | None] = {AT: _encode_at(size, self._after)}
         keys = [key for key in changes if key.startswith(LISTED_PREFIXES)]
         unchanged = (key for key in self._waiting if key not in changes)
-        if len(keys) < LARGE_BLOCK_RECORDS or self._blocks <= self._asked_until_block:
+        if len(keys) < LARGE_BLOCK_RECORDS or self._blocks <= self._eager_until_block:
             self._list(writes, [*keys, *islice(unchanged, LARGE_BLOCK_RECORDS)], changes)
             return writes
-        self._put_off = keys
+        self._deferring = keys
         noted = {WAITING + key.encode(): b"" for key in keys if key not in self._waiting}
         too_many = len(self._waiting) + len(noted) - WAITING_MAX_RECORDS
         self._list(writes, list(islice(unchanged, max(0, too_many))), changes)
         return writes | noted
 
     def list_waiting(self) -> bool:
-        """List some of the records that wait; whether more do. Raises StoreUnavailable, UnknownDurableState."""
+        """List some deferred records, and return whether more remain. Raises StoreUnavailable, UnknownDurableState."""
         self._begin()
         if self._waiting:
             writes: dict[bytes, bytes | None] = {}
             self._list(writes, list(islice(self._waiting, SLICE_RECORDS)), {})
-            # Synced: the rows of a later block follow from these.
+            # Synced: the rows of later blocks depend on these.
             self._store.write(writes, sync=True)
             self.added()
         return bool(self._waiting)
 
     def _begin(self) -> None:
-        """A write that the disk refused may have left something here: it was never written."""
-        self._changed, self._put_off, self._listed = {}, (), ()
+        """Reset the state of the write in progress, which a failed write may have left behind."""
+        self._changed, self._deferring, self._listed = {}, (), ()
 
     def _list(
         self, writes: dict[bytes, bytes | None], keys: Sequence[str], changes: Mapping[str, bytes | None]
@@ -156,8 +158,8 @@ class StateLists:
                 writes[WAITING + key.encode()] = None
 
     def added(self) -> None:
-        """The block is on the disk, with its additions."""
-        for key in self._put_off:
+        """Record that the block has been written with its additions."""
+        for key in self._deferring:
             self._waiting[key] = None
             self._waiting.move_to_end(key)
         for key in self._listed:
@@ -170,7 +172,7 @@ class StateLists:
     def _put(
         self, writes: dict[bytes, bytes | None], key: str, raw: bytes | None, changes: Mapping[str, bytes | None]
     ) -> None:
-        """Take a record out of where it stood, and put it where it stands."""
+        """Replace a record's old rows with its current ones."""
         record = None if raw is None else remembered(raw) or read_record(key.partition("/")[0], raw)[1]
         if key.startswith(DECLARED):
             self._add_up(writes, key, record)
@@ -191,7 +193,7 @@ class StateLists:
         writes[ROWS_OF + key.encode()] = cbor.encode(after) if after else None
 
     def _add_up(self, writes: dict[bytes, bytes | None], key: str, record: Any) -> None:
-        """Take what a declaration added to the trade out of the sums, and put in what it adds now."""
+        """Replace a declaration's old contribution to the trade totals with its current one."""
         place = SHARES_OF + key.encode()
         stored = self._store.get(place)
         before: list[Any] = [] if stored is None else cast(Any, cbor.decode(stored, max_bytes=MAX_ROWS_BYTES))
@@ -210,7 +212,7 @@ class StateLists:
         return () if stored is None else tuple(cast(Any, cbor.decode(stored, max_bytes=MAX_ROWS_BYTES)))
 
     def _declarant(self, ucr: str, changes: Mapping[str, bytes | None]) -> str | None:
-        """Who lodged a declaration: the same for ever."""
+        """Return who lodged a declaration. That never changes, so it is cached."""
         known = self._declarants.get(ucr)
         if known is not None:
             return known
@@ -225,7 +227,7 @@ class StateLists:
         return self._declarants[ucr]
 
     def catch_up(self) -> bool:
-        """List some more records; whether there are more to list. Raises StoreUnavailable, UnknownDurableState."""
+        """List the next slice, and return whether more remains. Raises StoreUnavailable, UnknownDurableState."""
         if self._after is None:
             return False
         self._begin()
@@ -238,7 +240,7 @@ class StateLists:
                 last = key
                 break
         writes[AT] = _encode_at(self._chain.size, last)
-        # Synced: how far they reach may be on the disk with a later block, and these rows in a log that is not.
+        # Synced: otherwise a later block could persist the rebuild position while these rows are lost.
         self._store.write(writes, sync=True)
         self.added()
         self._done += count
@@ -250,15 +252,16 @@ class StateLists:
     def page(
         self, name: str, facets: Sequence[Sequence[str]], *, after: bytes = b"", limit: int, newest_first: bool = False
     ) -> tuple[list[Listed], bool]:
-        """Records of a list in its order, each once, and whether there are more; `facets`: the values that each may
-        have, none for any. Raises Incomplete, Misuse.
+        """Return a page of a list, without duplicates, and whether more follows. Raises Incomplete, Misuse.
+
+        `facets` has the allowed values of each facet; an empty sequence allows any.
         """
         groups = self._checked_groups(name, facets)
         limit = min(limit, PAGE_MAX_LISTED)
         found: list[Listed] = []
         last = b""
         for position in merge(*(self._rows_in(group, after, newest_first) for group in groups), reverse=newest_first):
-            if position == last:  # seen in two ways
+            if position == last:  # the record matches in more than one group
                 continue
             if len(found) == limit:
                 return found, True
@@ -267,14 +270,14 @@ class StateLists:
         return found, False
 
     def count(self, name: str, facets: Sequence[Sequence[str]], count_to: int) -> int:
-        """How many rows a list has, counted no further than asked for. Raises Incomplete, Misuse."""
+        """Count the rows of a list, stopping at `count_to`. Raises Incomplete, Misuse."""
         groups = self._checked_groups(name, facets)
         rows = chained.from_iterable(self._rows_in(group, b"", False) for group in groups)
         return sum(1 for _ in islice(rows, min(count_to, COUNT_MAX)))
 
     def trade(self, first_month: str, last_month: str) -> list[Trade]:
-        """The sums of these months, `2026-12`, in the order of month, heading and sides. Raises Incomplete."""
-        self._asked()
+        """Return the trade totals of these months (as `2026-12`), by month, heading and sides. Raises Incomplete."""
+        self._begin_read()
         found = []
         for key, value in self._store.iterate(TRADE + first_month.encode(), TRADE + last_month.encode() + b"\xff"):
             sums: Any = cbor.decode(value, max_bytes=MAX_ROWS_BYTES)
@@ -283,23 +286,23 @@ class StateLists:
                 found.append(Trade(month, heading, home, partner, *sums))
         return found
 
-    def _asked(self) -> None:
-        """Somebody reads the lists, and is likely to do so again. Raises Incomplete."""
-        self._asked_until_block = self._blocks + ASKED_LATELY_BLOCKS
+    def _begin_read(self) -> None:
+        """Note a read, which stops records from being deferred for a while. Raises Incomplete."""
+        self._eager_until_block = self._blocks + ASKED_LATELY_BLOCKS
         if not self.complete:
             raise Incomplete(self.covered, self._chain.size)
-        # In this order: the executing thread moves records from the first to the second.
-        if self._put_off or self._waiting:
+        # Check in this order: the executing thread moves records from the first to the second.
+        if self._deferring or self._waiting:
             raise RecordsWait(self.covered, self._chain.size)
 
     def _checked_groups(self, name: str, facets: Sequence[Sequence[str]]) -> Iterator[bytes]:
-        self._asked()
+        self._begin_read()
         if name not in FACETS or len(facets) != len(FACETS[name]):
             raise Misuse(f"list {name[:40]!r}: expected one of {', '.join(FACETS)}, with all of its facets")
         return self._groups(ROW + name.encode() + _NUL, [[each.encode() for each in values] for values in facets])
 
     def _groups(self, prefix: bytes, facets: Sequence[Sequence[bytes]]) -> Iterator[bytes]:
-        """Where rows with the wanted facets begin. Of a facet that may be anything, only values that there are."""
+        """Yield the key prefixes of the matching rows. For an unrestricted facet, use only the values that exist."""
         if not facets:
             yield prefix
             return
@@ -330,7 +333,7 @@ def _row_key(row: Row, key: str) -> bytes:
 
 
 def _key_of(name: str, position: bytes) -> str:
-    """The record's key, which follows the order: eight bytes of a number, or nothing."""
+    """Extract the record's key from a position. In numbered lists it follows an eight-byte sort number."""
     return position[NUMBER_BYTES if name in NUMBERED else 0 :].decode()
 
 

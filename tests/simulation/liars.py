@@ -108,14 +108,14 @@ def diverging_execution(simulation: Simulation, node: Node) -> None:
 
     def install(validator: Any) -> None:
         execution = validator.execution
-        take = execution._take
+        take = execution._execute_statement
 
         def wrong(raw: bytes, *rest: Any) -> Any:
             if execution.applied > from_index and rng.random() < 0.2:
                 return Rejected(Outcome.CTI_REUSED, None)
             return take(raw, *rest)
 
-        execution._take = wrong
+        execution._execute_statement = wrong
 
     _on_start(node, install)
 

@@ -1,4 +1,4 @@
-"""What the one that executes says of the disk, and what it does first."""
+"""The apply loop: how it reports disk errors, and which work it does first."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from comity.ledger.store.interface import StoreUnavailable
 from comity.nodes.execution.apply_loop import Applying
 
 
-async def test_a_disk_that_takes_the_signature_it_refused_is_well_again() -> None:
+async def test_disk_trouble_clears_when_a_delayed_signature_is_written() -> None:
     """A quiet ledger may have no block for hours that would show it."""
     full = True
 
@@ -52,7 +52,7 @@ async def test_a_disk_that_takes_the_signature_it_refused_is_well_again() -> Non
 
 @pytest.mark.parametrize("what", ["index", "lists"])
 @pytest.mark.parametrize("halted", [False, True])
-async def test_blocks_that_wait_come_before_an_index_unless_none_will_be_executed(what, halted, monkeypatch) -> None:
+async def test_waiting_blocks_have_priority_over_an_index_unless_halted(what, halted, monkeypatch) -> None:
     monkeypatch.setattr("comity.nodes.execution.log_index.RETRY_S", 0.001)
     execution = SimpleNamespace(applied=0)
     made_after = asyncio.get_running_loop().create_future()
@@ -75,7 +75,7 @@ async def test_blocks_that_wait_come_before_an_index_unless_none_will_be_execute
         task.cancel()
 
 
-async def test_no_block_is_executed_beside_the_listing_though_whoever_asked_for_it_hangs_up() -> None:
+async def test_no_block_is_executed_during_listing_even_if_the_requester_disconnects() -> None:
     begun, go_on, slices = threading.Event(), threading.Event(), iter([True, False])
 
     def list_waiting():

@@ -1,4 +1,4 @@
-"""Dwell times as a validator keeps them, against the log read from its beginning: the same bytes at every size."""
+"""A validator's dwell-time index gives the same bytes as a full scan of the log, at every size."""
 
 from __future__ import annotations
 
@@ -85,7 +85,7 @@ def pass_over(ledger: Ledger, mrn: str = MRNS[0]) -> None:
 
 @settings(max_examples=10, deadline=None)
 @given(st.lists(st.lists(EVENTS, max_size=5), max_size=8))
-def test_both_ways_give_the_same_bytes_at_every_size_of_every_log(blocks: list[list[Any]]) -> None:
+def test_index_and_scan_give_the_same_bytes_at_every_size_of_every_log(blocks: list[list[Any]]) -> None:
     ledger = Ledger()
     for events in blocks:
         ledger.append(*events)
@@ -101,7 +101,7 @@ def took_in_all(ledger: Ledger, size: int = 0) -> dict[tuple[str, str], int]:
     return {(each["interval"], each["side"]): each["all"]["max_ms"] for each in document["figures"]}
 
 
-def test_a_passage_leaves_its_intervals_and_what_its_last_decision_changed() -> None:
+def test_a_passage_stores_its_intervals_and_the_effect_of_its_last_decision() -> None:
     ledger = Ledger()
     pass_over(ledger)
     took = took_in_all(ledger)
@@ -120,7 +120,7 @@ def test_a_passage_leaves_its_intervals_and_what_its_last_decision_changed() -> 
     assert [each.interval for each in dwell.Decision.decode(course.decision).measured] == ["unloading"]
 
 
-def test_an_unloading_that_was_taken_back_counts_until_then_and_the_right_one_afterwards() -> None:
+def test_a_reverted_unloading_counts_until_its_reversal_and_the_correct_one_afterwards() -> None:
     ledger = Ledger()
     for mrn in MRNS:
         pass_over(ledger, mrn)
@@ -143,7 +143,7 @@ def test_an_unloading_that_was_taken_back_counts_until_then_and_the_right_one_af
         assert kept(ledger, size) == read(ledger.chain, size)
 
 
-def test_an_interval_stands_on_the_day_of_who_asks() -> None:
+def test_an_interval_is_dated_in_the_time_zone_of_the_query() -> None:
     ledger = Ledger()
     pass_over(ledger)
     utc_day, size = dwell.day_of(WORLD.time_ms), ledger.chain.size
@@ -154,7 +154,7 @@ def test_an_interval_stands_on_the_day_of_who_asks() -> None:
     assert ledger.index.measured("", utc_day, utc_day, size, offset_min) == []
 
 
-def test_the_passages_behind_a_figure_are_those_that_it_counts_each_with_its_entry() -> None:
+def test_the_passages_of_a_figure_are_those_it_counts_with_their_entries() -> None:
     ledger = Ledger()
     for mrn in MRNS:
         pass_over(ledger, mrn)
@@ -176,7 +176,7 @@ def test_the_passages_behind_a_figure_are_those_that_it_counts_each_with_its_ent
     assert {(each.kind, each.sub) for each in entries} == {("escort.accept", mrn) for mrn in MRNS}
 
 
-def test_made_again_in_slices_they_are_the_same_to_the_byte(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_index_rebuilt_in_slices_is_byte_identical(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comity.nodes.execution.log_index.SLICE_ENTRIES", 3)
     ledger = Ledger()
     for mrn in MRNS:
@@ -188,7 +188,7 @@ def test_made_again_in_slices_they_are_the_same_to_the_byte(monkeypatch: pytest.
     assert again.rows() == live
 
 
-def test_of_more_than_are_counted_at_once_the_caller_is_told() -> None:
+def test_a_query_with_too_many_intervals_is_refused() -> None:
     ledger = Ledger()
     pass_over(ledger)
     first, last = dwell.days_before(WORLD.time_ms + 60_000)
@@ -248,7 +248,7 @@ def test_the_command_gives_the_bytes_that_a_validator_gives(archive: tuple[Ledge
         (["--from", "yesterday", "--to", "2026-01-31"], EXIT_MISUSE, "expected a day as"),
     ],
 )
-def test_the_command_says_what_was_called_wrongly(
+def test_the_command_explains_usage_errors(
     archive: tuple[Ledger, Path, Path], arguments: list[str], status: int, says: str
 ) -> None:
     _, directory, policy = archive
@@ -256,7 +256,9 @@ def test_the_command_says_what_was_called_wrongly(
     assert (result.exit_code, says in result.output) == (status, True), result.output
 
 
-def test_nothing_is_shown_of_an_archive_that_is_not_what_was_cosigned(archive: tuple[Ledger, Path, Path]) -> None:
+def test_nothing_is_shown_for_an_archive_that_differs_from_what_was_cosigned(
+    archive: tuple[Ledger, Path, Path],
+) -> None:
     _, directory, policy = archive
     assert run("dwell", directory / "none", "--policy", policy).exit_code == EXIT_UNAVAILABLE
     (bundle,) = (directory / "tile/entries").rglob("000.p/*")

@@ -1,4 +1,4 @@
-"""Executing the order, whatever a lying leader put there and whenever the machine stops."""
+"""Execution of the Raft log, with a dishonest leader and with crashes at any point."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ def lies() -> dict[str, Callable[[Statement], bytes]]:
 
 
 @pytest.mark.parametrize("lie", lies())
-def test_a_payload_that_is_no_block_is_skipped_and_the_next_one_executed(lie: str) -> None:
+def test_an_invalid_block_is_skipped_and_the_next_one_executed(lie: str) -> None:
     node, statement = WORLD.node(), WORLD.enrol()
     before = node.whole()
     executed = node.execution.execute(1, lies()[lie](statement), 0)
@@ -87,7 +87,7 @@ def test_a_forged_statement_in_a_block_changes_no_byte() -> None:
     assert node.whole() == before
 
 
-def test_a_statement_happens_once_however_often_it_is_ordered() -> None:
+def test_a_statement_takes_effect_once_however_often_it_is_ordered() -> None:
     node, statement = WORLD.node(), WORLD.enrol()
     first, again = run(node, block(statement, statement), block(statement))
     assert [result for _, result in first.results] == [
@@ -126,7 +126,7 @@ def test_block_time_never_goes_back_even_if_a_leader_says_so() -> None:
     assert [node.chain.block(height).time_ms for height in (1, 2)] == [WORLD.time_ms + 500] * 2
 
 
-def test_nothing_is_signed_with_a_clock_that_is_doubted() -> None:
+def test_nothing_is_signed_while_the_clock_is_untrusted() -> None:
     """The time of a signature never goes back: all later ones would bear that of the wrong moment."""
     node = WORLD.node()
     right_ms = node.clock.time_ms
@@ -162,7 +162,7 @@ class AwayKey:
 
 
 @pytest.mark.parametrize("which", ["log", "cosigner"])
-def test_while_a_key_is_away_all_is_executed_and_nothing_signed_and_then_what_was_promised(which: str) -> None:
+def test_while_a_key_is_unavailable_blocks_are_executed_and_the_intent_is_signed_later(which: str) -> None:
     world = World()
     key = AwayKey(world.log_keys["kz-kgd"] if which == "log" else world.cosigners["kz-kgd-1"])
     node = world.node("kz-kgd-1")
@@ -185,7 +185,7 @@ def test_while_a_key_is_away_all_is_executed_and_nothing_signed_and_then_what_wa
     assert not node.execution.unsigned()
 
 
-def test_after_an_absence_of_its_key_the_newest_checkpoint_is_signed() -> None:
+def test_the_newest_checkpoint_is_signed_when_the_key_returns() -> None:
     world = World()
     key = AwayKey(world.cosigners["kz-kgd-1"])
     node = world.node("kz-kgd-1")
@@ -223,7 +223,7 @@ def test_while_catching_up_not_every_block_is_signed_but_the_last_is() -> None:
     assert signed == [16, *range(24, 41)]
 
 
-def test_all_validators_come_to_the_same_ledger_from_the_same_order() -> None:
+def test_all_validators_derive_the_same_ledger_from_the_same_raft_log() -> None:
     order = [
         b"",
         block(WORLD.enrol(), b"junk"),
@@ -254,7 +254,7 @@ def test_an_exception_in_a_contract_halts_before_anything_is_written(monkeypatch
     assert node.execution.applied == 0
 
 
-def test_a_statement_that_the_state_has_no_room_for_is_refused_and_stops_nobody(
+def test_a_statement_that_exceeds_the_state_limit_is_rejected_without_halting(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     small, large = WORLD.enrol(), WORLD.enrol(description="x" * 500)
@@ -271,7 +271,7 @@ def test_a_statement_that_the_state_has_no_room_for_is_refused_and_stops_nobody(
     assert (node.chain.root, node.chain.state.root) == (reference.chain.root, reference.chain.state.root)
 
 
-def test_of_a_block_that_would_write_more_than_the_disk_takes_at_once_a_part_is_taken(
+def test_a_block_that_would_write_too_much_is_accepted_in_part(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """A few hundred records that are nearly full, and one small statement about each."""
@@ -293,7 +293,7 @@ def test_a_block_within_its_limit_fits_a_batch_of_the_store() -> None:
     assert executor.MAX_CHANGES_BYTES + 4 * MAX_BLOCK_BYTES < MAX_BATCH_BYTES
 
 
-def test_an_order_with_a_gap_stops_the_validator() -> None:
+def test_a_gap_in_the_raft_log_stops_the_validator() -> None:
     node = WORLD.node()
     with pytest.raises(UnknownDurableState, match="continues at 2"):
         node.execution.execute(2, block(WORLD.enrol()), 0)
@@ -341,7 +341,7 @@ def test_a_full_disk_changes_nothing_and_the_block_is_executed_when_there_is_roo
     assert node.chain.size == 3
 
 
-def test_a_block_is_not_tried_again_once_it_is_on_the_disk() -> None:
+def test_a_block_is_not_retried_once_it_is_on_the_disk() -> None:
     """It would be all duplicates, and the next one be executed on records as they were before it, and signed."""
     store = FailingStore()
     node = WORLD.node(store=store)
@@ -350,7 +350,7 @@ def test_a_block_is_not_tried_again_once_it_is_on_the_disk() -> None:
         run(node, block(WORLD.enrol()))
 
 
-def test_after_a_crash_behind_the_write_the_same_signature_is_made_again() -> None:
+def test_a_crash_after_the_write_reproduces_the_same_signature() -> None:
     store = FailingStore()
     node, payload = WORLD.node(store=store), block(WORLD.enrol())
     store.crash_after = True
@@ -390,7 +390,7 @@ def test_a_ledger_with_another_root_than_was_signed_is_not_used() -> None:
         WORLD.node(store=node.store).execution.open_signature()
 
 
-def test_what_was_rejected_is_executed_again_after_a_start_to_the_same_ledger() -> None:
+def test_rejected_blocks_are_reexecuted_after_a_restart_with_the_same_result() -> None:
     store = MemoryStore()
     node, stranger = WORLD.node(store=store), World(time_ms=WORLD.time_ms)
     order = [block(WORLD.enrol()), block(stranger.enrol()), b"", b"lie"]
@@ -411,7 +411,7 @@ def test_records_are_listed_by_prefix_in_order() -> None:
     assert "registry/kz-kgd/registrar" in list(node.records.keys("registry/", ""))
 
 
-def test_nothing_is_signed_over_a_table_that_somebody_deleted(tmp_path: Path) -> None:
+def test_nothing_is_signed_after_a_table_file_was_deleted(tmp_path: Path) -> None:
     store, statement = LevelDBStore(tmp_path), WORLD.enrol(cti=b"\x80" * 16)
     (first,) = run(WORLD.node(store=store), block(statement))
     # Enough in the same index for tables of its own, which no start has a reason to open.
@@ -432,7 +432,7 @@ def test_nothing_is_signed_over_a_table_that_somebody_deleted(tmp_path: Path) ->
     store.close()
 
 
-def test_an_interval_that_a_block_ends_is_in_the_metrics_once(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_completed_interval_is_in_the_metrics_once(monkeypatch: pytest.MonkeyPatch) -> None:
     node = WORLD.node()
     labels = {"interval": "answer", "side": "destination"}
     row = {INTERVAL + b"KZ/BAKHTY\x00" + bytes(17): b"answer destination 61000"}

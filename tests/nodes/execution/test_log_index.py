@@ -1,4 +1,4 @@
-"""The look-up index: what it finds, against a dumb scan of the log; made again, it is the same to the byte."""
+"""The look-up index agrees with a simple scan of the log, and is byte-identical when rebuilt."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ def test_every_identifier_leads_to_its_records_newest_first(kind: str, text: str
     assert ledger.find(kind, text, newest_first=False) == keys[::-1]
 
 
-def test_what_is_found_says_where_its_record_began_and_where_it_was_mentioned_last() -> None:
+def test_a_result_has_the_first_entry_of_its_record_and_the_last_mention() -> None:
     ledger = Ledger()
     a_crossing(ledger)
     ((found,), more) = ledger.index.find("vehicle", "KZ/123ABC02", limit=5)
@@ -162,7 +162,7 @@ def dumb(chain: Chain) -> dict[tuple[str, str], list[str]]:
 
 @settings(max_examples=15, deadline=None)
 @given(st.lists(st.lists(EVENTS, max_size=4), max_size=8))
-def test_whatever_the_log_the_index_is_what_a_scan_finds_and_the_same_when_made_again(blocks: list[list[Any]]) -> None:
+def test_the_index_equals_a_scan_of_any_log_and_is_identical_when_rebuilt(blocks: list[list[Any]]) -> None:
     ledger = Ledger()
     for events in blocks:
         ledger.append(*events)
@@ -179,7 +179,7 @@ def test_whatever_the_log_the_index_is_what_a_scan_finds_and_the_same_when_made_
     assert again.rows() == live
 
 
-def test_an_index_that_is_missing_answers_nothing_and_is_made_in_slices(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_missing_index_answers_nothing_and_is_rebuilt_in_slices(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(log_index, "SLICE_ENTRIES", 3)
     monkeypatch.setattr(log_index, "DELETE_KEYS", 2)
     ledger = Ledger()
@@ -223,7 +223,7 @@ def test_nothing_of_an_index_of_another_version_comes_back_with_a_power_cut(monk
     assert Ledger(store.synced).rows() == live
 
 
-def test_the_deleted_rows_of_another_version_are_flushed_before_the_index_is_made_again() -> None:
+def test_the_deleted_rows_of_another_version_are_flushed_before_the_rebuild() -> None:
     ledger, rows_at_flush = Ledger(), []
     a_crossing(ledger)
     ledger.store.write({AT: b"of another version"})
@@ -232,7 +232,7 @@ def test_the_deleted_rows_of_another_version_are_flushed_before_the_index_is_mad
     assert rows_at_flush == [[AT]]
 
 
-def test_blocks_executed_while_it_is_made_are_indexed_when_their_turn_comes(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_blocks_executed_during_a_rebuild_are_indexed_in_turn(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(log_index, "SLICE_ENTRIES", 2)
     ledger = Ledger()
     a_crossing(ledger)
@@ -245,7 +245,7 @@ def test_blocks_executed_while_it_is_made_are_indexed_when_their_turn_comes(monk
     assert again.find("container", BOX)[0] == "escort/26KZ000000000003J0"
 
 
-def test_blocks_of_a_program_that_knows_no_index_are_indexed_after_it() -> None:
+def test_blocks_executed_by_a_release_without_the_index_are_indexed_later() -> None:
     ledger = Ledger()
     a_crossing(ledger)
     ledger.append(("escort.plan", "26KZ000000000003J0", plan(BOX)), indexed=False)
@@ -258,7 +258,7 @@ def test_blocks_of_a_program_that_knows_no_index_are_indexed_after_it() -> None:
     assert again.rows() == whole.rows()
 
 
-def test_a_ledger_that_is_shorter_than_its_index_has_it_made_anew() -> None:
+def test_an_index_that_is_ahead_of_its_ledger_is_rebuilt() -> None:
     ledger = Ledger()
     a_crossing(ledger)
     ledger.store.write({AT: ledger.rows()[AT][:-1] + bytes([ledger.chain.size + 1])})
@@ -290,7 +290,7 @@ def test_a_block_that_could_not_be_written_leaves_no_trace_in_the_index() -> Non
     assert ledger.find("mrn", "26KZ000000000003J0") == ["escort/26KZ000000000003J0"]
 
 
-def test_execution_writes_the_index_with_the_block_and_a_start_finds_it_whole() -> None:
+def test_execution_writes_the_index_with_the_block_and_it_is_complete_after_a_restart() -> None:
     node = WORLD.node()
     assert node.log_index.complete
     statements = tuple(WORLD.enrol().raw for _ in range(3))
@@ -300,7 +300,7 @@ def test_execution_writes_the_index_with_the_block_and_a_start_finds_it_whole() 
     assert LogIndex(node.store, Chain.open(node.store)).complete
 
 
-async def test_a_running_validator_makes_its_index_between_blocks_and_then_leaves_it_to_execution(
+async def test_a_running_validator_builds_its_index_between_blocks_and_then_execution_maintains_it(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(log_index, "SLICE_ENTRIES", 2)

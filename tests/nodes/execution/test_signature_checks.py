@@ -1,4 +1,4 @@
-"""Signatures are checked once, ahead of execution, and a fact about bytes is never taken for another's."""
+"""Signatures are checked once, ahead of execution, and a cached result applies only to the same bytes and key."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def test_what_was_checked_ahead_is_not_checked_again() -> None:
     assert made.expect([statement.raw]) == [checked]
 
 
-def test_a_forged_signature_is_untrue_ahead_and_at_execution() -> None:
+def test_a_forged_signature_is_invalid_ahead_and_at_execution() -> None:
     made, statement = checks(), WORLD.enrol()
     forged = bytearray(statement.raw)
     forged[-1] ^= 1
@@ -64,7 +64,7 @@ def test_a_check_under_one_key_says_nothing_about_another() -> None:
         made.check(statement, WORLD.registrars["cn-gacc"].public)
 
 
-def test_what_is_no_statement_is_said_so_each_time() -> None:
+def test_a_malformed_statement_raises_each_time() -> None:
     made = checks()
     made.expect([b"garbage"])[0].wait()
     for _ in range(2):
@@ -72,13 +72,13 @@ def test_what_is_no_statement_is_said_so_each_time() -> None:
             made.statement(b"garbage")
 
 
-def test_what_nobody_expected_is_parsed_and_checked_all_the_same() -> None:
+def test_an_unexpected_statement_is_still_parsed_and_checked() -> None:
     made, statement = checks(), WORLD.enrol()
     made.check(made.statement(statement.raw), KEY)
     assert counted(made, "at_execution") == 1
 
 
-def test_what_a_failed_thread_left_unchecked_is_checked_when_it_comes_again() -> None:
+def test_a_statement_that_a_failed_thread_left_unchecked_is_checked_when_resubmitted() -> None:
     failing = True
 
     def find_key(issuer: str, kid: bytes) -> PublicKey | None:
@@ -98,7 +98,7 @@ def test_what_a_failed_thread_left_unchecked_is_checked_when_it_comes_again() ->
     assert made._known_bytes == sum(map(len, raws))
 
 
-def test_what_is_remembered_is_bounded() -> None:
+def test_the_cache_is_bounded() -> None:
     made = checks()
     for start in range(0, REMEMBERED_MAX_STATEMENTS + 5000, 5000):
         made.expect([b"%d" % number for number in range(start, start + 5000)])

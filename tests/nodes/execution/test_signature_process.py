@@ -1,4 +1,4 @@
-"""What another process says of a statement is what this one would say, and without the other nothing is lost."""
+"""A helper process gives the same results as checking locally, and its failure loses nothing."""
 
 from __future__ import annotations
 
@@ -85,7 +85,7 @@ anything = st.sampled_from([each.raw for each in (*GOOD, WORLD.enrol("cn-gacc"))
 
 @settings(max_examples=40)
 @given(st.lists(anything, max_size=6, unique=True))
-def test_the_other_process_says_what_this_one_does(process: CheckingProcess, raws: list[bytes]) -> None:
+def test_the_helper_process_gives_the_same_results_as_local_checks(process: CheckingProcess, raws: list[bytes]) -> None:
     here, there = checks(), checks(process)
     for one, other in zip(here.expect(raws), there.expect(raws), strict=True):
         assert known(done(one)) == known(done(other))
@@ -106,7 +106,7 @@ def test_the_other_process_says_what_this_one_does(process: CheckingProcess, raw
     ],
     ids=["good", "no key", "another key", "forged", "key under a false name", "no statement"],
 )
-def test_what_is_said_of_a_statement(raw: bytes, keys: dict[bytes, PublicKey], expected: int) -> None:
+def test_the_result_for_each_kind_of_statement(raw: bytes, keys: dict[bytes, PublicKey], expected: int) -> None:
     assert look(raw, keys)[0] == expected
 
 
@@ -126,7 +126,7 @@ def answers_to(*requests: tuple[Sequence[bytes], Sequence[bytes]]) -> list[list[
     return found
 
 
-def test_a_key_travels_once_and_is_known_by_the_thumbprint_that_it_has() -> None:
+def test_a_key_is_sent_once_and_identified_by_its_real_thumbprint() -> None:
     raw = GOOD[0].raw
     assert answers_to(([raw], []), ([raw], [OTHER.cose_key]), ([raw], [KEY.cose_key]), ([raw, b""], [])) == [
         [KEY_UNKNOWN],
@@ -136,13 +136,13 @@ def test_a_key_travels_once_and_is_known_by_the_thumbprint_that_it_has() -> None
     ]
 
 
-def test_more_keys_than_are_remembered_are_asked_for_again(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_keys_beyond_the_cache_size_are_sent_again(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(checking_process, "MAX_KEYS", 1)
     raw = GOOD[0].raw
     assert answers_to(([raw], [KEY.cose_key]), ([], [OTHER.cose_key]), ([raw], [])) == [[VERIFIED], [], [KEY_UNKNOWN]]
 
 
-def test_who_is_killed_is_replaced_and_what_it_had_is_checked_here() -> None:
+def test_a_killed_helper_is_replaced_and_its_chunk_is_checked_locally() -> None:
     process = CheckingProcess()
     made = checks(process)
     for number in range(MAX_STARTS):
@@ -181,7 +181,7 @@ REPLY = "import sys, marshal; d = marshal.dumps({}, 2); sys.stdout.buffer.write(
     ],
     ids=["ends", "too few", "empty", "no list", "wrong fields", "text", "nothing in it", "too long", "silent"],
 )
-def test_who_does_not_answer_as_it_should_is_ended_and_nothing_it_said_is_believed(
+def test_a_misbehaving_helper_is_killed_and_its_results_are_discarded(
     program: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     if "sleep" in program:
@@ -194,7 +194,7 @@ def test_who_does_not_answer_as_it_should_is_ended_and_nothing_it_said_is_believ
     made.close()
 
 
-def test_it_ends_when_its_input_does(process: CheckingProcess) -> None:
+def test_the_helper_exits_when_its_input_ends(process: CheckingProcess) -> None:
     process.check([GOOD[0].raw], find_key)
     other = process._process
     assert other is not None
@@ -203,7 +203,7 @@ def test_it_ends_when_its_input_does(process: CheckingProcess) -> None:
     assert other.wait(timeout=30) == 0
 
 
-def test_who_was_stopped_is_not_started_again() -> None:
+def test_a_stopped_helper_is_not_restarted() -> None:
     process = CheckingProcess()
     made = checks(process)
     (checked,) = made.expect([GOOD[0].raw])

@@ -1,4 +1,4 @@
-"""The lists of the state: every page against a dumb look at every record; made again, they are the same to the byte."""
+"""Every page of the state lists agrees with a scan of all records, and rebuilt lists are byte-identical."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ def trade_by_hand(book: Book) -> dict[tuple[str, str], list[int]]:
     return sums
 
 
-def test_after_every_block_every_list_has_what_a_look_at_all_records_finds() -> None:
+def test_after_every_block_every_list_equals_a_scan_of_all_records() -> None:
     book = Book()
     with pytest.raises(Incomplete):
         book.lists.page(MOVEMENTS, ((ALL,), ()), limit=1)
@@ -105,7 +105,7 @@ def test_after_every_block_every_list_has_what_a_look_at_all_records_finds() -> 
     assert book.lists.count(PARTICIPANTS, ((ALL,), (), ()), 3) == 3
 
 
-def test_lists_that_missed_blocks_are_made_again_and_are_the_same(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_lists_that_missed_blocks_are_rebuilt_identically(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(state_lists, "SLICE_RECORDS", 3)
     kept, behind = Book(), Book()
     kept.whole()
@@ -127,7 +127,7 @@ def test_lists_that_missed_blocks_are_made_again_and_are_the_same(monkeypatch: p
     assert (behind.reopen().complete, kept.reopen().complete) == (True, True)
 
 
-def test_what_is_listed_in_between_is_on_the_disk_before_a_later_block_counts_on_it(
+def test_rows_written_between_blocks_are_synced_before_a_later_block_depends_on_them(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     book = Book()
@@ -139,7 +139,7 @@ def test_what_is_listed_in_between_is_on_the_disk_before_a_later_block_counts_on
     assert synced == [True]
 
 
-def test_a_record_is_listed_though_the_disk_refused_its_block_while_the_lists_were_made(
+def test_a_record_is_listed_although_its_block_write_failed_during_a_rebuild(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     book = Book()
@@ -193,7 +193,7 @@ def waiting(book: Book) -> list[str]:
 
 
 @pytest.mark.parametrize("restarted", [False, True])
-def test_no_page_is_given_while_records_wait_and_then_all_is_as_if_none_had(
+def test_no_page_is_returned_while_records_are_deferred_and_the_result_is_the_same_afterwards(
     monkeypatch: pytest.MonkeyPatch, restarted: bool
 ) -> None:
     at_once, late = crossing_with_records_waiting(monkeypatch)
@@ -213,7 +213,7 @@ def test_no_page_is_given_while_records_wait_and_then_all_is_as_if_none_had(
     assert listed(late.lists, MOVEMENTS, ((ALL,), ())) == [f"escort/{c.MRN}"]
 
 
-def test_where_too_many_wait_those_are_listed_that_have_not_changed_for_longest(
+def test_with_too_many_deferred_records_the_least_recently_changed_are_listed(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     at_once, late = crossing_with_records_waiting(monkeypatch, most=3)
@@ -224,7 +224,7 @@ def test_where_too_many_wait_those_are_listed_that_have_not_changed_for_longest(
     assert late.rows() == at_once.rows()
 
 
-def test_no_record_waits_while_somebody_asks_and_small_blocks_list_those_that_do(
+def test_no_record_is_deferred_after_a_read_and_small_blocks_list_deferred_ones(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(state_lists, "LARGE_BLOCK_RECORDS", 2)
@@ -240,7 +240,7 @@ def test_no_record_waits_while_somebody_asks_and_small_blocks_list_those_that_do
     assert listed(book.lists, DECLARATIONS, facets) == book.expected(DECLARATIONS, facets)
 
 
-def test_a_block_that_is_on_the_disk_gives_no_page_without_its_records_before_memory_has_followed(
+def test_no_stale_page_is_returned_between_a_block_write_and_the_memory_update(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(state_lists, "LARGE_BLOCK_RECORDS", 1)
@@ -251,7 +251,7 @@ def test_a_block_that_is_on_the_disk_gives_no_page_without_its_records_before_me
         book.lists.count(DUE, ((),), 1)
 
 
-def test_records_go_on_waiting_if_the_disk_refuses_their_rows(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_records_stay_deferred_if_writing_their_rows_fails(monkeypatch: pytest.MonkeyPatch) -> None:
     at_once, late = crossing_with_records_waiting(monkeypatch)
     synced = []
 
@@ -269,7 +269,7 @@ def test_records_go_on_waiting_if_the_disk_refuses_their_rows(monkeypatch: pytes
     assert (late.rows(), synced) == (at_once.rows(), [True])
 
 
-def test_questions_of_no_form_are_refused() -> None:
+def test_malformed_queries_are_refused() -> None:
     lists = Book().whole()
     for name, facets in (("nothing", ((),)), (MOVEMENTS, ((),)), (MOVEMENTS, ((), (), ()))):
         with pytest.raises(Misuse):
