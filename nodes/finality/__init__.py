@@ -1,6 +1,4 @@
-"""Gives, collects and sends cosignatures. Says when a checkpoint is final, and proves it.
+"""Creates, collects and sends cosignatures, determines when a checkpoint is final, and serves proofs of it.
 
-Promises: signs nothing that contradicts an earlier signature.
-
-Does not: make anything final without both authorities.
+It never signs anything that contradicts an earlier signature, and nothing becomes final without both authorities.
 """

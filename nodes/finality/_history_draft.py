@@ -1,7 +1,7 @@
-"""What this validator's own ledger and Raft log say that the key history must contain.
+"""Derives the expected key history from this validator's own ledger and Raft log.
 
-Key decisions and the ends of log keys follow from the ledger, so all validators agree on them exactly. The end of a set
-of voters is the ledger's size at the Raft entry that completed the change. A validator that no longer has that entry,
+Key decisions and the retirement of log keys follow from the ledger, so all validators agree on them exactly. A set of
+voters ends at the ledger's size at the Raft entry that completed the change. A validator that no longer has that entry,
 or never had it, knows only an upper bound.
 """
 
@@ -28,7 +28,7 @@ class HistoryDrafter:
     """Drafts a key history and checks the drafts of others. Raises LedgerError, UnreadableRecord on a bad read."""
 
     def __init__(self, chain: Chain, roster: Roster, applied: Callable[[], int]) -> None:
-        """`applied`: the last Raft index that was executed."""
+        """Create the drafter. `applied` returns the last Raft index that was executed."""
         self._chain = chain
         self._roster = roster
         self._applied = applied

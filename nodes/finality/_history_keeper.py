@@ -1,11 +1,11 @@
-"""Keeps the signed key history (`ledger.tlog.trust.history`) up to date, and makes the trust file from it.
+"""Keeps the signed key history (`ledger.tlog.trust.history`) up to date, and builds the trust file from it.
 
-After a change, a validator first asks the voters for their histories and adopts the best valid one. That is how the
-pins of earlier periods outlive the validators that made them. If the history is still out of date, a voter drafts a new
-one and collects signatures. Later it collects those of voters that were away, for verifiers who want a majority.
+After a change, a validator first requests the voters' histories and adopts the best valid one. That is how the pins of
+earlier periods outlive the validators that made them. If the history is still out of date, a voter drafts a new one and
+collects signatures. Later it adds those of voters that were offline, for verifiers that require a majority.
 
-Promises: a validator signs only what its own ledger confirms, and keeps only what both authorities signed. The history
-is on disk before it is handed out. Nothing waits for it: the ledger continues without it.
+A validator signs only what its own ledger confirms, and stores only what both authorities signed. The history is on
+disk before it is served. The ledger never waits for it.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ class HistoryPeers:
 
 
 class HistoryKeeper:
-    """Call `tick` about once a second. Belongs to the event loop."""
+    """Keeps the signed key history up to date. Call `tick` on the event loop about once a second."""
 
     def __init__(
         self,

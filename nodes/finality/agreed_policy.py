@@ -1,7 +1,7 @@
-"""The policy of further cosignatures, where both authorities have agreed on it on the ledger.
+"""Reads the policy for extra cosignatures that both authorities have agreed on the ledger.
 
-It follows from the state and from the validators of now, so that every validator has the same, from the same height on,
-and nobody hands out a file. Does not: decide anything; `further_cosigners` of the contract `governance` does.
+It is derived from the state and the current validators, so every validator uses the same policy from the same height,
+and no file has to be distributed. The parameter is set with `further_cosigners` in the `governance` contract.
 """
 
 from __future__ import annotations
@@ -18,19 +18,18 @@ from comity.ledger.tlog.policy import Policy
 
 
 class AgreedPolicy:
-    """Ask it each time: what is agreed may have changed with the last block.
+    """Returns the agreed policy for extra cosignatures. Call it for each use: any block may change the policy.
 
-    A block may be executed by another thread meanwhile. Where state and ledger do not go together at that moment, the
-    policy of before stays, and the next question finds out.
+    If another thread is writing a block, so that state and ledger disagree, the call returns the previous policy.
     """
 
     def __init__(self, chain: Chain, members: Callable[[], Policy]) -> None:
-        """`members`: the policy by which a checkpoint is final now."""
+        """Create the reader. `members` returns the current finality policy."""
         self._chain = chain
         self._members = members
         self._made: tuple[Policy, Agreed | None] | None = None
         self._policy: Policy | None = None
-        # Checkpoints of smaller sizes are from before it counted.
+        # The smallest checkpoint size to which the agreed policy applies.
         self.from_size = 0
 
     def __call__(self) -> Policy:

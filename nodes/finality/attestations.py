@@ -1,15 +1,17 @@
-"""Signs receipts and crossing passes when a gateway asks for them.
+"""Signs receipts and crossing passes at a gateway's request.
 
-A gateway asks a validator of its own authority. This one signs, and asks as many validators of each authority as the
-policy of the present members requires, over the streams between validators. If one does not answer with a valid
-signature of exactly the same content, it asks the next (docs/design.md#receipts, #crossing-pass).
+A gateway calls a validator of its own authority. That validator signs, and requests signatures from as many validators
+of each authority as the current policy requires. If one does not return a valid signature of exactly the same content,
+it tries the next (docs/design.md#receipts, #crossing-pass).
 
-Promises: it signs a root only if that tree is the beginning of a final one, and agrees with its own ledger. It signs a
-pass only if its own newest final state gives the same bytes, the time is right, and nothing in that state or in later
-blocks objects. A restart cannot contradict such a signature, because both follow from what is final and on record.
-Another validator may ask `PEER_MAX_PER_S` questions a second, and each gets one answer.
+Guarantees:
+- A root is signed only if it matches this ledger and its tree is a prefix of a final one.
+- A pass is signed only if our newest final state yields the same bytes, its time is current, and neither that state nor
+  a later block forbids the crossing.
+- A restart cannot lead to a contradicting signature, because both kinds follow from stored, final data.
+- A peer may send `PEER_MAX_PER_S` queries a second, and each gets one response.
 
-Does not: decide who may see what. Gateways do.
+Access control is the gateways' job.
 """
 
 from __future__ import annotations
@@ -48,7 +50,7 @@ from comity.nodes.clock import Clock
 from comity.nodes.finality.final_state import FinalState, NotFinal
 from comity.nodes.proto import peer_pb2
 
-# How far the clocks of two validators may be apart for one to sign what the other says is now.
+# The largest difference between a pass's time and our clock at which we still sign it.
 MAX_APART_S = 5
 ANSWER_TIMEOUT_S = 2.0
 ROUNDS_MAX = 3
@@ -56,14 +58,14 @@ PEER_MAX_PER_S = 300
 MAX_ANSWERING = 256
 MAX_REMEMBERED_SIGNATURES = 16_384
 MAX_DETAIL_CHARS = 500
-# One that says this may know what we and the next do not yet: nobody else is asked whether it is so.
+# A peer that refuses with these codes may have newer information, so no other peer is tried.
 DECISIVE = ("other_facts", "may_not_pass")
 
 Signed = TypeVar("Signed")
 
 
 class Refused(Exception):
-    """Nothing is signed, and asking again at once is no use; `code` says which way, the message why."""
+    """A validator refuses to sign, and an immediate retry will not help. `code` classifies the reason."""
 
     def __init__(self, code: str, why: str) -> None:
         super().__init__(why)
@@ -71,7 +73,7 @@ class Refused(Exception):
 
 
 class NotEnough(Exception):
-    """Others who have to sign as well could not be reached; `missing` are the authorities. Ask again."""
+    """Too few validators could be reached to sign. `missing` names their authorities. The caller may retry."""
 
     def __init__(self, missing: Sequence[str], why: str) -> None:
         super().__init__(why)
@@ -80,20 +82,20 @@ class NotEnough(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Surroundings:
-    """What there is around: who votes, whose policy holds, who can be asked."""
+    """What the attester needs from the validator: the voters, the policy and access to peers."""
 
     voters: Callable[[], dict[str, Member]]
     policy: Callable[[], Policy]
     reachable: Callable[[str], bool]
-    # Whether a peer knows what it would be asked.
+    # Returns whether a peer's protocol version supports attestation queries.
     speaks: Callable[[str], bool]
     send: Callable[[str, peer_pb2.Envelope], bool]
-    # Why nothing may be signed now, None if it may.
+    # Returns why nothing may be signed now, or None.
     objection: Callable[[], str | None]
 
 
 class Attesting:
-    """See the module. Belongs to the event loop."""
+    """Signs receipts and crossing passes, and collects the peers' signatures for them. Use on the event loop."""
 
     def __init__(
         self,
@@ -113,23 +115,23 @@ class Attesting:
         self._chain = chain
         self._final_state = final_state
         self._clock = clock
-        self._around = around
+        self._context = around
         self._numbers = count(1)
         self._waiting: dict[int, tuple[str, asyncio.Future[peer_pb2.AttestationAnswer]]] = {}
         self._answering: set[asyncio.Task[None]] = set()
-        self._asked: dict[str, tuple[int, int]] = {}
-        # (validator, root) -> its signature: the same for every statement of a tree, and for good.
+        self._query_counts: dict[str, tuple[int, int]] = {}
+        # Cache of (validator, root) -> signature, which is the same for every statement of a tree and never changes.
         self._signatures: collections.OrderedDict[tuple[str, bytes], bytes] = collections.OrderedDict()
         self._log = structlog.get_logger().bind(part="attesting")
         self.made = 0
-        # Answers a peer's question about the key history; set by whoever keeps that.
+        # Responds to a peer's query about the key history.
         self.answer_history = answer_history
 
     # --- key history -------------------------------------------------------------------------------------------------
 
     async def sign_history(self, text: bytes) -> bytes:
         """Sign the text of a key history that the caller has checked. Raises Refused, KeyUnavailable."""
-        return await self._made(partial(self._may_sign().sign, text))
+        return await self._run_signer(partial(self._signing_key().sign, text))
 
     async def ask_history(self, name: str, text: bytes) -> bytes:
         """Ask a peer to sign a key history, or with no text for the one it has. Raises Refused, TimeoutError."""
@@ -138,11 +140,11 @@ class Attesting:
     # --- receipts ----------------------------------------------------------------------------------------------------
 
     async def _sign_root(self, size: int, root: bytes) -> bytes:
-        """Our signature of a root that the tree had at a size. Raises Refused."""
+        """Sign the root that the tree had at a size. Raises Refused."""
         known = self._signatures.get((self._name, root))
         if known is not None:
             return known
-        key = self._may_sign()
+        key = self._signing_key()
         final = self._chain.latest_final
         if final is None or size > final[0]:
             raise Refused("not_final", f"size {size} is not final here yet")
@@ -151,32 +153,33 @@ class Attesting:
         if not isinstance(parse_entry(self._chain.entry(size - 1)), BlockRecord):
             raise Refused("no_block", f"no block ends at {size}")
         self.made += 1
-        signature = await self._made(partial(sign_receipt, key, self._name, self._origin, root))
-        return self._remember(self._name, root, signature)
+        signature = await self._run_signer(partial(sign_receipt, key, self._name, self._origin, root))
+        return self._cache_signature(self._name, root, signature)
 
-    async def _made(self, sign: Callable[[], Signed]) -> Signed:
-        """What a key signs: in a thread if it is in hardware, for the event loop waits for no token."""
+    async def _run_signer(self, sign: Callable[[], Signed]) -> Signed:
+        """Call `sign`, in a thread if the key is in a hardware token, so that the event loop does not wait."""
         if self._key is not None and isinstance(self._key.signer, TokenSigner):
             return await asyncio.to_thread(sign)
         return sign()
 
-    def _may_sign(self) -> NoteSigner:
-        why = self._around.objection()
-        if why is not None or self._key is None or self._name not in self._around.voters():
+    def _signing_key(self) -> NoteSigner:
+        why = self._context.objection()
+        if why is not None or self._key is None or self._name not in self._context.voters():
             raise Refused("signs_nothing", why or f"{self._name} is no validator whose signature is valid here")
         return self._key
 
-    def _remember(self, name: str, root: bytes, signature: bytes) -> bytes:
+    def _cache_signature(self, name: str, root: bytes, signature: bytes) -> bytes:
         self._signatures[name, root] = signature
         while len(self._signatures) > MAX_REMEMBERED_SIGNATURES:
             self._signatures.popitem(last=False)
         return signature
 
     async def receipts(self, index: int, final: Checkpoint, party: str = "") -> list[Receipt]:
-        """Receipts of the entry at an index, in the tree of a final checkpoint: as many as the policy demands, or
-        (`party`) one of that authority. Raises Refused, NotEnough.
+        """Return receipts for an entry under a final checkpoint. Raises Refused, NotEnough.
+
+        There are as many as the policy requires or, if `party` is given, one from that authority.
         """
-        if party and party not in {member.party for member in self._around.voters().values()}:
+        if party and party not in {member.party for member in self._context.voters().values()}:
             raise Refused("unknown_authority", f"no authority here is called {party[:MAX_DETAIL_CHARS]}")
         size, root = final.size, final.root
         query = peer_pb2.AttestationQuery(receipt=peer_pb2.ReceiptQuery(size=size, root=root))
@@ -184,12 +187,12 @@ class Attesting:
         def check(member: Member, signature: bytes) -> None:
             key = VerifierKey(member.name, COSIGNATURE_V1, member.cosigner_key)
             key.verify(receipt_message(member.name, self._origin, kid_of(member.cosigner_key), root), signature)
-            self._remember(member.name, root, signature)
+            self._cache_signature(member.name, root, signature)
 
         known = {
-            name: self._signatures[name, root] for name in self._around.voters() if (name, root) in self._signatures
+            name: self._signatures[name, root] for name in self._context.voters() if (name, root) in self._signatures
         }
-        voters = self._around.voters()
+        voters = self._context.voters()
         signed = await self._gather(query, partial(self._sign_root, size, root), check, known, party)
         path = tuple(self._chain.inclusion_proof(index, size))
         return [
@@ -200,17 +203,17 @@ class Attesting:
     # --- passes ------------------------------------------------------------------------------------------------------
 
     async def crossing_pass(self, mrn: str) -> CrossingPass:
-        """A pass of a movement that enough validators have signed. Raises Refused, NotEnough, NotFinal."""
+        """Return a crossing pass for a movement, signed by enough validators. Raises Refused, NotEnough, NotFinal."""
         for round_ in range(ROUNDS_MAX):
             facts = await self._facts(mrn)
             query = peer_pb2.AttestationQuery(pass_facts=facts.encode())
-            voters = self._around.voters()
+            voters = self._context.voters()
             try:
                 signed = await self._gather(
                     query, partial(self._sign_pass, facts), partial(_check_pass, facts.encode()), {}
                 )
             except Refused as error:
-                # The others' state has moved on, or ours: what holds now is asked anew.
+                # The peers' state or ours has advanced: retry with the current facts.
                 if error.code not in ("other_facts", "not_final") or round_ == ROUNDS_MAX - 1:
                     raise
                 continue
@@ -240,9 +243,9 @@ class Attesting:
         return facts
 
     async def _sign_pass(self, facts: PassFacts) -> bytes:
-        """Our signature of facts that are final here, unless what was executed since objects. Raises Refused.
+        """Sign facts that are final here, unless a block executed since then forbids the crossing. Raises Refused.
 
-        Else a side that withholds its cosignatures could keep passes coming for goods suspended since.
+        Otherwise a side could withhold its cosignatures and keep getting passes for goods that were suspended since.
         """
         now = pass_facts(
             self._chain.state.get,
@@ -255,17 +258,17 @@ class Attesting:
         refused = ["the movement is gone"] if now is None else objections(now)
         if refused:
             raise Refused("may_not_pass", f"as executed here, not final yet: {'; '.join(refused)}")
-        return (await self._made(partial(sign_pass, self._may_sign(), facts)))[1]
+        return (await self._run_signer(partial(sign_pass, self._signing_key(), facts)))[1]
 
-    async def _agree(self, payload: bytes) -> bytes:
-        """Our signature of what a peer says of a movement, if we say exactly the same. Raises Refused, NotFinal."""
+    async def _sign_peer_facts(self, payload: bytes) -> bytes:
+        """Sign a peer's facts about a movement, if our state yields exactly the same. Raises Refused, NotFinal."""
         facts = parse_facts(payload)
         apart_s = abs(self._clock.now_ms() // 1000 - facts.as_of_s)
         if apart_s > MAX_APART_S:
             raise Refused(
                 "clocks_apart", f"the time of the pass is {apart_s} s from our clock: at most {MAX_APART_S} s"
             )
-        self._may_sign()
+        self._signing_key()
         final = await self._final_state.latest(facts.size)
         if facts.origin != self._origin or self._chain.root_at(facts.size) != facts.root:
             raise Refused("other_root", f"our tree of {facts.size} entries has another root")
@@ -279,7 +282,7 @@ class Attesting:
             raise Refused("may_not_pass", "; ".join(refused))
         return await self._sign_pass(facts)
 
-    # --- asking the others -------------------------------------------------------------------------------------------
+    # --- requests to peers --------------------------------------------------------------------------------------------
 
     async def _gather(
         self,
@@ -289,8 +292,10 @@ class Attesting:
         known: dict[str, bytes],
         party: str = "",
     ) -> dict[str, bytes]:
-        """Signatures by name: ours first if it counts, then others' until there are enough."""
-        voters = self._around.voters()
+        """Collect signatures by validator name: ours first, if it counts, then those of peers until there are
+        enough.
+        """
+        voters = self._context.voters()
         wanted = {name: member for name, member in voters.items() if party in ("", member.party)}
         signed = {name: signature for name, signature in known.items() if name in wanted}
         failed: dict[str, str] = {}
@@ -298,10 +303,10 @@ class Attesting:
             try:
                 signed = {self._name: await own(), **signed}
             except KeyUnavailable as error:
-                failed[self._name] = str(error)  # a colleague's key may be there
+                failed[self._name] = str(error)  # another validator of our authority may be able to sign
         refusal: Refused | None = None
         while not self._enough(signed, party):
-            ask = self._whom(wanted, signed, failed, party)
+            ask = self._choose_peers(wanted, signed, failed, party)
             if not ask:
                 break
             answers = await asyncio.gather(*(self._ask(name, query) for name in ask), return_exceptions=True)
@@ -323,15 +328,15 @@ class Attesting:
         if refusal is not None:
             raise refusal
         missing = sorted({m.party for m in wanted.values()} - {voters[name].party for name in signed})
-        said = "; ".join(f"{name}: {why}" for name, why in failed.items())
-        raise NotEnough(missing, said or f"no validator of {', '.join(missing) or 'an authority'} can be asked")
+        reasons = "; ".join(f"{name}: {why}" for name, why in failed.items())
+        raise NotEnough(missing, reasons or f"no validator of {', '.join(missing) or 'an authority'} can be asked")
 
     def _enough(self, names: Iterable[str], party: str) -> bool:
         names = list(names)
-        return bool(names) and (bool(party) or self._around.policy().quorum_met_by(names))
+        return bool(names) and (bool(party) or self._context.policy().quorum_met_by(names))
 
     def _fewest(self, signed: dict[str, bytes], party: str) -> dict[str, bytes]:
-        """Those signatures, without what is not needed: the latest ones go first."""
+        """Drop the signatures that the policy does not need, starting with the latest."""
         kept = dict(signed)
         for name in reversed(list(signed)):
             without = {other: each for other, each in kept.items() if other != name}
@@ -339,8 +344,10 @@ class Attesting:
                 kept = without
         return kept
 
-    def _whom(self, wanted: dict[str, Member], signed: Iterable[str], failed: Iterable[str], party: str) -> list[str]:
-        """The fewest that would be enough with those that have signed; all that are left where none would be."""
+    def _choose_peers(
+        self, wanted: dict[str, Member], signed: Iterable[str], failed: Iterable[str], party: str
+    ) -> list[str]:
+        """Choose a minimal set of peers that would complete the quorum, or all remaining peers if none would."""
         having = list(signed)
         left = [
             name
@@ -348,8 +355,8 @@ class Attesting:
             if name not in having
             and name not in failed
             and name != self._name
-            and self._around.reachable(name)
-            and self._around.speaks(name)
+            and self._context.reachable(name)
+            and self._context.speaks(name)
         ]
         if not self._enough([*having, *left], party):
             return left
@@ -367,7 +374,7 @@ class Attesting:
         future: asyncio.Future[peer_pb2.AttestationAnswer] = asyncio.get_running_loop().create_future()
         self._waiting[number] = name, future
         try:
-            if not self._around.send(name, peer_pb2.Envelope(attestation_query=asked)):
+            if not self._context.send(name, peer_pb2.Envelope(attestation_query=asked)):
                 raise TimeoutError(f"{name} cannot be sent anything now")
             async with asyncio.timeout(ANSWER_TIMEOUT_S):
                 answer = await future
@@ -377,10 +384,10 @@ class Attesting:
             raise Refused(answer.refused, f"{name}: {answer.detail[:MAX_DETAIL_CHARS]}")
         return answer.signature
 
-    # --- being asked -------------------------------------------------------------------------------------------------
+    # --- requests from peers ------------------------------------------------------------------------------------------
 
     def take(self, peer: str, envelope: peer_pb2.Envelope) -> None:
-        """A question of a peer, or an answer to ours."""
+        """Handle a peer's attestation query, or its response to ours."""
         if envelope.WhichOneof("body") == "attestation_answer":
             answer = envelope.attestation_answer
             expected = self._waiting.get(answer.number)
@@ -388,31 +395,31 @@ class Attesting:
                 expected[1].set_result(answer)
             return
         query = envelope.attestation_query
-        if len(self._answering) >= MAX_ANSWERING or self._too_many(peer):
+        if len(self._answering) >= MAX_ANSWERING or self._is_rate_limited(peer):
             self._answer(peer, query.number, refused="busy", detail="asked too often: ask again later")
             return
-        task = asyncio.create_task(self._be_asked(peer, query), name=f"attesting for {peer}")
+        task = asyncio.create_task(self._respond(peer, query), name=f"attesting for {peer}")
         self._answering.add(task)
         task.add_done_callback(self._answering.discard)
 
-    def _too_many(self, peer: str) -> bool:
+    def _is_rate_limited(self, peer: str) -> bool:
         second = int(self._clock.monotonic_s())
-        began, asked = self._asked.get(peer, (second, 0))
+        began, asked = self._query_counts.get(peer, (second, 0))
         asked = asked + 1 if began == second else 1
-        self._asked[peer] = second, asked
+        self._query_counts[peer] = second, asked
         return asked > PEER_MAX_PER_S
 
-    async def _be_asked(self, peer: str, query: peer_pb2.AttestationQuery) -> None:
+    async def _respond(self, peer: str, query: peer_pb2.AttestationQuery) -> None:
         try:
             what = query.WhichOneof("what")
             if what == "receipt":
                 signature = await self._sign_root(query.receipt.size, query.receipt.root)
             elif what == "pass_facts":
-                signature = await self._agree(query.pass_facts)
+                signature = await self._sign_peer_facts(query.pass_facts)
             elif what == "key_history" and self.answer_history is not None:
                 signature = await self.answer_history(query.key_history)
             else:
-                raise Refused("unknown", "asked for what this release does not know")
+                raise Refused("unknown", "this release does not support the requested kind of attestation")
             self._answer(peer, query.number, signature=signature)
         except KeyUnavailable as error:
             self._answer(peer, query.number, refused="signs_nothing", detail=str(error)[:MAX_DETAIL_CHARS])
@@ -420,16 +427,16 @@ class Attesting:
             code = "not_final" if isinstance(error, NotFinal) else error.code
             self._answer(peer, query.number, refused=code, detail=str(error)[:MAX_DETAIL_CHARS])
         except Exception:
-            # Whatever it was, it is a fault here; the peer asks another.
+            # A local fault: the peer tries another validator.
             self._log.error("attesting_failed", peer=peer, exc_info=True)
             self._answer(peer, query.number, refused="failed", detail="this validator could not answer")
 
     def _answer(self, peer: str, number: int, *, signature: bytes = b"", refused: str = "", detail: str = "") -> None:
         answer = peer_pb2.AttestationAnswer(number=number, signature=signature, refused=refused, detail=detail)
-        self._around.send(peer, peer_pb2.Envelope(attestation_answer=answer))
+        self._context.send(peer, peer_pb2.Envelope(attestation_answer=answer))
 
     def close(self) -> None:
-        """Answer nobody any more."""
+        """Cancel all responses in progress."""
         for task in self._answering:
             task.cancel()
 

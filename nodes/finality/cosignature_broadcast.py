@@ -1,11 +1,11 @@
 """Sends this validator's cosignatures to the others.
 
-If the policy needs one validator of each authority, only one of them sends at once: the leader, or else the first that
-can be reached. The others send only if nothing becomes final for a moment. The receivers are the other authorities,
-neutral voters and observers.
+If the policy needs one validator of each authority, only one of them sends immediately: the leader, or else the first
+that is reachable. The others send only if nothing becomes final within `LATE_S`. The receivers are the other
+authorities, neutral voters and observers.
 
-If the policy needs several validators of an authority, all send at once, and to everybody
-(docs/design.md#how-many-validators-must-cosign). The regular exchange, once a second, would be too slow.
+If the policy needs several validators of an authority, all send immediately, and to every peer
+(docs/design.md#how-many-validators-must-cosign). The periodic exchange, once a second, would be too slow.
 """
 
 from __future__ import annotations
@@ -31,12 +31,12 @@ class _SignatureRecorder(Protocol):
     def signed(self, size: int, lines: Sequence[NoteSignature]) -> None: ...
 
 
-# A signature that nobody seems to need is sent all the same if nothing has become final for so long.
+# A signature that seemed unnecessary is sent anyway if it is not final after this time.
 LATE_S = 0.15
 
 
 class Publishing:
-    """See the module. Belongs to the event loop."""
+    """Sends this validator's cosignatures to the peers that need them. Use on the event loop."""
 
     def __init__(
         self,
@@ -58,18 +58,19 @@ class Publishing:
         self._late_scheduled = False
 
     def publish(self, signed: Signed) -> None:
-        """We have signed a checkpoint."""
+        """Record our signature of a checkpoint and send it, immediately or after `LATE_S`."""
         self._recollection.signed(signed.checkpoint.size, signed.lines)
         self._finality.signed(signed.checkpoint, signed.lines)
-        if self._speaker() == self._name or not self._one_is_enough():
+        if self._designated_sender() == self._name or not self._one_is_enough():
             self._send_own()
         elif not self._late_scheduled:
             self._late_scheduled = True
             asyncio.get_running_loop().call_later(LATE_S, self._publish_late)
 
     def remind_of_us(self) -> None:
-        """Tell everybody our newest cosignature, for when we no longer know of it
-        (`nodes.storage.rollback_detector`).
+        """Broadcast our newest cosignature, so that peers can reveal a rollback of our data later.
+
+        See `nodes.storage.rollback_detector`.
         """
         if self._finality.own is not None:
             checkpoint, lines = self._finality.own
@@ -81,7 +82,7 @@ class Publishing:
         if self._finality.own is not None and self._finality.own[0].size > self._finality.final_size:
             self._send_own()
 
-    def _speaker(self) -> str:
+    def _designated_sender(self) -> str:
         colleagues = self._participation.names(self._authority, Role.VOTER)
         leader = self._ordering.leader
         if leader in colleagues and (leader == self._name or self._transport.reachable(leader)):

@@ -1,18 +1,16 @@
-"""Signs checkpoints, collects the signatures of the others, and says when a checkpoint is final. It first writes to the
-disk, then signs.
+"""Signs checkpoints, collects the peers' signatures, and determines when a checkpoint is final.
 
-Promises: a validator signs each size of the ledger at most once. It writes size, root and time of the coming signature
-(`Intent`) in the same atomic batch as the block, and signs after that. Ed25519 is deterministic, so a second signature
-after a crash has the same bytes. `Cosigner` refuses to sign anything that contradicts its last intent.
+A validator signs each ledger size at most once. It writes the size, root and time of the signature (the *intent*) in
+the same atomic batch as the block, and only then signs. Ed25519 is deterministic, so signing again after a crash gives
+the same bytes. `Cosigner` refuses to sign anything that contradicts its last intent.
 
-`Finality` collects valid signatures of known keys, for sizes that this validator has executed itself. A checkpoint is
-final when the policy's quorum has cosigned it, and the log key of every authority has signed it. If somebody validly
-signed another root than ours for a size that we have executed, that is a `Divergence`: it is kept as evidence, for
-people to judge.
+`Finality` collects valid signatures by known keys, for sizes that this validator has executed itself. A checkpoint is
+final when the policy's quorum has cosigned it and the log key of every authority has signed it. A valid signature of a
+different root at an executed size is a `Divergence`, and is kept as evidence for people to judge.
 
 Which log keys are valid depends on the height (`contracts.governance.authority_keys`). While an old and a new log key
-overlap, a validator that has both signs with both, so both the old and the new policy files work. A signature by a log
-key before its height or after its end is ignored.
+overlap, a validator that has both signs with both, so that old and new policy files both work. A signature by a log key
+outside its validity period is ignored.
 """
 
 from __future__ import annotations
@@ -34,7 +32,7 @@ from comity.nodes.small_records import read_small_record
 
 INTENT_KEY = b"node/intent"
 MAX_INTENT_BYTES = 256
-# Signatures for sizes that we have not executed yet, kept for each peer.
+# How many sizes that we have not executed yet are buffered for each peer.
 EARLY_MAX_SIZES = 64
 RECENT_MAX_ROOTS = 1024
 MAX_LINES = 64
@@ -43,12 +41,12 @@ MAX_LINE_BYTES = 128
 
 
 class Contradiction(LedgerError):
-    """Signing this would contradict what was signed before."""
+    """A signature would contradict an earlier signature of this validator."""
 
 
 @dataclass(frozen=True, slots=True)
 class Intent:
-    """What is about to be signed, or was."""
+    """The size, root and time of a signature, stored before the signature is made."""
 
     size: int
     root: bytes
@@ -59,7 +57,7 @@ class Intent:
 
     @classmethod
     def decode(cls, data: bytes) -> Intent:
-        """Raises UnknownDurableState."""
+        """Decode a stored intent. Raises UnknownDurableState."""
         what = "record of what was signed"
         return cls(**read_small_record(data, what, MAX_INTENT_BYTES, size=int, root=bytes, time_s=int))
 
@@ -73,8 +71,9 @@ class Signed:
 
 
 class Cosigner:
-    """The keys of a validator: its own, and its authority's log key, or those, while one takes the place of another.
-    Used in one thread at a time.
+    """Signs checkpoints with a validator's own key and its authority's log keys. Use from one thread at a time.
+
+    There are two log keys during a key rotation.
     """
 
     def __init__(
@@ -86,8 +85,9 @@ class Cosigner:
         *,
         not_before_s: int = 0,
     ) -> None:
-        """Without keys, as for a witness, nothing can be signed, and nothing may be asked to be. `not_before_s`: what
-        is known to have been signed last, where the intent itself is lost.
+        """Create the cosigner. One without keys, as on a witness, must not be asked to sign.
+
+        `not_before_s` is the time of the last known signature, for when the intent itself was lost.
         """
         self._not_before_s = not_before_s
         self._name = name
@@ -96,7 +96,7 @@ class Cosigner:
         self.intent = last
 
     def intend(self, checkpoint: Checkpoint, now_s: int) -> Intent:
-        """What to write down before signing. The time never goes back, even if the clock does."""
+        """Return the intent to store before signing. Its time never goes back, even if the clock does."""
         last = self.intent
         if last is not None and checkpoint.size <= last.size:
             raise Contradiction(f"size {checkpoint.size} cannot be signed: {last.size} was signed before")
@@ -107,10 +107,10 @@ class Cosigner:
     def sign(
         self, checkpoint: Checkpoint, intent: Intent, counting: Container[bytes] | None = None
     ) -> tuple[NoteSignature, ...]:
-        """The log's signatures, by those of our log keys that count there, and the cosignature. `intent` must be on
-        the disk. `counting`: public keys; None, where it is not a question, are all that we have.
+        """Return the log signatures and our cosignature of a checkpoint. `intent` must be on disk.
 
-        Without a log key that counts the cosignature is made all the same: it is our own, and a colleague may have one.
+        `counting` has the public log keys that are valid for it; None means all of ours. If none of ours is valid, the
+        cosignature is still made, because another validator of our authority may have a valid log key.
         """
         if (intent.size, intent.root) != (checkpoint.size, checkpoint.root):
             raise Contradiction(
@@ -121,7 +121,7 @@ class Cosigner:
         if last is not None and (intent.size < last.size or (intent.size == last.size and intent != last)):
             raise Contradiction(f"the intent to sign size {intent.size} contradicts that of size {last.size}")
         if self._key is None or not self._log_keys:
-            raise Misuse(f"{self._name} has no keys to sign with: expected nobody to ask it")
+            raise Misuse(f"{self._name} has no keys to sign with, and must not be asked to sign")
         self.intent = intent
         lines = [
             log_signature(each, checkpoint)
@@ -133,10 +133,10 @@ class Cosigner:
 
 @dataclass(frozen=True, slots=True)
 class Divergence:
-    """Somebody's valid signature of another root at a size that we executed."""
+    """A valid signature of a root that differs from ours, at a size that we have executed."""
 
     peer: str
-    # Who it is held against: a validator, or (only the log's line is valid) "<authority> log".
+    # Who is accountable: a validator, or "<authority> log" if only the log key's signature is valid.
     signer: str
     # All validators that cosigned the other root in this note.
     cosigners: frozenset[str]
@@ -146,19 +146,19 @@ class Divergence:
     note: bytes
 
 
-# A line's name and key id, to whose key that is.
+# Maps a signature line's name and key id to the key's authority and the key.
 KnownLines = Mapping[tuple[str, bytes], tuple[str, VerifierKey]]
 
 
-class _Open:
-    """One size that we executed and that is not final yet."""
+class _PendingCheckpoint:
+    """The signatures collected for a checkpoint that we have executed and that is not final yet."""
 
     __slots__ = ("body", "checkpoint", "cosignatures", "log_keys", "logs")
 
     def __init__(self, checkpoint: Checkpoint, log_keys: KnownLines) -> None:
         self.checkpoint = checkpoint
         self.body = checkpoint_body(checkpoint)
-        # Those that may sign it, and the lines of those that have.
+        # The log keys that may sign it, and the signatures received from them.
         self.log_keys = log_keys
         self.logs: dict[tuple[str, bytes], NoteSignature] = {}
         self.cosignatures: dict[str, NoteSignature] = {}
@@ -166,20 +166,21 @@ class _Open:
 
 @dataclass(slots=True)
 class AuthorityTimes:
-    """The newest size that an authority was seen to have cosigned, and when it said so."""
+    """The newest size that an authority is known to have cosigned, and the time in that cosignature."""
 
     size: int = 0
     time_s: int = 0
 
 
 class Finality:
-    """See the module. Belongs to the event loop."""
+    """Collects and verifies signatures of checkpoints, and determines which are final. Use on the event loop."""
 
     def __init__(
         self, genesis: Genesis, policy: Policy, final_note: bytes | None, members: Iterable[Member] = ()
     ) -> None:
-        """`members`: who joined after genesis, and may have signed the final note that is on record. Until `executed`
-        says otherwise, the log keys of the genesis record count.
+        """Create the tracker. The genesis record's log keys apply until `executed` gives others.
+
+        `members` are validators that joined after genesis, and may have signed the stored final note.
         """
         self._origin = genesis.origin
         self._policy = policy
@@ -194,11 +195,11 @@ class Finality:
                 self._cosigner_keys[key.name, key.key_id] = (authority.name, key)
         for line in self._cosigner_keys:
             self._order[line] = len(self._order)
-        # Of everybody who ever could: what they signed while they could, stays signed.
+        # The keys of all past and present validators: their earlier signatures stay valid.
         self._known_keys = dict(self._cosigner_keys)
-        self._know(members)
+        self._add_known_keys(members)
         self._authority_of = {key.name: authority for authority, key in self._known_keys.values()}
-        self._open: dict[int, _Open] = {}
+        self._open: dict[int, _PendingCheckpoint] = {}
         self._roots: collections.OrderedDict[int, bytes] = collections.OrderedDict()
         self._early: dict[str, collections.OrderedDict[int, tuple[bytes, tuple[NoteSignature, ...]]]] = {}
         self._executed = 0
@@ -209,13 +210,14 @@ class Finality:
         self.final_root = b""
         self.own: tuple[Checkpoint, tuple[NoteSignature, ...]] | None = None
         self.refused = 0
-        # Who signed another root of that size at least, until a line of theirs under our root of such a size is seen.
+        # Validators that signed a different root, with its size. Watched until they sign our root at that size or
+        # later.
         self._watched: dict[str, int] = {}
         self._vouched: dict[str, tuple[int, bytes]] = {}
         if final_note is not None:
             self._restore(final_note)
 
-    def _know(self, members: Iterable[Member]) -> None:
+    def _add_known_keys(self, members: Iterable[Member]) -> None:
         for member in members:
             if member.cosigner_key:
                 key = cosigner_verifier(member.name, member.cosigner_key)
@@ -230,12 +232,10 @@ class Finality:
         return found
 
     def set_voters(self, voters: Iterable[Member], policy: Policy) -> None:
-        """From now on these are the validators whose cosignatures count: of what is not final yet, those of others
-        are let go.
-        """
+        """Set the validators whose cosignatures count, and drop others' cosignatures of pending checkpoints."""
         voters = list(voters)
         self._policy = policy
-        self._know(voters)
+        self._add_known_keys(voters)
         self._authority_of = {key.name: authority for authority, key in self._known_keys.values()}
         self._cosigner_keys = {}
         for member in voters:
@@ -244,7 +244,7 @@ class Finality:
         names = {member.name for member in voters}
         for opened in self._open.values():
             opened.cosignatures = {name: line for name, line in opened.cosignatures.items() if name in names}
-        # Nobody's place among the lines of a note changes.
+        # Existing signers keep their position among a note's lines.
         for line in self._cosigner_keys:
             self._order.setdefault(line, len(self._order))
 
@@ -262,15 +262,16 @@ class Finality:
             times.size, times.time_s = size, time_s
 
     def is_enough_of(self, authority: str, name: str) -> bool:
-        """Whether this validator's cosignature alone speaks for its authority, where all the others' are there."""
+        """Return whether one validator's cosignature is enough for its authority, given those of all other parties."""
         others = (other for other, party in self._authority_of.items() if party != authority)
         return self._policy.quorum_met_by({name, *others})
 
-    # --- our own -----------------------------------------------------------------------------------------------------
+    # --- own signatures -----------------------------------------------------------------------------------------------
 
     def executed(self, checkpoint: Checkpoint, log_keys: Mapping[str, Sequence[bytes]] | None = None) -> None:
-        """This validator has executed up to here, and may or may not sign it. `log_keys`: those of each authority that
-        may sign it, the one in force first; None where they are the same as before.
+        """Record a checkpoint that this validator has executed, whether or not it signs it.
+
+        `log_keys` has each authority's valid log keys, the current one first. None means that they are unchanged.
         """
         if log_keys is not None and log_keys != self._raw_log_keys:
             self._raw_log_keys, self._log_keys = log_keys, self._lines_of(log_keys)
@@ -279,24 +280,24 @@ class Finality:
         while len(self._roots) > RECENT_MAX_ROOTS:
             self._roots.popitem(last=False)
         if checkpoint.size > self.final_size:
-            self._open[checkpoint.size] = _Open(checkpoint, self._log_keys)
+            self._open[checkpoint.size] = _PendingCheckpoint(checkpoint, self._log_keys)
             while len(self._open) > RECENT_MAX_ROOTS:
                 del self._open[next(iter(self._open))]
 
     def signed(self, checkpoint: Checkpoint, lines: Sequence[NoteSignature]) -> None:
-        """Our own signatures of a size that we have executed."""
+        """Record our own signatures of an executed checkpoint."""
         self.own = (checkpoint, tuple(lines))
         opened = self._open.get(checkpoint.size)
         if opened is not None:
             for line in lines:
                 self._put(opened, line)
 
-    # --- the others' -------------------------------------------------------------------------------------------------
+    # --- peers' signatures --------------------------------------------------------------------------------------------
 
     def receive(
         self, peer: str, size: int, root: bytes, lines: Iterable[NoteSignature], root_at: Callable[[int], bytes]
     ) -> Divergence | None:
-        """Take what a peer sent. What is unknown, late or does not verify changes nothing."""
+        """Process a peer's signatures, and return any divergence. Unknown, late or invalid lines change nothing."""
         opened = self._open.get(size)
         log_keys = self._log_keys if opened is None else opened.log_keys
         known_lines = (
@@ -304,7 +305,7 @@ class Finality:
             for line in lines
             if (line.name, line.key_id) in self._cosigner_keys
             or (line.name, line.key_id) in log_keys
-            # Which log keys count at a size is known once that is executed.
+            # The valid log keys of a size are known only once it is executed.
             or (size > self._executed and line.name == self._origin)
         )
         kept = tuple(
@@ -319,16 +320,16 @@ class Finality:
                 del early[min(early)]
             return None
         if size <= self.final_size or opened is None:
-            # Too late to be of use; a lie is still of interest.
+            # Too late for finality, but a different root still matters.
             known = self._roots.get(size) or (self.final_root if size == self.final_size else None)
             if known is None and size > 0:
                 known = root_at(size)
             if known == root:
-                self._heed(size, root, kept)
+                self._record_watched(size, root, kept)
             return self._diverged(peer, size, known, root, kept, log_keys) if known not in (None, root) else None
         if root != opened.checkpoint.root:
             return self._diverged(peer, size, opened.checkpoint.root, root, kept, log_keys)
-        self._heed(size, root, kept)
+        self._record_watched(size, root, kept)
         for line in kept:
             try:
                 self._verify_and_put(opened, line)
@@ -337,24 +338,26 @@ class Finality:
         return None
 
     def log_keys(self) -> list[bytes]:
-        """The public log keys that count where we have executed to, of all authorities."""
+        """Return all authorities' public log keys that are valid at the executed height."""
         return [key for keys in self._raw_log_keys.values() for key in keys]
 
     def cosigner_keys(self) -> list[VerifierKey]:
-        """Of everybody who ever could cosign, former validators too."""
+        """Return the cosigner keys of all past and present validators."""
         return [key for _, key in self._known_keys.values()]
 
     def watch(self, signer: str, size: int) -> None:
-        """Keep the next line of a validator that vouches for our root, of this size at least: it signed another one."""
+        """Watch a validator that signed a different root, and keep its next signature of our root at `size` or
+        later.
+        """
         if signer not in self._vouched or self._vouched[signer][0] < size:
             self._watched[signer] = max(size, self._watched.get(signer, 0))
 
     def vouched(self, signer: str, size: int) -> bytes | None:
-        """A note of our root, of this size at least, with the line of a watched validator; None if none came."""
+        """Return a note in which a watched validator signed our root at `size` or later, or None."""
         found = self._vouched.get(signer)
         return found[1] if found is not None and found[0] >= size else None
 
-    def _heed(self, size: int, root: bytes, lines: Sequence[NoteSignature]) -> None:
+    def _record_watched(self, size: int, root: bytes, lines: Sequence[NoteSignature]) -> None:
         for line in lines if self._watched else ():
             known = self._cosigner_keys.get((line.name, line.key_id))
             if known is None or size < self._watched.get(line.name, size + 1):
@@ -368,13 +371,13 @@ class Finality:
             del self._watched[line.name]
 
     def signed_note(self, size: int) -> bytes | None:
-        """Our root of a size that is not final yet, with all lines that we have; None if nobody has signed it."""
+        """Return the note of a pending checkpoint with all signatures so far, or None if there are none."""
         opened = self._open.get(size)
         lines = [] if opened is None else [*opened.logs.values(), *opened.cosignatures.values()]
         return format_note(Note(opened.body, tuple(lines))) if opened is not None and lines else None
 
     def early(self) -> list[tuple[str, int, bytes, tuple[NoteSignature, ...]]]:
-        """What came before its time and is of use now; `receive` it again."""
+        """Remove and return the buffered signatures whose sizes are now executed. Pass them to `receive` again."""
         ready = []
         for peer, early in self._early.items():
             for size in [size for size in early if size <= self._executed]:
@@ -382,7 +385,7 @@ class Finality:
                 ready.append((peer, size, root, lines))
         return ready
 
-    def _put(self, opened: _Open, line: NoteSignature) -> None:
+    def _put(self, opened: _PendingCheckpoint, line: NoteSignature) -> None:
         key = (line.name, line.key_id)
         if key in opened.log_keys:
             opened.logs.setdefault(key, line)
@@ -390,16 +393,16 @@ class Finality:
             opened.cosignatures.setdefault(line.name, line)
             self._note_time(line.name, opened.checkpoint.size, cosignature_timestamp_s(line))
 
-    def _verify_and_put(self, opened: _Open, line: NoteSignature) -> None:
+    def _verify_and_put(self, opened: _PendingCheckpoint, line: NoteSignature) -> None:
         log = opened.log_keys.get((line.name, line.key_id))
         if log is not None:
-            # Each of them: who verifies by a policy of before looks for another line than who has the new one.
+            # Keep every log key's line: verifiers with the old policy need a different one than those with the new.
             if (line.name, line.key_id) not in opened.logs:
                 log[1].verify(opened.body.encode(), line.signature)
                 self._put(opened, line)
             return
         authority, key = self._cosigner_keys[line.name, line.key_id]
-        # What is not needed is not checked: where the authority has enough already, a further one is as good as none.
+        # Skip the verification if this authority already has enough cosignatures.
         others = (name for name, party in self._authority_of.items() if party != authority)
         if line.name not in opened.cosignatures and not self._policy.quorum_met_by({*opened.cosignatures, *others}):
             verify_cosignature(key, opened.body, line)
@@ -443,12 +446,12 @@ class Finality:
     # --- final -------------------------------------------------------------------------------------------------------
 
     def conclude(self) -> tuple[int, bytes] | None:
-        """The newest size that has become final since the last call, with its note; None if there is none."""
+        """Return the newest size that has become final since the last call, with its note, or None."""
         for size in sorted(self._open, reverse=True):
             opened = self._open[size]
             logged = {opened.log_keys[line][0] for line in opened.logs}
             if len(logged) == len(self._authorities) and self._policy.quorum_met_by(opened.cosignatures):
-                # Our own is among them also while we have no vote: signed before, and again after a crash.
+                # Ours may be present although we have no vote now: it was signed earlier, and repeated after a crash.
                 counting = [line for line in opened.cosignatures.values() if self._counts(line)]
                 lines = [
                     *(opened.logs[line] for line in opened.log_keys if line in opened.logs),
@@ -466,8 +469,9 @@ class Finality:
         return (line.name, line.key_id) in self._cosigner_keys
 
     def lacking(self) -> dict[str, tuple[str, ...]]:
-        """The authorities that have not signed enough of anything that is not final yet, each with those of its
-        validators that have signed none of it; nobody, where it is the line of a log key that is missing.
+        """Return the authorities whose signatures of the pending checkpoints are missing.
+
+        Each maps to its validators that have signed none of them, or to an empty tuple if only its log key is missing.
         """
         found: dict[str, tuple[str, ...]] = {}
         signed = {name for opened in self._open.values() for name in opened.cosignatures}
@@ -484,12 +488,12 @@ class Finality:
     def answer(
         self, final_size: int, executed_size: int, final_root: bytes
     ) -> list[tuple[int, bytes, tuple[NoteSignature, ...]]]:
-        """What helps a peer that is final up to one size, with that root, and has executed up to another.
+        """Return the signatures to send to a peer, given its final size and root and its executed size.
 
-        A peer whose final root at our final size is not ours is shown ours: one of us was lied to. So is one that is
-        final further than we are, which alone can tell whether ours is the beginning of its own: two that were led
-        apart would else never know, as long as one history is kept longer than the other. One that counts other voters
-        than signed our final note, for the membership has changed since, is helped by our own signature.
+        Our final note also goes to a peer that has another root at our final size, because one of us was deceived, and
+        to a peer that is ahead of us, because only it can check that our history is a prefix of its own. Otherwise a
+        fork could stay undetected while one branch is longer. Our own signature is added for a peer that, after a
+        membership change, counts other voters than those of our final note.
         """
         found = []
         forked = final_size == self.final_size and bool(final_root) and final_root != self.final_root
@@ -503,7 +507,7 @@ class Finality:
         return found
 
     def cosigned_at(self, note: bytes) -> dict[str, int]:
-        """When each authority first cosigned a checkpoint note of ours, in Unix seconds."""
+        """Return when each authority first cosigned one of our checkpoint notes, in Unix seconds."""
         times: dict[str, int] = {}
         for line in parse_note(note).signatures:
             known = self._known_keys.get((line.name, line.key_id))

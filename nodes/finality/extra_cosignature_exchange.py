@@ -1,9 +1,8 @@
-"""Asks the other validators and outside witnesses regularly for further cosignatures of final checkpoints.
+"""Periodically requests extra cosignatures of final checkpoints from other validators and external witnesses.
 
-`nodes.finality.extra_cosignatures` says what these are. Validators are asked over the usual connections, witnesses in a
-thread. A validator passes the cosignatures that it got on to the others.
-
-Promises: an error is shown in the status, and delays nobody.
+`nodes.finality.extra_cosignatures` explains what they are. Validators are contacted over the peer connections, and
+witnesses in a thread. A validator forwards the cosignatures that it receives. Errors appear in the status and delay
+nothing.
 """
 
 from __future__ import annotations
@@ -40,14 +39,14 @@ class _Machine(Protocol):
     def post(self, url: str, body: bytes) -> Answer: ...
 
 
-# So often it is looked whether a witness is due again, or a draft lacks a signature.
+# Interval between checks for witnesses that are due and drafts that lack a signature.
 LOOK_S = 1.0
-# How many outside witnesses can be asked side by side, where it is for the ledger to say how many there are.
+# How many witnesses are contacted in parallel when the ledger, not a file, defines them.
 AGREED_WITNESSES_AT_ONCE = 4
 
 
 class FurtherExchange:
-    """Belongs to the event loop."""
+    """Requests extra cosignatures from witnesses and exchanges them with peers. Use on the event loop."""
 
     def __init__(
         self,
@@ -63,9 +62,11 @@ class FurtherExchange:
         from_size: Callable[[], int] = lambda: 0,
         new_feed: Callable[[str], Feed] | None = None,
     ) -> None:
-        """`feeds`: by the name that the policy gives each witness with a URL. `policy`: the one of now, as validators
-        are exchanged; None where it stays that of the beginning. `from_size`: where it began to count. `new_feed` makes
-        one for a URL that the policy names later.
+        """Create the exchange.
+
+        `feeds` has a client for each witness with a URL, by its name in the policy. `policy` returns the current
+        policy, or None to keep the initial one, and `from_size` the size from which it applies. `new_feed` creates a
+        client for a URL that the policy adds later.
         """
         self._policy = policy
         self._from_size = from_size
@@ -77,12 +78,12 @@ class FurtherExchange:
         self._clock = clock
         self._transport = transport
         self._thread = thread
-        # The witnesses that are being asked, each by name; one that takes its time holds up no other.
-        self._asking: dict[str, asyncio.Task[None]] = {}
+        # Requests in progress, by witness name, so that a slow witness delays no other.
+        self._requests: dict[str, asyncio.Task[None]] = {}
         self._log = structlog.get_logger().bind(part="further")
 
     async def run(self) -> None:
-        """For ever."""
+        """Collect extra cosignatures until cancelled."""
         try:
             while True:
                 await asyncio.sleep(min(LOOK_S, self._interval_s))
@@ -91,12 +92,12 @@ class FurtherExchange:
                 except StoreUnavailable as error:
                     self._log.warning("further_not_kept", reason=str(error))
         finally:
-            for task in self._asking.values():
+            for task in self._requests.values():
                 task.cancel()
-            await asyncio.gather(*self._asking.values(), return_exceptions=True)
+            await asyncio.gather(*self._requests.values(), return_exceptions=True)
 
     async def _round(self) -> None:
-        self._end_asked()
+        self._reap_requests()
         policy = self._policy()
         if policy is not None:
             self._follow(policy)
@@ -106,16 +107,16 @@ class FurtherExchange:
         now_s = self._clock.monotonic_s()
         if draft.told_s is None or (not self.further.is_complete(draft) and now_s - draft.told_s >= self._interval_s):
             draft.told_s = now_s
-            self._tell(draft)
+            self._broadcast(draft)
         due = [
             each for each in self.further.unsigned(draft) if self._feeds[each.name].is_due(self._clock.monotonic_s())
         ]
         for each in due:
-            if each.name not in self._asking:
-                self._asking[each.name] = asyncio.create_task(self._ask(each, draft))
-        if self._asking:
-            await asyncio.wait(list(self._asking.values()), timeout=LOOK_S)
-            self._end_asked()
+            if each.name not in self._requests:
+                self._requests[each.name] = asyncio.create_task(self._ask(each, draft))
+        if self._requests:
+            await asyncio.wait(list(self._requests.values()), timeout=LOOK_S)
+            self._reap_requests()
 
     def _follow(self, policy: Policy) -> None:
         self.further.follow(policy, self._from_size())
@@ -127,11 +128,11 @@ class FurtherExchange:
             for name, url in urls.items()
         }
 
-    def _end_asked(self) -> None:
-        """Forget who has been asked; what went wrong here, not at the witness, is raised."""
-        for name, task in list(self._asking.items()):
+    def _reap_requests(self) -> None:
+        """Remove finished requests, and raise any local error. A witness's errors are handled in `_ask`."""
+        for name, task in list(self._requests.items()):
             if task.done():
-                del self._asking[name]
+                del self._requests[name]
                 task.result()
 
     async def _ask(self, witness: Witness, draft: Draft) -> None:
@@ -147,15 +148,17 @@ class FurtherExchange:
         grown = self.further.add(draft, lines)
         if witness not in self.further.unsigned(draft):
             feed.succeeded()
-            if grown:  # if not, another validator asked as well, and was quicker to tell us
-                self._tell(draft)
+            if grown:  # otherwise another validator has already broadcast it
+                self._broadcast(draft)
             return
         feed.failed(self._clock.monotonic_s())
         cosigner.trouble = cosigner.trouble or "answers with no line of the key that the policy names"
         self._log.warning("witness_line_bad", witness=witness.name, reason=cosigner.trouble)
 
     def receive(self, peer: str, size: int, root: bytes, lines: Sequence[NoteSignature]) -> None:
-        """What a peer sent. A validator verifies what it passes on: bad lines are the peer's own doing."""
+        """Process a peer's extra cosignatures. An invalid one is the peer's offence: it must verify what it
+        forwards.
+        """
         refused = self.further.refused
         try:
             answer = self.further.receive(size, root, lines, self._clock.monotonic_s(), self._clock.now_ms() // 1000)
@@ -163,11 +166,11 @@ class FurtherExchange:
             self._log.warning("further_not_kept", reason=str(error))
             return
         for _ in range(self.further.refused - refused):
-            self._on_refused(peer, "further cosignatures that do not hold")
+            self._on_refused(peer, "invalid extra cosignatures")
         if answer is not None:
-            self._tell(answer)
+            self._broadcast(answer)
 
-    def _tell(self, draft: Draft) -> None:
+    def _broadcast(self, draft: Draft) -> None:
         if draft.further:
             checkpoint = draft.checkpoint
             self._transport.broadcast(wire.to_cosignatures(checkpoint.size, checkpoint.root, draft.all_lines()))
@@ -184,8 +187,10 @@ def further_exchange(
     members: Callable[[], Policy],
     on_refused: Callable[[str, str], None] = lambda _peer, _what: None,
 ) -> FurtherExchange | None:
-    """As the configuration asks for: by a file, led on to the validators of now (`present`), or as both authorities
-    have agreed, beside the policy of these validators (`members`). None if it asks for no further cosignatures.
+    """Create the exchange that the configuration asks for, or return None if it asks for no extra cosignatures.
+
+    With a policy file, `present` returns that policy adapted to the current validators. Without one, the policy agreed
+    on the ledger is combined with the finality policy, which `members` returns.
     """
     entry = config.further
     if entry is None:
@@ -196,7 +201,7 @@ def further_exchange(
 
     policy = identity.further_policy
     agreed = AgreedPolicy(chain, members) if policy is None else None
-    # What is agreed on the ledger is read once the ledger is there.
+    # A policy agreed on the ledger is read later, in the first round.
     further = Further(config.name, chain, store, policy or identity.policy, identity.further_keys)
     feeds = (
         {} if policy is None else {each.name: new_feed(each.url) for each in policy.witnesses if each.url is not None}

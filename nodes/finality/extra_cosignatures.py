@@ -1,16 +1,18 @@
-"""Collects further cosignatures. No entry needs them to become final, but somebody's policy may demand them.
+"""Collects extra cosignatures, which finality does not need but a verifier's policy may require.
 
-They are made with validators' keys of other algorithms (ML-DSA-44, SM2, GOST R 34.10-2012), or by outside witnesses
-(C2SP tlog-witness). A separate policy says whose count. From time to time, a validator takes a final checkpoint and
-asks everybody for a cosignature of it. When that policy is satisfied, it stores the checkpoint with all signature
+They are made by validators' keys of other algorithms (ML-DSA-44, SM2, GOST R 34.10-2012), or by external witnesses
+(C2SP tlog-witness). A separate policy defines whose cosignatures count. Periodically, a validator picks a final
+checkpoint and requests cosignatures of it. Once that policy is satisfied, it stores the checkpoint with all signature
 lines.
 
-Promises: every stored line was verified, and every checkpoint is one of this ledger. A stored checkpoint is never
-removed, so proofs under it stay valid. Of each key, only one line in a message is verified, because some algorithms
-take a hundred times as long as Ed25519.
+Guarantees:
+- Every stored line was verified, and every stored checkpoint belongs to this ledger.
+- A stored checkpoint is never removed, so proofs under it stay valid.
+- Only one line per key in a message is verified, because some algorithms take a hundred times as long as Ed25519.
+- The ledger never waits for an extra cosigner.
 
-Does not: delay anything: the ledger continues without any further cosigner. Drafts are only in memory; after a restart
-it begins with the next checkpoint. `nodes.finality.witness_client` has the connections to witnesses.
+Drafts exist only in memory; after a restart, collection begins with the next checkpoint.
+`nodes.finality.witness_client` contacts the witnesses.
 """
 
 from __future__ import annotations
@@ -30,14 +32,14 @@ from comity.nodes.membership.member_policy import further_witnesses
 
 FURTHER_KEY = b"node/further/"
 MAX_DRAFTS = 8
-# Answering costs a signature: for checkpoints that others bring, so often at most.
+# The shortest interval between signing checkpoints that peers propose, because each costs a signature.
 MIN_ANSWER_S = 0.2
 Line = tuple[str, bytes]
 
 
 @dataclass(slots=True)
 class Cosigner:
-    """What a further cosigner has signed last, and what was wrong with it last."""
+    """The latest signature and the latest problem of an extra cosigner."""
 
     name: str
     size: int = 0
@@ -47,28 +49,28 @@ class Cosigner:
 
 @dataclass(frozen=True, slots=True)
 class Health:
-    """How far behind the further cosigners are."""
+    """How far behind the extra cosigners are."""
 
     size: int
-    # By the block time of the oldest final entry that no checkpoint which satisfies the policy covers; 0 without one.
+    # Age, by block time, of the oldest final entry that lacks the required extra cosignatures; 0 if there is none.
     lag_ms: int
     cosigners: tuple[Cosigner, ...]
 
 
 @dataclass(slots=True)
 class Draft:
-    """A final checkpoint whose further cosignatures are being collected."""
+    """A final checkpoint whose extra cosignatures are being collected."""
 
     checkpoint: Checkpoint
     body: str
-    # As it became final; the first lines of the note.
+    # The signatures that made it final. They come first in the note.
     lines: tuple[NoteSignature, ...]
     signed: frozenset[str]
     begun_s: float
-    told_s: float | None = None  # when we told the other validators last
-    answered_s: float | None = None  # when we told them because one lacked a line
+    told_s: float | None = None  # when we last broadcast it
+    answered_s: float | None = None  # when we last broadcast it because a peer lacked a line
     further: dict[Line, NoteSignature] = field(default_factory=dict)
-    # How many of these are under the note that is on record.
+    # How many of these are in the stored note.
     kept: int = 0
 
     def all_lines(self) -> tuple[NoteSignature, ...]:
@@ -76,7 +78,7 @@ class Draft:
 
 
 class Further:
-    """See the module. Belongs to the event loop."""
+    """Collects, verifies and stores the extra cosignatures of final checkpoints. Use on the event loop."""
 
     def __init__(
         self,
@@ -86,13 +88,13 @@ class Further:
         policy: Policy,
         keys: Sequence[SubtreeCosigner] | SubtreeCosigner | None,
     ) -> None:
-        """`keys`: our own. One alone, or none, may stand there as it is."""
+        """Create the collector. `keys` are our own keys for extra cosignatures: a sequence, a single key or None."""
         self._name = name
         self._chain = chain
         self._store = store
         self._policy = policy
         self._keys = tuple(keys) if isinstance(keys, Sequence) else () if keys is None else (keys,)
-        # Lines of known keys that did not hold.
+        # The number of invalid lines by known keys.
         self.refused = 0
         self._witnesses: dict[Line, Witness] = {}
         self._drafts: collections.OrderedDict[int, Draft] = collections.OrderedDict()
@@ -100,25 +102,25 @@ class Further:
         self._answered_s: float | None = None
         self._interval_s = MIN_ANSWER_S
         self.cosigners: dict[str, Cosigner] = {}
-        # Notes of smaller sizes were judged by what was agreed before.
+        # Stored notes of smaller sizes were accepted under an earlier policy.
         self._from_size = 0
-        self._take_witnesses()
+        self._load_witnesses()
 
     @property
     def asked(self) -> bool:
-        """Whether there is anybody to ask: the authorities may not have agreed on any further cosigner yet."""
+        """Whether the policy names any extra cosigner. The authorities may not have agreed on one yet."""
         return bool(self._witnesses)
 
     def follow(self, policy: Policy, from_size: int = 0) -> None:
-        """Go by this policy from now on, for the checkpoints of at least `from_size` entries."""
+        """Use this policy from now on, for checkpoints of at least `from_size` entries."""
         self._from_size = from_size
         if policy != self._policy:
             self._policy = policy
-            self._drafts.clear()  # who has signed was judged by the one before
-            self._take_witnesses()
+            self._drafts.clear()  # they were evaluated under the previous policy
+            self._load_witnesses()
 
-    def _take_witnesses(self) -> None:
-        """What is known of a cosigner stays as long as its key does."""
+    def _load_witnesses(self) -> None:
+        """Load the policy's extra cosigners, keeping the status of those whose key is unchanged."""
         found = {(each.key.name, each.key.key_id): each for each in further_witnesses(self._policy)}
         kept = {each.name for line, each in found.items() if self._witnesses.get(line) == each}
         self._witnesses = found
@@ -130,7 +132,9 @@ class Further:
     # --- collecting --------------------------------------------------------------------------------------------------
 
     def begin(self, monotonic_s: float, now_s: int, interval_s: float) -> Draft | None:
-        """The draft of the newest final checkpoint; None if there is none, or one was begun a moment ago."""
+        """Return the draft of the newest final checkpoint. Return None if there is none, or one was started too
+        recently.
+        """
         self._interval_s = interval_s
         latest = self._chain.latest_final
         if latest is None or not self.asked:
@@ -138,7 +142,7 @@ class Further:
         size, note = latest
         known = self._drafts.get(size)
         if known is not None:
-            self._keep(known)  # where the disk refused it before
+            self._store_if_satisfied(known)  # retry a write that failed
             return known
         if any(monotonic_s - draft.begun_s < interval_s for draft in self._drafts.values()):
             return None
@@ -148,11 +152,11 @@ class Further:
     def receive(
         self, size: int, root: bytes, lines: Sequence[NoteSignature], monotonic_s: float, now_s: int
     ) -> Draft | None:
-        """Take lines for a checkpoint. Returns the draft if it has something new to tell the others."""
+        """Process signature lines for a checkpoint. Return its draft if that should be broadcast."""
         if not any((line.name, line.key_id) in self._witnesses for line in lines) or len(lines) > MAX_NOTE_SIGNATURES:
             return None
         if not 0 < size <= self._chain.size or self._chain.root_at(size) != root:
-            return None  # not executed here yet, or another history: what to do about that is for `cosigning`
+            return None  # not executed here yet, or a different history, which `cosigning` handles
         draft = self._drafts.get(size)
         ours = draft is None
         if draft is None:
@@ -167,21 +171,21 @@ class Further:
         self.add(draft, lines)
         if ours:
             return draft if self._has_own(draft) else None
-        return draft if self._is_missed(draft, lines, monotonic_s) else None
+        return draft if self._should_resend(draft, lines, monotonic_s) else None
 
-    def _is_missed(self, draft: Draft, lines: Iterable[NoteSignature], monotonic_s: float) -> bool:
-        """Whether the peer that sent these lines lacks some. Whoever has them all would not tell it by itself."""
+    def _should_resend(self, draft: Draft, lines: Iterable[NoteSignature], monotonic_s: float) -> bool:
+        """Return whether to send our complete draft to a peer that lacks some lines. Nothing else would resend it."""
         if not self.is_complete(draft) or draft.further.keys() <= {(line.name, line.key_id) for line in lines}:
             return False
-        # It tells us again after its interval. Sooner it may be one that wants other lines than we do, and we would
-        # answer each other for ever.
+        # The peer repeats its message after its interval. An earlier one may come from a peer that wants other lines,
+        # and replying would start an endless exchange.
         if draft.answered_s is not None and monotonic_s - draft.answered_s < self._interval_s / 2:
             return False
         draft.answered_s = monotonic_s
         return True
 
     def _vouched(self, checkpoint: Checkpoint, lines: Sequence[NoteSignature]) -> bool:
-        """Whether some further cosigner has signed this: nobody else makes us sign anything."""
+        """Return whether an extra cosigner has signed this checkpoint. Only then do we sign it too."""
         body = checkpoint_body(checkpoint)
         for line in lines:
             witness = self._witnesses.get((line.name, line.key_id))
@@ -211,7 +215,7 @@ class Further:
         while len(self._drafts) > MAX_DRAFTS:
             self._drafts.popitem(last=False)
         if self._keys:
-            # The time says that the tree was then the largest that we had seen. Of an older one we do not say when.
+            # A timestamp claims that this was the largest tree that we had seen. An older tree gets none.
             time_s = max(now_s, self._last_time_s) if self._chain.size == size else 0
             self._last_time_s = max(self._last_time_s, time_s)
             self.add(draft, [each.cosign(self._name, checkpoint, time_s) for each in self._keys])
@@ -222,7 +226,7 @@ class Further:
         return any((key.name, key.key_id) in draft.further for key in own)
 
     def add(self, draft: Draft, lines: Iterable[NoteSignature]) -> bool:
-        """Verify and keep the lines of further cosigners; whether there was a new one. Others are ignored."""
+        """Verify and add the lines of extra cosigners, ignoring others. Return whether any was new."""
         grown = False
         for key, line in {(line.name, line.key_id): line for line in lines}.items():
             witness = self._witnesses.get(key)
@@ -239,34 +243,34 @@ class Further:
             if draft.checkpoint.size >= cosigner.size:
                 cosigner.size, cosigner.time_s, cosigner.trouble = draft.checkpoint.size, time_s, ""
             grown = True
-        self._keep(draft)
+        self._store_if_satisfied(draft)
         return grown
 
     def _satisfied(self, draft: Draft) -> bool:
         names = {self._witnesses[line].name for line in draft.further}
         return self._policy.quorum_met_by(draft.signed | names)
 
-    def _keep(self, draft: Draft) -> None:
-        """Put it on record with all lines that there are, once they satisfy the policy. Raises StoreUnavailable."""
+    def _store_if_satisfied(self, draft: Draft) -> None:
+        """Store the draft with all its lines, once they satisfy the policy. Raises StoreUnavailable."""
         if len(draft.further) == draft.kept or not self._satisfied(draft):
             return
         note = format_note(Note(draft.body, draft.all_lines()[:MAX_NOTE_SIGNATURES]))
-        # Without a sync of its own: cosignatures can be asked for again.
+        # No sync is needed: cosignatures can be requested again.
         self._store.write({FURTHER_KEY + draft.checkpoint.size.to_bytes(8, "big"): note}, sync=False)
         draft.kept = len(draft.further)
 
     def is_complete(self, draft: Draft) -> bool:
-        """Whether every further cosigner has signed it."""
+        """Return whether every extra cosigner has signed the draft."""
         return len(draft.further) == len(self._witnesses)
 
     def unsigned(self, draft: Draft) -> list[Witness]:
-        """The witnesses with a URL that have not signed this draft yet."""
+        """Return the witnesses with a URL that have not signed this draft yet."""
         return [each for line, each in self._witnesses.items() if each.url is not None and line not in draft.further]
 
-    # --- handing out -------------------------------------------------------------------------------------------------
+    # --- reading ------------------------------------------------------------------------------------------------------
 
     def at_or_after(self, size: int) -> tuple[int, bytes] | None:
-        """Size and note of the first checkpoint of at least `size` that satisfies the policy, or None."""
+        """Return the size and note of the first checkpoint of at least `size` that satisfies the policy, or None."""
         if not self.asked:
             return None
         start = FURTHER_KEY + max(size, self._from_size).to_bytes(8, "big")
@@ -280,10 +284,12 @@ class Further:
         start = FURTHER_KEY + self._from_size.to_bytes(8, "big")
         return _read(next(self._store.iterate(start, FURTHER_KEY + b"\xff" * 9, reverse=True), None))
 
-    # --- how far behind ----------------------------------------------------------------------------------------------
+    # --- monitoring ---------------------------------------------------------------------------------------------------
 
     def health(self, now_ms: int) -> Health:
-        """How much is under a checkpoint that satisfies the policy, and how long the first final entry has not been."""
+        """Return how many entries have the required extra cosignatures, and how long the next final entry has
+        waited.
+        """
         newest, final = self.newest, self._chain.latest_final
         size = 0 if newest is None else newest[0]
         first = max(size, 1)  # the genesis record is in no block

@@ -1,14 +1,11 @@
-"""Keeps the state of the newest final checkpoint, so that status proofs can be made while execution continues.
+"""Retains the state of the newest final checkpoint, so that status proofs can be made while execution continues.
 
-When a checkpoint becomes final, the state has often changed already. So this module keeps views of the store: of each
-block that is not final yet, and of the newest final one. They are snapshots of LevelDB, and cost only the disk space of
-values that are overwritten meanwhile. It keeps at most `MAX_VIEWS`, and only while somebody asks for proofs (`WANTED_S`
-after the last question).
+By the time a checkpoint is final, the state has often changed again. So this module keeps a view of the store for each
+block that is not final yet, and for the newest final one. Views are LevelDB snapshots, and cost only the disk space of
+values overwritten meanwhile. At most `MAX_VIEWS` are kept, and only for `WANTED_S` after the last request for a proof.
 
-Promises: `latest` returns the state and the checkpoint of the same block. The checkpoint is final and stored here, and
-the state has the root in its block record.
-
-Does not: wait for ever. If no such checkpoint becomes final, it raises `NotFinal` with the reason.
+`latest` returns a checkpoint and the state of the same block. The checkpoint is final and stored here, and the state
+matches the root in its block record. If no such checkpoint becomes final in time, it raises `NotFinal`.
 """
 
 from __future__ import annotations
@@ -32,17 +29,17 @@ WANTED_S = 10.0
 MAX_VIEWS = 64
 WAIT_S = 2.0
 LOOK_AGAIN_S = 0.02
-# The genesis record, and a block record at least: before that no block says which state there is.
+# The genesis record and one block record. Before that, no block commits to a state.
 FIRST_BLOCK_SIZE = 2
 
 
 class NotFinal(Exception):
-    """There is no final checkpoint whose state is at hand; the message says why. Ask again."""
+    """No final checkpoint with a retained state is available yet. The caller may retry."""
 
 
 @dataclass(frozen=True, slots=True)
 class FinalBlock:
-    """A final checkpoint, the block that it ends with, and the state after it. Read at once: it may be closed later."""
+    """A final checkpoint, its last block, and the state after it. Use it immediately: its view may be closed later."""
 
     size: int
     root: bytes
@@ -52,7 +49,7 @@ class FinalBlock:
     state: StateMap
 
     def prove(self, key: str) -> StatusProof:
-        """The record under a key, or that there is none."""
+        """Return a proof of the record under a key, or of its absence."""
         found = self.state.prove_record(key)
         if found.root != self.block.state_root:
             raise UnknownDurableState(f"the state after block {self.block.height} is not that of its record")
@@ -60,7 +57,7 @@ class FinalBlock:
 
 
 class FinalState:
-    """See the module. `grown` is called in the thread that executes, all else on the event loop."""
+    """Retains the state of the newest final checkpoint. Call `grown` in the executing thread, the rest on the loop."""
 
     def __init__(
         self,
@@ -70,7 +67,7 @@ class FinalState:
         latest_final: Callable[[], tuple[int, bytes] | None],
         next_change: Callable[[], asyncio.Event],
     ) -> None:
-        """`next_change`: set once the ledger has grown or more of it is final."""
+        """Start without views. `next_change` returns an event that is set when the ledger or its final part grows."""
         self._store = store
         self._chain = chain
         self._clock = clock
@@ -78,7 +75,7 @@ class FinalState:
         self._next_change = next_change
         self._wanted_until_s = float("-inf")
         self._lock = Lock()
-        # By the size of the ledger at which each was taken, oldest first; of the newest final size, too.
+        # Views by the ledger size at which each was taken, oldest first, including that of the newest final size.
         self._views: dict[int, Store] = {}
         self._block: FinalBlock | None = None
 
@@ -88,22 +85,22 @@ class FinalState:
         return len(self._views)
 
     def grown(self, size: int) -> None:
-        """A block was written that ends at this size, and no other since."""
+        """Take a view of the store. Call straight after writing the block that ends at `size`."""
         if self._clock.monotonic_s() > self._wanted_until_s:
             return
-        # The block is on the disk; that its state cannot be kept for proofs must not look as if it were not.
+        # The block is already on disk, so a failure to take a view must not look like a failed write.
         with suppress(LedgerError):
-            self._keep(size, self._store.view())
+            self._add_view(size, self._store.view())
 
-    def _keep(self, size: int, view: Store) -> None:
+    def _add_view(self, size: int, view: Store) -> None:
         with self._lock:
             if size in self._views:
-                # Of the same block, and the older one may be what is proven from.
+                # Keep the existing view of this block, which a proof may be using.
                 closing = [view]
             else:
                 self._views[size] = view
                 closing = []
-            # Not the one that is final: it is what is proven from, for as long as nothing newer becomes final.
+            # Never evict the final view: proofs use it until a newer checkpoint is final.
             held = self._block.size if self._block is not None else None
             others = [each for each in sorted(self._views) if each != held]
             closing += [self._views.pop(each) for each in others[: max(0, len(self._views) - MAX_VIEWS)]]
@@ -111,13 +108,13 @@ class FinalState:
             each.close()
 
     def became_final(self) -> None:
-        """Another checkpoint is the newest final one: nothing older is of use, and nothing at all if nobody asks."""
+        """Close the views older than the newest final checkpoint, or all views if no proof was requested recently."""
         final = self._latest_final()
         wanted = self._clock.monotonic_s() <= self._wanted_until_s
         if final is not None and self._views:
-            self._forget(final[0] if wanted else None)
+            self._close_views(final[0] if wanted else None)
 
-    def _forget(self, below: int | None) -> None:
+    def _close_views(self, below: int | None) -> None:
         with self._lock:
             closing = [self._views.pop(size) for size in list(self._views) if below is None or size < below]
         if self._block is not None and (below is None or self._block.size < below):
@@ -126,22 +123,24 @@ class FinalState:
             each.close()
 
     async def latest(self, at_least: int = 0) -> FinalBlock:
-        """The newest final checkpoint of at least a size, and its state. Raises NotFinal."""
+        """Wait for a final checkpoint of at least a given size, and return the newest with its state. Raises
+        NotFinal.
+        """
         self._wanted_until_s = self._clock.monotonic_s() + WANTED_S
         deadline_s = self._clock.monotonic_s() + WAIT_S
         while True:
             change = self._next_change()
-            found = self._at_hand()
+            found = self._available()
             if found is not None and found.size >= at_least:
                 return found
             if self._clock.monotonic_s() > deadline_s:
-                raise NotFinal("no checkpoint has become final in time whose state is at hand")
-            # Not for ever: a block on its way to the disk is visible before anybody is told.
+                raise NotFinal("no checkpoint with an available state has become final in time")
+            # Poll as well: a block that is being written is visible before the event is set.
             with suppress(TimeoutError):
                 async with asyncio.timeout(LOOK_AGAIN_S):
                     await change.wait()
 
-    def _at_hand(self) -> FinalBlock | None:
+    def _available(self) -> FinalBlock | None:
         final = self._latest_final()
         if final is None or final[0] < FIRST_BLOCK_SIZE:
             return None
@@ -152,12 +151,12 @@ class FinalState:
         if size not in self._views and self._chain.size == size and not before & 1:
             view = self._store.view()
             if self._chain.growths == before:
-                self._keep(size, view)
+                self._add_view(size, view)
             else:
                 view.close()
         held = self._views.get(size)
         if held is not None:
-            self._forget(size)
+            self._close_views(size)
             self._block = self._read(size, note, held)
             return self._block
         return None
@@ -171,5 +170,5 @@ class FinalState:
         return FinalBlock(size, self._chain.root_at(size), note, block, path, state)
 
     def close(self) -> None:
-        """Let go of every view."""
-        self._forget(None)
+        """Close all views."""
+        self._close_views(None)

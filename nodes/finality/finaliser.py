@@ -1,10 +1,9 @@
-"""Takes the cosignatures that arrive, and stores each checkpoint that they make final, before anybody is told.
+"""Processes incoming cosignatures, and stores each checkpoint that they make final before announcing it.
 
-Promises: a checkpoint that is called final is on the disk. If the disk refuses, the note is kept, and `retry` tries
-again. A cosignature of another root than ours goes to `nodes.finality.divergence`, which may halt this validator.
+A checkpoint is reported as final only after it is written. If the write fails, the note is kept in memory and `retry`
+writes it again. A cosignature of a different root goes to `nodes.finality.divergence`, which may halt this validator.
 
-Does not: verify or weigh signatures (`nodes.finality.cosigning`), or send ours
-(`nodes.finality.cosignature_broadcast`).
+`nodes.finality.cosigning` verifies and counts signatures; `nodes.finality.cosignature_broadcast` sends ours.
 """
 
 from __future__ import annotations
@@ -22,7 +21,7 @@ from comity.nodes.finality.divergence import Divergences
 
 
 class Concluding:
-    """See the module. Belongs to the event loop; `became_final` is told the size."""
+    """Stores checkpoints as they become final, then calls `became_final` with the size. Use on the event loop."""
 
     def __init__(
         self,
@@ -35,7 +34,7 @@ class Concluding:
         became_final: Callable[[int], None],
         on_refused: Callable[[str, str], None] = lambda *_: None,
     ) -> None:
-        """`on_refused`: a peer sent what no validator sends."""
+        """Create the finaliser. `on_refused` is called when a peer sends something that no honest validator would."""
         self._chain = chain
         self._finality = finality
         self._divergences = divergences
@@ -45,28 +44,28 @@ class Concluding:
         self._on_refused = on_refused
         self._log = structlog.get_logger().bind(part="validator")
         self._unsaved: tuple[int, bytes] | None = None
-        # Final, and on record here: what others may be told.
+        # The newest checkpoint that is final and stored here, and may therefore be announced.
         self.latest = chain.latest_final
 
     def receive(self, peer: str, size: int, root: bytes, lines: Sequence[NoteSignature]) -> None:
-        """Take in what a peer says is cosigned."""
+        """Process a peer's cosignatures, and halt if a quorum has signed a different root."""
         refused = self._finality.refused
         divergence = self._finality.receive(peer, size, root, lines, self._chain.root_at)
         if self._finality.refused > refused:
-            # Whoever passes a line on has verified it.
-            self._on_refused(peer, "cosignatures that do not hold")
+            # An honest peer verifies a line before forwarding it.
+            self._on_refused(peer, "invalid cosignatures")
         if divergence is not None:
             why = self._divergences.add(divergence, self._clock.monotonic_s())
             if why is not None:
                 self._halt(why)
 
     def receive_early(self) -> None:
-        """Take in again what came before we had executed so far."""
+        """Process the cosignatures that arrived before we had executed their blocks."""
         for early in self._finality.early():
             self.receive(*early)
 
     def conclude(self) -> bool:
-        """Store the note of the newest checkpoint that has become final, and say so."""
+        """Store and announce the newest checkpoint that has become final. Return whether there was one."""
         final = self._finality.conclude() or self._unsaved
         if final is None:
             return False
@@ -74,7 +73,7 @@ class Concluding:
         try:
             self._chain.put_cosigned(size, note, sync=False)
         except StoreUnavailable as error:
-            # Kept, and tried again with every exchange. Until then nobody is told that this is final.
+            # Retried once a second. Until then the checkpoint is not reported as final.
             self._log.error("disk_unavailable", reason=str(error))
             self._unsaved = final
             return False
@@ -84,6 +83,6 @@ class Concluding:
         return True
 
     def retry(self) -> None:
-        """Store what the disk refused before, if there is anything."""
+        """Retry storing a final checkpoint whose write failed."""
         if self._unsaved is not None:
             self.conclude()

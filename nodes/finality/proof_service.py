@@ -1,7 +1,7 @@
-"""Answers the gateways' requests for proofs, receipts, status proofs and passes.
+"""Serves the gateways' requests for proofs, receipts, status proofs and passes.
 
-Promises: each answer is under a checkpoint that is final and stored here. An answer about a statement contains the
-statement, because the gateway needs it to decide who may see the answer.
+Each response is under a checkpoint that is final and stored here. A response about a statement includes the statement,
+because the gateway needs it for access control.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ MAX_AUTHORITY_CHARS = 64
 
 
 class Proving:
-    """What is known here that can be proven. Belongs to the event loop."""
+    """Builds proofs, receipts and crossing passes for gateways. Use on the event loop."""
 
     def __init__(
         self,
@@ -39,7 +39,7 @@ class Proving:
         is_current: Callable[[bytes], bool] = lambda _: True,
         trust_file: Callable[[], bytes] = bytes,
     ) -> None:
-        """`is_current`: whether the keys in force signed a stored note."""
+        """Create the service. `is_current` returns whether a stored note was signed by the current keys."""
         self._is_current = is_current
         self.trust_file = trust_file
         self._chain = chain
@@ -48,10 +48,11 @@ class Proving:
         self._further = further
 
     def proof(self, index: int, *, further: bool = False) -> validator_pb2.ProofReply:
-        """The tlog-proof of the statement at an index; `further`: under a checkpoint with further cosignatures.
+        """Return the tlog-proof of the statement at an index; with `further`, under a checkpoint with extra
+        cosignatures.
 
-        It uses the first checkpoint with the statement, whose cosignatures date it best. If the keys of that
-        checkpoint have been replaced, it uses the newest, so that today's policy verifies the proof.
+        It uses the first checkpoint with the statement, whose cosignatures date it best. If the keys of that checkpoint
+        have been replaced, it uses the newest, so that today's policy verifies the proof.
         """
         raw = self._chain.entry(index)
         final = self._chain.cosigned_at_or_after(index + 1)
@@ -70,7 +71,7 @@ class Proving:
         return validator_pb2.ProofReply(found=True, final=True, proof=proof, statement=raw, provisional=provisional)
 
     def further_reply(self) -> validator_pb2.FurtherReply:
-        """How the further cosigners are, and the newest checkpoint of theirs."""
+        """Return the status of the extra cosigners and the newest checkpoint that they have cosigned."""
         if self._further is None or not self._further.asked:
             return validator_pb2.FurtherReply()
         reply = validator_pb2.FurtherReply(asked=True)
@@ -84,7 +85,9 @@ class Proving:
         return reply
 
     async def receipts(self, index: int, authority: str) -> validator_pb2.ReceiptsReply:
-        """The statement at an index with its receipts, or (`authority`) the receipt of one alone."""
+        """Return the statement at an index with its receipts or, if `authority` is given, only that authority's
+        receipt.
+        """
         raw = self._chain.entry(index)
         reply = validator_pb2.ReceiptsReply(found=True, statement=raw)
         final = self._chain.cosigned_at_or_after(index + 1)
@@ -103,7 +106,9 @@ class Proving:
         return reply
 
     async def status(self, key: str) -> validator_pb2.StatusProofReply:
-        """A record of the newest final state, or that there is none; size 0 if no final state is at hand."""
+        """Return a proof of a record, or of its absence, in the newest final state. Size 0 means that none is
+        available.
+        """
         try:
             final = await self._final_state.latest()
         except NotFinal:
@@ -112,7 +117,7 @@ class Proving:
         return validator_pb2.StatusProofReply(size=final.size, proof=proof.encode(), present=proof.value is not None)
 
     async def crossing_pass(self, mrn: str) -> validator_pb2.PassReply:
-        """A pass of a movement, or why there is none."""
+        """Return a crossing pass for a movement, or the reason why none can be issued."""
         try:
             crossing = await self._attesting.crossing_pass(mrn)
         except NotEnough as error:
@@ -125,13 +130,13 @@ class Proving:
 
 
 async def refuse_unless_key(key: str, context: Any) -> None:
-    """End a call that asks for a key which no record can have."""
+    """Abort a gRPC call if `key` cannot be the key of a record."""
     if not 1 <= len(key.encode()) <= MAX_STATUS_KEY_BYTES:
         await context.abort(grpc.StatusCode.INVALID_ARGUMENT, f"key: expected 1 to {MAX_STATUS_KEY_BYTES} bytes")
 
 
 async def refuse_unless_mrn(mrn: str, context: Any) -> None:
-    """End a call that asks for a movement which there cannot be."""
+    """Abort a gRPC call if `mrn` is not a valid movement reference number."""
     try:
         parse_mrn(mrn[:MAX_AUTHORITY_CHARS])
     except IdentifierError as error:

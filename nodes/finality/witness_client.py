@@ -1,10 +1,10 @@
-"""Asks outside witnesses for cosignatures: C2SP tlog-witness, over HTTP.
+"""Requests cosignatures from external witnesses over HTTP (C2SP tlog-witness).
 
-Promises: a witness gets one request at a time, and each request begins at the size that the witness has. Its answer is
-verified before it is kept. A witness that does not answer is asked less and less often. One that refuses is named in
-the status, and asked again with a later checkpoint.
+A witness gets one request at a time, starting from the size that it last cosigned. Its response is verified before it
+is stored. An unresponsive witness is retried with exponential backoff. One that refuses is named in the status, and
+retried with a later checkpoint.
 
-Does not: run on the event loop. Each request has its own thread, and may take long.
+Requests may be slow, so they run in threads, never on the event loop.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ FIRST_BACKOFF_S = 5.0
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """What came back over HTTP."""
+    """A witness's HTTP response."""
 
     status: int
     content_type: str
@@ -47,11 +47,11 @@ Post = Callable[[str, bytes], Answer]
 
 
 class NoAnswer(Exception):
-    """The witness could not be reached, or said nothing that can be used; the message says what."""
+    """The witness was unreachable, or its response was unusable. The message gives the details."""
 
 
 def post(url: str, body: bytes) -> Answer:
-    """POST, and read a bounded answer, not for ever. Raises NoAnswer."""
+    """Send a POST request, and read a response of limited size within the timeout. Raises NoAnswer."""
     deadline_s = time.monotonic() + REQUEST_TIMEOUT_S
     try:
         request = urllib.request.Request(url, body, {"Content-Type": "text/plain; charset=utf-8"}, method="POST")
@@ -66,7 +66,7 @@ def post(url: str, body: bytes) -> Answer:
 
 
 def _read(response: http.client.HTTPResponse | urllib.error.HTTPError, deadline_s: float) -> bytes:
-    """At most one byte more than an answer may have. The socket's time-out is for each read: here they end together."""
+    """Read up to one byte more than the size limit. The deadline covers all reads; the socket's timeout only one."""
     length = response.headers.get("Content-Length", "")
     expected = min(int(length), MAX_ANSWER_BYTES + 1) if length.isdecimal() else MAX_ANSWER_BYTES + 1
     data = b""
@@ -81,14 +81,14 @@ def _read(response: http.client.HTTPResponse | urllib.error.HTTPError, deadline_
 
 
 class Feed:
-    """One witness. `ask` runs in a thread; nothing else of it does."""
+    """A client for one witness, with backoff after failures. Only `ask` runs in a thread."""
 
     def __init__(self, url: str, chain: Chain, send: Post = post) -> None:
         self.url = url
         self._url = url.rstrip("/") + "/add-checkpoint"
         self._chain = chain
         self._send = send
-        # What the witness has cosigned last, as far as we know; it says so itself where that is wrong.
+        # The size that the witness last cosigned, as far as we know. It corrects us with status 409.
         self.known_size = 0
         self._backoff_s = 0.0
         self._not_before_s = 0.0
@@ -100,23 +100,25 @@ class Feed:
         self._backoff_s = self._not_before_s = 0.0
 
     def failed(self, monotonic_s: float) -> None:
-        """Wait twice as long as the last time."""
+        """Record a failure, and double the delay before the next request."""
         self._backoff_s = min(max(2 * self._backoff_s, FIRST_BACKOFF_S), MAX_BACKOFF_S)
         self._not_before_s = monotonic_s + self._backoff_s
 
     def ask(self, draft: Draft) -> tuple[NoteSignature, ...]:
-        """The lines that the witness answers with, not verified. Raises NoAnswer."""
+        """Request cosignatures of a draft, and return the unverified lines. Raises NoAnswer."""
         answer = self._add(draft)
         for _ in range(2):
             if answer.status != 409:
                 break
-            # It knows another size than we thought; or, of this very size, another root.
-            said = self._said(answer)
-            if said == self.known_size:
-                raise NoAnswer(f"holds another root than ours at size {said}: keep its answer, and tell its operator")
-            self.known_size = said
-            if said > draft.checkpoint.size:
-                raise NoAnswer(f"has cosigned size {said} already, asked for {draft.checkpoint.size}")
+            # The witness has a different size than we assumed, or a different root at this size.
+            reported = self._reported_size(answer)
+            if reported == self.known_size:
+                raise NoAnswer(
+                    f"has a different root than ours at size {reported}: keep its response, and tell its operator"
+                )
+            self.known_size = reported
+            if reported > draft.checkpoint.size:
+                raise NoAnswer(f"has cosigned size {reported} already, asked for {draft.checkpoint.size}")
             answer = self._add(draft)
         if answer.status != 200:
             raise NoAnswer(f"status {answer.status}: {_reason(answer)}")
@@ -136,7 +138,7 @@ class Feed:
         except LedgerError as error:
             raise NoAnswer(f"cannot be asked: {error}") from error
 
-    def _said(self, answer: Answer) -> int:
+    def _reported_size(self, answer: Answer) -> int:
         if answer.content_type != SIZE_CONTENT_TYPE:
             raise NoAnswer(f"status 409 with {answer.content_type}, expected {SIZE_CONTENT_TYPE}")
         try:
@@ -146,12 +148,12 @@ class Feed:
 
 
 def _reason(answer: Answer) -> str:
-    """What the specification says that the status means, and what the witness wrote, made printable."""
+    """Describe an error status as the specification defines it, followed by the printable part of the response."""
     meaning = {
-        400: "takes the request for malformed",
+        400: "considers the request malformed",
         403: "does not trust any key that signed the checkpoint",
         404: "does not know this log: its operator has to add the origin and the log key",
-        422: "takes the consistency proof for wrong",
+        422: "considers the consistency proof invalid",
     }.get(answer.status, "refuses")
     text = answer.body[:120].decode("ascii", "replace")
     return f"{meaning} ({''.join(each if each.isprintable() else ' ' for each in text).strip()})"

@@ -620,4 +620,4 @@ def ignores_divergence() -> list[Patch]:
 def keeps_no_evidence() -> list[Patch]:
     """Evidence is not kept."""
 
-    return [(Divergences, "_keep", lambda self, divergence: self._directory)]
+    return [(Divergences, "_save", lambda self, divergence: self._directory)]

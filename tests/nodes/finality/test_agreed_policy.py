@@ -1,4 +1,4 @@
-"""Where both authorities have agreed on further cosigners, the policy follows from the ledger and the validators."""
+"""An agreed policy for extra cosigners is derived from the ledger and the validators."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from tests.ledger.tlog.agreed_cosigners_support import DEMANDED
 from tests.ledger.toy import World
 
 
-def test_a_block_that_is_only_half_there_for_a_moment_ends_nothing() -> None:
+def test_a_partly_written_block_causes_no_error() -> None:
     """It is written by another thread: the state may be ahead of the list of blocks."""
     ledger = Governed.begin()
     ledger.agree("kz/versions", contract("governance", 1, 3))
@@ -34,7 +34,7 @@ def test_a_block_that_is_only_half_there_for_a_moment_ends_nothing() -> None:
     assert asked.from_size == 71
 
 
-def test_it_changes_at_the_height_that_both_have_agreed_on() -> None:
+def test_the_policy_changes_at_the_agreed_height() -> None:
     ledger = Governed.begin()
     ledger.agree("kz/versions", contract("governance", 1, 3))
     in_force(ledger, "kz/versions")

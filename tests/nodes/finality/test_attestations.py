@@ -1,4 +1,4 @@
-"""Receipts and passes between validators: enough of each side, and nothing that is not final or not so here."""
+"""Receipts and passes get enough signatures from each side, and only for final facts that the signer confirms."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ async def test_a_transparent_statement_has_a_receipt_of_each_authority_and_both_
         assert verify_transparent(transparent, network.world.policy(authority)) == ("kz-kgd-1", "cn-gacc-1")
 
 
-async def test_the_others_are_asked_once_for_a_tree_and_then_no_more() -> None:
+async def test_peers_are_queried_once_per_tree() -> None:
     network, checkpoint, _ = final_network()
     node = network.nodes["kz-kgd-1"].attesting
     first = await node.receipts(1, checkpoint)
@@ -85,7 +85,7 @@ async def test_when_one_of_the_other_side_does_not_answer_the_next_is_asked() ->
     assert [receipt.signer for receipt in receipts] == ["kz-kgd-1", "cn-gacc-2"]
 
 
-async def test_a_receipt_of_the_other_authority_that_is_remembered_can_be_had_alone_while_it_is_away() -> None:
+async def test_a_cached_receipt_of_the_other_authority_is_available_while_it_is_offline() -> None:
     network, checkpoint, _ = final_network()
     node = network.nodes["kz-kgd-1"].attesting
     await node.receipts(1, checkpoint)
@@ -94,7 +94,9 @@ async def test_a_receipt_of_the_other_authority_that_is_remembered_can_be_had_al
     assert theirs.signer == "cn-gacc-1"
 
 
-async def test_while_a_key_is_away_a_colleague_signs_in_its_place(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_another_validator_of_the_authority_signs_while_our_key_is_unavailable(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     network, checkpoint, _ = final_network()
 
     async def away(*_: object) -> bytes:
@@ -106,7 +108,7 @@ async def test_while_a_key_is_away_a_colleague_signs_in_its_place(monkeypatch: p
     assert {each.signer for each in receipts} == {"kz-kgd-2", "cn-gacc-2"}
 
 
-async def test_without_the_other_authority_there_is_nothing_and_it_is_named() -> None:
+async def test_an_unreachable_authority_is_named_and_no_receipt_is_issued() -> None:
     network, checkpoint, _ = final_network()
     network.up = {"kz-kgd-1", "kz-kgd-2"}
     with pytest.raises(NotEnough) as raised:
@@ -114,14 +116,14 @@ async def test_without_the_other_authority_there_is_nothing_and_it_is_named() ->
     assert raised.value.missing == ("cn-gacc",)
 
 
-async def test_who_speaks_an_older_version_is_not_asked() -> None:
+async def test_a_peer_with_an_older_protocol_version_is_not_queried() -> None:
     network, checkpoint, _ = final_network()
     network.speaking = {"kz-kgd-1", "kz-kgd-2", "cn-gacc-2"}
     await network.nodes["kz-kgd-1"].attesting.receipts(1, checkpoint)
     assert network.questions() == [("kz-kgd-1", "cn-gacc-2")]
 
 
-async def test_a_signature_that_is_not_of_the_asked_or_not_of_this_is_passed_over() -> None:
+async def test_a_signature_by_another_key_or_of_other_content_is_ignored() -> None:
     network, checkpoint, raw = final_network()
 
     def forge(sender: str, _: str, envelope: peer_pb2.Envelope) -> peer_pb2.Envelope:
@@ -135,7 +137,7 @@ async def test_a_signature_that_is_not_of_the_asked_or_not_of_this_is_passed_ove
     verify_transparent(parse_transparent(format_transparent(raw, receipts)), network.policy)
 
 
-async def test_an_answer_of_another_peer_or_to_no_question_changes_nothing() -> None:
+async def test_a_response_from_another_peer_or_to_no_query_is_ignored() -> None:
     network, checkpoint, _ = final_network()
 
     def steal(sender: str, receiver: str, envelope: peer_pb2.Envelope) -> peer_pb2.Envelope:
@@ -164,7 +166,7 @@ async def asked(network: Network, query: peer_pb2.AttestationQuery, times: int =
     raise AssertionError("no answer")
 
 
-async def test_nothing_is_signed_that_is_not_final_not_ours_or_no_block() -> None:
+async def test_a_root_is_not_signed_unless_it_is_final_ours_and_ends_a_block() -> None:
     network, checkpoint, _ = final_network()
     newer = network.append(network.world.enrol())
     inside = network.nodes["cn-gacc-1"].chain.root_at(2)
@@ -181,7 +183,7 @@ async def test_nothing_is_signed_that_is_not_final_not_ours_or_no_block() -> Non
         assert (answer.signature, answer.refused) == (b"", code)
 
 
-async def test_who_has_halted_or_does_not_vote_signs_nothing() -> None:
+async def test_a_halted_or_non_voting_validator_signs_nothing() -> None:
     network, checkpoint, _ = final_network()
     query = peer_pb2.AttestationQuery(receipt=peer_pb2.ReceiptQuery(size=checkpoint.size, root=checkpoint.root))
     network.nodes["cn-gacc-1"].halted = "it found a contradiction"
@@ -191,7 +193,7 @@ async def test_who_has_halted_or_does_not_vote_signs_nothing() -> None:
     assert (await asked(network, query)).refused == "signs_nothing"
 
 
-async def test_a_peer_that_asks_without_end_is_told_to_come_again_later() -> None:
+async def test_a_peer_that_sends_too_many_queries_is_rate_limited() -> None:
     network, checkpoint, _ = final_network()
     query = peer_pb2.AttestationQuery(receipt=peer_pb2.ReceiptQuery(size=checkpoint.size, root=checkpoint.root))
     await asked(network, query, times=700)
@@ -200,7 +202,7 @@ async def test_a_peer_that_asks_without_end_is_told_to_come_again_later() -> Non
     assert answers.count("") <= attesting.PEER_MAX_PER_S * 2  # a second may end in between
 
 
-async def test_a_question_that_this_release_does_not_know_is_answered_so() -> None:
+async def test_an_unknown_kind_of_query_is_refused() -> None:
     network, _, _ = final_network()
     assert (await asked(network, peer_pb2.AttestationQuery())).refused == "unknown"
     answer = await asked(network, peer_pb2.AttestationQuery(pass_facts=b"\xff"))
@@ -221,14 +223,14 @@ async def test_a_pass_is_signed_by_both_sides_as_of_now_and_both_policies_accept
 
 
 @pytest.mark.parametrize("movement", ["planned", "sealed", "arrived", "discharged"])
-async def test_there_is_no_pass_of_a_movement_that_is_not_on_its_way(movement: str) -> None:
+async def test_there_is_no_pass_for_a_movement_that_is_not_under_way(movement: str) -> None:
     network, _, _ = final_network(movement)
     with pytest.raises(Refused, match=rf"movement .* is {movement}"):
         await network.nodes["kz-kgd-1"].attesting.crossing_pass(c.MRN)
     assert network.questions() == []
 
 
-async def test_there_is_no_pass_of_a_movement_that_there_is_not() -> None:
+async def test_there_is_no_pass_for_an_unknown_movement() -> None:
     network, _, _ = final_network()
     with pytest.raises(Refused) as raised:
         await network.nodes["kz-kgd-1"].attesting.crossing_pass(c.make_mrn(77))
@@ -243,7 +245,7 @@ def suspension() -> dict[str, bytes | None]:
     return dict(ledger.last_changes)
 
 
-async def test_a_suspension_that_only_the_other_side_has_yet_is_found_before_it_is_signed() -> None:
+async def test_a_suspension_known_only_to_the_other_side_prevents_the_pass() -> None:
     """Our own state is behind: the other authority's validator says no, and there is no pass."""
     network, _, _ = final_network()
     for name in ("cn-gacc-1", "cn-gacc-2"):
@@ -253,7 +255,7 @@ async def test_a_suspension_that_only_the_other_side_has_yet_is_found_before_it_
     assert raised.value.code == "other_facts"
 
 
-async def test_one_that_knows_of_a_suspension_is_not_passed_over_for_one_that_does_not() -> None:
+async def test_a_peer_that_knows_of_a_suspension_is_not_bypassed_for_one_that_does_not() -> None:
     network, _, _ = final_network()
     ahead = network.nodes["cn-gacc-1"]
     ahead.finalise(ahead.append(network.world.enrol(), changes=suspension()))
@@ -283,7 +285,7 @@ async def test_a_suspension_that_is_executed_and_not_final_yet_stops_passes(exec
     assert raised.value.code == "may_not_pass"
 
 
-async def test_a_movement_that_is_executed_as_gone_has_no_pass() -> None:
+async def test_a_movement_removed_by_an_executed_block_has_no_pass() -> None:
     network, _, _ = final_network()
     node = network.nodes["kz-kgd-1"]
     await node.final_state.latest()
@@ -292,7 +294,7 @@ async def test_a_movement_that_is_executed_as_gone_has_no_pass() -> None:
         await node.attesting.crossing_pass(c.MRN)
 
 
-async def test_what_is_executed_and_not_final_yet_and_no_objection_is_not_in_the_pass() -> None:
+async def test_harmless_changes_that_are_not_final_yet_are_not_in_the_pass() -> None:
     network, checkpoint, _ = final_network()
     for each in network.nodes.values():
         await each.final_state.latest()
@@ -302,7 +304,7 @@ async def test_what_is_executed_and_not_final_yet_and_no_objection_is_not_in_the
 
 
 @pytest.mark.parametrize("apart_s", [MAX_APART_S + 1, -MAX_APART_S - 1])
-async def test_nobody_signs_a_time_that_is_not_about_now(apart_s: int) -> None:
+async def test_a_pass_with_a_time_far_from_now_is_not_signed(apart_s: int) -> None:
     network, _, _ = final_network()
     for name in ("cn-gacc-1", "cn-gacc-2"):
         network.nodes[name].clock.time_ms += apart_s * 1000
@@ -311,7 +313,7 @@ async def test_nobody_signs_a_time_that_is_not_about_now(apart_s: int) -> None:
     assert raised.value.code == "clocks_apart"
 
 
-async def test_a_lying_asker_gets_no_signature_for_what_is_not_so() -> None:
+async def test_a_dishonest_requester_gets_no_signature_for_false_facts() -> None:
     from dataclasses import replace
 
     network, checkpoint, _ = final_network()

@@ -1,4 +1,4 @@
-"""To whom our signatures go, and when: at once where somebody waits for them, never for nothing."""
+"""Which peers receive our cosignatures, and when."""
 
 from __future__ import annotations
 
@@ -69,24 +69,24 @@ def publish(*, majority: bool, leader: str | None, sent: Sent, wait_s: float = 0
 
 
 @pytest.mark.parametrize("leader", [OURS, COLLEAGUE, "cn-gacc-1", None])
-def test_where_several_of_a_side_are_wanted_everybody_hears_us_at_once_whoever_leads(leader: str | None) -> None:
+def test_with_a_majority_policy_we_send_to_all_peers_immediately(leader: str | None) -> None:
     assert publish(majority=True, leader=leader, sent=Sent()) == sorted([COLLEAGUE, *OTHERS])
 
 
-def test_where_one_of_a_side_is_enough_it_speaks_at_once_and_to_the_others_alone() -> None:
+def test_if_one_per_side_is_enough_it_sends_immediately_and_only_to_other_parties() -> None:
     assert publish(majority=False, leader=OURS, sent=Sent()) == OTHERS
 
 
-def test_where_a_colleague_speaks_we_do_only_when_nothing_has_become_final_for_a_moment() -> None:
+def test_if_a_colleague_is_the_sender_we_send_only_when_finality_is_late() -> None:
     assert publish(majority=False, leader=COLLEAGUE, sent=Sent()) == []
     assert publish(majority=False, leader=COLLEAGUE, sent=Sent(), wait_s=0.3) == OTHERS
 
 
-def test_who_leads_and_cannot_be_reached_speaks_for_nobody() -> None:
+def test_an_unreachable_leader_is_not_the_designated_sender() -> None:
     assert publish(majority=False, leader=COLLEAGUE, sent=Sent(away=COLLEAGUE)) == OTHERS
 
 
-def test_a_stranger_hears_nothing() -> None:
+def test_a_non_member_receives_nothing() -> None:
     sent = Sent()
     sent.there.append("xx-other-1")
     assert "xx-other-1" not in publish(majority=True, leader=OURS, sent=sent)

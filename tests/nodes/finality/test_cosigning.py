@@ -1,4 +1,4 @@
-"""Persist, then sign; and what others send us. Attacks first."""
+"""Signing after the intent is stored, and collecting the peers' signatures."""
 
 from __future__ import annotations
 
@@ -127,7 +127,7 @@ def test_a_cosignature_without_the_log_signature_of_its_authority_is_not_enough(
     assert finality.conclude() is not None
 
 
-def test_the_lines_of_a_note_are_in_one_order_however_they_came() -> None:
+def test_the_lines_of_a_note_have_the_same_order_however_they_arrive() -> None:
     notes = []
     for names in (("kz-kgd-1", "cn-gacc-1"), ("cn-gacc-1", "kz-kgd-1")):
         finality = executed(5, signed_by=None)
@@ -161,7 +161,7 @@ def test_a_signature_of_another_size_does_not_count_when_replayed() -> None:
     assert finality.refused == 2
 
 
-def test_a_strangers_line_is_ignored() -> None:
+def test_a_line_by_an_unknown_key_is_ignored() -> None:
     finality = executed(5)
     stranger = World()
     assert finality.receive("cn-gacc-1", 5, ROOT, stranger.lines("cn-gacc-1", checkpoint(5)), no_root) is None
@@ -196,7 +196,7 @@ def test_a_lie_about_a_size_that_is_final_is_evidence_too() -> None:
     assert finality.receive("cn-gacc-2", 5, other.root, WORLD.lines("cn-gacc-2", other), no_root) is not None
 
 
-def test_a_size_that_is_no_end_of_a_block_is_compared_with_the_tree() -> None:
+def test_a_size_inside_a_block_is_compared_with_the_tree() -> None:
     finality = executed(5, 9)
     other = checkpoint(7, bytes([1]) * 32)
     assert finality.receive("cn-gacc-1", 7, other.root, WORLD.lines("cn-gacc-1", other), no_root) is not None
@@ -211,7 +211,7 @@ def test_another_root_without_a_valid_signature_is_no_evidence() -> None:
     assert finality.receive("cn-gacc-1", 5, b"short", lines, no_root) is None
 
 
-def test_signatures_that_come_before_their_time_are_kept_and_used() -> None:
+def test_early_signatures_are_buffered_and_used() -> None:
     finality = executed(5)
     finality.receive("cn-gacc-1", 8, ROOT, WORLD.lines("cn-gacc-1", checkpoint(8)), no_root)
     assert finality.early() == []
@@ -224,7 +224,7 @@ def test_signatures_that_come_before_their_time_are_kept_and_used() -> None:
     assert concluded[0] == 8
 
 
-def test_what_a_peer_sends_ahead_is_bounded_and_the_newest_is_kept() -> None:
+def test_the_buffer_of_early_signatures_is_bounded_and_keeps_the_newest() -> None:
     finality = executed(5)
     line = WORLD.lines("cn-gacc-1", checkpoint(8))
     for size in range(10, 10 + 10 * EARLY_MAX_SIZES):
@@ -247,7 +247,7 @@ def test_a_peer_that_is_behind_gets_all_the_lines_of_the_final_note() -> None:
     assert concluded[1] == ahead.final_note
 
 
-def test_a_peer_that_counts_other_voters_than_made_it_final_gets_the_signature_of_one_that_counts() -> None:
+def test_a_peer_with_other_voters_than_our_final_note_gets_our_own_signature() -> None:
     """cn-gacc-2 was promoted in the place of cn-gacc-1 when the ledger stood here already, and signed it late."""
     ahead, behind = executed(5), executed(5)
     ahead.receive("cn-gacc-1", 5, ROOT, WORLD.lines("cn-gacc-1", checkpoint(5)), no_root)
@@ -265,7 +265,7 @@ def test_a_peer_that_counts_other_voters_than_made_it_final_gets_the_signature_o
     assert ahead.answer(0, 4, b"") == []
 
 
-def test_who_has_no_vote_any_more_and_signs_again_after_a_crash_still_sees_what_is_final() -> None:
+def test_a_demoted_validator_that_repeats_its_signature_after_a_crash_still_tracks_finality() -> None:
     """Found by a fresh seed: it had joined after genesis, signed, was demoted, lost its power, and signed again what it
     had written down. Every cosignature that came after that failed in it.
     """
@@ -302,7 +302,7 @@ def test_a_final_note_is_found_again_after_a_start() -> None:
     assert again.cosigned_at(concluded[1]) == {"kz-kgd": 1_800_000_000, "cn-gacc": 1234}
 
 
-def test_two_that_were_led_to_different_final_checkpoints_of_one_size_find_out() -> None:
+def test_validators_with_different_final_checkpoints_of_one_size_detect_the_fork() -> None:
     other_root = bytes(32)
     here, there = executed(5), WORLD.finality()
     there.executed(checkpoint(5, other_root))
@@ -318,7 +318,7 @@ def test_two_that_were_led_to_different_final_checkpoints_of_one_size_find_out()
     assert divergence.cosigners == {"kz-kgd-1", "cn-gacc-1"}
 
 
-def test_two_that_were_led_to_final_checkpoints_of_different_sizes_find_out() -> None:
+def test_validators_with_final_checkpoints_of_different_sizes_detect_the_fork() -> None:
     """A liar who keeps one history a block longer than the other must not keep the two from noticing."""
     shorter, longer, other_root = WORLD.finality(), executed(5, 9), bytes(32)
     shorter.executed(checkpoint(7, other_root))
@@ -336,7 +336,7 @@ def test_two_that_were_led_to_final_checkpoints_of_different_sizes_find_out() ->
     assert longer.receive("kz-kgd-2", size, root, lines, lambda _: other_root) is None
 
 
-def test_what_is_no_root_or_no_signature_is_not_even_kept() -> None:
+def test_malformed_roots_and_signatures_are_not_buffered() -> None:
     finality = executed(5)
     line = WORLD.lines("cn-gacc-1", checkpoint(8))[1]
     finality.receive("cn-gacc-1", 8, bytes(1_000_000), [line], no_root)
@@ -345,7 +345,7 @@ def test_what_is_no_root_or_no_signature_is_not_even_kept() -> None:
     assert finality.early() == []
 
 
-def test_another_root_that_only_a_log_key_signed_is_held_against_its_authority() -> None:
+def test_another_root_signed_only_by_a_log_key_is_attributed_to_its_authority() -> None:
     finality = executed(5)
     lies = WORLD.lines("cn-gacc-1", checkpoint(5, bytes(32)))[:1]
     divergence = finality.receive("cn-gacc-1", 5, bytes(32), lies, no_root)
@@ -362,7 +362,7 @@ def test_another_root_that_only_a_log_key_signed_is_held_against_its_authority()
         (("kz-kgd-1", "kz-kgd-2", "cn-gacc-1", "cn-gacc-2"), {}),
     ],
 )
-def test_where_a_majority_of_each_side_is_wanted_whoever_is_missing_is_named(
+def test_with_a_majority_policy_the_missing_validators_are_named(
     signers: tuple[str, ...], lacking: dict[str, tuple[str, ...]]
 ) -> None:
     world = World()

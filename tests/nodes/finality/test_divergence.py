@@ -1,4 +1,4 @@
-"""Somebody validly signed another root: evidence in any case, and then who is the odd one."""
+"""A valid signature of a different root is always kept as evidence, and decides whether we halt."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def test_the_evidence_is_a_note_that_anybody_can_check(tmp_path: Path) -> None:
     assert result.signed == ("cn-gacc-1",)
 
 
-def test_evidence_that_a_full_disk_did_not_take_is_kept_as_soon_as_there_is_room(tmp_path: Path) -> None:
+def test_evidence_is_saved_once_a_full_disk_has_space_again(tmp_path: Path) -> None:
     class SmallDisk(Files):
         full = True
 
@@ -62,7 +62,7 @@ def test_evidence_that_a_full_disk_did_not_take_is_kept_as_soon_as_there_is_room
     assert file.read_bytes() == told.note
 
 
-def test_one_liar_is_outvoted_and_we_go_on(tmp_path: Path) -> None:
+def test_one_liar_is_outvoted_and_we_continue(tmp_path: Path) -> None:
     divergences = kept(tmp_path)
     assert divergences.add(divergence("cn-gacc-1"), 0.0) is None
     assert divergences.verdict(final_size=4, now_s=1.0) is None
@@ -71,7 +71,7 @@ def test_one_liar_is_outvoted_and_we_go_on(tmp_path: Path) -> None:
     assert divergences.verdict(final_size=5, now_s=PATIENCE_S + 10) is None
 
 
-def test_when_both_authorities_sign_another_root_we_are_the_odd_one(tmp_path: Path) -> None:
+def test_when_both_authorities_sign_another_root_we_halt_permanently(tmp_path: Path) -> None:
     divergences = kept(tmp_path)
     assert divergences.add(divergence("cn-gacc-1"), 0.0) is None
     why = divergences.add(divergence("kz-kgd-2"), 0.1)
@@ -89,7 +89,7 @@ def test_when_the_other_authority_does_not_sign_ours_we_halt(tmp_path: Path) -> 
     assert "its authority has not signed ours" in why
 
 
-def test_who_stood_still_after_a_lie_hears_the_others_before_it_loses_patience(tmp_path: Path) -> None:
+def test_a_stall_of_this_process_does_not_count_towards_the_timeout(tmp_path: Path) -> None:
     """Found by a fresh seed: a process that stood still for twelve seconds halted as it woke up, while the cosignature
     that would have told it who lies was waiting to be read.
     """
@@ -150,7 +150,7 @@ def when_it_goes_on(divergences: Divergences, heard: set[str], start_s: int) -> 
     return next((second for second in range(start_s, start_s + 2000) if divergences.may_go_on(heard, second)), None)
 
 
-def test_a_halt_in_doubt_ends_once_somebody_is_there_who_can_end_it(tmp_path: Path) -> None:
+def test_a_halt_in_doubt_ends_once_a_peer_that_can_resolve_it_is_reachable(tmp_path: Path) -> None:
     divergences = halted_in_doubt(tmp_path)
     start_s = int(PATIENCE_S) + 2
     assert when_it_goes_on(divergences, {"kz-kgd-1", "kz-kgd-2", "cn-gacc-1"}, start_s) is None
@@ -161,7 +161,7 @@ def test_a_halt_in_doubt_ends_once_somebody_is_there_who_can_end_it(tmp_path: Pa
     assert divergences.odd == {"cn-gacc-1": 5}
 
 
-def test_who_is_in_doubt_again_and_again_tries_less_and_less_often(tmp_path: Path) -> None:
+def test_repeated_halts_in_doubt_back_off(tmp_path: Path) -> None:
     divergences = halted_in_doubt(tmp_path)
     now_s, pauses = int(PATIENCE_S) + 2, []
     for _ in range(9):
@@ -173,7 +173,7 @@ def test_who_is_in_doubt_again_and_again_tries_less_and_less_often(tmp_path: Pat
     assert pauses[-1] == pytest.approx(PAUSE_LAST_S, abs=2)
 
 
-def test_whom_both_authorities_have_outvoted_puts_nobody_in_doubt_again(tmp_path: Path) -> None:
+def test_an_outvoted_signer_causes_no_further_halt_in_doubt(tmp_path: Path) -> None:
     """Else it had only to wait until its colleague is started anew."""
     divergences = kept(tmp_path)
     divergences.add(divergence("cn-gacc-1"), 0.0)

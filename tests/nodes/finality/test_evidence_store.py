@@ -1,4 +1,4 @@
-"""From a lie that one validator was told to a file that convinces a stranger; and what is never made."""
+"""A divergent signature becomes a bundle that an outsider can verify; honest signatures never do."""
 
 from __future__ import annotations
 
@@ -74,7 +74,7 @@ def lie_about(checkpoint: Checkpoint) -> Checkpoint:
     return Checkpoint(ORIGIN, checkpoint.size, LIE)
 
 
-def test_a_lie_is_set_against_what_we_have_signed_ourselves(validator: Validator) -> None:
+def test_a_divergent_note_is_paired_with_our_own_signature(validator: Validator) -> None:
     checkpoint = validator.grow()
     validator.hear(LIAR, lie_about(checkpoint))
     report, strength = validator.bundle()
@@ -84,7 +84,7 @@ def test_a_lie_is_set_against_what_we_have_signed_ourselves(validator: Validator
     assert LIAR in report.words
 
 
-def test_what_both_authorities_cosign_takes_the_place_of_what_we_signed_alone(validator: Validator) -> None:
+def test_a_final_checkpoint_replaces_our_own_signature_in_the_bundle(validator: Validator) -> None:
     checkpoint = validator.grow()
     validator.hear(LIAR, lie_about(checkpoint))
     validator.hear("cn-gacc-2", checkpoint)
@@ -119,7 +119,7 @@ def test_a_liar_that_signed_the_truth_before_is_accused_once_it_signs_more_of_it
     assert LIAR in report.accused
 
 
-def test_a_lie_about_what_is_final_for_long_is_set_against_the_final_checkpoint(validator: Validator) -> None:
+def test_a_divergent_note_about_an_old_size_is_paired_with_the_final_checkpoint(validator: Validator) -> None:
     sizes = []
     for _ in range(4):
         checkpoint = validator.grow()
@@ -132,7 +132,7 @@ def test_a_lie_about_what_is_final_for_long_is_set_against_the_final_checkpoint(
     assert "record of block" not in report.words
 
 
-def test_what_was_kept_before_a_restart_is_known_and_what_was_not_made_is_made(validator: Validator) -> None:
+def test_a_restart_loads_stored_bundles_and_builds_missing_ones(validator: Validator) -> None:
     checkpoint = validator.grow()
     validator.hear(LIAR, lie_about(checkpoint))
     (bundle,) = validator.folder.glob("*.evidence")
@@ -159,7 +159,9 @@ def final_note(checkpoint: Checkpoint) -> bytes:
     return final[1]
 
 
-def test_a_full_disk_is_tried_again_and_stops_nobody(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_write_to_a_full_disk_is_retried_without_stopping_the_validator(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     class Full(Files):
         full = True
 
@@ -181,7 +183,7 @@ def test_a_full_disk_is_tried_again_and_stops_nobody(tmp_path: Path, monkeypatch
     assert validator.bundle()[0].holds
 
 
-def test_a_note_of_a_size_that_is_not_there_any_more_stops_nobody(validator: Validator) -> None:
+def test_a_note_beyond_our_ledger_size_does_not_stop_the_validator(validator: Validator) -> None:
     validator.bundles.add(validator.folder / "99-x.note", final_note(Checkpoint(ORIGIN, 99, LIE)))
     validator.grow()
     note = final_note(Checkpoint(ORIGIN, 120, LIE))
@@ -194,7 +196,7 @@ def unavailable() -> None:
     raise StoreUnavailable("gone")
 
 
-def test_files_that_are_no_evidence_are_passed_over(tmp_path: Path) -> None:
+def test_files_that_are_not_evidence_are_skipped(tmp_path: Path) -> None:
     for name in ("5-x.note", "5-x.evidence", "readme", "5-y.note.part"):
         (tmp_path / name).write_bytes(b"what is this")
     (tmp_path / "folder.evidence").mkdir()
@@ -203,7 +205,7 @@ def test_files_that_are_no_evidence_are_passed_over(tmp_path: Path) -> None:
     validator.bundles.improve()
 
 
-def test_honest_signatures_early_late_and_doubled_make_nothing(validator: Validator) -> None:
+def test_early_late_and_duplicate_honest_signatures_create_no_bundle(validator: Validator) -> None:
     early = Checkpoint(ORIGIN, 99, LIE)
     validator.hear(LIAR, early)
     checkpoints = [validator.grow() for _ in range(3)]
@@ -215,7 +217,7 @@ def test_honest_signatures_early_late_and_doubled_make_nothing(validator: Valida
     assert not validator.folder.exists()
 
 
-def test_a_bundle_says_in_which_block_the_two_go_apart(validator: Validator) -> None:
+def test_a_bundle_names_the_block_where_the_histories_diverge(validator: Validator) -> None:
     checkpoint = validator.grow()
     validator.hear(LIAR, lie_about(checkpoint))
     (path,) = validator.folder.glob("*.evidence")
@@ -241,7 +243,7 @@ def test_a_liar_that_was_removed_since_is_accused_after_a_restart_too(validator:
     assert again.words() == said
 
 
-def test_a_lie_about_more_than_is_left_of_our_ledger_after_a_restart_is_shown_once_it_has_grown_back(
+def test_a_note_beyond_a_shortened_ledger_gets_its_bundle_once_the_ledger_catches_up(
     validator: Validator,
 ) -> None:
     validator.grow()

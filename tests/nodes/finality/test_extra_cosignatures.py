@@ -1,4 +1,4 @@
-"""Further cosignatures: collected from validators and third parties, verified, kept, and never in anybody's way."""
+"""Extra cosignatures from validators and witnesses are verified and stored, and delay nothing."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def tell(draft: Draft, to: Further, at_s: float = 100.0) -> Draft | None:
     return to.receive(draft.checkpoint.size, draft.checkpoint.root, draft.all_lines(), at_s, NOW_S + 1)
 
 
-def test_a_note_is_kept_once_everybody_whom_the_policy_demands_has_signed(world: World) -> None:
+def test_a_note_is_stored_once_all_required_cosigners_have_signed(world: World) -> None:
     kz, cn = further(world), further(world, "cn-gacc-1")
     draft = begun(kz)
     assert kz.newest is None
@@ -78,9 +78,7 @@ def test_a_note_is_kept_once_everybody_whom_the_policy_demands_has_signed(world:
     assert kz.at_or_after(size + 1) is None
 
 
-def test_a_note_that_a_full_disk_did_not_take_is_kept_as_soon_as_there_is_room(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_note_is_stored_once_a_full_disk_has_space_again(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     """Nothing new is ordered, and everybody has signed: nobody sends another line that it could go with."""
     collecting = further(world, quorum="any")
     write = world.store.write
@@ -98,7 +96,7 @@ def test_a_note_that_a_full_disk_did_not_take_is_kept_as_soon_as_there_is_room(
     assert (collecting.newest or (0, b""))[0] == world.chain.size
 
 
-def test_a_witness_goes_on_counting_after_all_validators_were_exchanged() -> None:
+def test_a_witness_still_counts_after_all_validators_were_replaced() -> None:
     """The policy file names those of before; as long as nobody leads it on nothing is ever complete again."""
     exchanged = Exchanged()
     world = exchanged.world
@@ -120,13 +118,13 @@ def test_a_witness_goes_on_counting_after_all_validators_were_exchanged() -> Non
     assert verify_checkpoint(note, led_on).size == size == world.chain.size
 
 
-def test_what_was_kept_is_there_after_a_restart(world: World) -> None:
+def test_stored_notes_survive_a_restart(world: World) -> None:
     kz = further(world, quorum="any")
     begun(kz)
     assert further(world).newest == kz.newest is not None
 
 
-def test_the_time_is_that_of_now_for_the_newest_size_and_not_said_for_an_older_one(world: World) -> None:
+def test_only_the_newest_size_gets_a_timestamp(world: World) -> None:
     kz, cn = further(world), further(world, "cn-gacc-1")
     draft = begun(kz)
     assert [cosignature_timestamp_s(line) for line in draft.further.values()] == [NOW_S]
@@ -147,7 +145,7 @@ def test_our_times_never_go_back(world: World) -> None:
     assert [cosignature_timestamp_s(line) for line in later.further.values()] == [NOW_S]
 
 
-def test_a_draft_is_begun_once_an_interval_and_the_same_one_as_long_as_nothing_is_new(world: World) -> None:
+def test_one_draft_is_started_per_interval_and_reused_while_nothing_is_new(world: World) -> None:
     kz = further(world)
     draft = begun(kz)
     assert kz.begin(1.0, NOW_S, 30) is draft
@@ -157,7 +155,7 @@ def test_a_draft_is_begun_once_an_interval_and_the_same_one_as_long_as_nothing_i
     assert begun(kz, 30.0).checkpoint.size == world.chain.size
 
 
-def test_nothing_is_begun_before_anything_is_final() -> None:
+def test_no_draft_is_started_before_anything_is_final() -> None:
     empty = World()
     assert further(empty).begin(0.0, NOW_S, 30) is None
 
@@ -166,7 +164,7 @@ def altered(draft: Draft, **changes: object) -> Sequence[NoteSignature]:
     return [replace(line, **changes) for line in draft.all_lines()]  # type: ignore[arg-type]
 
 
-def test_nothing_is_signed_for_who_brings_no_valid_further_line(world: World) -> None:
+def test_nothing_is_signed_for_a_peer_without_a_valid_extra_cosignature(world: World) -> None:
     draft = begun(further(world))
     size, root, lines = draft.checkpoint.size, draft.checkpoint.root, draft.all_lines()
     for what, brought in {
@@ -194,7 +192,7 @@ def test_another_root_or_a_size_that_was_not_executed_here_is_not_signed(world: 
         assert cn.receive(size, draft.checkpoint.root, draft.all_lines(), 1.0, NOW_S) is None
 
 
-def test_whoever_asks_again_and_again_gets_no_signature_for_each(world: World) -> None:
+def test_repeated_requests_do_not_each_get_a_signature(world: World) -> None:
     kz, cn = further(world), further(world, "cn-gacc-1")
     first = begun(kz)
     world.grow(1)
@@ -215,7 +213,7 @@ def test_drafts_do_not_pile_up(world: World) -> None:
     assert len(kz._drafts) == MAX_DRAFTS
 
 
-def test_who_has_no_key_collects_all_the_same(world: World) -> None:
+def test_a_validator_without_a_key_still_collects(world: World) -> None:
     kz, observer = further(world), further(world, "kz-kgd-2", "any")
     assert tell(begun(kz), observer) is None
     assert observer.newest is not None
@@ -237,7 +235,7 @@ def test_a_witness_is_asked_from_the_size_that_it_knows(world: World) -> None:
     assert witness.requests == 3
 
 
-def test_a_witness_that_knows_the_log_says_from_where_and_is_asked_once_more(world: World) -> None:
+def test_a_witness_corrects_our_assumed_size_and_the_request_is_repeated(world: World) -> None:
     witness = HonestWitness()
     kz = further(world)
     Feed(URL, world.chain, witness).ask(begun(kz))
@@ -250,16 +248,16 @@ def test_a_witness_that_knows_the_log_says_from_where_and_is_asked_once_more(wor
     assert restarted.ask(draft)  # the same size again: the witness signs it anew
 
 
-def test_a_witness_that_is_ahead_of_us_is_left_alone_until_we_are_there(world: World) -> None:
+def test_a_witness_that_is_ahead_of_us_is_skipped_until_we_catch_up(world: World) -> None:
     kz = further(world)
     draft = begun(kz)
     with pytest.raises(NoAnswer, match="already"):
         Feed(URL, world.chain, HonestWitness(size=draft.checkpoint.size + 5, root=bytes(32))).ask(draft)
 
 
-def test_a_witness_with_another_root_of_our_size_is_told_of(world: World) -> None:
+def test_a_witness_with_another_root_at_our_size_is_reported(world: World) -> None:
     draft = begun(further(world))
-    with pytest.raises(NoAnswer, match="another root"):
+    with pytest.raises(NoAnswer, match="a different root"):
         Feed(URL, world.chain, HonestWitness(size=draft.checkpoint.size, root=bytes(32))).ask(draft)
 
 
@@ -283,14 +281,14 @@ def test_a_witness_with_another_root_of_our_size_is_told_of(world: World) -> Non
     ],
     ids=lambda value: None if isinstance(value, str) else f"{value.status}-{len(value.body)}",
 )
-def test_what_a_witness_may_not_say_is_no_answer(world: World, answer: Answer, words: str) -> None:
+def test_an_invalid_witness_response_is_an_error(world: World, answer: Answer, words: str) -> None:
     draft = begun(further(world))
     with pytest.raises(NoAnswer, match=words) as caught:
         Feed(URL, world.chain, HonestWitness(fails=answer)).ask(draft)
     assert str(caught.value).isprintable()
 
 
-def test_a_line_that_a_witness_did_not_make_of_this_checkpoint_is_not_kept(world: World) -> None:
+def test_a_line_that_the_witness_did_not_make_for_this_checkpoint_is_not_stored(world: World) -> None:
     kz = further(world)
     draft = begun(kz)
     older = Checkpoint(ORIGIN, 1, world.chain.root_at(1))
@@ -301,7 +299,7 @@ def test_a_line_that_a_witness_did_not_make_of_this_checkpoint_is_not_kept(world
     assert kz.newest is None
 
 
-def test_a_witness_that_does_not_answer_is_asked_less_and_less_often(world: World) -> None:
+def test_an_unresponsive_witness_is_retried_with_backoff(world: World) -> None:
     feed = Feed(URL, world.chain, HonestWitness())
     waits, now_s = [], 0.0
     for _ in range(12):
@@ -336,7 +334,7 @@ def test_the_body_of_a_request_is_that_of_the_specification() -> None:
         parse_witness_lines(line * 65)
 
 
-def test_how_long_something_has_waited_counts_from_the_oldest_final_entry_without_further_cosignatures() -> None:
+def test_lag_is_measured_from_the_oldest_final_entry_without_extra_cosignatures() -> None:
     world = World()
     kz, cn = further(world), further(world, "cn-gacc-1")
     assert kz.health(NOW_S * 1000).lag_ms == 0, "nothing is final"
@@ -361,7 +359,7 @@ def test_how_long_something_has_waited_counts_from_the_oldest_final_entry_withou
     assert {each.name: each.size for each in kz.health(now_ms).cosigners} == dict.fromkeys(kz.cosigners, covered)
 
 
-def test_two_who_want_different_signatures_do_not_answer_each_other_for_ever(world: World) -> None:
+def test_validators_that_want_different_signatures_do_not_reply_to_each_other_forever(world: World) -> None:
     """Each authority may ask for a signature that the other does not know."""
     shared = MlDsaCosigner(bytes([7]) * 32)
     everybody = []

@@ -1,4 +1,4 @@
-"""The state as of the newest final checkpoint, while execution goes on: one block's, bounded, and let go of."""
+"""The state of the newest final checkpoint is retained while execution continues, in a bounded number of views."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ async def test_a_proof_is_of_the_final_block_though_the_state_has_moved_on() -> 
         verify_status_proof(proof, network.policy)
 
 
-async def test_what_becomes_final_while_one_waits_is_what_one_gets() -> None:
+async def test_a_waiting_request_gets_the_checkpoint_that_becomes_final() -> None:
     node = Network().nodes["kz-kgd-1"]
     waiting = asyncio.create_task(node.final_state.latest())
     await asyncio.sleep(0)
@@ -52,14 +52,14 @@ async def test_what_becomes_final_while_one_waits_is_what_one_gets() -> None:
     assert (await waiting).prove(KEY).value == b"1"
 
 
-async def test_nothing_is_kept_as_long_as_nobody_asks() -> None:
+async def test_no_view_is_kept_without_requests() -> None:
     node = Network().nodes["kz-kgd-1"]
     for number in range(10):
         node.finalise(node.append(changes=value(number)))
     assert node.final_state.views == 0
 
 
-async def test_when_nobody_has_asked_for_a_while_everything_is_let_go_of(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_all_views_are_closed_after_a_while_without_requests(monkeypatch: pytest.MonkeyPatch) -> None:
     node = Network().nodes["kz-kgd-1"]
     node.finalise(node.append(changes=value(1)))
     await node.final_state.latest()
@@ -87,7 +87,7 @@ async def test_what_is_final_stays_provable_however_much_is_executed_after_it() 
     assert (await node.final_state.latest()).prove(KEY).value == b"0"
 
 
-async def test_a_view_that_cannot_be_had_does_not_stop_execution(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_failure_to_take_a_view_does_not_stop_execution(monkeypatch: pytest.MonkeyPatch) -> None:
     node = Network().nodes["kz-kgd-1"]
     node.finalise(node.append(changes=value(1)))
     await node.final_state.latest()
@@ -100,7 +100,7 @@ async def test_a_view_that_cannot_be_had_does_not_stop_execution(monkeypatch: py
     assert (await node.final_state.latest()).prove(KEY).value == b"1"
 
 
-async def test_without_a_final_checkpoint_whose_state_is_at_hand_it_says_so() -> None:
+async def test_without_a_final_checkpoint_with_retained_state_the_request_fails() -> None:
     node = Network().nodes["kz-kgd-1"]
     with pytest.raises(NotFinal):
         await node.final_state.latest()
@@ -124,7 +124,7 @@ async def test_after_a_start_in_the_middle_the_next_final_checkpoint_is_proven()
     assert (await restarted.latest()).prove(KEY).value == b"3"
 
 
-async def test_a_view_taken_while_a_block_came_in_is_not_used(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_view_taken_during_a_block_write_is_not_used(monkeypatch: pytest.MonkeyPatch) -> None:
     node = Network().nodes["kz-kgd-1"]
     node.finalise(node.append(changes=value(1)))
     take = node.store.view

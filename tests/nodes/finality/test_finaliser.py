@@ -1,4 +1,4 @@
-"""What peers say is cosigned, and what is held against them."""
+"""Cosignatures from peers, and which of them count as misbehaviour."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ WORLD = World()
 ROOT = bytes(range(32))
 
 
-def test_a_cosignature_that_does_not_hold_is_an_offence_of_whoever_sent_it() -> None:
+def test_an_invalid_cosignature_is_an_offence_of_its_sender() -> None:
     finality = WORLD.finality()
     finality.executed(Checkpoint(ORIGIN, 5, ROOT))
     chain: Any = SimpleNamespace(latest_final=None, root_at=lambda _: ROOT)

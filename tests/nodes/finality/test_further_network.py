@@ -1,4 +1,4 @@
-"""Further cosignatures in a validator: what its folder must say, and validators that tell each other."""
+"""Extra cosignatures in a validator: their configuration, and their exchange between validators."""
 
 from __future__ import annotations
 
@@ -90,7 +90,7 @@ def test_a_key_made_by_the_command_is_read_and_guarded(folder: Path) -> None:
 
 
 @pytest.mark.parametrize(("alg", "name"), [("sm2", "SM2"), ("gost", "GOST R 34.10-2012")])
-def test_a_national_key_joins_the_first(folder: Path, alg: str, name: str) -> None:
+def test_a_national_key_can_be_added_next_to_the_first(folder: Path, alg: str, name: str) -> None:
     prepared(folder)
     config = folder / "validator.toml"
     made = CliRunner().invoke(comity, ["validator", "further-key", str(config), "--alg", alg])
@@ -103,11 +103,11 @@ def test_a_national_key_joins_the_first(folder: Path, alg: str, name: str) -> No
     identity = load_identity(load_validator_config(config))
     assert [each.name for each in identity.further_keys] == ["ML-DSA-44", name]
     (folder / f"{alg}.key").write_bytes((folder / "ml-dsa.key").read_bytes())
-    with pytest.raises(ConfigError, match=f"is no {name} private key"):
+    with pytest.raises(ConfigError, match=f"is not a valid {name} private key"):
         load_identity(load_validator_config(config))
 
 
-async def test_a_peer_that_sends_bad_lines_is_told_on(world: World) -> None:
+async def test_a_peer_that_sends_invalid_lines_is_reported(world: World) -> None:
     room = Room(world, HonestWitness())
     told: list[tuple[str, str]] = []
     exchange = room.exchanges["cn-gacc-1"]
@@ -118,7 +118,7 @@ async def test_a_peer_that_sends_bad_lines_is_told_on(world: World) -> None:
     bad = replace(line, signature=line.signature[:-1] + bytes((line.signature[-1] ^ 1,)))
     # Many of one key cost one look.
     exchange.receive("kz-kgd-1", draft.checkpoint.size, draft.checkpoint.root, [*draft.lines, *[bad] * 50])
-    assert told == [("kz-kgd-1", "further cosignatures that do not hold")]
+    assert told == [("kz-kgd-1", "invalid extra cosignatures")]
     room.clock.s += 1
     exchange.receive("kz-kgd-1", draft.checkpoint.size, draft.checkpoint.root, draft.all_lines())
     assert room.furthers["cn-gacc-1"].cosigners["kz-kgd-1-pq"].size == draft.checkpoint.size
@@ -126,7 +126,7 @@ async def test_a_peer_that_sends_bad_lines_is_told_on(world: World) -> None:
     assert len(told) == 1  # it is there already
 
 
-def test_a_key_that_was_made_is_never_made_again(folder: Path) -> None:
+def test_an_existing_key_is_never_overwritten(folder: Path) -> None:
     prepared(folder)
     before = (folder / "ml-dsa.key").read_bytes()
     again = CliRunner().invoke(comity, ["validator", "ml-dsa-key", str(folder / "validator.toml")])
@@ -138,7 +138,7 @@ def test_a_key_that_was_made_is_never_made_again(folder: Path) -> None:
 @pytest.mark.parametrize(
     ("change", "words"),
     [
-        (lambda text: text.replace("kz-kgd-1+", "kz-kgd-9+"), "is no policy"),
+        (lambda text: text.replace("kz-kgd-1+", "kz-kgd-9+"), "is not a policy"),
         (lambda text: "\n".join(line for line in text.split("\n") if not line.startswith("log ")), "log line"),
         (lambda text: text.replace("https://", "ftp://"), "url of https or http"),
         (
@@ -146,21 +146,21 @@ def test_a_key_that_was_made_is_never_made_again(folder: Path) -> None:
             "vkey of",
         ),
         (lambda text: text.split("witness pq")[0] + "quorum both\n", "nobody could be asked"),
-        (lambda text: text.removesuffix("\n"), "is no policy"),
+        (lambda text: text.removesuffix("\n"), "is not a policy"),
     ],
 )
-def test_a_policy_of_further_cosignatures_that_cannot_work_is_refused_before_anything_is_opened(
+def test_an_unusable_policy_for_extra_cosignatures_is_refused_before_anything_is_opened(
     folder: Path, change: Callable[[str], str], words: str
 ) -> None:
     with pytest.raises(ConfigError, match=words):
         prepared(folder, change)
 
 
-def test_a_key_of_another_sort_or_without_a_policy_is_refused(folder: Path) -> None:
+def test_a_key_of_another_type_or_without_a_policy_is_refused(folder: Path) -> None:
     prepared(folder)
     config = folder / "validator.toml"
     (folder / "ml-dsa.key").write_bytes((folder / "cosigner.key").read_bytes())
-    with pytest.raises(ConfigError, match="no ML-DSA-44 private key"):
+    with pytest.raises(ConfigError, match="not a valid ML-DSA-44 private key"):
         load_identity(load_validator_config(config))
     config.write_text(config.read_text().split("[further]")[0])
     with pytest.raises(ConfigError, match=r"expected a \[further\] table"):
@@ -168,7 +168,7 @@ def test_a_key_of_another_sort_or_without_a_policy_is_refused(folder: Path) -> N
 
 
 @pytest.mark.parametrize("further", ["interval_s = 0", "interval_s = 100000", 'interval_s = "5"', "often = true"])
-def test_the_interval_has_limits_and_nothing_else_is_known(folder: Path, further: str) -> None:
+def test_the_interval_has_limits_and_unknown_keys_are_refused(folder: Path, further: str) -> None:
     with pytest.raises(ConfigError, match=r"further\."):
         prepared(folder, further=further)
 
@@ -236,7 +236,7 @@ def world() -> World:
     return made
 
 
-async def test_one_that_begins_is_enough_for_everybody_to_have_it_all(world: World) -> None:
+async def test_one_validator_starting_a_draft_gets_all_lines_to_every_validator(world: World) -> None:
     witness = HonestWitness()
     room = Room(world, witness)
     await room.round("kz-kgd-1")
@@ -251,7 +251,7 @@ async def test_one_that_begins_is_enough_for_everybody_to_have_it_all(world: Wor
     assert not room.messages
 
 
-async def test_nobody_is_asked_until_both_authorities_agree_and_then_everybody_is(world: World) -> None:
+async def test_cosigners_are_asked_only_after_both_authorities_agree_on_them(world: World) -> None:
     witness = HonestWitness()
     room = Room(world, witness)
     plain = parse_policy(world.policy())
@@ -282,7 +282,7 @@ async def test_nobody_is_asked_until_both_authorities_agree_and_then_everybody_i
     assert [each.cosigners for each in room.furthers.values()] == [{}] * 3
 
 
-async def test_a_witness_that_is_away_delays_nobody_and_is_asked_again_later(world: World) -> None:
+async def test_an_offline_witness_delays_nothing_and_is_retried_later(world: World) -> None:
     away = HonestWitness(fails=Answer(503, "text/plain", b"closed"))
     room = Room(world, away)
     await room.round(*NAMES)
@@ -298,7 +298,7 @@ async def test_a_witness_that_is_away_delays_nobody_and_is_asked_again_later(wor
     assert room.furthers["kz-kgd-1"].cosigners["w1"].trouble == ""
 
 
-async def test_who_missed_a_line_gets_it_though_nothing_new_is_ordered(
+async def test_a_validator_that_missed_a_line_gets_it_although_nothing_new_is_ordered(
     world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     room = Room(world, HonestWitness())
@@ -318,7 +318,7 @@ async def test_who_missed_a_line_gets_it_though_nothing_new_is_ordered(
     assert not room.messages, "and now everybody is"
 
 
-async def test_a_witness_whose_line_another_validator_brings_first_has_answered_both(world: World) -> None:
+async def test_a_witness_line_that_a_peer_delivers_first_counts_as_a_success(world: World) -> None:
     witness = HonestWitness()
     room = Room(world, witness)
     exchange, further = room.exchanges["kz-kgd-1"], room.furthers["kz-kgd-1"]
@@ -339,14 +339,14 @@ async def test_a_witness_whose_line_another_validator_brings_first_has_answered_
     assert feed.is_due(room.clock.monotonic_s())
 
 
-async def test_whatever_is_thrown_at_it_the_exchange_goes_on(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_the_exchange_continues_after_any_error(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     room = Room(world, HonestWitness())
     exchange = room.exchanges["kz-kgd-1"]
 
     def full(*_: object) -> None:
         raise StoreUnavailable("disk is full")
 
-    monkeypatch.setattr(room.furthers["kz-kgd-1"], "_keep", full)
+    monkeypatch.setattr(room.furthers["kz-kgd-1"], "_store_if_satisfied", full)
     monkeypatch.setattr("comity.nodes.finality.extra_cosignature_exchange.LOOK_S", 0.01)
     running = asyncio.create_task(exchange.run())
     await asyncio.sleep(0.3)
@@ -354,7 +354,7 @@ async def test_whatever_is_thrown_at_it_the_exchange_goes_on(world: World, monke
     running.cancel()
 
 
-async def test_a_witness_that_never_ends_its_answer_holds_up_no_round_and_is_asked_once(
+async def test_a_witness_that_never_finishes_its_response_delays_no_round_and_is_asked_once(
     world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     room = Room(world, HonestWitness())
@@ -380,7 +380,7 @@ async def test_a_witness_that_never_ends_its_answer_holds_up_no_round_and_is_ask
     try:
         await asyncio.wait_for(three.wait(), 20)
         assert len(asked) == 1
-        asking = list(exchange._asking.values())
+        asking = list(exchange._requests.values())
         running.cancel()
         await asyncio.gather(running, return_exceptions=True)
         assert [task.cancelled() for task in asking] == [True], "nobody is asked on behalf of one that has stopped"
@@ -389,7 +389,7 @@ async def test_a_witness_that_never_ends_its_answer_holds_up_no_round_and_is_ask
 
 
 @pytest.mark.parametrize("status", ["200 OK", "503 Closed"])
-def test_a_witness_that_sends_a_byte_now_and_then_is_no_answer(monkeypatch: pytest.MonkeyPatch, status: str) -> None:
+def test_a_witness_that_trickles_its_response_times_out(monkeypatch: pytest.MonkeyPatch, status: str) -> None:
     monkeypatch.setattr("comity.nodes.finality.witness_client.REQUEST_TIMEOUT_S", 0.3)
     stopped = threading.Event()
 
@@ -414,7 +414,7 @@ def test_a_witness_that_sends_a_byte_now_and_then_is_no_answer(monkeypatch: pyte
             witness.join()
 
 
-def test_a_whole_answer_is_read_from_a_witness_that_leaves_the_connection_open() -> None:
+def test_a_complete_response_is_read_from_a_witness_that_leaves_the_connection_open() -> None:
     stopped = threading.Event()
 
     def answer(server: socket.socket) -> None:
@@ -436,7 +436,7 @@ def test_a_whole_answer_is_read_from_a_witness_that_leaves_the_connection_open()
             witness.join()
 
 
-def test_a_witness_that_cannot_be_reached_is_no_answer(world: World) -> None:
+def test_an_unreachable_witness_is_an_error(world: World) -> None:
     draft = Further(
         "kz-kgd-1", world.chain, world.store, parse_policy(further_policy(world)), keys_of("kz-kgd-1")
     ).begin(0.0, 5, 30)

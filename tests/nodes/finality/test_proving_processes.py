@@ -84,7 +84,7 @@ def failing(found: Verification) -> str:
 
 @pytest.mark.soak
 @pytest.mark.processes
-async def test_what_a_network_hands_out_verifies_offline_and_says_what_holds(tmp_path: Path) -> None:
+async def test_proofs_from_a_real_network_verify_offline(tmp_path: Path) -> None:
     async with running(tmp_path) as processes, gateway_of(processes, "kz-kgd") as url:
         cast = Cast(processes)
         statements = await cast.start_a_movement()
