@@ -1,6 +1,5 @@
-"""Takes statements from gateways, checks them, and keeps them until they are ordered.
+"""Receives statements from gateways, checks them, and queues them until they are ordered.
 
-Promises: answers each statement once, with its result. One sender cannot use up the room of all others.
-
-Does not: decide whether a contract accepts a statement.
+Each statement gets one response with its result, and one sender cannot use up the capacity of the others. The
+contracts, not this package, decide whether a statement is accepted.
 """

@@ -3,10 +3,10 @@
 A budget may be spent all at once, and refills evenly within a day. Its size depends on the participant's roles
 (`Tuning`). Once it is spent, the validator refuses the participant's statements before they are ordered.
 
-Promises: only statements that the ledger accepted are charged, each once, so nobody can spend another's budget with
-forged or replayed statements. Every validator charges all that it executes, so another gateway does not help.
+Only statements that the ledger accepted are charged, each once, so nobody can spend another's budget with forged or
+replayed statements. Every validator charges all that it executes, so using another gateway does not help.
 
-Does not: affect execution. Budgets are kept in memory and start full after a restart.
+Budgets do not affect execution. They are kept in memory and start full after a restart.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ class _Account:
 
 
 class Budgets:
-    """The budgets of all participants. Belongs to the event loop. `get` reads the ledger's state."""
+    """Tracks the budgets of all participants. Use on the event loop. `get` reads the ledger's state."""
 
     def __init__(self, tuning: Tuning, clock: Clock, get: Callable[[str], bytes | None]) -> None:
         self._tuning = tuning

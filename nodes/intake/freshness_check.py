@@ -1,12 +1,12 @@
-"""Asks whether this validator has all that is committed, before it refuses something because of what it has.
+"""Confirms that this validator is up to date before it refuses a statement because of its own state.
 
-A validator that is cut off from the others does not know how much it lacks: it may be *ready* by all that it can see,
-and have no key of somebody who was enrolled long ago.
+A partitioned validator cannot tell how far behind it is: it may look *ready* and still lack the key of a participant
+that was enrolled long ago.
 
-Promises: whoever asks is answered by a question that was put after that. One question is under way at a time, and
-answers all who came before it; so strangers cannot make the leader busy.
+Each caller is answered by a confirmation that started after its request. One confirmation runs at a time and serves all
+callers waiting for it, so unauthenticated senders cannot overload the leader.
 
-Does not: say what to refuse (`nodes.intake.submissions`), or how it is confirmed (`nodes.ordering.read_index`).
+`nodes.intake.submissions` decides what to refuse, and `nodes.ordering.read_index` does the confirming.
 """
 
 from __future__ import annotations
@@ -18,36 +18,36 @@ from comity.nodes.ordering.read_index import ReadNotConfirmed
 
 
 class Confirming:
-    """See the module. Belongs to the event loop."""
+    """Batches requests to confirm that this validator has executed everything committed. Use on the event loop."""
 
     def __init__(self, confirm: Callable[[], Awaitable[object]]) -> None:
         """`confirm`: as `ReadBarrier.confirm`."""
         self._confirm = confirm
         self._waiting: list[Callable[[str | None], None]] = []
-        self._asking: asyncio.Task[None] | None = None
+        self._task: asyncio.Task[None] | None = None
 
     def ask(self, then: Callable[[str | None], None]) -> None:
-        """Call `then` with None once it is confirmed, or with the reason why it cannot be."""
+        """Call `then` with None once the state is confirmed, or with the reason why it cannot be."""
         self._waiting.append(then)
-        if self._asking is None:
-            self._asking = asyncio.create_task(self._ask())
+        if self._task is None:
+            self._task = asyncio.create_task(self._confirm_batches())
 
-    async def _ask(self) -> None:
+    async def _confirm_batches(self) -> None:
         try:
             while self._waiting:
-                together, self._waiting = self._waiting, []
+                batch, self._waiting = self._waiting, []
                 why = None
                 try:
                     await self._confirm()
                 except ReadNotConfirmed as error:
                     why = str(error)
-                for then in together:
+                for then in batch:
                     then(why)
         finally:
-            self._asking = None
+            self._task = None
 
     def close(self) -> None:
-        """Nobody is answered any more."""
+        """Cancel the running confirmation and drop all waiting callbacks."""
         self._waiting.clear()
-        if self._asking is not None:
-            self._asking.cancel()
+        if self._task is not None:
+            self._task.cancel()

@@ -1,13 +1,12 @@
-"""Keeps statements until they are executed: forwards them to the leader, or puts them into blocks if this validator
-leads.
+"""Queues statements until they are executed: a follower forwards them to the leader, and the leader builds blocks.
 
-Promises: a statement is kept until this validator has executed it. After a change of leader or a time-out, it is
-forwarded again. So it may be in the Raft log twice; execution makes sure that it has one effect. The sender gets an
-answer within a limited time: the result, or that nothing can be ordered now, and which authority is missing.
+A statement stays queued until this validator has executed it. After a change of leader or a timeout, it is forwarded
+again, so it may appear in the Raft log twice; execution applies it once. The sender gets a response within a limited
+time: the result, or that nothing can be ordered now and which authority is missing.
 
-The leader makes a block when there are statements, at most one in `block_interval_ms`, and with at most
-`blocks_in_flight` blocks that it has not executed yet. While the last block is not final, the interval is
-`block_interval_max_ms`, unless the next one is full: then blocks get larger, instead of queues.
+The leader proposes at most one block per `block_interval_ms`, with at most `blocks_in_flight` blocks not yet executed.
+While the last block is not final, the interval is `block_interval_max_ms` unless the next block is full. So under load,
+blocks grow instead of queues.
 """
 
 from __future__ import annotations
@@ -35,18 +34,18 @@ HOUSEKEEPING_S = 0.2
 # A statement that was forwarded and not executed after this is forwarded again.
 FORWARD_AGAIN_S = 1.0
 MOVING_TIMEOUT_FACTOR = 3
-# After its sender was told to send it again, a statement is still tried for this long.
+# How long a statement stays queued after its sender was told to resend it.
 KEEP_S = 20.0
 FORWARD_MAX_BYTES = 1024 * 1024
-# When a statement comes every so many ms, 300 a second, the time between blocks is the longest.
+# At one statement per this many ms (300 a second), the interval between blocks reaches its maximum.
 CROWDED_MS_A_STATEMENT = 3.3
-# Rejections that the leader remembers, so that a statement forwarded twice is not judged twice.
+# The leader caches this many rejections, so that a statement forwarded twice is not executed twice.
 REMEMBERED_REJECTIONS = 20_000
 
 
 @dataclass(frozen=True, slots=True)
 class Unordered:
-    """Why a statement was not ordered, or is not known to have been."""
+    """A temporary refusal: the statement was not ordered, or is not known to have been."""
 
     overloaded: bool
     detail: str
@@ -64,7 +63,7 @@ class _Pending:
         self.raw = raw
         # The validator that forwarded it; empty for a statement submitted here.
         self.origin = origin
-        # How far its validator had executed when it was submitted.
+        # The Raft index that its validator had executed when it was submitted.
         self.since = since
         self.submitted_s = now_s
         self.forwarded_s = 0.0
@@ -73,15 +72,17 @@ class _Pending:
         self.waiters: list[Waiter] = []
 
 
-def _is_garbage(result: object) -> bool:
-    """What no honest validator forwards: it parses every statement and checks its signature first."""
+def _was_forwarded_unchecked(result: object) -> bool:
+    """Return whether a result shows that the forwarding validator skipped parsing or the signature check."""
     return isinstance(result, Unparsable) or (
         isinstance(result, Rejected) and result.outcome is Outcome.SIGNATURE_INVALID
     )
 
 
 class Proposals:
-    """Belongs to the event loop. `applied` tells how far this validator has executed the order."""
+    """The queue of statements waiting to be ordered. Use on the event loop. `applied` returns the executed Raft
+    index.
+    """
 
     def __init__(
         self,
@@ -132,10 +133,10 @@ class Proposals:
     def in_flight(self) -> int:
         return self._in_flight
 
-    # --- coming in ---------------------------------------------------------------------------------------------------
+    # --- incoming statements ------------------------------------------------------------------------------------------
 
     def submit(self, raw: bytes, waiter: Waiter) -> None:
-        """Take a statement that has been parsed and checked. The waiter is called once, now or later."""
+        """Queue a statement that has been parsed and checked. `waiter` is called exactly once, now or later."""
         pending = self._pending.get(raw)
         if pending is None:
             refusal = self._refusal(len(raw))
@@ -158,7 +159,7 @@ class Proposals:
         oldest = next(iter(self._pending.values()), None)
         if oldest is not None and not oldest.answered and len(self._pending) > tuning.block_max_statements:
             waited_ms = (self._clock.monotonic_s() - oldest.submitted_s) * 1000
-            # The order moves, but slower than statements come: say so while it is a matter of a second or two.
+            # Statements arrive faster than they are ordered: refuse early, while the delay is a second or two.
             if waited_ms > tuning.order_timeout_ms / 2:
                 return Unordered(True, f"{len(self._pending)} statements wait to be ordered", 500)
         stuck = self._stuck_since_s
@@ -177,16 +178,18 @@ class Proposals:
         return Unordered(False, detail, 2000, missing)
 
     def forwarded(self, peer: str, statements: Iterable[bytes], since: int) -> list[bytes]:
-        """Statements that another validator wants ordered. Returns those that are new here, for checking."""
+        """Queue statements that another validator has forwarded. Return the new ones, whose signatures need
+        checking.
+        """
         fresh: list[bytes] = []
         if self.halted is not None:
-            return fresh  # its validator keeps it, and brings it to whoever leads next
+            return fresh  # its validator keeps it and forwards it to the next leader
         quota = self._tuning.pending_max_statements // 4
         for raw in statements:
             if len(raw) > MAX_STATEMENT_BYTES or self._of_origin[peer] >= quota or raw in self._pending:
                 continue
             if self._rejected and self._rejected.get(sha256(raw).digest(), -1) > since:
-                continue  # judged after it was submitted there: its validator is about to see so
+                continue  # rejected after it was submitted: its validator will see that soon
             if self._bytes + len(raw) > self._tuning.pending_max_bytes:
                 break
             self._add(raw, peer, since)
@@ -211,12 +214,12 @@ class Proposals:
                 asyncio.get_running_loop().call_soon(self._forward)
 
     def _forward(self) -> None:
-        """To the leader, together what came in one turn of the event loop."""
+        """Forward to the leader, in batches, the statements that arrived in one turn of the event loop."""
         self._forward_scheduled = False
         waiting, self._to_forward = self._to_forward, []
         leader = self._ordering.leader
         if leader is None or leader == self._name:
-            return  # whoever leads next gets all that is pending
+            return  # the next leader gets everything that is pending
         now_s = self._clock.monotonic_s()
         batch: list[bytes] = []
         size, since = 0, self._applied()
@@ -236,10 +239,10 @@ class Proposals:
     def _send_batch(self, leader: str, batch: Sequence[bytes], since: int) -> None:
         self._send(leader, peer_pb2.Envelope(proposals=peer_pb2.Proposals(statements=batch, since=since)))
 
-    # --- what became of them -----------------------------------------------------------------------------------------
+    # --- results ------------------------------------------------------------------------------------------------------
 
     def executed(self, raw: bytes, result: object, rejected_at: int | None) -> None:
-        """A statement was executed here; `rejected_at` is the position in the order if it was rejected."""
+        """Pass an executed statement's result to its waiters. `rejected_at` is the Raft index if it was rejected."""
         if rejected_at is not None:
             self._rejected[sha256(raw).digest()] = rejected_at
             while len(self._rejected) > REMEMBERED_REJECTIONS:
@@ -249,7 +252,7 @@ class Proposals:
             return
         self._bytes -= len(raw)
         self._of_origin[pending.origin] -= 1
-        if pending.origin and _is_garbage(result):
+        if pending.origin and _was_forwarded_unchecked(result):
             self._on_garbage(pending.origin, "statements that it had not checked")
         for waiter in pending.waiters:
             waiter(result)
@@ -261,20 +264,20 @@ class Proposals:
         self._wake.set()
 
     def block_seen(self, time_ms: int) -> None:
-        """A block on its way: if we come to lead, our time does not go back behind it."""
+        """Note the time of an appended block, so that our own blocks do not go back in time if we become leader."""
         self._last_time_ms = max(self._last_time_ms, min(time_ms, self._clock.now_ms()))
 
     def leadership_changed(self) -> None:
-        """Forget what was proposed to whom, and bring all that is pending to the new leader."""
+        """Reset the proposals in flight, and send all pending statements to the new leader."""
         self._in_flight = 0
-        # The time of a block that nobody took too: our clock may have been why. Execution never goes back.
+        # Forget a block time that is in the future: our clock may have been wrong. Execution keeps time monotonic.
         self._last_time_ms = min(self._last_time_ms, self._clock.now_ms())
         self._unproposed.clear()
         self._to_forward.clear()
         for raw, pending in list(self._pending.items()):
             pending.proposed = False
             if pending.origin and not self._ordering.leading:
-                # Its own validator keeps it, and brings it to the new leader.
+                # Its own validator keeps it and forwards it to the new leader.
                 if pending.waiters:
                     pending.origin = ""
                 else:
@@ -289,7 +292,7 @@ class Proposals:
         self._of_origin[pending.origin] -= 1
 
     def halt(self, why: str) -> None:
-        """Nothing is executed here any more: answer everybody."""
+        """Refuse all pending and future statements, because this validator has halted."""
         self.halted = why
         for raw, pending in list(self._pending.items()):
             self._drop(raw, pending)
@@ -297,10 +300,10 @@ class Proposals:
                 waiter(Unordered(False, f"this validator has halted: {why}", 5000))
         self._unproposed.clear()
 
-    # --- time --------------------------------------------------------------------------------------------------------
+    # --- timeouts -----------------------------------------------------------------------------------------------------
 
     async def keep_house(self) -> None:
-        """Forward again, answer those who waited long enough, propose an empty block when a deadline is due."""
+        """Periodically re-forward statements, time out waiters, and propose an empty block when a deadline is due."""
         while True:
             await asyncio.sleep(HOUSEKEEPING_S)
             stuck = self._ordering.leader is None or bool(self._missing_authorities())
@@ -317,7 +320,7 @@ class Proposals:
     def _sweep(self, now_s: float) -> None:
         timeout_s = self._tuning.order_timeout_ms / 1000
         if self._stuck_since_s is None:
-            # What is on its way is better waited for than sent again, as long as the order moves.
+            # While blocks are being committed, waiting is cheaper than having the sender resend.
             timeout_s *= MOVING_TIMEOUT_FACTOR
         for raw, pending in list(self._pending.items()):
             age_s = now_s - pending.submitted_s
@@ -336,7 +339,7 @@ class Proposals:
     # --- leading -----------------------------------------------------------------------------------------------------
 
     async def propose_blocks(self) -> None:
-        """While we lead, turn what waits into blocks. Runs until cancelled."""
+        """While this validator leads, turn queued statements into blocks. Runs until cancelled."""
         while True:
             await self._wake.wait()
             self._wake.clear()
@@ -348,17 +351,18 @@ class Proposals:
             ):
                 left_s = self._proposed_s + self._interval_ms() / 1000 - self._clock.monotonic_s()
                 if left_s > 0:
-                    # Not all of it: it is less once the last block is final.
+                    # Sleep in steps: the interval shrinks once the last block is final.
                     await asyncio.sleep(min(left_s, self._tuning.block_interval_ms / 1000))
                     continue
-                self._propose(self._take())
+                self._propose(self._take_batch())
 
     def _interval_ms(self) -> float:
-        """How long after a block the next one may come.
+        """Return the minimum interval before the next block.
 
-        A block costs every validator some milliseconds whatever is in it: messages, a sync, a state root, signatures.
-        So until the last block is final it is the longest time, unless the next is full: who falls behind gets fewer.
-        Otherwise it grows as the statements a second do, and the root is because the last block held what came in it.
+        Every block costs each validator some milliseconds for messages, a sync, a state root and signatures. So until
+        the last block is final, the longest interval applies unless the next block is full. Otherwise the interval
+        grows with the rate of statements; the square root is needed because the last block's size depends on the
+        interval too.
         """
         tuning = self._tuning
         if (self._in_flight or not self._all_final()) and len(self._unproposed) < tuning.block_max_statements:
@@ -366,7 +370,7 @@ class Proposals:
         crowded_ms = math.sqrt(self._last_count * CROWDED_MS_A_STATEMENT * tuning.block_interval_max_ms)
         return max(tuning.block_interval_ms, min(crowded_ms, tuning.block_interval_max_ms / 2))
 
-    def _take(self) -> list[_Pending]:
+    def _take_batch(self) -> list[_Pending]:
         taken: list[_Pending] = []
         size = 0
         while self._unproposed and len(taken) < self._tuning.block_max_statements:
@@ -385,7 +389,7 @@ class Proposals:
         try:
             self._ordering.submit(encode_block(self._name, time_ms, [pending.raw for pending in taken]))
         except NotLeading as error:
-            # A transfer is under way, or too much is uncommitted: keep them, and try when something moves.
+            # A leadership transfer is in progress, or too much is uncommitted: requeue them and retry later.
             self._log.debug("proposal_dropped", reason=str(error), statements=len(taken))
             self._unproposed.extendleft(reversed(taken))
             asyncio.get_running_loop().call_later(HOUSEKEEPING_S, self._wake.set)

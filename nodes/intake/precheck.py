@@ -1,14 +1,13 @@
 """Refuses a declaration before it is ordered, if its own content shows that the contracts will reject it.
 
-Every ordered statement stays in the Raft logs of both authorities for days, also if it is rejected. So names and prices
-of a declaration that never existed would stay there, or a hidden name that a correction has shown by mistake.
+Every ordered statement stays in the Raft logs of both authorities for days, even if it is rejected. That would expose
+the names and prices of a declaration that never existed, or a hidden name that a correction revealed by mistake.
 
-Promises: it refuses only what the contracts reject at the present state of the ledger, and only for a reason in the
-payload itself, or because the payload shows a hidden field. For all other reasons the statement is ordered, because a
-statement that is on its way may change the result.
+Only what the contracts reject in the current state is refused, and only if the payload itself is invalid or reveals a
+hidden field. Any other statement is ordered, because a pending statement may change its result.
 
-Does not: write anything, or replace execution. It does not know the entries that this validator has not executed yet: a
-validator that is behind must not refuse a statement for good because of this check.
+The check writes nothing and does not replace execution. It cannot see entries that this validator has not executed yet,
+so a validator that is behind must not refuse a statement permanently because of it.
 """
 
 from __future__ import annotations
@@ -23,7 +22,7 @@ from comity.ledger.chain.chain import Chain
 from comity.ledger.statement import Statement
 from comity.nodes.execution.executor import Rejected
 
-# Another thread writes blocks; the second look nearly always finds a whole one.
+# Another thread may be writing a block. The second attempt nearly always reads a consistent state.
 LOOKS = 3
 IN_ITSELF = frozenset(
     {
@@ -41,18 +40,21 @@ IN_ITSELF = frozenset(
 
 
 def wrong_in_itself(chain: Chain, statement: Statement) -> Rejected | None:
-    """Why the statement, whose signature holds, need not be ordered; None if it is to be."""
+    """Return the rejection of a correctly signed statement whose payload is invalid, or None if it should be
+    ordered.
+    """
     if not statement.kind.startswith("declaration.") or statement.payload.keys().isdisjoint(("content", "figures")):
         return None
     for _ in range(LOOKS):
         last = chain.last_block
         try:
-            # As of the last block: what was due by then has happened.
+            # Use the last block's time: all deadlines up to then have been processed.
             execution = BlockExecution(chain.state, 0 if last is None else last.time_ms, chain.height + 1)
             outcome = execution.execute(statement, _was_checked)
-        except (ContractBug, IndexError):  # a block was written while this was read: its deadlines were there in part
+        # a block was written during the read, so its deadlines were only partly visible
+        except (ContractBug, IndexError):
             continue
-        except ReleaseNeeded:  # the ledger is beyond this program
+        except ReleaseNeeded:  # the ledger needs a newer release
             return None
         return Rejected(outcome, execution.detail) if outcome in IN_ITSELF else None
     return None

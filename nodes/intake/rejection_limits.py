@@ -1,15 +1,14 @@
 """Limits how many statements of one participant the contracts may reject, so that one key cannot fill the Raft log.
 
-A rejected statement leaves no trace on the ledger (docs/design.md#rejected-statements-leave-no-trace), but it took room
-in a block and in every validator's Raft log. So each participant may have a number of rejections, which slowly becomes
-available again. After that, the validator refuses further statements before they are ordered, and says how long to
-wait.
+A rejected statement leaves no trace on the ledger (docs/design.md#rejected-statements-leave-no-trace), but takes space
+in a block and in every validator's Raft log. So each participant has a token bucket of rejections. When it is empty,
+the validator refuses further statements before they are ordered, and says how long to wait.
 
-Promises: a participant without a recent rejection is never limited. Every validator counts all rejections that it
-executes, so another gateway does not help. Anybody who has a rejected statement can send it again, so repetitions have
-an allowance of their own, and never delay the participant's new statements.
+A participant without a recent rejection is never limited. Every validator counts all rejections that it executes, so
+using another gateway does not help. Anyone who has a rejected statement can resend it, so repetitions have a separate
+bucket and never delay the participant's new statements.
 
-Does not: affect execution. The count is in memory, may differ between validators, and is gone after a restart.
+The limits do not affect execution. The counts are in memory, may differ between validators, and reset on a restart.
 """
 
 from __future__ import annotations
@@ -20,10 +19,10 @@ from dataclasses import dataclass, field
 from comity.ledger.statement import Statement
 from comity.nodes.clock import Clock
 
-# Enough for one bad batch of a terminal that was out of reach for a day.
+# Enough for one bad batch from a terminal that was offline for a day.
 REJECTIONS_MAX = 256
 REJECTIONS_PER_S = 4.0
-# However much was under way when the bucket ran out, its participant waits no longer than this for the next try.
+# The longest wait before the next attempt, however far the bucket was overdrawn.
 WAIT_MAX_S = 60.0
 PARTICIPANTS_MAX = 10_000
 _IDS_KEPT = 4 * REJECTIONS_MAX
@@ -38,12 +37,15 @@ class _Bucket:
 
 
 class RejectionLimits:
-    """Belongs to the event loop. Times are block times and the clock's, which differ by little."""
+    """Rate-limits participants whose statements are rejected. Use on the event loop.
+
+    It mixes block times and the local clock, which differ little.
+    """
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
         self._buckets: collections.OrderedDict[str, _Bucket] = collections.OrderedDict()
-        self._under_way: collections.Counter[str] = collections.Counter()
+        self._in_flight: collections.Counter[str] = collections.Counter()
         self.refused = 0
 
     def account_of(self, statement: Statement) -> str:
@@ -62,7 +64,7 @@ class RejectionLimits:
                 del ids[next(iter(ids))]
 
     def rejected(self, participant: str, at_ms: int) -> None:
-        """A statement of theirs was executed in a block of this time, and rejected."""
+        """Count one rejection against a participant at a given time."""
         bucket = self._buckets.get(participant)
         if bucket is None:
             bucket = self._buckets[participant] = _Bucket(REJECTIONS_MAX, at_ms)
@@ -73,43 +75,43 @@ class RejectionLimits:
         self._buckets.move_to_end(participant)
 
     def rejected_here(self, participant: str) -> None:
-        """A statement of theirs was rejected before it was ordered."""
+        """Count a rejection that happened before ordering."""
         self.rejected(participant, self._clock.now_ms())
 
     def wait_ms(self, participant: str) -> int:
-        """How long they are to wait before they send another statement; 0 for now.
+        """Return how long a participant must wait before sending another statement; 0 if it may send now.
 
-        What is under way counts as if it were rejected: otherwise a bucket could be overdrawn by all that fits a queue.
+        Statements in flight count as rejected. Otherwise a full queue of them could overdraw the bucket.
         """
         bucket = self._buckets.get(participant)
         if bucket is None:
             return 0
         self._fill(bucket, self._clock.now_ms())
-        missing = self._under_way[participant] + 1 - bucket.tokens
+        missing = self._in_flight[participant] + 1 - bucket.tokens
         if missing <= 0:
             return 0
         self.refused += 1
         return max(1, int(min(missing / REJECTIONS_PER_S, WAIT_MAX_S) * 1000))
 
     def begun(self, participant: str) -> None:
-        """A statement of theirs is on its way to the order."""
-        self._under_way[participant] += 1
+        """Record that one of a participant's statements is in flight."""
+        self._in_flight[participant] += 1
 
     def ended(self, participant: str) -> None:
-        """It was answered."""
-        self._under_way[participant] -= 1
-        if self._under_way[participant] <= 0:
-            del self._under_way[participant]
+        """Record that a statement in flight has got its result."""
+        self._in_flight[participant] -= 1
+        if self._in_flight[participant] <= 0:
+            del self._in_flight[participant]
 
     def limited(self) -> list[str]:
-        """Those who would have to wait now."""
+        """Return the participants that are currently limited."""
         now_ms = self._clock.now_ms()
         for bucket in self._buckets.values():
             self._fill(bucket, now_ms)
         return sorted({name.removesuffix(_REPEATS) for name, bucket in self._buckets.items() if bucket.tokens < 1})
 
     def _fill(self, bucket: _Bucket, now_ms: int) -> None:
-        gone_ms = now_ms - bucket.at_ms
-        if gone_ms > 0:
-            bucket.tokens = min(REJECTIONS_MAX, bucket.tokens + gone_ms / 1000 * REJECTIONS_PER_S)
+        elapsed_ms = now_ms - bucket.at_ms
+        if elapsed_ms > 0:
+            bucket.tokens = min(REJECTIONS_MAX, bucket.tokens + elapsed_ms / 1000 * REJECTIONS_PER_S)
             bucket.at_ms = now_ms

@@ -1,9 +1,8 @@
-"""What a validator offers to the gateways of its own authority: `comity.validator.v1.Validator` over mutual TLS.
+"""The gRPC service that a validator offers its authority's gateways: `comity.validator.v1.Validator`, over mutual TLS.
 
-Promises: it answers only gateways that the configuration names and that have a certificate of this authority's own CA.
-Pages and batches have limits. Reads show the ledger after the last executed block.
-
-Does not: change anything except the queue of statements (`nodes.intake.submissions`).
+It serves only gateways that the configuration names and whose certificate is from this authority's own CA. Pages and
+batches have size limits. Reads show the ledger after the last executed block. The only writes are submitted statements
+(`nodes.intake.submissions`) and signed membership changes.
 """
 
 from __future__ import annotations
@@ -47,7 +46,7 @@ T = TypeVar("T")
 
 
 class Status(Protocol):
-    """What the service tells of the validator as a whole."""
+    """The source of the validator's overall status for the service."""
 
     def status(self) -> validator_pb2.ValidatorStatus: ...
 
@@ -61,7 +60,7 @@ class Status(Protocol):
 
 
 class ChangeOutcome(Protocol):
-    """What became of a change of the membership."""
+    """The outcome of a submitted membership change."""
 
     @property
     def state(self) -> Enum: ...
@@ -77,7 +76,7 @@ class ChangeOutcome(Protocol):
 
 
 class MembershipChanges(Protocol):
-    """What the service asks about the membership; `nodes.membership.changes.Changes` answers."""
+    """The membership operations that the service needs. Implemented in `nodes.membership.changes`."""
 
     async def submit(self, note: bytes) -> ChangeOutcome: ...
 
@@ -85,7 +84,7 @@ class MembershipChanges(Protocol):
 
 
 class Following:
-    """Wakes everybody who follows the ledger; each takes `next_change` first and then reads where it stands."""
+    """Wakes the tasks that follow the ledger. Each must take `next_change` before it reads the current position."""
 
     def __init__(self) -> None:
         self.next_change = asyncio.Event()
@@ -96,7 +95,7 @@ class Following:
 
 
 class ValidatorService(validator_pb2_grpc.ValidatorServicer):
-    """See the module. The directory is that of this authority's gateways."""
+    """Implements the gRPC service for gateways. `directory` authenticates this authority's gateways."""
 
     def __init__(
         self,
@@ -114,7 +113,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         state_lists: StateLists,
         list_waiting: Callable[[], Awaitable[None]],
     ) -> None:
-        """`reading`: a thread for reads that take long. Whoever closes the ledger waits for it first."""
+        """Create the service. `reading` is a thread for slow reads; shut it down before closing the ledger."""
         self._list_waiting = list_waiting
         self._state_lists = state_lists
         self._chain = chain
@@ -175,15 +174,15 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
                 yield validator_pb2.LedgerEvent(final=validator_pb2.Final(size=final_size, checkpoint=final[1]))
             await changed.wait()
 
-    async def _fresh(self, linearizable: bool, context: Any) -> None:
-        """Before a read that must see all that is committed by now; others see the last executed block."""
+    async def _await_linearizable(self, linearizable: bool, context: Any) -> None:
+        """For a linearizable read, wait until everything committed so far is executed here."""
         if linearizable:
             try:
                 await self._reads.confirm()
             except ReadNotConfirmed as error:
                 await context.abort(grpc.StatusCode.UNAVAILABLE, f"{NOT_CONFIRMED}{error}")
 
-    async def _whole(self, read: Callable[[], T], context: Any) -> T:
+    async def _read_consistently(self, read: Callable[[], T], context: Any) -> T:
         try:
             return await read_consistently(self._chain, read)
         except ReadNotConfirmed as error:
@@ -196,12 +195,12 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         await self._admit(context)
         if len(request.id) != ID_BYTES:
             await context.abort(grpc.StatusCode.INVALID_ARGUMENT, f"id must be {ID_BYTES} bytes, got {len(request.id)}")
-        await self._fresh(request.linearizable, context)
+        await self._await_linearizable(request.linearizable, context)
         return self._index_of(request.id)
 
     def _index_of(self, statement_id: bytes) -> int | None:
         index = self._chain.find(statement_id)
-        # The indexes are written a moment before the head names the block.
+        # The indexes are written just before the head includes the block.
         return index if index is not None and index < self._chain.size else None
 
     async def GetStatement(self, request: validator_pb2.StatementQuery, context: Any) -> validator_pb2.StatementInfo:
@@ -264,7 +263,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         await self._admit(context)
         if len(request.keys) > MAX_KEYS:
             await context.abort(grpc.StatusCode.INVALID_ARGUMENT, f"at most {MAX_KEYS} keys, got {len(request.keys)}")
-        await self._fresh(request.linearizable, context)
+        await self._await_linearizable(request.linearizable, context)
 
         def read() -> validator_pb2.RecordsReply:
             reply = validator_pb2.RecordsReply(size=self._chain.size)
@@ -274,12 +273,12 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
                     reply.records.append(validator_pb2.Record(key=key, value=value))
             return reply
 
-        return await self._whole(read, context)
+        return await self._read_consistently(read, context)
 
     async def ListRecords(self, request: validator_pb2.ListQuery, context: Any) -> validator_pb2.RecordsReply:
         await self._admit(context)
-        await self._fresh(request.linearizable, context)
-        return await self._whole(lambda: self._page(request), context)
+        await self._await_linearizable(request.linearizable, context)
+        return await self._read_consistently(lambda: self._page(request), context)
 
     def _page(self, request: validator_pb2.ListQuery) -> validator_pb2.RecordsReply:
         limit = min(request.limit or PAGE_MAX, PAGE_MAX)
@@ -305,7 +304,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
             )
         if len(request.identifier) > MAX_IDENTIFIER_CHARS or len(request.after) > MAX_POSITION_BYTES:
             await context.abort(grpc.StatusCode.INVALID_ARGUMENT, "identifier or position is too long")
-        await self._fresh(request.linearizable, context)
+        await self._await_linearizable(request.linearizable, context)
 
         def read() -> tuple[int, tuple[list[Found], bool]]:
             found = self._log_index.find(
@@ -318,7 +317,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
             return self._chain.size, found
 
         try:
-            size, (found, more) = await self._whole(read, context)
+            size, (found, more) = await self._read_consistently(read, context)
         except Incomplete as error:
             return validator_pb2.FindReply(size=error.size, complete=False, covered=error.covered)
         reply = validator_pb2.FindReply(size=size, complete=True, covered=size, more=more)
@@ -341,12 +340,12 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
             raise
 
     async def _from_lists(self, read: Callable[[], T], context: Any) -> T:
-        """What `read` finds in the lists as the last block has left the records. Raises Incomplete."""
+        """Call `read` on up-to-date lists, listing deferred records first if necessary. Raises Incomplete."""
         try:
-            return await self._whole(read, context)
+            return await self._read_consistently(read, context)
         except RecordsWait:
             await self._list_waiting()
-            return await self._whole(read, context)
+            return await self._read_consistently(read, context)
 
     def _listed(self, request: validator_pb2.ListedQuery) -> validator_pb2.ListedReply:
         size, facets = self._chain.size, [tuple(each.values) for each in request.facets]
@@ -402,7 +401,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
             return dwell.figures(self._log_index.measured(request.post, *span), span.utc_offset_min)
 
         try:
-            found = await self._counted(count, context)
+            found = await self._count_in_thread(count, context)
         except Incomplete as error:
             return validator_pb2.DwellReply(complete=False, covered=error.covered, size=error.size)
         for each in found:
@@ -428,7 +427,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
             return longest_first(self._log_index.passages(request.within.post, span), request.interval, request.side)
 
         try:
-            found = await self._counted(counted, context)
+            found = await self._count_in_thread(counted, context)
         except Incomplete as error:
             return validator_pb2.PassagesReply(complete=False, covered=error.covered, size=error.size)
         reply = validator_pb2.PassagesReply(
@@ -454,13 +453,15 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         return reply
 
     async def _span(self, request: validator_pb2.DwellQuery, context: Any) -> tuple[Span, int]:
-        """The days and whole blocks that are asked about, and how many entries are final."""
+        """Return the days and complete blocks that a query covers, and the number of final entries."""
         final = self._status.latest_final()
         final_size = final[0] if final is not None else 1
         size, time_ms = whole_blocks(self._chain, min(request.size or final_size, final_size))
         offset_min = request.utc_offset_min
         if not dwell.MIN_UTC_OFFSET_MIN <= offset_min <= dwell.MAX_UTC_OFFSET_MIN:
-            await context.abort(grpc.StatusCode.INVALID_ARGUMENT, f"utc_offset_min: no place has {offset_min}")
+            await context.abort(
+                grpc.StatusCode.INVALID_ARGUMENT, f"utc_offset_min: no time zone has the offset {offset_min}"
+            )
         first_day, last_day = request.first_day, request.last_day
         if not last_day:
             first_day, last_day = dwell.days_before(time_ms, offset_min)
@@ -469,9 +470,10 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
             await context.abort(grpc.StatusCode.INVALID_ARGUMENT, detail)
         return Span(first_day, last_day, size, offset_min), final_size
 
-    async def _counted(self, count: Callable[[], T], context: Any) -> T:
-        """What counting gives, beside the event loop: a month of a busy post is a second's work, and there are
-        heartbeats to send. Raises Incomplete.
+    async def _count_in_thread(self, count: Callable[[], T], context: Any) -> T:
+        """Run `count` in a thread. Raises Incomplete.
+
+        A month at a busy post takes a second, and the event loop has to send heartbeats.
         """
         try:
             return await asyncio.get_running_loop().run_in_executor(self._reading, count)
@@ -551,7 +553,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
     async def ChangeMembership(
         self, request: validator_pb2.MembershipSubmission, context: Any
     ) -> validator_pb2.MembershipReply:
-        """No more is asked of the caller than of any: the signatures are what counts."""
+        """Submit a membership change. Any gateway may do so: the registrars' signatures authorise it."""
         await self._admit(context)
         outcome = await self._changes.submit(request.change)
         return validator_pb2.MembershipReply(
@@ -562,7 +564,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
 async def serve(
     service: ValidatorService, config: ValidatorConfig, stop: Callable[[], Awaitable[None]] | None = None
 ) -> grpc.aio.Server:
-    """Listen for gateways. Raises OSError when the port is taken."""
+    """Start the gRPC server for gateways. Raises OSError if the port is in use."""
     authority = config.authority_of(config.name)
     credentials = grpc.ssl_server_credentials(
         [(config.certificate_key.read_bytes(), config.certificate.read_bytes())],

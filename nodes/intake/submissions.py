@@ -1,12 +1,12 @@
-"""Takes the statements that gateways submit, and follows them until they are ordered or refused.
+"""Handles the statements that gateways submit, until each is executed or refused.
 
-Promises: each statement gets one answer on its stream: at once, if its form or signature is bad or the ledger has it
-already; otherwise when it is executed here, or after a limited time if it cannot be ordered. If no key is known for it,
-its enrolment may be on the way: the statement is checked again for a moment, and then refused. Whatever is refused for
-good because of the state of the ledger here is refused once that state is confirmed (`nodes.intake.freshness_check`).
+Each statement gets one response on its stream: immediately if it is malformed, has an invalid signature or is already
+on the ledger; otherwise when it is executed here, or after a timeout if it cannot be ordered. If its key is unknown,
+the enrolment may be pending, so the check is retried briefly before the statement is refused. A permanent refusal that
+depends on this validator's state is given only once that state is confirmed (`nodes.intake.freshness_check`).
 
-Does not: check signatures (`nodes.execution.signature_checks`), propose (`nodes.intake.pending`), or check who asks
-(`nodes.intake.service`).
+Other modules check signatures (`nodes.execution.signature_checks`), propose blocks (`nodes.intake.pending`) and
+authenticate the caller (`nodes.intake.service`).
 """
 
 from __future__ import annotations
@@ -38,25 +38,27 @@ from comity.nodes.metrics import Metrics
 
 MAX_ITEMS = 4096
 MAX_UNANSWERED = 32_768
-# A statement of an unknown key is looked at so often, so long apart, before it is refused; so many may wait at once.
+# For statements with an unknown key: the interval between attempts, their number, and how many may wait at once.
 KEY_LOOK_S = 0.2
 KEY_LOOKS_MAX = 4
 LOOKING_MAX_STATEMENTS = 1024
-# The last look: at what a majority has confirmed.
+# The number of the final attempt, which uses state that a majority has confirmed.
 CONFIRMED = KEY_LOOKS_MAX + 1
-# When to send again what could be neither ordered nor refused.
+# The retry delay for a statement that could be neither ordered nor refused.
 RETRY_MS = 2000
 
 
 class AnsweredStream:
-    """The answers to one stream of statements. Whoever begins one closes it, however it ends."""
+    """The responses to one stream of submitted statements. The caller must always close it."""
 
     def __init__(self, replies: Replies, reader: asyncio.Task[None]) -> None:
         self._replies = replies
         self._reader = reader
 
     async def next(self) -> validator_pb2.SubmitReply | None:
-        """The next answers; None when what came in has ended and all of it is answered."""
+        """Wait for the next batch of results. Return None once the input has ended and every statement has its
+        result.
+        """
         replies = self._replies
         while not (reply := replies.take()).results:
             if replies.ended and replies.unanswered <= 0:
@@ -69,8 +71,8 @@ class AnsweredStream:
         self._reader.cancel()
 
 
-async def _as_it_is() -> None:
-    """For a ledger that nobody else writes to."""
+async def _always_confirmed() -> None:
+    """Confirm immediately. This is the default for a ledger with no other writer."""
 
 
 class _Traces(Protocol):
@@ -80,8 +82,10 @@ class _Traces(Protocol):
 
 
 class Submissions:
-    """Takes streams of statements; `readiness` says whether this validator is up to date as far as it knows, and what
-    it waits for. `confirm`: see `ReadBarrier.confirm`.
+    """Checks submitted statements and queues the valid ones for ordering.
+
+    `readiness` returns whether this validator believes it is up to date, and what it is waiting for. `confirm` waits
+    until it has executed everything committed (`nodes.ordering.read_index`).
     """
 
     def __init__(
@@ -93,7 +97,7 @@ class Submissions:
         metrics: Metrics,
         readiness: Callable[[], tuple[bool, str]],
         traces: _Traces | None = None,
-        confirm: Callable[[], Awaitable[object]] = _as_it_is,
+        confirm: Callable[[], Awaitable[object]] = _always_confirmed,
         budgets: Budgets | None = None,
     ) -> None:
         self._budgets = budgets
@@ -107,19 +111,19 @@ class Submissions:
         self._binding = BindingCheck(chain, metrics)
         self._confirming = Confirming(confirm)
         self._log = structlog.get_logger().bind(part="service")
-        # Of statements whose key nobody knows, when each is looked at again.
-        self._looking: set[asyncio.TimerHandle] = set()
+        # Retry timers of statements whose key is unknown.
+        self._retry_timers: set[asyncio.TimerHandle] = set()
 
     def stream(self, requests: AsyncIterator[validator_pb2.SubmitRequest]) -> AnsweredStream:
-        """Begin to take what comes in."""
+        """Start reading a stream of requests, and return the stream of results."""
         replies = Replies()
         return AnsweredStream(replies, asyncio.create_task(self._read(requests, replies)))
 
     def close(self) -> None:
-        """Look at nothing again: what would check it is about to close."""
-        for waiting in self._looking:
+        """Cancel all retries, because the signature checker is about to close."""
+        for waiting in self._retry_timers:
             waiting.cancel()
-        self._looking.clear()
+        self._retry_timers.clear()
         self._confirming.close()
 
     async def _read(self, requests: AsyncIterator[validator_pb2.SubmitRequest], replies: Replies) -> None:
@@ -132,7 +136,7 @@ class Submissions:
                 except Exception:
                     self._log.error("submit_stream_failed", exc_info=True)
                     break
-        except Exception as error:  # the gateway has gone, or this validator is about to
+        except Exception as error:  # the gateway has disconnected, or this validator is stopping
             self._log.info("submit_stream_broken", reason=f"{type(error).__name__}: {error}")
         finally:
             replies.ended = True
@@ -141,7 +145,7 @@ class Submissions:
     def _admit_items(
         self, items: list[validator_pb2.SubmitRequest.Item], replies: Replies
     ) -> list[tuple[int, Checked]]:
-        """Begin to check those that are within the limits; answer the others."""
+        """Start checking the items that are within the limits, and refuse the others."""
         within = []
         for position, item in enumerate(items):
             if len(item.statement) > MAX_STATEMENT_BYTES:
@@ -156,16 +160,16 @@ class Submissions:
         return list(zip((item.tag for item in within), checked, strict=True))
 
     def _start(self, admitted: list[tuple[int, Checked]], replies: Replies, looked: int = 0) -> None:
-        """Go on with each as soon as it is checked; those that one thread checks in one go come back in one go."""
-        together: dict[Future[None], list[tuple[int, Checked]]] = {}
+        """Process each statement once it is checked, with one callback for each chunk that a thread checks."""
+        by_chunk: dict[Future[None], list[tuple[int, Checked]]] = {}
         for tag, checked in admitted:
             future = checked.future
             if future is None or future.done():
                 self._checked(tag, checked, replies, looked)
             else:
-                together.setdefault(future, []).append((tag, checked))
+                by_chunk.setdefault(future, []).append((tag, checked))
         loop = asyncio.get_running_loop()
-        for future, part in together.items():
+        for future, part in by_chunk.items():
             future.add_done_callback(partial(self._call_back, loop, part, replies, looked))
 
     def _call_back(
@@ -176,28 +180,28 @@ class Submissions:
         looked: int,
         _: object,
     ) -> None:
-        """In the thread that checked."""
-        loop.call_soon_threadsafe(self._checked_together, part, replies, looked)
+        """Pass a checked chunk from the checking thread to the event loop."""
+        loop.call_soon_threadsafe(self._checked_chunk, part, replies, looked)
 
-    def _checked_together(self, part: list[tuple[int, Checked]], replies: Replies, looked: int) -> None:
+    def _checked_chunk(self, part: list[tuple[int, Checked]], replies: Replies, looked: int) -> None:
         for tag, checked in part:
             self._checked(tag, checked, replies, looked)
-        # The future keeps what it called, and each of these keeps the future: nobody would let go of the statements.
+        # Break the reference cycle between the future, its callback and the statements, so that they are freed.
         part.clear()
 
     def _checked(self, tag: int, checked: Checked, replies: Replies, looked: int) -> None:
-        """Parsed, and the signature checked if the key is known: answer what is bad, order the rest."""
+        """Refuse or order a checked statement. An internal error becomes a temporary refusal."""
         try:
-            self._go_on(tag, checked, replies, looked)
+            self._refuse_or_order(tag, checked, replies, looked)
         except Exception:
             self._failed(tag, replies)
 
     def _failed(self, tag: int, replies: Replies) -> None:
-        """Whatever it was, it is a fault here: the sender is answered, and sends it again."""
+        """Log an internal error, and tell the sender to retry."""
         self._log.error("submission_failed", exc_info=True)
-        replies.put(to_result(tag, Unordered(False, "this validator could not take it", 1000)))
+        replies.put(to_result(tag, Unordered(False, "this validator could not process the statement", 1000)))
 
-    def _go_on(self, tag: int, checked: Checked, replies: Replies, looked: int) -> None:
+    def _refuse_or_order(self, tag: int, checked: Checked, replies: Replies, looked: int) -> None:
         if checked.malformed is not None:
             self._checks.forget([checked.raw])
             self._metrics.refused.labels("malformed").inc()
@@ -212,7 +216,7 @@ class Submissions:
         if checked.statement is None:
             raise RuntimeError("the thread that checks signatures failed")
         index = self._chain.find(checked.statement.id)
-        # The indexes are written a moment before the new head is published: until then it is only on its way.
+        # The indexes are written just before the new head is published. Until then the statement is still pending.
         if index is not None and index < self._chain.size:
             record = self._chain.block_of(index)
             self._checks.forget([checked.raw])
@@ -232,7 +236,7 @@ class Submissions:
     def _order(
         self, tag: int, raw: bytes, statement: Statement, replies: Replies, looked: int, *, is_new: bool
     ) -> None:
-        """Hand in a statement whose signature holds, unless its issuer has reached a limit."""
+        """Queue a correctly signed statement for ordering, unless its issuer has reached a limit."""
         if is_new and self._binding.is_missing(statement):
             self._refuse_unbound(tag, statement, replies, looked)
             return
@@ -249,7 +253,7 @@ class Submissions:
             self._checks.forget([raw])
             again = partial(self._order, tag, raw, statement, replies, CONFIRMED, is_new=True)
             if self._may_refuse(tag, replies, looked, again, issuer):
-                # As if it had been ordered.
+                # Count it as if it had been ordered and rejected.
                 self._rejections.charge(statement)
                 self._metrics.refused.labels(wrong.outcome.fact).inc()
                 replies.put(to_result(tag, wrong))
@@ -294,9 +298,10 @@ class Submissions:
     def _may_refuse(
         self, tag: int, replies: Replies, looked: int, again: Callable[[], None], issuer: str | None = None
     ) -> bool:
-        """Whether the state here is confirmed. If not, look `again` once it is, or have the sender send it again: what
-        we have not executed yet may well enrol a key, or bring a contract that takes the statement. `issuer`: who
-        signed it, where that is certain; what waits counts against them.
+        """Return whether our state is confirmed, so that a statement may be refused permanently.
+
+        If not, call `again` after confirming it, or tell the sender to retry: blocks that we have not executed yet may
+        enrol a key or activate a contract. If the signer is certain, `issuer` names it, and the wait counts against it.
         """
         ready, state = self._readiness()
         if not ready:
@@ -321,27 +326,28 @@ class Submissions:
             self._failed(tag, replies)
 
     def _unknown_key(self, tag: int, checked: Checked, replies: Replies, looked: int) -> None:
-        """Nobody we know signed this, so its signature could not be checked, and it is not ordered: what is ordered
-        stays on every disk. Its enrolment may be on its way, though: look again for a moment.
+        """Retry briefly, then refuse, a statement whose key is unknown. Its enrolment may be pending.
+
+        It is never ordered: its signature is unchecked, and whatever is ordered is stored on every validator.
         """
         self._checks.forget([checked.raw])
 
         def look(looked: int) -> None:
             self._start([(tag, self._checks.expect([checked.raw])[0])], replies, looked)
 
-        if looked < KEY_LOOKS_MAX and len(self._looking) < LOOKING_MAX_STATEMENTS:
+        if looked < KEY_LOOKS_MAX and len(self._retry_timers) < LOOKING_MAX_STATEMENTS:
 
             def look_again() -> None:
-                self._looking.discard(waiting)
+                self._retry_timers.discard(waiting)
                 look(looked + 1)
 
             waiting = asyncio.get_running_loop().call_later(KEY_LOOK_S, look_again)
-            self._looking.add(waiting)
+            self._retry_timers.add(waiting)
             return
         if not self._may_refuse(tag, replies, looked, partial(look, CONFIRMED)):
             return
         statement = checked.statement
         known = statement is not None and self._chain.state.get(participant_key(statement.iss)) is not None
         self._metrics.refused.labels((Outcome.KEY_UNKNOWN if known else Outcome.ISSUER_UNKNOWN).fact).inc()
-        # One answer for both: who is enrolled is not for strangers to find out.
+        # The same response for both cases, so that outsiders cannot find out who is enrolled.
         replies.put(to_result(tag, Rejected(Outcome.KEY_UNKNOWN, None)))

@@ -1,4 +1,4 @@
-"""What is said on one submit stream, and how an answer of execution or of the queue goes over the wire."""
+"""The queue of results for one submit stream, and the conversion of results to protobuf messages."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ REASON = validator_pb2.Refused.Reason
 
 
 class Replies:
-    """What is to be said on one submit stream."""
+    """The results waiting to be sent on one submit stream."""
 
     def __init__(self) -> None:
         self._results: collections.deque[validator_pb2.Result] = collections.deque()
@@ -37,14 +37,14 @@ class Replies:
 
 
 def to_result(tag: int, result: object) -> validator_pb2.Result:
-    """An answer of execution or of the queue, as it goes over the wire."""
+    """Convert a result from execution or from the queue into its protobuf message."""
     if isinstance(result, Accepted):
         accepted = validator_pb2.Accepted(
             index=result.index, height=result.height, block_time_ms=result.block_time_ms, duplicate=result.duplicate
         )
         return validator_pb2.Result(tag=tag, accepted=accepted)
     if isinstance(result, Rejected):
-        # The name of a field that no schema knows is as long as its sender likes: a reply of many must stay a message.
+        # The detail may quote an unknown field name of any length, and a batch of results must fit one message.
         detail = (result.detail or "")[:DETAIL_MAX_CHARS]
         rejected = validator_pb2.Rejected(code=int(result.outcome), name=result.outcome.fact, detail=detail)
         return validator_pb2.Result(tag=tag, rejected=rejected)
@@ -59,7 +59,7 @@ def to_result(tag: int, result: object) -> validator_pb2.Result:
         return validator_pb2.Result(tag=tag, refused=refused)
     if isinstance(result, Unparsable):
         return malformed(tag, result.error)
-    raise TypeError(f"no answer: {result!r}")
+    raise TypeError(f"unknown type of result: {result!r}")
 
 
 def malformed(tag: int, error: Malformed) -> validator_pb2.Result:

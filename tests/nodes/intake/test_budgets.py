@@ -42,7 +42,7 @@ def test_real_use_fits_twice_into_the_default_budget(who, count, size_bytes):
 
 
 @pytest.mark.parametrize(("size_bytes", "taken"), [(30_000, 839), (300, 10_000)])
-def test_a_loop_is_stopped_until_the_time_that_it_is_told_and_nobody_else_is(size_bytes, taken):
+def test_a_looping_participant_is_limited_until_the_stated_time_and_no_other_is(size_bytes, taken):
     limits, clock = budgets()
     assert send(limits, clock, DECLARANT, 20_000, size_bytes) == taken
     assert limits.wait_ms("kz/declarant/other") == 0
@@ -55,7 +55,7 @@ def test_a_loop_is_stopped_until_the_time_that_it_is_told_and_nobody_else_is(siz
     assert send(limits, clock, DECLARANT, 20_000, size_bytes) == taken
 
 
-def test_statements_on_their_way_count_until_they_are_answered():
+def test_statements_in_flight_count_until_they_are_answered():
     limits, _ = budgets(budget_statements=1)
     limits.reserve(DECLARANT, 100)
     assert limits.wait_ms(DECLARANT) > 0

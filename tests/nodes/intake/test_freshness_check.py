@@ -1,4 +1,4 @@
-"""One question for all who asked before it, and none of them answered by an older one."""
+"""One confirmation serves all callers that came before it started, and no later one."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ async def some_turns() -> None:
         await asyncio.sleep(0)
 
 
-async def test_each_is_answered_by_a_question_put_after_it_asked() -> None:
+async def test_each_caller_is_answered_by_a_confirmation_started_after_its_request() -> None:
     answers: list[tuple[str, str | None]] = []
     questions: list[asyncio.Future[None]] = []
 

@@ -1,4 +1,4 @@
-"""Statements that wait: batched, forwarded, forwarded again, answered in time; with a scripted order."""
+"""Queued statements are batched, forwarded, re-forwarded and answered in time. Ordering is scripted."""
 
 from __future__ import annotations
 
@@ -95,7 +95,7 @@ class Desk:
         await asyncio.gather(*tasks, return_exceptions=True)
 
 
-async def test_the_leader_batches_what_waits_in_the_order_in_which_it_came() -> None:
+async def test_the_leader_batches_queued_statements_in_arrival_order() -> None:
     desk = Desk()
     desk.submit(*[b"%d" % number for number in range(7)])
     await desk.run(0.05)
@@ -126,7 +126,7 @@ async def test_block_time_does_not_go_back_with_the_clock() -> None:
     assert [block.time_ms for block in desk.order.blocks] == [NOW_MS, NOW_MS]
 
 
-async def test_a_leader_whose_clock_was_ahead_leads_again_with_the_time_that_it_is_now() -> None:
+async def test_a_leader_whose_clock_was_ahead_uses_the_current_time_when_reelected() -> None:
     desk = Desk()
     desk.clock.time_ms += 3_600_000
     desk.submit(b"one")
@@ -149,7 +149,7 @@ async def test_a_statement_that_is_submitted_twice_is_proposed_once_and_answers_
     assert desk.answers == ["done", "done"]
 
 
-async def test_a_follower_forwards_together_what_came_together() -> None:
+async def test_a_follower_forwards_simultaneous_statements_in_one_batch() -> None:
     desk = Desk("cn-gacc-1")
     desk.applied = 7
     desk.submit(b"one", b"two")
@@ -182,7 +182,7 @@ async def test_what_the_old_leader_lost_is_forwarded_again_after_a_while(monkeyp
     assert {tuple(raws) for _, raws, _ in desk.sent} == {(b"one",)}
 
 
-async def test_without_an_authority_everybody_is_told_which_within_the_time_allowed() -> None:
+async def test_senders_learn_in_time_which_authority_is_missing() -> None:
     desk = Desk(None, IMPATIENT)
     desk.missing = ("cn-gacc",)
     desk.submit(b"one")
@@ -208,7 +208,7 @@ async def test_a_statement_that_was_answered_is_still_ordered_when_the_authority
     assert desk.order.blocks[0].statements == (b"one",)
 
 
-async def test_a_full_queue_says_so_at_once() -> None:
+async def test_a_full_queue_refuses_immediately() -> None:
     desk = Desk(tuning=dataclasses.replace(QUICK, pending_max_statements=3))
     desk.submit(b"1", b"2", b"3", b"4")
     (answer,) = desk.answers
@@ -217,7 +217,7 @@ async def test_a_full_queue_says_so_at_once() -> None:
     assert answer.retry_after_ms > 0
 
 
-async def test_a_queue_of_too_many_bytes_says_so_at_once() -> None:
+async def test_a_queue_of_too_many_bytes_refuses_immediately() -> None:
     desk = Desk(tuning=dataclasses.replace(QUICK, pending_max_bytes=100))
     desk.submit(b"x" * 60, b"y" * 60)
     assert [isinstance(answer, Unordered) and answer.overloaded for answer in desk.answers] == [True]
@@ -231,12 +231,12 @@ async def test_one_peer_cannot_fill_the_leaders_queue() -> None:
     assert desk.answers == []
 
 
-async def test_a_statement_too_large_to_be_one_is_not_taken_from_a_peer() -> None:
+async def test_an_oversized_statement_from_a_peer_is_dropped() -> None:
     desk = Desk()
     assert desk.proposals.forwarded("cn-gacc-1", [b"x" * 40_000], 0) == []
 
 
-async def test_a_statement_that_was_judged_on_its_way_is_not_judged_again() -> None:
+async def test_a_statement_rejected_while_being_forwarded_is_not_executed_again() -> None:
     desk = Desk()
     desk.proposals.forwarded("cn-gacc-1", [b"one"], 4)
     desk.proposals.executed(b"one", "rejected", 9)
@@ -246,7 +246,7 @@ async def test_a_statement_that_was_judged_on_its_way_is_not_judged_again() -> N
     assert desk.proposals.forwarded("cn-gacc-1", [b"one"], 9) == [b"one"]
 
 
-async def test_what_could_not_be_proposed_keeps_its_place() -> None:
+async def test_a_statement_that_could_not_be_proposed_keeps_its_place() -> None:
     desk = Desk()
     desk.order.refuse = True
     desk.submit(b"one", b"two")
@@ -267,7 +267,7 @@ async def test_an_empty_block_is_proposed_when_a_deadline_is_due_and_not_before(
     assert [block.statements for block in desk.order.blocks] == [()]
 
 
-async def test_a_halted_validator_answers_everybody_and_takes_nothing_more() -> None:
+async def test_a_halted_validator_refuses_all_pending_and_new_statements() -> None:
     desk = Desk("cn-gacc-1")
     desk.submit(b"one")
     desk.proposals.halt("a bug")
@@ -308,13 +308,13 @@ async def test_a_block_that_is_full_does_not_wait_to_get_larger() -> None:
     assert desk.proposals._interval_ms() == 30
 
 
-async def test_a_longest_time_below_the_shortest_does_not_hurry_blocks() -> None:
+async def test_a_maximum_interval_below_the_minimum_does_not_speed_up_blocks() -> None:
     desk = Desk(tuning=Tuning(block_interval_ms=500))
     desk.all_final = False
     assert desk.proposals._interval_ms() == 500
 
 
-async def test_a_peer_that_forwards_what_it_did_not_check_is_named() -> None:
+async def test_a_peer_that_forwards_unchecked_statements_is_reported() -> None:
     desk = Desk()
     desk.proposals.forwarded("cn-gacc-1", [b"a", b"b", b"c"], 0)
     desk.submit(b"d")

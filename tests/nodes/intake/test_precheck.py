@@ -1,4 +1,4 @@
-"""Names and prices of a declaration that is refused for its own words come into no Raft log."""
+"""The names and prices of a declaration with an invalid payload never reach a Raft log."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def lodging(told: s.Story[Any], ucr: str = NEW, **more: Any) -> Statement:
     return told.book.sign("declaration.lodge", s.FELLOW, ucr, {**LODGE, "content": content})
 
 
-def test_what_is_wrong_in_itself_is_refused_and_all_else_is_left_to_the_order(told: s.Story[Any]) -> None:
+def test_an_invalid_payload_is_refused_and_everything_else_is_ordered(told: s.Story[Any]) -> None:
     chain = told.book.chain
     heavy = lodging(told, goods=HEAVY)
     assert wrong_in_itself(chain, heavy) == Rejected(Outcome.GOODS_MASS_EXCEEDS_GROSS_MASS, None)
@@ -72,7 +72,7 @@ async def test_it_is_answered_as_rejected_and_never_ordered(told: s.Story[Any]) 
     assert asked.raws == [good.raw]
 
 
-async def test_a_validator_that_is_behind_refuses_nothing_for_good(told: s.Story[Any]) -> None:
+async def test_a_validator_that_is_behind_refuses_nothing_permanently(told: s.Story[Any]) -> None:
     """A newer contract, which it has not executed yet, may well take what this one refuses."""
     metrics = Metrics("kz-kgd-1")
     checks = SignatureChecks(lambda issuer, kid: c.KEYS[issuer], metrics, ThreadPoolExecutor(1))
@@ -91,7 +91,7 @@ async def test_a_validator_that_is_behind_refuses_nothing_for_good(told: s.Story
     assert (result.refused.code, result.refused.detail, asked.raws) == ("unavailable", "no majority", [])
 
 
-async def test_what_waits_for_certainty_counts_against_its_sender(
+async def test_a_statement_awaiting_confirmation_counts_against_its_sender(
     told: s.Story[Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Or each of thousands at once would be looked at before the first is refused."""
@@ -115,7 +115,7 @@ async def test_what_waits_for_certainty_counts_against_its_sender(
     assert len(looks) == 2 * (REJECTIONS_MAX - 1)
 
 
-async def test_who_sends_them_without_end_has_to_wait(told: s.Story[Any]) -> None:
+async def test_a_sender_of_many_invalid_payloads_is_rate_limited(told: s.Story[Any]) -> None:
     """To look at one takes time that every other sender waits for."""
     metrics, clock = Metrics("kz-kgd-1"), HandClock(1_000_000)
     checks = SignatureChecks(lambda issuer, kid: c.KEYS[issuer], metrics, ThreadPoolExecutor(1))
@@ -131,7 +131,7 @@ async def test_who_sends_them_without_end_has_to_wait(told: s.Story[Any]) -> Non
     assert asked.raws == []
 
 
-def test_a_block_that_is_written_meanwhile_is_no_fault(told: s.Story[Any]) -> None:
+def test_a_concurrent_block_write_causes_no_error(told: s.Story[Any]) -> None:
     """Its deadlines may be there in part."""
     chain = told.book.chain
     hour = chain.last_block.time_ms // 3_600_000 if chain.last_block is not None else 0

@@ -1,4 +1,4 @@
-"""How fast one participant may have statements rejected. Attacks first."""
+"""The rate limit on one participant's rejected statements."""
 
 from __future__ import annotations
 
@@ -32,14 +32,14 @@ def flood(limits: RejectionLimits, clock: HandClock, seconds: int, a_second: int
     return ordered
 
 
-def test_one_that_floods_gets_its_burst_and_then_a_trickle() -> None:
+def test_a_flooding_participant_gets_its_burst_and_then_a_trickle() -> None:
     clock = HandClock(START_MS)
     limits = RejectionLimits(clock)
     assert flood(limits, clock, 60, 1000) <= REJECTIONS_MAX + 60 * REJECTIONS_PER_S
     assert limits.limited() == [THIEF]
 
 
-def test_what_is_under_way_counts_too_so_a_bucket_is_not_overdrawn_by_a_full_queue() -> None:
+def test_statements_in_flight_count_so_a_full_queue_cannot_overdraw_a_bucket() -> None:
     clock = HandClock(START_MS)
     limits = RejectionLimits(clock)
     limits.rejected(THIEF, START_MS)
@@ -52,7 +52,7 @@ def test_what_is_under_way_counts_too_so_a_bucket_is_not_overdrawn_by_a_full_que
     assert limits.wait_ms(THIEF) == 0
 
 
-def test_whoever_is_accepted_is_never_limited() -> None:
+def test_a_participant_without_rejections_is_never_limited() -> None:
     limits = RejectionLimits(HandClock(START_MS))
     for _ in range(50_000):
         assert limits.wait_ms("kz/gate/g-1") == 0
@@ -60,10 +60,10 @@ def test_whoever_is_accepted_is_never_limited() -> None:
     for _ in range(50_000):
         limits.ended("kz/gate/g-1")
     assert limits.limited() == []
-    assert not limits._under_way
+    assert not limits._in_flight
 
 
-def test_one_does_not_pay_for_another() -> None:
+def test_participants_have_separate_buckets() -> None:
     clock = HandClock(START_MS)
     limits = RejectionLimits(clock)
     flood(limits, clock, 5, 1000)
@@ -71,7 +71,7 @@ def test_one_does_not_pay_for_another() -> None:
     assert limits.wait_ms("kz/truck/t-2") == 0
 
 
-def test_blocks_of_long_ago_executed_now_limit_nobody() -> None:
+def test_old_blocks_executed_during_catch_up_limit_nobody() -> None:
     """Catching up, a validator executes months in minutes."""
     limits = RejectionLimits(HandClock(START_MS))
     for hour in range(3 * REJECTIONS_MAX):
@@ -79,7 +79,7 @@ def test_blocks_of_long_ago_executed_now_limit_nobody() -> None:
     assert limits.wait_ms(THIEF) == 0
 
 
-def test_there_is_an_end_to_the_waiting_and_to_the_memory() -> None:
+def test_waiting_time_and_memory_are_bounded() -> None:
     clock = HandClock(START_MS)
     limits = RejectionLimits(clock)
     for _ in range(100_000):

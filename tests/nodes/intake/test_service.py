@@ -10,7 +10,7 @@ from comity.api.proto import validator_pb2
 from comity.nodes.intake.service import PAGE_MAX_BYTES, ValidatorService
 
 
-def test_evidence_that_fits_no_single_message_is_given_in_several_each_bundle_once() -> None:
+def test_evidence_too_large_for_one_message_is_paged_without_duplicates() -> None:
     size_bytes = PAGE_MAX_BYTES // 5
     # In the order of their files, which is not that of their ids.
     kept = [validator_pb2.EvidenceBundle(id=f"{each:064x}", bundle=bytes(size_bytes)) for each in (5, 2, 9, 1, 7, 3)]

@@ -1,4 +1,4 @@
-"""What becomes of statements that a gateway hands in: answered once each, and ordered only if a known key signed."""
+"""Each submitted statement is answered once, and ordered only if a known key signed it."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ async def submitted(
     return await answers_of(statements, node.chain, checks, limits, node.metrics, **more)
 
 
-async def test_what_no_known_key_signed_is_answered_and_never_ordered(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_statement_with_an_unknown_key_is_refused_and_never_ordered(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comity.nodes.intake.submissions.KEY_LOOK_S", 0.01)
     stranger = PrivateKey.generate()
     forged = sign_statement(
@@ -53,7 +53,7 @@ async def test_what_no_known_key_signed_is_answered_and_never_ordered(monkeypatc
     assert asked.raws == []
 
 
-async def test_a_validator_that_stops_looks_at_nothing_again(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_stopping_validator_cancels_its_retries(monkeypatch: pytest.MonkeyPatch) -> None:
     """The threads that check are gone by then."""
     monkeypatch.setattr("comity.nodes.intake.submissions.KEY_LOOK_S", 0.05)
     node = World().node()
@@ -92,7 +92,7 @@ async def test_a_validator_that_stops_looks_at_nothing_again(monkeypatch: pytest
     [(ConnectionError("server stopped"), ("submit_stream_broken", "info")), (None, ("submit_stream_failed", "error"))],
     ids=["a stream that breaks off", "a fault of ours"],
 )
-async def test_only_a_fault_of_ours_is_an_error_in_the_log(request_: Any, said: tuple[str, str]) -> None:
+async def test_only_an_internal_fault_is_logged_as_an_error(request_: Any, said: tuple[str, str]) -> None:
     node = World().node()
     checks = SignatureChecks(lambda issuer, kid: None, node.metrics, ThreadPoolExecutor(1))
     queue: Any = Asked()
@@ -127,7 +127,7 @@ async def test_a_statement_whose_key_becomes_known_a_moment_later_is_ordered(mon
     assert asked.raws == [statement.raw]
 
 
-async def test_a_key_that_only_the_others_know_yet_is_not_called_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_key_that_only_peers_know_yet_is_not_refused_as_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
     """Cut off since before the enrolment, a validator is ready as far as it can see."""
     monkeypatch.setattr("comity.nodes.intake.submissions.KEY_LOOK_S", 0.001)
     key = PrivateKey.generate()
@@ -154,7 +154,7 @@ async def test_a_key_that_only_the_others_know_yet_is_not_called_unknown(monkeyp
     assert asked.raws == [statement.raw]
 
 
-async def test_who_has_had_too_much_rejected_is_told_when_to_come_again_and_nobody_else_is() -> None:
+async def test_only_a_participant_with_too_many_rejections_is_told_to_retry_later() -> None:
     keys = {name: PrivateKey.generate() for name in ("kz/truck/t-1", "kz/truck/t-2")}
     statements = [position(key, name) for name, key in keys.items()]
     clock = HandClock(1_000_000)

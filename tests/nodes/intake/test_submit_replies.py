@@ -1,4 +1,4 @@
-"""What an answer to a gateway says on the wire."""
+"""The protobuf form of results sent to a gateway."""
 
 from __future__ import annotations
 
@@ -8,14 +8,14 @@ from comity.nodes.execution.executor import Rejected
 from comity.nodes.intake.submit_replies import DETAIL_MAX_CHARS, REPLY_MAX_RESULTS, to_result
 
 
-def test_a_rejection_carries_what_the_contracts_said() -> None:
+def test_a_rejection_carries_the_outcome_and_detail_from_the_contracts() -> None:
     detail = "gross_mass_g: expected 1 to 100000000, got 0"
     rejected = to_result(7, Rejected(Outcome.PAYLOAD_FIELD_OUT_OF_LIMITS, detail)).rejected
     assert (rejected.code, rejected.name, rejected.detail) == (108, "payload_field_out_of_limits", detail)
     assert to_result(7, Rejected(Outcome.KEY_REVOKED, None)).rejected.detail == ""
 
 
-def test_a_long_name_of_a_field_makes_no_long_answer() -> None:
+def test_a_long_field_name_is_truncated_in_the_result() -> None:
     name = "\U0001f69a" * 8_000
     result = to_result(1, Rejected(Outcome.PAYLOAD_FIELD_UNKNOWN, f"{name}: expected only place"))
     assert result.rejected.detail == name[:DETAIL_MAX_CHARS]
