@@ -1,13 +1,11 @@
-"""The log keys and CAs on which both authorities have decided, as they stand for this validator.
+"""Tracks which log keys and CAs are currently valid, as both authorities have decided on the ledger.
 
-The ledger says which keys count (`contracts.governance.authority_keys`). The keys themselves are in files.
+The ledger says which keys are valid (`contracts.governance.authority_keys`). The keys themselves are in files, which
+this module never changes; `to_do` tells the operator which file to add or replace.
 
-Promises: a CA is believed from the block on from which the ledger says that it counts, not earlier. There is one
-exception: a CA that this ledger does not know yet is believed if the configuration names it (`ca_sha256`). Otherwise
-nobody could reach a validator that was away for longer than an overlap, or that joins after one. `to_do` tells the
-operator which file to add or replace.
-
-Does not: change any file or key.
+A CA is trusted from the block at which the ledger makes it valid, and not earlier. The one exception is a CA that this
+ledger does not know yet and that the configuration names (`ca_sha256`). Without it, a validator that was offline for
+longer than an overlap, or that joins after one, could not be reached.
 """
 
 from __future__ import annotations
@@ -30,7 +28,7 @@ SHOWN_HEX_DIGITS = 16
 
 
 class KeysInForce:
-    """See the module. `follow` with every block that was executed."""
+    """Tracks the currently valid log keys and trusted CAs. Call `follow` for every executed block."""
 
     def __init__(
         self,
@@ -41,27 +39,27 @@ class KeysInForce:
         height: int,
         time_ms: int,
     ) -> None:
-        """`certificate`: the validator's own, PEM."""
+        """Start at a given height and time. `certificate` is the validator's own, in PEM."""
         self._config = config
         self._identity = identity
         self._certificate = certificate
         self._entries = {entry.name: entry for entry in config.authorities}
         self.keys = keys
         self._height, self._time_ms = height, time_ms
-        self._believed = self._find_believed()
+        self._trusted = self._find_trusted()
 
     def follow(self, keys: AuthorityKeys, height: int, time_ms: int) -> bool:
-        """The ledger stands here now. Whether other CAs are believed, or other log keys known, than before."""
-        if keys is self.keys and not self._ends_by(time_ms):
+        """Advance to an executed block. Return whether the trusted CAs or the known log keys have changed."""
+        if keys is self.keys and not self._overlap_expired_by(time_ms):
             self._height, self._time_ms = height, time_ms
             return False
-        before = (self.keys.log_keys, self._believed)
+        before = (self.keys.log_keys, self._trusted)
         self.keys, self._height, self._time_ms = keys, height, time_ms
-        self._believed = self._find_believed()
-        return before != (self.keys.log_keys, self._believed)
+        self._trusted = self._find_trusted()
+        return before != (self.keys.log_keys, self._trusted)
 
-    def _ends_by(self, time_ms: int) -> bool:
-        """Whether an overlap has ended since the last block."""
+    def _overlap_expired_by(self, time_ms: int) -> bool:
+        """Return whether an old key's overlap period has expired since the last block."""
         return any(
             each.until_ms is not None and self._time_ms < each.until_ms <= time_ms
             for tenures in (*self.keys.cas.values(), *self.keys.log_keys.values())
@@ -71,16 +69,16 @@ class KeysInForce:
     # --- CAs ---------------------------------------------------------------------------------------------------------
 
     def cas(self) -> dict[str, bytes]:
-        """The CA certificates that are believed, of each party of the configuration, PEM; empty where none counts."""
-        return {name: b"".join(pems) for name, pems in self._believed.items()}
+        """Return the trusted CA certificates of each configured party, in PEM; empty for a party that has none."""
+        return {name: b"".join(pems) for name, pems in self._trusted.items()}
 
-    def _find_believed(self) -> dict[str, tuple[bytes, ...]]:
-        return {name: self._believed_of(name) for name in self._identity.cas}
+    def _find_trusted(self) -> dict[str, tuple[bytes, ...]]:
+        return {name: self._trusted_of(name) for name in self._identity.cas}
 
-    def _believed_of(self, name: str) -> tuple[bytes, ...]:
+    def _trusted_of(self, name: str) -> tuple[bytes, ...]:
         files = self._identity.cas[name]
         if name not in self.keys.cas:
-            return tuple(files.values())  # of a neutral party, whose CA its membership names
+            return tuple(files.values())  # a neutral party, whose CA is named in the membership
         hashes = list(self.keys.cas_at(name, self._height, self._time_ms))
         named = self._entries[name].ca_sha256
         known = {each.value for each in self.keys.cas[name]}
@@ -91,7 +89,7 @@ class KeysInForce:
     # --- log keys ----------------------------------------------------------------------------------------------------
 
     def known_to(self, policy: Policy, authority: str) -> Policy:
-        """A policy that also knows every log key that the authority ever had: our own disk has notes of all times."""
+        """Extend a policy with every log key that an authority has ever had, to verify our stored notes of any age."""
         origin = self._identity.genesis.origin
         found = {log.key.public_key for log in policy.logs}
         named = (log.key for log in self._identity.policy.logs)
@@ -99,10 +97,10 @@ class KeysInForce:
         new = {key.public_key: Log(key) for key in keys if key.public_key not in found}
         return replace(policy, logs=(*policy.logs, *new.values())) if new else policy
 
-    # --- in words ----------------------------------------------------------------------------------------------------
+    # --- operator actions ---------------------------------------------------------------------------------------------
 
     def to_do(self) -> list[str]:
-        """What an operator has to see to, what is overdue first."""
+        """Return the actions that the operator must take about keys and certificates, overdue ones first."""
         return [*self._log_key_to_do(), *self._ca_to_do(), *self._certificate_to_do()]
 
     def _log_key_to_do(self) -> list[str]:
@@ -152,14 +150,14 @@ class KeysInForce:
         return found
 
     def _certificate_to_do(self) -> list[str]:
-        """Whether our own certificate will be taken, or is taken, by the others."""
+        """Return an action if our own certificate is not from the current CA, so that peers refuse it now or will."""
         name = self._config.authority
         if not self.keys.cas.get(name):
             return []
         present, files = self.keys.cas[name][-1], self._identity.cas.get(name, {})
         if not present.from_height or present.value not in files or _issued(self._certificate, [files[present.value]]):
             return []
-        counts = _issued(self._certificate, self._believed.get(name, ()))
+        counts = _issued(self._certificate, self._trusted.get(name, ()))
         since = f"of the CA before the one that is in force since height {present.from_height}"
         taken = "is valid only during the overlap" if counts else "is refused by the others"
         return [f"{self._config.certificate} is {since} and {taken}: put one of the present CA in its place"]
@@ -170,7 +168,7 @@ def _short(key: bytes) -> str:
 
 
 def _issued(certificate: bytes, cas: Sequence[bytes]) -> bool:
-    """Whether one of these CAs issued a certificate, all PEM. What cannot be read was issued by nobody."""
+    """Return whether one of these CAs issued a certificate, all in PEM. An unreadable certificate gives False."""
     try:
         own = x509.load_pem_x509_certificate(certificate)
     except ValueError:
@@ -185,7 +183,7 @@ def _issued(certificate: bytes, cas: Sequence[bytes]) -> bool:
 
 
 def read_keys_in_force(config: ValidatorConfig, identity: Identity, chain: Chain, files: Files) -> KeysInForce:
-    """What counts where a ledger stands now."""
+    """Load the log keys and CAs that are valid at the ledger's last block."""
     last, genesis = chain.last_block, identity.genesis
     keys = read_authority_keys(chain.state, [authority.name for authority in genesis.authorities])
     place = (0, genesis.time_ms) if last is None else (last.height, last.time_ms)

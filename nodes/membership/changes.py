@@ -1,15 +1,15 @@
-"""Has a signed change of the membership ordered, and makes it take effect in all parts of this validator.
+"""Gets a signed membership change ordered, and applies it to all components of this validator.
 
-`Changes` takes the change, has the leader propose it, and waits for the result. When another membership is in force,
-for whatever reason, it tells the transport whom to connect to and whom to believe, finality whose cosignatures count,
-and the ordering whether this validator may lead. If this validator was removed, its process ends (`on_removed`), a
-moment later, so that the others can still hear from it.
+A submitted change goes to the leader, and the caller waits for the result. Whenever the membership changes, the
+transport learns which peers to connect to and trust, finality learns whose cosignatures count, and ordering learns
+whether this validator may lead. If this validator was removed, its process exits (`on_removed`) after a short delay, so
+that peers still receive its last messages.
 
-A recovery, for an authority that has lost all its validators, has no leader who could propose it. Each validator that
-gets one keeps it, shows it to all others again and again, and helps to elect a leader who appends it to the Raft log
+A recovery, for an authority that has lost all its validators, has no leader to propose it. Each validator that receives
+one stores it, broadcasts it repeatedly, and helps to elect a leader that appends it to the Raft log
 (`consensus.configuration`).
 
-Promises: a change happens once. If you submit it again, you learn what became of it.
+A change is applied once. Submitting it again returns its outcome.
 """
 
 from __future__ import annotations
@@ -38,22 +38,22 @@ from comity.nodes.protocol_versions import Feature, NotSpokenByAll, Versions
 from comity.nodes.transport._interface import Transport
 from comity.nodes.transport.misbehaviour import MisbehaviourTracker
 
-# The leader answers at once, so this is a leader that is gone, or that has just changed.
+# A leader responds immediately, so a timeout means that it has failed or just changed.
 ANSWER_TIMEOUT_S = 3.0
-# Then the change has to be committed, and a joint one left.
+# Time for the change to be committed, and for a joint configuration to be left.
 COMMIT_TIMEOUT_S = 8.0
-# Who is removed stays so long, for the others to hear from it that the change is committed.
+# A removed validator keeps running this long, so that peers learn from it that the change is committed.
 REMOVED_GRACE_S = 2.0
-# Who has left stays connected so long; later it hears when it asks.
+# A removed peer stays connected this long. After that it learns of its removal when it connects.
 LEAVING_S = 5.0
 MAX_WAITING = 16
 
 
 class State(Enum):
-    """What became of a change that was handed in."""
+    """The state of a submitted membership change."""
 
     COMMITTED = "committed"
-    # Proposed, and not committed yet as far as is known here: ask again.
+    # Proposed, but not yet known to be committed: submit it again to check.
     PROPOSED = "proposed"
     REFUSED = "refused"
 
@@ -101,7 +101,7 @@ class ChangeDependencies:
 
 
 class Changes:
-    """See the module. Belongs to the event loop."""
+    """Submits membership changes and applies them to this validator. Use on the event loop."""
 
     def __init__(
         self,
@@ -121,14 +121,14 @@ class Changes:
         self._changed = asyncio.Event()
         self._connected: dict[str, PeerEntry] = {}
         self._leaving: dict[str, PeerEntry] = {}
-        # What each peer said last that it had executed.
+        # The executed ledger size that each peer last reported.
         self._sizes: dict[str, int] = {}
         self._log = structlog.get_logger().bind(part="membership")
 
-    # --- what follows from the register ------------------------------------------------------------------------------
+    # --- applying the membership --------------------------------------------------------------------------------------
 
     def take_effect(self) -> None:
-        """The register in force, or how far it is committed, may be another: tell everybody here."""
+        """Update all components after the membership, or its committed part, may have changed."""
         part = self._participation
         self._follow_recovery()
         self._node.transport.set_peers(self._peers(), part.callers(), part.cas())
@@ -142,7 +142,7 @@ class Changes:
             asyncio.get_running_loop().call_later(REMOVED_GRACE_S, self._on_removed, why)
 
     def _follow_recovery(self) -> None:
-        """A newcomer has nothing to ask of the lost, and votes for whoever has a log."""
+        """Pass a pending recovery to Raft. A newcomer does not need it: it votes for any candidate that has a log."""
         recovery = None if self._participation.role is None else self._roster.recovery()
         try:
             self._node.ordering.recover(*(recovery or (None, None)))
@@ -150,28 +150,28 @@ class Changes:
             self._log.error("recovery_refused", reason=str(error))
 
     def remind(self) -> None:
-        """Show everybody a recovery that is under way, once more: all who are left have to know of it."""
+        """Broadcast a pending recovery again: all remaining validators must learn of it."""
         recovery = self._roster.recovery()
         if recovery is not None:
             message = peer_pb2.MembershipChange(note=recovery[0].authorisation)
             self._node.transport.broadcast(peer_pb2.Envelope(membership_change=message))
 
     def _peers(self) -> list[PeerEntry]:
-        """Whom to connect to: who left stays for a moment, to hear that it is final."""
+        """Return the peers to connect to. A removed peer is kept briefly, so that it learns of the commit."""
         wanted = {peer.name: peer for peer in self._participation.peers()}
         for name, peer in self._connected.items():
             if name not in wanted and name not in self._leaving:
                 self._leaving[name] = peer
-                asyncio.get_running_loop().call_later(LEAVING_S, self._gone, name)
+                asyncio.get_running_loop().call_later(LEAVING_S, self._disconnect, name)
         self._connected = wanted
         return [*wanted.values(), *(peer for name, peer in self._leaving.items() if name not in wanted)]
 
-    def _gone(self, name: str) -> None:
+    def _disconnect(self, name: str) -> None:
         del self._leaving[name]
         self.take_effect()
 
     def in_force(self) -> None:
-        """As `take_effect`, when the order has just said that something changed."""
+        """Log the new membership that Raft has reported, and apply it."""
         register = self._roster.register
         self._log.info(
             "membership_in_force",
@@ -183,16 +183,16 @@ class Changes:
         )
         self.take_effect()
 
-    # --- a change is handed in ---------------------------------------------------------------------------------------
+    # --- submitting a change ------------------------------------------------------------------------------------------
 
     async def submit(self, note: bytes) -> Outcome:
-        """Have a signed change ordered, and wait for that. Any validator takes it."""
+        """Submit a signed change for ordering, and wait for the outcome. Works on any validator."""
         number = 0
         try:
             change, _ = split_change(note[: MAX_CHANGE_BYTES + 1])
             number = change.number
-            # By the keys of the register that it applies to: they may have changed since, and by it. Where we have not
-            # heard of that one yet, whoever leads has.
+            # Verify with the keys of the register that it applies to, which may have changed since. If we do not know
+            # that register yet, the leader verifies it.
             applies_to = self._roster.knows(number - 1) or (self._roster.register if change.recovery else None)
             if applies_to is not None:
                 verify_change(applies_to, note)
@@ -208,7 +208,7 @@ class Changes:
                 if change.recovery:
                     refused = self._recover(change, note)
                 else:
-                    refused = await self._hand_over(change, note)
+                    refused = await self._send_to_leader(change, note)
                 if refused is not None:
                     return refused
             return await self._await_commit(change, note)
@@ -216,11 +216,15 @@ class Changes:
             self._waiting -= 1
 
     def _recover(self, change: Change, note: bytes) -> Outcome | None:
-        """Keep a recovery and follow it. None if that is done."""
+        """Store a recovery and take part in it. Return a refusal, or None on success."""
         lost = [step.name for step in change.steps if step.verb is Verb.LOST]
         there = sorted(self._node.reachable().intersection(lost))
         if there:
-            return _refused(change.number, "not_lost", f"{', '.join(there)} can be reached: stop what is not to vote")
+            return _refused(
+                change.number,
+                "not_lost",
+                f"{', '.join(there)} can be reached: stop every validator that the recovery declares lost",
+            )
         members = self._roster.members()
         silent = [name for name in members if self._node.versions.said(name) is None]
         try:
@@ -236,7 +240,7 @@ class Changes:
         return None
 
     def _take_recovery(self, peer: str, note: bytes) -> None:
-        """A peer was handed one. It does not say that it was ordered, so it is nothing that the peer vouches for."""
+        """Store a recovery that a peer has forwarded. An invalid one is no offence: the peer does not vouch for it."""
         try:
             if self._roster.learn_recovery(note):
                 self._log.warning("recovery", shown_by=peer, number=self._roster.newest_number)
@@ -244,8 +248,8 @@ class Changes:
         except LedgerError as error:
             self._log.info("recovery_not_taken", peer=peer, reason=str(error))
 
-    async def _hand_over(self, change: Change, note: bytes) -> Outcome | None:
-        """To whoever leads. None if it is proposed."""
+    async def _send_to_leader(self, change: Change, note: bytes) -> Outcome | None:
+        """Pass a change to the leader. Return a refusal, or None if it may have been proposed."""
         ordering = self._node.ordering
         if ordering.leading:
             answer = self._propose(note)
@@ -262,7 +266,7 @@ class Changes:
                 async with asyncio.timeout(ANSWER_TIMEOUT_S):
                     answer = await future
             except TimeoutError:
-                return None  # it may have been proposed all the same: see whether it comes
+                return None  # it may still have been proposed: wait for the commit
             finally:
                 del self._answers[digest]
         return _refused(change.number, answer.refused, answer.detail) if answer.refused else None
@@ -274,7 +278,7 @@ class Changes:
                 while roster.committed.number < change.number or roster.joint:
                     await self._changed.wait()
         if roster.committed.number < change.number:
-            missing = self._silent(change) if change.recovery else [*self._node.missing_authorities()]
+            missing = self._unreachable_for(change) if change.recovery else [*self._node.missing_authorities()]
             because = f": {', '.join(missing)} cannot be reached" if missing else ""
             return Outcome(State.PROPOSED, change.number, detail=f"not committed yet{because}; submit it again to ask")
         if roster.notes(change.number - 1)[0] != note:
@@ -285,27 +289,27 @@ class Changes:
             return Outcome(State.PROPOSED, change.number, detail="committed; the old members must still agree")
         return Outcome(State.COMMITTED, change.number)
 
-    def _silent(self, recovery: Change) -> list[str]:
-        """Who has to take part in a recovery, or may, and cannot be reached."""
+    def _unreachable_for(self, recovery: Change) -> list[str]:
+        """Return the unreachable validators that must or may take part in a recovery."""
         lost = {step.name for step in recovery.steps if step.verb is Verb.LOST}
         members = self._roster.known().values()
         voters = {each.name for each in members if each.role is not Role.OBSERVER}
-        # Newcomers are no members yet.
+        # Newcomers are not members yet.
         others = voters - lost - self._node.reachable()
         return sorted(name for name in others if not self._node.transport.reachable(name))
 
     def _propose(self, note: bytes) -> peer_pb2.MembershipAnswer:
-        """As the leader. What is wrong with the change, and what is not as it has to be, is in the answer."""
+        """Propose a change as the leader. If it is invalid or cannot be proposed now, the answer gives the reason."""
         answer = peer_pb2.MembershipAnswer(change=sha256(note).digest())
         register = self._roster.register
         try:
             change, _ = split_change(note)
             if register.number >= change.number:
-                return answer  # the sender will see whether it is this one
+                return answer  # the sender checks whether that number went to its change
             verify_change(register, note)
             register.after_new(change, self._participation.of_authorities())
             proposal = change_of(register, change, note)
-            # Somebody who is about to leave holds nothing back, and who comes has not spoken yet.
+            # Ignore the versions of members that are leaving, and of those that have never announced one.
             leaving = [step.name for step in change.steps if step.verb is Verb.REMOVE]
             silent = [name for name in self._roster.members() if self._node.versions.said(name) is None]
             self._node.versions.require(Feature.MEMBERSHIP_CHANGES, leaving=[*leaving, *silent])
@@ -326,7 +330,7 @@ class Changes:
     # --- peers -------------------------------------------------------------------------------------------------------
 
     def take(self, peer: str, envelope: peer_pb2.Envelope) -> None:
-        """A message about the membership."""
+        """Handle a peer's message about the membership."""
         kind = envelope.WhichOneof("body")
         if kind == "membership_notes":
             self.learn(peer, list(envelope.membership_notes.notes))
@@ -348,14 +352,14 @@ class Changes:
             return False
 
     def tell(self, peer: str, number: int) -> None:
-        """A peer knows of so many changes: show it those that it lacks."""
+        """Send a peer that knows `number` changes the committed ones that it lacks."""
         notes = self._roster.notes(number)
         if notes:
             message = peer_pb2.MembershipNotes(notes=notes)
             self._node.transport.send(peer, peer_pb2.Envelope(membership_notes=message))
 
     def learn(self, peer: str, notes: list[bytes], stranger_of: str | None = None) -> None:
-        """A peer shows us changes that we lack; or a stranger does, certified by the CA of that party."""
+        """Process changes from a peer, or from an unknown validator certified by the CA of `stranger_of`."""
         try:
             if self._roster.learn(notes, peer, stranger_of):
                 self._log.info("membership_learnt", peer=peer, number=self._roster.newest_number)
@@ -363,16 +367,16 @@ class Changes:
         except LedgerError as error:
             self._log.warning("membership_notes_refused", peer=peer, reason=str(error))
             if stranger_of is None and isinstance(error, Malformed | Untrue):
-                self._node.offences.add(peer, "changes of the membership that do not hold")
+                self._node.offences.add(peer, "invalid membership changes")
 
-    # --- in words ----------------------------------------------------------------------------------------------------
+    # --- status -------------------------------------------------------------------------------------------------------
 
     def heard(self, peer: str, executed_size: int) -> None:
-        """How far a peer says it is."""
+        """Record the executed ledger size that a peer has reported."""
         self._sizes[peer] = executed_size
 
     def report(self) -> validator_pb2.Membership:
-        """Who belongs to the order, and how far each is."""
+        """Return the members with their roles, reachability and progress."""
         node, roster = self._node, self._roster
         register, size = roster.register, node.ledger_size()
         reachable, leader = node.reachable(), node.ordering.leader

@@ -1,14 +1,13 @@
-"""Reads who a validator is, from the files that its configuration names, and checks them against the genesis record.
+"""Loads a validator's identity from the files that its configuration names, and checks it against the genesis record.
 
-A validator that is in no membership yet is a newcomer. It follows the others, and takes part when a change has added
-it.
+A validator that is not in any membership yet is a newcomer. It follows the others, and takes part once a change has
+added it.
 
 The policy file and the log key may be newer than the folder. What the files cannot confirm is checked against the
 validator's own data (`check_against_own_data`), so that no file has to be copied by hand after a change.
 
-Promises: a validator does not sign for another one, trust a CA on which the authorities have not agreed, or join
-another network, because a file was mixed up. This is checked before anything is signed, and the `ConfigError` says
-which file to look at.
+A mixed-up file cannot make a validator sign as another one, trust a CA that the authorities have not agreed on, or join
+another network. This is checked before anything is signed, and the `ConfigError` names the file.
 """
 
 from __future__ import annotations
@@ -45,29 +44,29 @@ class Identity:
     genesis_raw: bytes
     network: bytes
     policy: Policy
-    # None for a witness; the log key also for an observer that has none.
+    # Both are None for a witness. An observer may also lack the log key.
     cosigner_key: NoteSigner | None
     log_key: NoteSigner | None
-    # The one that is to take its place, if there is one.
+    # The key that is to replace `log_key`, if any.
     log_key_next: NoteSigner | None
-    # The certificates of each party's file, PEM, by their SHA-256. Whether they count is for the ledger to say.
+    # Each party's CA certificates in PEM, by SHA-256. The ledger decides which of them are trusted.
     cas: Mapping[str, Mapping[bytes, bytes]]
-    # As of genesis: where the order begins.
+    # The membership at genesis, with which the Raft log begins.
     membership: Membership
-    # The signed changes of the membership that the folder came with, verified.
+    # The verified membership changes that the folder was created with.
     notes: tuple[bytes, ...]
-    # Whose further cosignatures are collected, None without; and the own keys for them.
+    # The policy for extra cosignatures, if a file gives one, and our own keys for them.
     further_policy: Policy | None = None
     further_keys: tuple[SubtreeCosigner, ...] = ()
 
     @property
     def log_keys(self) -> tuple[NoteSigner, ...]:
-        """Those that we have, the present one first."""
+        """Our log keys, the current one first."""
         return tuple(key for key in (self.log_key, self.log_key_next) if key is not None)
 
     @property
     def signs_with_hardware(self) -> bool:
-        """Whether a signature may take a while, or fail."""
+        """Whether a key is in a hardware token, so that signing may be slow or fail."""
         keys = (self.cosigner_key, *self.log_keys)
         return any(key is not None and isinstance(key.signer, TokenSigner) for key in keys)
 
@@ -84,12 +83,15 @@ def _read(path: Path) -> bytes:
 
 
 def load_identity(config: ValidatorConfig) -> Identity:
-    """Raises ConfigError, and KeyUnavailable while a key's token is away."""
+    """Load and check a validator's keys, policy and genesis record.
+
+    Raises ConfigError, or KeyUnavailable while a key's hardware token is unavailable.
+    """
     raw = _read(config.genesis)
     try:
         genesis = Genesis.decode(raw)
     except LedgerError as error:
-        raise ConfigError(f"{config.genesis}: is no genesis record: {error}") from error
+        raise ConfigError(f"{config.genesis}: is not a genesis record: {error}") from error
     if genesis.origin != config.origin:
         raise ConfigError(f"{config.path}: origin: the genesis record says {genesis.origin!r}, got {config.origin!r}")
     policy, trusted_notes = _policy(config, genesis)
@@ -140,15 +142,15 @@ def _known_changes(config: ValidatorConfig, genesis: Genesis) -> tuple[tuple[byt
         notes = split_chain(_read(config.membership))
         return tuple(notes), verify_chain(genesis, notes)
     except LedgerError as error:
-        raise ConfigError(f"{config.membership}: changes of the membership do not hold: {error}") from error
+        raise ConfigError(f"{config.membership}: the membership changes are invalid: {error}") from error
 
 
 def _policy(config: ValidatorConfig, genesis: Genesis) -> tuple[Policy, tuple[bytes, ...]]:
-    """Return the plain policy of the file and, if it is a trust file, its changes of the membership."""
+    """Return the plain policy of the file and, if it is a trust file, its membership changes."""
     try:
         policy = parse_policy(_read(config.policy))
     except LedgerError as error:
-        raise ConfigError(f"{config.policy}: is no policy: {error}") from error
+        raise ConfigError(f"{config.policy}: is not a policy: {error}") from error
     if not isinstance(policy, TrustPolicy):
         return policy, ()
     if policy.genesis != genesis:
@@ -172,7 +174,7 @@ def _check_policy(config: ValidatorConfig, genesis: Genesis, policy: Policy, mem
 
 
 def _further(config: ValidatorConfig, genesis: Genesis) -> tuple[Policy | None, tuple[SubtreeCosigner, ...]]:
-    """Whose further cosignatures are collected, and our own keys for them."""
+    """Load the policy for extra cosignatures, and our own keys for them."""
     files = {
         "ml_dsa": (config.ml_dsa_key, MlDsaCosigner),
         "sm2": (config.sm2_key, Sm2Cosigner),
@@ -193,7 +195,7 @@ def _further(config: ValidatorConfig, genesis: Genesis) -> tuple[Policy | None, 
         try:
             key = kind.from_pem(_read(file))
         except LedgerError as error:
-            raise ConfigError(f"{file}: is no {kind.name} private key: {error}") from error
+            raise ConfigError(f"{file}: is not a valid {kind.name} private key: {error}") from error
         if policy is not None and all(witness.key != key.verifier(config.name) for witness in policy.witnesses):
             raise ConfigError(
                 f"{config.further.policy}: expected a witness line with the vkey of {file} for {config.name}"
@@ -206,9 +208,9 @@ def _further_policy(path: Path, genesis: Genesis) -> Policy:
     try:
         policy = parse_policy(_read(path))
     except LedgerError as error:
-        raise ConfigError(f"{path}: is no policy: {error}") from error
+        raise ConfigError(f"{path}: is not a policy: {error}") from error
     if isinstance(policy, TrustPolicy):
-        raise ConfigError(f"{path}: is a trust file: leave further.policy out to use the agreed further cosigners")
+        raise ConfigError(f"{path}: is a trust file: leave further.policy out to use the agreed extra cosigners")
     if not any(log.key.name == genesis.origin for log in policy.logs):
         raise ConfigError(f"{path}: expected a log line of {genesis.origin}")
     if not further_witnesses(policy):
@@ -222,9 +224,9 @@ def _further_policy(path: Path, genesis: Genesis) -> Policy:
 
 
 def _check_members(config: ValidatorConfig, genesis: Genesis, members: Mapping[str, Member]) -> None:
-    """What the configuration says of others, against what the registers say: a wrong name would never be reached."""
+    """Check the configured peers against the registers: a peer with a wrong name could never be reached."""
     configured = {peer.name: peer.authority for peer in config.peers}
-    # Who is in no register is to join by a change that is not made yet.
+    # A validator that is in no register is a newcomer, to be added by a later change.
     if config.name in members:
         configured[config.name] = config.authority
     known = {name: member.party for name, member in members.items()}
@@ -246,7 +248,7 @@ def _check_members(config: ValidatorConfig, genesis: Genesis, members: Mapping[s
 
 
 def _cas(config: ValidatorConfig, genesis: Genesis) -> dict[str, dict[bytes, bytes]]:
-    """The certificates of every file, each party's by their hash."""
+    """Load each party's CA certificates, keyed by their hash."""
     of_genesis = {authority.name: authority.ca_sha256 for authority in genesis.authorities}
     cas: dict[str, dict[bytes, bytes]] = {}
     for entry in config.authorities:
@@ -254,12 +256,13 @@ def _cas(config: ValidatorConfig, genesis: Genesis) -> dict[str, dict[bytes, byt
         try:
             found = certificates_by_sha256(_read(path))
         except ValueError as error:
-            raise ConfigError(f"{path}: is no certificate: {error}") from error
+            raise ConfigError(f"{path}: is not a certificate: {error}") from error
         expected = of_genesis.get(entry.name)
         if expected is not None and expected not in found and entry.ca_sha256 not in found:
             raise ConfigError(
-                f"{path}: is not the CA of {entry.name} that the genesis record names. Where another has taken its "
-                "place since, say its SHA-256 as ca_sha256 of that authority, as the other operators read it to you"
+                f"{path}: is not the CA of {entry.name} that the genesis record names. If that CA has been "
+                "replaced, confirm the new one's SHA-256 with the other operators and set it as ca_sha256 of "
+                "that authority"
             )
         cas[entry.name] = found
     return cas
@@ -282,7 +285,7 @@ def _check_keys(
     if cosigner_key is None:
         raise ConfigError(f"{config.path}: keys.cosigner: is missing")
     if log_key is None and (member is None or member.role is Role.VOTER):
-        raise ConfigError(f"{config.path}: keys.log: is missing: only an observer may do without")
+        raise ConfigError(f"{config.path}: keys.log: is missing: only an observer may omit it")
     if member is not None and member.cosigner_key != cosigner_key.public_key:
         raise ConfigError(f"{config.cosigner_key}: is not the key of {config.name} in the genesis record or its change")
 
@@ -298,7 +301,7 @@ def _check_log_key(
     if keys is not None:
         owners |= {each.value: each.authority for tenures in keys.log_keys.values() for each in tenures}
         owners |= {each.value: each.authority for each in keys.log_keys_waiting}
-    # A newcomer's key may be newer than the part of the ledger that it has. It signs with it only where that counts.
+    # A newcomer's key may be newer than its copy of the ledger. It signs with it only where the key is valid.
     is_founder = config.name in Register.of_genesis(genesis).members
     if owners.get(log_key.public_key, None if is_founder else config.authority) != config.authority:
         raise ConfigError(
@@ -322,12 +325,12 @@ def _check_next(
 
 
 def _key(place: KeyPlace) -> NoteSigner:
-    """Raises KeyUnavailable while a token is away, ConfigError for what will not be otherwise tomorrow."""
+    """Load a signing key. Raises KeyUnavailable while its hardware token is unavailable, otherwise ConfigError."""
     try:
         return NoteSigner.of(private_key(place))
     except OSError as error:
         raise ConfigError(f"{place}: cannot be read: {error.strerror or error}") from error
     except (LedgerError, PinRefused) as error:
-        raise ConfigError(f"{place}: is no Ed25519 private key that can be used: {error}") from error
+        raise ConfigError(f"{place}: is not a usable Ed25519 private key: {error}") from error
     except ModuleNotFoundError as error:
         raise ConfigError(f"{place}: needs {error.name}, which comes with the extra `pkcs11` of comity") from error

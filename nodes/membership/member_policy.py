@@ -1,4 +1,4 @@
-"""The policy by which people verify what the present members cosign."""
+"""Derives the verification policy from the current members."""
 
 from __future__ import annotations
 
@@ -19,10 +19,10 @@ def policy_of_members(
     *,
     majority: bool = False,
 ) -> str:
-    """The policy by which an authority's people verify: its own log key, and a cosignature of every authority's.
+    """Return the policy text for an authority's verifiers: its own log key, and cosignatures from every authority.
 
-    `log_key`: the one in force, if it is no longer that of the genesis record. `majority`: of the validators of each
-    authority more than half have to cosign, not any one (docs/design.md#how-many-validators-must-cosign).
+    `log_key` is the current key, if it has replaced the one in the genesis record. With `majority`, more than half of
+    each authority's validators must cosign instead of any one (docs/design.md#how-many-validators-must-cosign).
     """
     lines = [
         f"log {format_vkey(VerifierKey(genesis.origin, ED25519, log_key or member.log_key))}"
@@ -46,7 +46,7 @@ def policy_of_members(
 
 
 def wants_several(policy: Policy) -> bool:
-    """Whether of some authority one validator that cosigns is not enough."""
+    """Return whether a policy requires cosignatures from more than one validator of some authority."""
     validators = {witness.name for witness in policy.witnesses}.difference(
         witness.name for witness in further_witnesses(policy)
     )
@@ -54,5 +54,5 @@ def wants_several(policy: Policy) -> bool:
 
 
 def further_witnesses(policy: Policy) -> tuple[Witness, ...]:
-    """The cosigners of a policy that are no validators' classical keys: a third party is named with its URL."""
+    """Return a policy's extra cosigners: external witnesses, which have a URL, and keys of other algorithms."""
     return tuple(each for each in policy.witnesses if each.url is not None or each.key.algorithm != COSIGNATURE_V1)

@@ -1,24 +1,25 @@
-"""The members as one validator knows them: the membership by the Raft log, and everything that follows from it.
+"""Tracks the membership as one validator knows it, by following the Raft log.
 
-A change of the membership is an entry of the Raft log. It contains the note that the registrars of all authorities have
-signed (`ledger.tlog.membership`). It is in force as soon as it is *appended* (thesis section 4.1), and no longer if it
-is cut off again. `Roster` follows the log entry by entry. So it checks each change against the membership at that place
-in the log, whatever a leader says.
+A membership change is an entry of the Raft log that contains the note signed by the registrars of all authorities
+(`ledger.tlog.membership`). It is in force as soon as it is *appended* (thesis section 4.1), and is undone if the entry
+is truncated. `Roster` follows the log entry by entry, so it checks each change against the membership at that position,
+whatever a leader claims.
 
-Promises: it refuses an entry if not all authorities have signed its note, if the note is for another place in the log,
-or if it says something else than the steps for Raft. A committed change is written and synced before anything later is
-executed, because the log may then delete it. After a restart, these records and the changes that are still in the log
-give the same memberships.
+Guarantees:
+- An entry is refused if an authority has not signed its note, if the note is for another position in the log, or if the
+  note does not match the Raft steps.
+- A committed change is written and synced before anything later is executed, because the log may then be compacted.
+- After a restart, these records and the changes still in the log give the same memberships.
 
-Signed notes prove themselves, so it also takes them from any other validator (`learn`). By them a validator that was
-away for long learns who may connect, and a removed one learns why nobody talks to it. But a signed change may never
-have been ordered: two may have been signed for the same place, and one of them lost. So a change that others show only
-says whom to connect to. It counts as committed, and ends a validator that it removes, only when a member of *every*
-authority has shown it: one of them tells the truth. If two different changes with the same number are shown, the one
-that more authorities show is used.
+Signed notes are self-authenticating, so they are also accepted from any other validator (`learn`). From them, a
+validator that was offline for long learns who may connect, and a removed one learns of its removal. But a signed change
+may never have been ordered: two may have been signed for the same position, and one of them lost. So a change from a
+peer is only a *hint* about whom to connect to. It counts as committed, and stops a validator that it removes, only when
+a member of *every* authority has reported it, since one of them is honest. Of two different changes with the same
+number, the one that more authorities report is used.
 
-Records, in the store of the Raft log: `m/` + number (8 bytes, big-endian): index in the log, and the note. Index 0
-means that another validator has shown it, and it is not in our log yet.
+Records, in the store of the Raft log: `m/` + number (8 bytes, big-endian) -> index in the log, and the note. Index 0
+marks a hint that is not in our log yet.
 """
 
 from __future__ import annotations
@@ -50,15 +51,15 @@ from comity.nodes.transport.certificates import certificate_pem
 _RECORD = b"m/"
 _NUMBER_BYTES = 8
 MAX_RECORD_BYTES = MAX_CHANGE_BYTES + 64
-# Notes handed out at once: all that there can be, as long as they fit a message.
+# The most bytes of notes sent at once. They must fit into one message.
 MAX_NOTES_BYTES = 8 * 1024 * 1024
-# That were verified and are remembered: a registrar can sign one change in as many ways as it likes.
+# Size of the cache of verified notes. It needs a limit: a registrar can sign one change in many ways.
 MAX_VERIFIED_NOTES = 1024
 
 
 @dataclass(frozen=True, slots=True)
-class _Placed:
-    """A register and the entry of the order that brought it."""
+class _IndexedRegister:
+    """A register, with the Raft index and the signed note of the change that produced it."""
 
     index: int
     register: Register
@@ -66,7 +67,7 @@ class _Placed:
 
 
 def configuration_of(register: Register) -> Configuration:
-    """The register as consensus knows it."""
+    """Convert a register into a Raft configuration."""
     return Configuration(
         {member.name: member.party for member in register.of(Role.VOTER)},
         frozenset(member.name for member in register.of(Role.WITNESS)),
@@ -75,12 +76,12 @@ def configuration_of(register: Register) -> Configuration:
 
 
 def steps_of(register: Register, change: Change) -> tuple[consensus.ChangeStep, ...]:
-    """The steps of a change as consensus takes them."""
+    """Convert the steps of a signed change into Raft configuration steps."""
     steps = []
     after = register.after(change)
     for step in change.steps:
         if step.signer is not None:
-            continue  # who signs is nothing to the order
+            continue  # a registrar's key does not concern Raft
         if step.verb in (Verb.REMOVE, Verb.LOST):
             steps.append(consensus.ChangeStep(ChangeAction.REMOVE, step.name, None))
             continue
@@ -96,47 +97,47 @@ def steps_of(register: Register, change: Change) -> tuple[consensus.ChangeStep, 
 
 
 def change_of(register: Register, change: Change, note: bytes) -> ConfigurationChange:
-    """What the leader proposes for a signed change."""
+    """Return the Raft configuration change that the leader proposes for a signed change."""
     return ConfigurationChange(steps_of(register, change), note, change.recovery)
 
 
 def _check_certificates(change: Change) -> None:
-    """The CA of a neutral party is one: TLS is to believe it."""
+    """Check that each neutral party's CA in a change is a valid certificate, because TLS will trust it."""
     for step in change.steps:
         if step.member is not None and step.member.ca_certificate:
             try:
                 certificate_pem(step.member.ca_certificate)
             except ValueError as error:
-                raise Untrue("bad_certificate", f"CA of {step.member.party} is no certificate: {error}") from error
+                raise Untrue("bad_certificate", f"CA of {step.member.party} is not a certificate: {error}") from error
 
 
 class Roster:
-    """See the module. Belongs to the event loop."""
+    """Tracks the current, committed and reported memberships, and validates changes. Use on the event loop."""
 
     def __init__(self, genesis: Genesis, store: Store) -> None:
-        """Reads the records of what is known; `replay` then follows the log. Raises UnknownDurableState."""
+        """Load the stored changes; call `replay` next. Raises UnknownDurableState."""
         self._store = store
-        self._placed = [_Placed(0, Register.of_genesis(genesis), b"")]
-        # Changes beyond the committed ones that peers showed us: there they are committed.
-        self._hints: list[_Placed] = []
+        self._placed = [_IndexedRegister(0, Register.of_genesis(genesis), b"")]
+        # Changes beyond our committed ones, which peers report as committed.
+        self._hints: list[_IndexedRegister] = []
         for number, index, note in self._read_records():
             before = self._hints[-1] if self._hints else self._placed[-1]
             try:
                 register = before.register.after(verify_change(before.register, note))
             except LedgerError as error:
-                raise UnknownDurableState(f"record of membership change {number} does not hold: {error}") from error
+                raise UnknownDurableState(f"record of membership change {number} is invalid: {error}") from error
             if index and self._hints:
-                raise UnknownDurableState(f"record of membership change {number} follows one without a place")
-            (self._placed if index else self._hints).append(_Placed(index, register, note))
+                raise UnknownDurableState(f"record of membership change {number} follows one without a Raft index")
+            (self._placed if index else self._hints).append(_IndexedRegister(index, register, note))
         self._recorded = len(self._placed) - 1
-        # What each peer showed beyond what is committed here, since the start: the notes from that number on.
-        self._shown: dict[str, tuple[int, tuple[bytes, ...]]] = {}
-        # Whose those are that we know by nothing but what they showed.
+        # By peer: the notes beyond our committed ones that it has sent since startup, and the number that they follow.
+        self._reported: dict[str, tuple[int, tuple[bytes, ...]]] = {}
+        # The parties of peers that we know only from the notes that they sent.
         self._strangers: dict[str, str] = {}
         self._verified_notes: dict[tuple[bytes, bytes], Change] = {}
-        # So many of the hints a member of every authority has shown.
+        # How many of the hints a member of every authority has reported.
         self._vouched = 0
-        # Registers that an append leads to while consensus decides whether to take it.
+        # The registers that an incoming append would produce, while Raft decides whether to accept it.
         self._offered: dict[bytes, Register] = {}
         self._joint = False
         # The indexes of the configuration entries that this process has seen in the log, ascending.
@@ -157,7 +158,7 @@ class Roster:
 
     @property
     def joint(self) -> bool:
-        """Whether the members of before still have a say."""
+        """Whether a joint configuration is in force, so that the previous members still vote."""
         return self._joint
 
     @property
@@ -171,7 +172,7 @@ class Roster:
         hinted = self._hints[-1].register if self._hints else self.register
         return max(self.register, hinted, key=lambda register: register.number)
 
-    # --- who ---------------------------------------------------------------------------------------------------------
+    # --- members ------------------------------------------------------------------------------------------------------
 
     @property
     def register(self) -> Register:
@@ -180,12 +181,12 @@ class Roster:
 
     @property
     def committed(self) -> Register:
-        """The newest register that cannot be taken back."""
+        """The newest committed register."""
         return self._placed[self._recorded].register
 
     @property
     def index(self) -> int:
-        """Where in the order the register in force came about."""
+        """The Raft index of the change that produced the register in force."""
         return self._placed[-1].index
 
     @property
@@ -194,27 +195,27 @@ class Roster:
         return self._placed[-1].note
 
     def members(self) -> dict[str, Member]:
-        """All that take part: during a joint change those of both sides, as they are in the newer."""
+        """Return all members. During a joint change that includes the old ones; the new roles take precedence."""
         found = dict(self.register.members)
         if self._joint and len(self._placed) > 1:
             found = {**self._placed[-2].register.members, **found}
         return found
 
     def voters(self) -> dict[str, Member]:
-        """Those whose cosignatures count: the voters of the authorities in one register, whose change is committed, and
-        that of before until a joint change is left.
+        """Return the voters whose cosignatures count: those of the committed register, or the old one while it is
+        joint.
 
-        What was final by a change that is cut off again, or by one authority's new voter and the other's old one, would
-        be so by no register that there is, and by no policy file.
+        They always come from a single register. A checkpoint made final under a change that is later truncated, or by a
+        mix of old and new voters, would be valid under no register and no policy file.
         """
         joint = self._joint and 0 < self._recorded == len(self._placed) - 1
         register = self._placed[-2].register if joint else self.committed
         return {member.name: member for member in register.of(Role.VOTER)}
 
     def known(self) -> dict[str, Member]:
-        """Whom to connect to: the members, those that a peer has shown us notes of, and those who take part until a
-        change is committed. One that we alone have may name the present leader as gone, and only the leader can cut it
-        off.
+        """Return the validators to connect to: the members, those in hints, and those of uncommitted registers.
+
+        A change that only we have may remove the current leader, and only that leader can truncate it.
         """
         found = dict(self._hints[-1].register.members) if self._hints else {}
         for placed in self._placed[self._recorded : -1]:
@@ -222,22 +223,26 @@ class Roster:
         return {**found, **self.members()}
 
     def former(self) -> dict[str, Member]:
-        """Everybody who ever was a member, as they last were: they may still ask what has become of them."""
+        """Return every past and present member with its last role. Former members may still connect to learn their
+        status.
+        """
         found: dict[str, Member] = {}
         for placed in (*self._placed, *self._hints):
             found |= placed.register.members
         return found
 
     def was_member(self, name: str, index: int) -> bool:
-        """Whether somebody had been admitted when the entry at `index` was ordered.
+        """Return whether a validator had been admitted before the entry at `index`.
 
-        A leader that is being removed orders until its removal is committed, so who left is not asked. The same
-        everywhere: the log before an entry is the same for everybody.
+        Removals are ignored, because a leader that is being removed keeps proposing until its removal is committed. The
+        result is the same on every validator, because it depends only on the log before the entry.
         """
         return any(name in placed.register.members for placed in self._placed if placed.index < index)
 
     def observer_since(self, name: str) -> int | None:
-        """Where in the order somebody came in who is an observer and has never been more; None for all others."""
+        """Return the Raft index at which a member joined, if it has only ever been an observer. Otherwise return
+        None.
+        """
         since = None
         for placed in self._placed:
             member = placed.register.members.get(name)
@@ -248,11 +253,11 @@ class Roster:
         return since if name in self.register.members else None
 
     def registers(self) -> list[Register]:
-        """All registers from genesis to the newest that is known: in the log, then what a peer has shown."""
+        """Return all known registers from genesis on: those in the log, then the hints from peers."""
         return [placed.register for placed in (*self._placed, *self._hints)]
 
     def notes(self, after: int) -> list[bytes]:
-        """The committed changes beyond a number, oldest first."""
+        """Return the notes of the committed changes after a given number, oldest first."""
         notes, size = [], 0
         for placed in self._placed[after + 1 : self._recorded + 1]:
             size += len(placed.note)
@@ -262,8 +267,9 @@ class Roster:
         return notes
 
     def removed(self, name: str) -> int | None:
-        """The number of the change by which a member left for good, committed here or, as a member of every authority
-        says, there; None if none.
+        """Return the number of the change that removed a member, or None.
+
+        The change must be committed here, or reported as committed by a member of every authority.
         """
         for placed in (*self._placed[: self._recorded + 1], *self._hints[: self._vouched]):
             if name in placed.register.retired:
@@ -271,7 +277,7 @@ class Roster:
         return None
 
     def knows(self, number: int) -> Register | None:
-        """The register after so many changes, in the log or shown by a peer."""
+        """Return the register after `number` changes, from the log or from a peer's hint, or None."""
         for placed in (*self._hints, *self._placed):
             if placed.register.number == number:
                 return placed.register
@@ -292,10 +298,10 @@ class Roster:
             return following, False
         return max(index for index in self._configuration_indexes if following is None or index < following), True
 
-    # --- the log -----------------------------------------------------------------------------------------------------
+    # --- following the Raft log ---------------------------------------------------------------------------------------
 
     def anchor(self, index: int, number: int) -> None:
-        """The order begins behind `index`, where so many changes had been made: a snapshot took the place of the rest.
+        """Record that a snapshot has replaced the Raft log up to `index`, by which `number` changes had been made.
 
         Raises UnknownDurableState, StoreUnavailable.
         """
@@ -303,9 +309,11 @@ class Roster:
             return
         moved = [hint for hint in self._hints if hint.register.number <= number]
         if self._recorded + len(moved) != number:
-            raise UnknownDurableState(f"{number} changes of the membership were made by {index}, not all are on record")
+            raise UnknownDurableState(
+                f"{number} membership changes were made by Raft index {index}, but not all of them are stored"
+            )
         for hint in moved:
-            self._placed.insert(self._recorded + 1, _Placed(index, hint.register, hint.note))
+            self._placed.insert(self._recorded + 1, _IndexedRegister(index, hint.register, hint.note))
             self._recorded += 1
         del self._placed[self._recorded + 1 :]
         self._hints = self._hints[len(moved) :]
@@ -319,13 +327,13 @@ class Roster:
         return _RECORD + number.to_bytes(_NUMBER_BYTES, "big")
 
     @staticmethod
-    def _value(placed: _Placed) -> bytes:
+    def _value(placed: _IndexedRegister) -> bytes:
         return cbor.encode({"index": placed.index, "note": placed.note})
 
     def replay(self, first_index: int, membership: Membership, entries: Iterable[Entry]) -> None:
-        """Follow what the log on disk holds: `membership` is that of its base, `entries` its changes, in order.
+        """Replay the stored Raft log: `membership` is that of its base, and `entries` are its changes, in order.
 
-        Raises UnknownDurableState where records and log contradict each other.
+        Raises UnknownDurableState if the records and the log contradict each other.
         """
         base = next((placed for placed in reversed(self._placed) if placed.index < first_index), self._placed[0])
         if base is not None and configuration_of(base.register) != membership.incoming:
@@ -339,7 +347,7 @@ class Roster:
                 self._append(entry, UnknownDurableState)
             elif not any(entry.index == placed.index for placed in self._placed) and decode_change(entry.data).steps:
                 raise UnknownDurableState(
-                    f"the Raft log has a change of the membership at {entry.index}, but the records have none"
+                    f"the Raft log has a membership change at {entry.index}, but the records have none"
                 )
 
     def _append(self, entry: Entry, refuse: type[Exception]) -> None:
@@ -348,8 +356,8 @@ class Roster:
             try:
                 register = self._verified(self._placed[-1].register, change)
             except (LedgerError, ChangeRefused) as error:
-                raise refuse(f"change of the membership at {entry.index}: {error}") from error
-            self._placed.append(_Placed(entry.index, register, change.authorisation))
+                raise refuse(f"membership change at {entry.index}: {error}") from error
+            self._placed.append(_IndexedRegister(entry.index, register, change.authorisation))
 
     def _verified(self, register: Register, change: ConfigurationChange) -> Register:
         document = verify_change(register, change.authorisation)
@@ -360,13 +368,13 @@ class Roster:
         return after
 
     def at(self, index: int) -> Register:
-        """The register after the entry at `index`."""
+        """Return the register in force after the entry at `index`."""
         return next(placed.register for placed in reversed(self._placed) if placed.index <= index or not placed.index)
 
     def offered(self, index: int, entries: Sequence[Entry]) -> None:
-        """A leader offers entries after `index`: see whether the changes among them are for their place in the log.
+        """Check that the changes among the entries that a leader offers after `index` fit their positions in the log.
 
-        Raises MessageRefused. To be asked before consensus is, and only where our log goes on from `index`.
+        Raises MessageRefused. Call this before Raft handles the message, and only if our log matches at `index`.
         """
         self._offered.clear()
         changes = [entry for entry in entries if entry.type is EntryType.CONFIGURATION]
@@ -374,7 +382,7 @@ class Roster:
             return
         register = self.at(index)
         for entry in changes:
-            # What is committed is not taken again, and consensus compares it with what is there.
+            # Committed entries are not appended again; Raft compares them with the stored ones.
             if entry.index <= self._placed[self._recorded].index:
                 register = self.at(entry.index)
                 continue
@@ -387,7 +395,7 @@ class Roster:
             self._offered[register.digest] = register
 
     def authorise(self, change: ConfigurationChange, membership: Membership) -> None:
-        """What consensus asks of a change, as leader and as follower. Raises MessageRefused."""
+        """Authorise a configuration change for Raft, on the leader or a follower. Raises MessageRefused."""
         try:
             document, _ = split_change(change.authorisation)
             register = self._offered.get(document.present)
@@ -405,7 +413,7 @@ class Roster:
             raise MessageRefused("membership_refused", str(error)) from error
 
     def appended(self, entries: Sequence[Entry]) -> bool:
-        """Entries on their way to our disk; they replace all from the first on. Whether the register changed."""
+        """Apply appended entries, which replace all from their first index on. Return whether the register changed."""
         if not entries:
             return False
         before = self._placed[-1]
@@ -421,13 +429,13 @@ class Roster:
         return self._placed[-1] is not before
 
     def in_force(self, membership: Membership) -> None:
-        """What consensus says is in force: whether the change is still joint."""
+        """Record whether the configuration that Raft has in force is joint."""
         self._joint = membership.outgoing is not None
 
     def record(self, index: int) -> bool:
-        """The order is committed up to `index`: write down what became final by that. Whether anything did.
+        """Store the changes that are committed up to `index`, and return whether there were any.
 
-        Raises StoreUnavailable: nothing was written, try again before anything later is executed.
+        Raises StoreUnavailable if nothing was written. Retry before executing anything later.
         """
         done = self._recorded
         batch: dict[bytes, bytes | None] = {}
@@ -440,21 +448,21 @@ class Roster:
             batch |= {self._key(number): None for number, _ in self._numbered_hints() if number > done}
         self._store.write(batch, sync=True)
         self._recorded = done
-        # Two changes of one number may both have been signed; the order has decided, and shown is not ordered.
+        # Two changes may have been signed with the same number. The Raft log decides, so drop conflicting hints.
         if any(hint.note != self._placed[number].note for number, hint in self._numbered_hints() if number <= done):
             self._hints.clear()
         self._hints = [hint for number, hint in self._numbered_hints() if number > done]
         self._count_vouched()
         return True
 
-    def _numbered_hints(self) -> list[tuple[int, _Placed]]:
+    def _numbered_hints(self) -> list[tuple[int, _IndexedRegister]]:
         return [(hint.register.number, hint) for hint in self._hints]
 
     # --- recovery ----------------------------------------------------------------------------------------------------
 
     def recovery(self) -> tuple[ConfigurationChange, Membership | None] | None:
-        """The recovery that was shown here and that the log does not have, and the membership that it is for, if the
-        log does not have that either.
+        """Return a known recovery that is not in our log, with the membership that it applies to if we lack that
+        too.
         """
         for hint in self._hints:
             change, _ = split_change(hint.note)
@@ -466,14 +474,14 @@ class Roster:
 
     @property
     def recovering(self) -> bool:
-        """Whether a recovery is known here that is not committed: until it is, nothing becomes final."""
+        """Whether an uncommitted recovery is known. Nothing becomes final until it is committed."""
         newest = self._placed[-1]
         pending = len(self._placed) - 1 > self._recorded and split_change(newest.note)[0].recovery
         return pending or self.recovery() is not None
 
     @property
     def appointed(self) -> set[str]:
-        """Who votes by a recovery that is not committed: they have begun with nothing, and can be asked for nothing."""
+        """The validators that an uncommitted recovery appoints. They start empty, so they have nothing to serve."""
         return {
             step.name
             for placed in (*self._placed[self._recorded + 1 :], *self._hints)
@@ -482,9 +490,9 @@ class Roster:
         }
 
     def learn_recovery(self, note: bytes) -> bool:
-        """One that an operator or a peer brings, who need not know what is committed: it follows on what we know.
+        """Accept a recovery from an operator or a peer, on top of the changes that we already know.
 
-        Raises as `learn`.
+        Raises the same errors as `learn`.
         """
         number = split_change(note)[0].number
         known = {placed.register.number: placed.note for placed in (*self._hints, *self._placed)}
@@ -493,19 +501,18 @@ class Roster:
     # --- from peers --------------------------------------------------------------------------------------------------
 
     def learn(self, notes: Sequence[bytes], peer: str = "", stranger_of: str | None = None) -> bool:
-        """Notes that a peer showed us, from the first that we lack on; of nobody, what our folder came with. Whether
-        they told anything new.
+        """Accept notes from a peer, starting at the first that we lack. Return whether anything changed.
 
-        `stranger_of`: whose CA has certified a peer that we do not know. It speaks for that party if the notes that it
-        shows name it as one of its members, else for nobody.
+        An empty `peer` means the notes that our folder was created with. `stranger_of` is the party whose CA certified
+        an unknown peer. That peer counts for the party only if its notes name it as a member.
 
-        Raises LedgerError where they do not hold, or the disk cannot be written; nothing is kept of them then.
+        Raises LedgerError if the notes are invalid or the disk cannot be written; none of them is kept then.
         """
-        # What was committed here while they were on their way is no news, and nobody's fault.
+        # Skip notes that were committed here while the message was in transit.
         committed = {placed.note for placed in self._placed[1 : self._recorded + 1]}
         shown = (self._recorded, tuple(dropwhile(committed.__contains__, notes[:MAX_NUMBER])))
-        if not shown[1] or self._shown.get(peer) == shown:
-            return False  # and nothing is verified for whoever shows the same again and again
+        if not shown[1] or self._reported.get(peer) == shown:
+            return False  # a repeated message costs no verification
         register = self.committed
         for note in shown[1]:
             register = register.after(self._verify(register, note))
@@ -515,25 +522,25 @@ class Roster:
                 return False
             self._strangers[peer] = member.party
         before, vouched = [hint.note for hint in self._hints], self._vouched
-        shown_before = dict(self._shown)
-        self._shown[peer] = shown
-        hints = self._best()
+        shown_before = dict(self._reported)
+        self._reported[peer] = shown
+        hints = self._best_hints()
         if [hint.note for hint in hints] != before:
-            # Synced: a snapshot may rest on these, and is opened before anybody could show them again.
+            # Synced: a snapshot may depend on these, and is opened before any peer could resend them.
             batch: dict[bytes, bytes | None] = {self._key(hint.register.number): None for hint in self._hints}
             batch |= {self._key(hint.register.number): self._value(hint) for hint in hints}
             try:
                 self._store.write(batch, sync=True)
             except LedgerError:
-                # Else the same notes, shown again once the disk has room, would pass for known.
-                self._shown = shown_before
+                # Otherwise the same notes would be skipped as known when they are resent.
+                self._reported = shown_before
                 raise
             self._hints = hints
         self._count_vouched()
         return [hint.note for hint in self._hints] != before or self._vouched != vouched
 
     def _verify(self, register: Register, note: bytes) -> Change:
-        """Verified once for a register, whoever shows it, as long as it is remembered."""
+        """Verify a note against a register, caching the result for all peers."""
         key = (register.digest, note)
         change = self._verified_notes.get(key)
         if change is None:
@@ -544,13 +551,13 @@ class Roster:
             self._verified_notes[key] = change
         return change
 
-    def _tellers(self) -> list[tuple[str, int, tuple[bytes, ...]]]:
-        """Whose each peer is that has shown us something, and what: from which number on."""
+    def _reports(self) -> list[tuple[str, int, tuple[bytes, ...]]]:
+        """Return, for each peer that has sent notes, its party, the number that they follow, and the notes."""
         parties = self._strangers | {name: each.party for name, each in (self.former() | self.known()).items()}
-        return [(parties.get(peer, ""), after, notes) for peer, (after, notes) in self._shown.items()]
+        return [(parties.get(peer, ""), after, notes) for peer, (after, notes) in self._reported.items()]
 
     def _support(self, number: int, note: bytes, tellers: list[tuple[str, int, tuple[bytes, ...]]]) -> int:
-        """The authorities of which a member has shown this as the change of that number, counted."""
+        """Count the authorities of which a member has reported this note as change `number`."""
         found = {
             party
             for party, after, notes in tellers
@@ -559,19 +566,19 @@ class Roster:
         return len(found.intersection(self.committed.authorities))
 
     def _count_vouched(self) -> None:
-        tellers, everybody = self._tellers(), len(self.committed.authorities)
+        tellers, everybody = self._reports(), len(self.committed.authorities)
         self._vouched = 0
         for hint in self._hints:
             if self._support(hint.register.number, hint.note, tellers) < everybody:
                 break
             self._vouched += 1
 
-    def _best(self) -> list[_Placed]:
-        """One after the other: of those that were shown for a place, what most authorities show."""
-        found: list[_Placed] = []
+    def _best_hints(self) -> list[_IndexedRegister]:
+        """Choose the chain of hints: for each number, the note that the most authorities report."""
+        found: list[_IndexedRegister] = []
         register = self.committed
         present = {hint.register.number: hint.note for hint in self._hints}
-        tellers = self._tellers()
+        tellers = self._reports()
         while True:
             number = register.number + 1
             candidates = {present[number]} if number in present else set()
@@ -585,4 +592,4 @@ class Roster:
                 fitting, key=lambda note: (self._support(number, note, tellers), note == present.get(number), note)
             )
             register = register.after(self._verify(register, best))
-            found.append(_Placed(0, register, best))
+            found.append(_IndexedRegister(0, register, best))

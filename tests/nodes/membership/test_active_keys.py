@@ -1,4 +1,4 @@
-"""Log keys and CAs that take the place of others: what counts at which height. Attacks first."""
+"""Rotation of log keys and CAs: which are valid at which height."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def final_at(log_keys: Mapping[str, tuple[bytes, ...]], *kz_keys: NoteSigner) ->
 # --- the log's line --------------------------------------------------------------------------------------------------
 
 
-def test_the_old_key_makes_nothing_final_after_its_end() -> None:
+def test_the_old_key_makes_nothing_final_after_it_expires() -> None:
     assert final_at(BEFORE, OLD) is not None
     assert final_at(AFTER, OLD) is None
     assert final_at(AFTER, NEW) is not None
@@ -97,7 +97,7 @@ def test_a_forged_line_of_the_new_key_is_refused_and_counted() -> None:
     assert finality.conclude() is None
 
 
-def test_a_line_of_the_new_key_that_comes_before_we_are_as_far_is_of_use_then() -> None:
+def test_an_early_line_by_the_new_key_is_used_once_we_reach_its_height() -> None:
     """Whoever is ahead signs with a key of which we have not heard yet."""
     finality = WORLD.finality()
     finality.executed(checkpoint(4), BEFORE)
@@ -109,7 +109,7 @@ def test_a_line_of_the_new_key_that_comes_before_we_are_as_far_is_of_use_then() 
     assert finality.conclude() is not None
 
 
-def test_what_is_open_is_judged_by_the_keys_of_its_own_height() -> None:
+def test_a_pending_checkpoint_is_verified_with_the_keys_of_its_own_height() -> None:
     finality = WORLD.finality()
     finality.executed(checkpoint(5), BEFORE)
     finality.executed(checkpoint(6), AFTER)
@@ -123,7 +123,7 @@ def test_what_is_open_is_judged_by_the_keys_of_its_own_height() -> None:
 @pytest.mark.parametrize(
     ("log_keys", "signer", "held"), [(AFTER, OLD, False), (AFTER, NEW, True), (BEFORE, NEW, False)]
 )
-def test_another_root_is_evidence_only_by_a_key_that_counts(
+def test_another_root_is_evidence_only_if_signed_by_a_valid_key(
     log_keys: Mapping[str, tuple[bytes, ...]], signer: NoteSigner, held: bool
 ) -> None:
     finality = WORLD.finality()
@@ -133,7 +133,7 @@ def test_another_root_is_evidence_only_by_a_key_that_counts(
     assert (divergence is not None) is held
 
 
-def test_a_validator_signs_by_those_of_its_log_keys_that_count() -> None:
+def test_a_validator_signs_with_those_of_its_log_keys_that_are_valid() -> None:
     def signed(counting: Mapping[str, tuple[bytes, ...]], *held: NoteSigner) -> list[bytes]:
         cosigner = Cosigner("kz-kgd-1", WORLD.cosigners["kz-kgd-1"], held, None)
         found = cosigner.sign(checkpoint(5), cosigner.intend(checkpoint(5), 100), frozenset(counting[KZ]))
@@ -148,7 +148,7 @@ def test_a_validator_signs_by_those_of_its_log_keys_that_count() -> None:
     assert signed(AFTER, OLD) == []
 
 
-def test_a_note_of_any_time_is_read_again_at_the_start() -> None:
+def test_a_stored_note_of_any_age_is_accepted_at_startup() -> None:
     for log_keys, signer in ((BEFORE, OLD), (AFTER, NEW)):
         note = final_at(log_keys, signer)
         assert note is not None
@@ -239,7 +239,7 @@ CHANGED = keys(*TENURES)
         ("after it", CHANGED, HEIGHT + 9, CHANGED_MS + OVERLAP_MS, {SECOND}),
     ],
 )
-def test_a_peer_is_taken_by_the_cas_that_count_there_and_by_no_other(
+def test_a_peer_is_accepted_only_with_a_currently_valid_ca(
     when: str, state: AuthorityKeys, height: int, time_ms: int, taken: set[certificates.CertificateAuthority]
 ) -> None:
     # The file holds a third one too, that nobody ever agreed on.
@@ -257,7 +257,7 @@ def test_a_peer_is_taken_by_the_cas_that_count_there_and_by_no_other(
             directory.identify_certificate(forged)
 
 
-def test_whoever_lacks_the_certificate_in_force_believes_nobody_of_that_authority_after_the_overlap() -> None:
+def test_without_the_current_ca_certificate_that_authority_is_not_trusted_after_the_overlap() -> None:
     site = Site(kz_file=(FIRST,))
     assert site.at(CHANGED, HEIGHT, CHANGED_MS).cas()[KZ] == FIRST.certificate_pem
     at = site.at(CHANGED, HEIGHT, CHANGED_MS + OVERLAP_MS)
@@ -270,7 +270,7 @@ def test_whoever_lacks_the_certificate_in_force_believes_nobody_of_that_authorit
         PeerDirectory({"kz-kgd-1": KZ}, at.cas()).identify_certificate(certificate)
 
 
-def test_a_ca_that_the_configuration_names_is_believed_until_the_ledger_knows_better() -> None:
+def test_a_configured_ca_is_trusted_until_the_ledger_says_otherwise() -> None:
     """A validator that was away for the whole overlap knows the old one alone, and nobody has a certificate of that."""
     site = Site(kz_file=(SECOND,), named=HASH[SECOND])
     assert site.at(ALONE, 5, CHANGED_MS).cas()[KZ] == SECOND.certificate_pem
@@ -282,7 +282,7 @@ def test_a_ca_that_the_configuration_names_is_believed_until_the_ledger_knows_be
     assert ended.at(CHANGED, HEIGHT, CHANGED_MS + OVERLAP_MS).cas()[KZ] == b""
 
 
-def test_following_the_ledger_says_when_something_else_counts_and_only_then() -> None:
+def test_follow_returns_true_exactly_when_the_valid_keys_change() -> None:
     at = Site().at(ALONE, 5, CHANGED_MS - 1)
     assert not at.follow(ALONE, 6, CHANGED_MS - 1)
     assert not at.follow(APPROVED, 7, CHANGED_MS - 1)
@@ -300,7 +300,7 @@ def test_nothing_is_asked_of_an_operator_before_anything_is_decided() -> None:
     assert Site(certificate=certificate, kz_file=(FIRST,), log_keys=(OLD,)).at(ALONE, 5, CHANGED_MS).to_do() == []
 
 
-def test_an_operator_is_told_what_to_put_in_place_before_the_height_and_after_it() -> None:
+def test_an_operator_is_told_what_to_install_before_and_after_the_height() -> None:
     old, _ = certificates.issue(FIRST, "kz-kgd-1", NOW)
     site = Site(kz_file=(FIRST,), log_keys=(OLD,), certificate=old)
     both_wait = AuthorityKeys(

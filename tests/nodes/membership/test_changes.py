@@ -1,4 +1,4 @@
-"""How many changes of the membership are waited for at once, whoever hands them in; and what peers show of them."""
+"""Submitting membership changes: the limit on concurrent ones, and changes that peers send."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ class Ordering:
         self.proposed += 1
 
 
-async def test_a_crowd_that_hands_in_changes_is_turned_away_and_those_before_it_are_answered(monkeypatch: Any) -> None:
+async def test_changes_beyond_the_limit_are_refused_and_earlier_ones_are_answered(monkeypatch: Any) -> None:
     monkeypatch.setattr("comity.nodes.membership.changes.COMMIT_TIMEOUT_S", 0.05)
     log = Log()
     note = log.change(Step(Verb.DEMOTE, "kz-kgd-2")).authorisation
@@ -54,7 +54,7 @@ async def test_a_crowd_that_hands_in_changes_is_turned_away_and_those_before_it_
     assert (await changes.submit(note)).state is State.PROPOSED, "and there is room again"
 
 
-async def test_a_key_that_comes_back_as_its_owner_leaves_is_handed_in_to_nobody_and_a_stored_one_opens() -> None:
+async def test_reusing_the_key_of_a_removed_validator_is_refused_but_a_stored_change_still_loads() -> None:
     log, sent = Log(), []
     key = log.world.cosigners["kz-kgd-2"].public_key
     back = newcomer("kz-kgd-3", "kz-kgd", "h:1", format_vkey(VerifierKey("kz-kgd-3", COSIGNATURE_V1, key)))
@@ -92,7 +92,7 @@ async def test_a_neutral_party_does_not_get_the_ca_that_an_authority_has_by_a_la
     assert "add harbour-1: its CA is the CA of cn-gacc: make one" in outcome.detail
 
 
-async def test_a_change_that_follows_one_which_we_have_not_heard_of_is_not_ours_to_refuse() -> None:
+async def test_a_change_that_follows_an_unknown_one_is_not_refused_locally() -> None:
     """We were cut off when it was made."""
     log = Log()
     first = log.change(log.add())
@@ -106,7 +106,7 @@ async def test_a_change_that_follows_one_which_we_have_not_heard_of_is_not_ours_
     assert (outcome.state, outcome.code) == (State.REFUSED, "no_leader")
 
 
-async def test_a_change_that_follows_one_which_peers_have_shown_us_is_handed_on() -> None:
+async def test_a_change_that_follows_one_reported_by_peers_is_forwarded() -> None:
     """We were cut off when that was made, and have not got it in our log yet."""
     log = Log()
     first = log.change(log.add())
@@ -122,7 +122,7 @@ async def test_a_change_that_follows_one_which_peers_have_shown_us_is_handed_on(
     assert (outcome.state, outcome.code) == (State.REFUSED, "no_leader")
 
 
-def test_a_change_that_not_all_have_signed_is_an_offence_of_whoever_shows_it() -> None:
+def test_a_change_without_all_signatures_is_an_offence_of_the_peer_that_sends_it() -> None:
     log = Log()
     note = log.change(Step(Verb.DEMOTE, "kz-kgd-2")).authorisation
     offences = MisbehaviourTracker(SystemClock())

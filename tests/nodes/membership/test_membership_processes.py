@@ -1,4 +1,4 @@
-"""Validators join, get a vote, and leave, as real processes, while statements go on."""
+"""Validators join, get a vote and leave, as real processes, while statements keep arriving."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ async def check_that_it_serves(processes: Processes, name: str, *, final: Statem
         assert (await client.stub.GetStatement(query, timeout=10)).found
 
 
-async def test_a_newcomer_observes_then_votes_then_leaves_with_a_word(tmp_path: Path) -> None:
+async def test_a_newcomer_observes_then_votes_then_exits_with_a_message(tmp_path: Path) -> None:
     async with running(tmp_path / "net") as processes:
         operators = Operators(processes)
         signer = Signer(processes.network)
@@ -70,7 +70,7 @@ async def test_a_newcomer_observes_then_votes_then_leaves_with_a_word(tmp_path: 
 
 
 @pytest.mark.soak
-async def test_a_neutral_witness_keeps_the_majority_and_stands_for_no_authority(tmp_path: Path) -> None:
+async def test_a_neutral_witness_keeps_the_majority_and_represents_no_authority(tmp_path: Path) -> None:
     options = {"validators_per_authority": 1, "witness": "harbour-trust"}
     async with running(tmp_path / "net", **options) as processes:
         network = processes.network

@@ -1,4 +1,4 @@
-"""By whose signatures a validator believes what is ahead of its own log after several changes."""
+"""Whose signatures a validator trusts for data that is several membership changes ahead of its log."""
 
 from __future__ import annotations
 
@@ -74,7 +74,7 @@ def satisfied(policies: Sequence[Policy], note: bytes) -> list[bool]:
     return [policy.check(parse_note(note)).satisfied for policy in policies]
 
 
-def test_a_snapshot_is_final_by_the_members_of_any_one_time_that_is_known() -> None:
+def test_a_snapshot_is_final_by_the_voters_of_any_one_known_register() -> None:
     renewed = Renewed()
     policies = renewed.participation("any").policies_of_snapshots()
     by_number = {
@@ -90,7 +90,7 @@ def test_a_snapshot_is_final_by_the_members_of_any_one_time_that_is_known() -> N
     assert {names: satisfied(policies, renewed.note(*names)) for names in by_number} == by_number
 
 
-def test_where_several_of_a_side_are_wanted_they_are_of_one_time_too() -> None:
+def test_a_majority_must_also_come_from_one_register() -> None:
     renewed = Renewed()
     policies = renewed.participation("2").policies_of_snapshots()
     both = ("kz-kgd-1", "kz-kgd-2", "cn-gacc-1", "cn-gacc-2")
@@ -98,7 +98,7 @@ def test_where_several_of_a_side_are_wanted_they_are_of_one_time_too() -> None:
     assert satisfied(policies, renewed.note("kz-kgd-1", "cn-gacc-1")) == [False] * 4
 
 
-def test_a_validator_starts_with_a_note_of_members_that_its_order_has_not_come_to_yet() -> None:
+def test_a_validator_starts_with_a_note_by_members_that_its_raft_log_has_not_reached() -> None:
     """It came with a snapshot; the order that the snapshot goes with begins before the changes."""
     renewed = Renewed()
     part = renewed.participation("any")
@@ -106,7 +106,7 @@ def test_a_validator_starts_with_a_note_of_members_that_its_order_has_not_come_t
     assert Finality(renewed.log.genesis, part.policy_of_note(note), note, part.ever()).final_size == 5
 
 
-def test_who_has_not_left_a_joint_configuration_believes_a_snapshot_of_those_who_have() -> None:
+def test_a_validator_in_a_joint_configuration_trusts_a_snapshot_by_the_new_voters() -> None:
     renewed = Renewed()
     log, roster = renewed.log, Roster(renewed.log.genesis, MemoryStore())
     register = log.register
@@ -122,7 +122,7 @@ def test_who_has_not_left_a_joint_configuration_believes_a_snapshot_of_those_who
     assert satisfied(part.policies_of_snapshots(), renewed.note("kz-kgd-3", "cn-gacc-3")) == [False, True]
 
 
-def test_the_policy_of_further_cosignatures_names_the_voters_of_now_once_their_change_is_committed() -> None:
+def test_the_policy_for_extra_cosignatures_names_the_current_voters_once_their_change_is_committed() -> None:
     renewed = Renewed()
     part = renewed.participation("any")
 
@@ -135,7 +135,7 @@ def test_the_policy_of_further_cosignatures_names_the_voters_of_now_once_their_c
     assert named() == {f"{authority}-4" for authority in AUTHORITIES}
 
 
-def test_who_was_away_asks_the_voters_that_peers_have_shown_and_not_those_of_its_own_log() -> None:
+def test_a_validator_that_was_offline_queries_the_voters_reported_by_peers() -> None:
     renewed = Renewed()
     assert renewed.roster.register.number == 0
     assert renewed.participation("any").voices() == {f"{authority}-4": authority for authority in AUTHORITIES}

@@ -1,4 +1,4 @@
-"""A recovery on one validator: from whoever hands it in to its disk, and from there to the order, and no further."""
+"""A recovery on one validator: its submission, its storage, and how it is passed to Raft."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def lost(log: Log, *signers: str) -> ConfigurationChange:
     return log.change(*(Step(Verb.LOST, name) for name in gone), appointed(log.add()), signers=signers)
 
 
-def test_it_is_kept_over_a_restart_until_it_is_committed(log: Log) -> None:
+def test_a_recovery_survives_a_restart_until_it_is_committed(log: Log) -> None:
     store, change = MemoryStore(), lost(log)
     roster = Roster(log.genesis, store)
     assert roster.recovery() is None
@@ -49,14 +49,14 @@ def test_it_is_kept_over_a_restart_until_it_is_committed(log: Log) -> None:
     assert again.appointed == set()
 
 
-def test_who_shows_it_does_not_say_that_it_was_ordered(log: Log) -> None:
+def test_a_forwarded_recovery_does_not_count_as_ordered(log: Log) -> None:
     """Else one side could end the other's validators with a recovery that never came to be."""
     roster = Roster(log.genesis, MemoryStore())
     roster.learn_recovery(lost(log).authorisation)
     assert roster.removed("kz-kgd-1") is None
 
 
-def test_it_has_no_place_after_another_change(log: Log) -> None:
+def test_a_recovery_is_void_after_another_change(log: Log) -> None:
     change, roster = lost(log), Roster(log.genesis, MemoryStore())
     roster.learn_recovery(change.authorisation)
     roster.appended([log.entry(2, log.change(log.add("kz-kgd-7", 7)))])
@@ -66,7 +66,7 @@ def test_it_has_no_place_after_another_change(log: Log) -> None:
         roster.learn_recovery(change.authorisation)
 
 
-def test_whoever_lacks_the_change_before_it_takes_part_without_leading(log: Log) -> None:
+def test_a_validator_that_lacks_the_preceding_change_takes_part_without_leading(log: Log) -> None:
     first = log.change(log.add("kz-kgd-7", 7))
     after = Roster(log.genesis, MemoryStore())
     after.appended([log.entry(2, first)])
@@ -96,7 +96,7 @@ async def hand_in(log: Log, note: bytes, reachable: set[str]) -> tuple[str, list
     return outcome.code or outcome.detail, given
 
 
-async def test_only_what_both_signed_about_machines_that_are_gone_is_taken(
+async def test_a_recovery_needs_both_signatures_and_unreachable_lost_validators(
     log: Log, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("comity.nodes.membership.changes.COMMIT_TIMEOUT_S", 0.01)
@@ -110,7 +110,7 @@ async def test_only_what_both_signed_about_machines_that_are_gone_is_taken(
     assert len(given) == 2, "it is followed here, and shown to everybody"
 
 
-def test_the_order_says_for_ever_who_was_lost_and_spells_all_others_as_before() -> None:
+def test_the_raft_log_records_a_recovery_and_encodes_other_changes_as_before() -> None:
     before = Membership(Configuration({"k1": "kz", "c1": "cn"}))
     assert membership_to_bytes(before) == cbor.encode(
         {"incoming": {"voters": {"k1": "kz", "c1": "cn"}, "witnesses": [], "learners": []}, "changes": 0}

@@ -1,4 +1,4 @@
-"""The register on one validator: it follows the log entry by entry, and a leader that lies gets nothing past it."""
+"""The roster follows the Raft log entry by entry, and refuses forged changes from a leader."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def refused(call: Callable[[], object]) -> str:
     return str(error.value)
 
 
-def test_a_change_counts_when_it_is_appended_and_no_longer_when_it_is_cut_off(log: Log) -> None:
+def test_a_change_counts_when_it_is_appended_and_no_longer_when_it_is_truncated(log: Log) -> None:
     roster = Roster(log.genesis, MemoryStore())
     assert roster.appended([log.entry(5, log.change(log.add()))])
     assert roster.register.members["kz-kgd-3"].role is Role.OBSERVER
@@ -50,7 +50,7 @@ def test_a_change_counts_when_it_is_appended_and_no_longer_when_it_is_cut_off(lo
     assert roster.register.number == 0
 
 
-def test_what_is_committed_is_on_record_and_found_again_without_the_log(log: Log) -> None:
+def test_committed_changes_are_stored_and_loaded_without_the_log(log: Log) -> None:
     store = MemoryStore()
     roster = Roster(log.genesis, store)
     change = log.change(log.add())
@@ -81,19 +81,19 @@ def test_a_record_that_was_altered_stops_the_start(log: Log) -> None:
     roster.record(5)
     key, value = next(iter(store.iterate(b"m/", b"m0")))
     store.write({key: value.replace(b"h:1", b"h:2")}, sync=True)
-    with pytest.raises(UnknownDurableState, match="does not hold"):
+    with pytest.raises(UnknownDurableState, match="is invalid"):
         Roster(log.genesis, store)
 
 
 @pytest.mark.parametrize("names", [["kz-kgd"], ["cn-gacc"]])
-def test_a_follower_takes_no_change_that_one_authority_alone_has_signed(log: Log, names: list[str]) -> None:
+def test_a_follower_refuses_a_change_that_only_one_authority_has_signed(log: Log, names: list[str]) -> None:
     roster = Roster(log.genesis, MemoryStore())
     change = log.change(log.add(), signers=names)
     assert "signature_missing" in refused(lambda: roster.offered(0, [log.entry(1, change)]))
     assert "signature_missing" in refused(lambda: roster.authorise(change, Membership(configuration_of(log.register))))
 
 
-def test_a_follower_takes_no_steps_but_those_that_were_signed(log: Log) -> None:
+def test_a_follower_accepts_only_the_steps_that_were_signed(log: Log) -> None:
     roster = Roster(log.genesis, MemoryStore())
     good = log.change(log.add())
     more = replace(good, steps=(*good.steps, RaftStep(ChangeAction.REMOVE, "kz-kgd-1", None)))
@@ -106,7 +106,7 @@ def test_a_follower_takes_no_steps_but_those_that_were_signed(log: Log) -> None:
     roster.authorise(good, Membership(configuration_of(log.register)))
 
 
-def test_an_old_change_is_not_taken_again_even_where_the_members_are_the_same_again(log: Log) -> None:
+def test_an_old_change_cannot_be_replayed_even_if_the_members_are_the_same_again(log: Log) -> None:
     roster = Roster(log.genesis, MemoryStore())
     demote, promote = Step(Verb.DEMOTE, "kz-kgd-2"), Step(Verb.PROMOTE, "kz-kgd-2")
     first = log.change(demote)
@@ -119,7 +119,7 @@ def test_an_old_change_is_not_taken_again_even_where_the_members_are_the_same_ag
     roster.offered(0, [log.entry(1, first), log.entry(2, second)])
 
 
-def test_several_changes_in_one_append_are_each_seen_in_their_place(log: Log) -> None:
+def test_several_changes_in_one_append_are_each_checked_at_their_position(log: Log) -> None:
     roster = Roster(log.genesis, MemoryStore())
     first = log.change(log.add())
     second = log.change(Step(Verb.PROMOTE, "kz-kgd-3"), on=after(log, first))
@@ -130,7 +130,7 @@ def test_several_changes_in_one_append_are_each_seen_in_their_place(log: Log) ->
     assert "out_of_turn" in refused(lambda: roster.offered(0, [log.entry(1, second)]))
 
 
-def test_whoever_is_being_removed_is_known_until_that_is_committed_also_after_a_restart(log: Log) -> None:
+def test_a_validator_being_removed_stays_known_until_the_commit_also_after_a_restart(log: Log) -> None:
     """By a fresh seed: the one validator of a side did not listen to the leader whose removal it alone had."""
     store = MemoryStore()
     removal = log.entry(1, log.change(Step(Verb.REMOVE, "cn-gacc-2")))
@@ -143,7 +143,7 @@ def test_whoever_is_being_removed_is_known_until_that_is_committed_also_after_a_
     assert "cn-gacc-2" not in roster.known()
 
 
-def test_notes_from_a_peer_tell_who_is_there_and_who_was_removed(log: Log) -> None:
+def test_notes_from_a_peer_reveal_current_and_removed_members(log: Log) -> None:
     store = MemoryStore()
     roster = Roster(log.genesis, store)
     first = log.change(log.add())
@@ -155,7 +155,7 @@ def test_notes_from_a_peer_tell_who_is_there_and_who_was_removed(log: Log) -> No
     assert "kz-kgd-3" in Roster(log.genesis, store).known(), "and it is kept"
 
 
-def test_notes_that_a_full_disk_did_not_take_are_taken_when_they_are_shown_again(log: Log) -> None:
+def test_notes_that_could_not_be_written_are_accepted_when_resent(log: Log) -> None:
     """Without them no snapshot could be placed, and a validator that was away would stay away for ever."""
 
     class SmallDisk(MemoryStore):
@@ -178,7 +178,7 @@ def test_notes_that_a_full_disk_did_not_take_are_taken_when_they_are_shown_again
     assert Roster(log.genesis, store).newest_number == 1
 
 
-def test_notes_that_come_after_the_order_has_brought_them_are_no_fault_of_the_peer(log: Log) -> None:
+def test_notes_that_are_already_committed_here_are_no_fault_of_the_peer(log: Log) -> None:
     roster = Roster(log.genesis, MemoryStore())
     first = log.change(log.add())
     second = log.change(Step(Verb.REMOVE, "kz-kgd-2"), on=after(log, first))
@@ -191,7 +191,7 @@ def test_notes_that_come_after_the_order_has_brought_them_are_no_fault_of_the_pe
         roster.learn([log.change(log.add("kz-kgd-9")).authorisation], "cn-gacc-1")
 
 
-def test_a_change_that_was_signed_and_never_ordered_removes_nobody_whatever_one_side_shows(log: Log) -> None:
+def test_a_signed_change_that_was_never_ordered_removes_nobody_on_the_report_of_one_side(log: Log) -> None:
     roster = Roster(log.genesis, MemoryStore())
     removal = log.change(Step(Verb.REMOVE, "kz-kgd-2")).authorisation
     assert roster.learn([removal], "cn-gacc-1")
@@ -201,7 +201,7 @@ def test_a_change_that_was_signed_and_never_ordered_removes_nobody_whatever_one_
     assert roster.removed("kz-kgd-2") == 1
 
 
-def test_strangers_whom_their_own_changes_name_outvote_a_liar_that_showed_a_change_which_lost(log: Log) -> None:
+def test_unknown_peers_named_by_their_own_changes_outvote_a_liar_that_sent_a_losing_change(log: Log) -> None:
     """All that it knew have gone but the liar: it would call machines that never were, and refuse those that are."""
     roster = Roster(log.genesis, MemoryStore())
     lost, won = log.change(log.add("kz-kgd-8")), log.change(log.add("kz-kgd-9"))
@@ -220,7 +220,7 @@ def test_strangers_whom_their_own_changes_name_outvote_a_liar_that_showed_a_chan
     assert {"kz-kgd-9", "cn-gacc-9"} <= roster.known().keys()
 
 
-def test_since_when_somebody_is_an_observer_is_known_unless_it_ever_was_more(log: Log) -> None:
+def test_the_joining_index_of_an_observer_is_known_unless_it_ever_had_another_role(log: Log) -> None:
     roster = Roster(log.genesis, MemoryStore())
     add = log.change(log.add())
     roster.appended([log.entry(5, add)])
@@ -234,7 +234,7 @@ def test_since_when_somebody_is_an_observer_is_known_unless_it_ever_was_more(log
     assert roster.observer_since("stranger") is None
 
 
-def test_what_a_stranger_or_our_own_folder_shows_vouches_for_nothing(log: Log) -> None:
+def test_notes_from_an_unknown_peer_or_our_own_folder_prove_no_commit(log: Log) -> None:
     roster = Roster(log.genesis, MemoryStore())
     removal = log.change(Step(Verb.REMOVE, "kz-kgd-2")).authorisation
     roster.learn([removal], "cn-gacc-1")
@@ -243,7 +243,7 @@ def test_what_a_stranger_or_our_own_folder_shows_vouches_for_nothing(log: Log) -
     assert roster.removed("kz-kgd-2") is None
 
 
-def test_of_two_changes_for_one_place_the_one_that_was_ordered_is_gone_by_though_a_liar_was_first(log: Log) -> None:
+def test_of_two_changes_with_one_number_the_ordered_one_wins_although_a_liar_was_first(log: Log) -> None:
     """Both are signed by all: one lost the race, and a peer that lies shows it for the one that won."""
     store = MemoryStore()
     roster = Roster(log.genesis, store)
@@ -261,7 +261,7 @@ def test_of_two_changes_for_one_place_the_one_that_was_ordered_is_gone_by_though
     assert again.committed.members.keys() == after(log, won).members.keys()
 
 
-def test_a_longer_fork_that_only_a_liar_shows_does_not_hide_the_shorter_one_that_was_ordered(log: Log) -> None:
+def test_a_longer_fork_from_a_liar_does_not_hide_the_shorter_one_that_was_ordered(log: Log) -> None:
     roster = Roster(log.genesis, MemoryStore())
     lost, won = log.change(log.add("kz-kgd-8")), log.change(log.add("kz-kgd-9"))
     more = log.change(Step(Verb.REMOVE, "kz-kgd-2"), on=after(log, lost))
@@ -272,7 +272,7 @@ def test_a_longer_fork_that_only_a_liar_shows_does_not_hide_the_shorter_one_that
     assert "kz-kgd-9" in roster.known()
 
 
-def test_a_snapshot_brings_the_register_to_its_place(log: Log) -> None:
+def test_a_snapshot_gives_the_register_its_raft_index(log: Log) -> None:
     store = MemoryStore()
     roster = Roster(log.genesis, store)
     first = log.change(log.add())
@@ -282,11 +282,11 @@ def test_a_snapshot_brings_the_register_to_its_place(log: Log) -> None:
     assert (roster.register.number, roster.index, roster.committed.number) == (1, 40, 1)
     again = Roster(log.genesis, store)
     assert (again.register.number, again.index) == (1, 40)
-    with pytest.raises(UnknownDurableState, match="not all are on record"):
+    with pytest.raises(UnknownDurableState, match="not all of them are stored"):
         again.anchor(50, 2)
 
 
-def test_a_neutral_party_whose_ca_is_no_certificate_is_not_let_in(log: Log) -> None:
+def test_a_neutral_party_with_an_invalid_ca_certificate_is_not_admitted(log: Log) -> None:
     roster = Roster(log.genesis, MemoryStore())
     change = log.change(newcomer("harbour-1", "harbour-trust", "h:9", ca_credential(b"no certificate")))
     assert "bad_certificate" in refused(lambda: roster.offered(0, [log.entry(1, change)]))
@@ -320,7 +320,7 @@ def test_a_new_voter_makes_nothing_final_before_its_change_is_committed(log: Log
     assert roster.voters().keys() == voters - {"kz-kgd-1"} | {"kz-kgd-3"}
 
 
-def test_who_lacks_hundreds_of_changes_is_shown_all_of_them(log: Log) -> None:
+def test_a_peer_that_lacks_hundreds_of_changes_is_sent_all_of_them(log: Log) -> None:
     """By some of them no snapshot could be placed, and the next change not be proposed."""
     told, shown = Roster(log.genesis, MemoryStore()), Roster(log.genesis, MemoryStore())
     register = log.register
@@ -335,7 +335,7 @@ def test_who_lacks_hundreds_of_changes_is_shown_all_of_them(log: Log) -> None:
     assert shown.committed.digest == register.digest
 
 
-def test_what_a_snapshot_is_to_rest_on_survives_a_power_cut(log: Log) -> None:
+def test_the_notes_that_a_snapshot_depends_on_survive_a_power_cut(log: Log) -> None:
     """The snapshot is on the disk when the order is opened again, and nobody shows the changes before that."""
 
     class PowerCut(MemoryStore):
@@ -350,7 +350,9 @@ def test_what_a_snapshot_is_to_rest_on_survives_a_power_cut(log: Log) -> None:
     assert again.committed.number == 1
 
 
-def test_a_key_that_a_change_let_sign_signs_the_next_one_in_the_log_over_a_restart_and_from_a_peer(log: Log) -> None:
+def test_a_registrar_key_added_by_a_change_can_sign_the_next_one_in_the_log_after_a_restart_and_from_a_peer(
+    log: Log,
+) -> None:
     deputy = PrivateKey.generate()
     signer = signer_key("kz-kgd/deputy", deputy.public.cose_key)
     first = log.change(log.add(), Step(Verb.TRUST, "kz-kgd", signer=signer))
