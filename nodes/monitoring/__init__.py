@@ -1,6 +1,1 @@
-"""Shows the state of a validator: in words, as metrics for Prometheus, and over its small HTTP port.
-
-Promises: only reads.
-
-Does not: act on what it reads.
-"""
+"""Reports the state of a validator: as text, as Prometheus metrics, and over a small HTTP port. It only reads."""

@@ -1,14 +1,12 @@
-"""Finds certificates and keys that end soon, and contracts that need a newer release of the program.
+"""Finds certificates and keys that expire soon, and contracts that need a newer release.
 
-Certificates: those that this validator presents and believes, as read at its start, and those that its peers have
-shown. Keys: of each authority's registrar, and of the customs participants of the own authority (`kz-kgd/…`), each by
-name. All participants of the own authority, with its trucks and terminals, are only counted, a few at a time: there may
-be a million.
+It covers this validator's own certificate and its trusted CAs, as read at startup, and the certificates that its peers
+have presented. It names the expiring keys of each authority's registrar and of its own authority's customs participants
+(`kz-kgd/…`). All participants of its own authority, including trucks and terminals, are only counted, a few at a time,
+because there may be a million.
 
-Promises: a participant is named only if all its valid keys have an end. So a key that was replaced by one without an
-end is not reported, and neither is a key that was suspended or revoked.
-
-Does not: renew anything.
+A participant is named only if all its valid keys have an expiry date. So a key that was replaced by one without an
+expiry date is not reported, and neither is a suspended or revoked key. Nothing is renewed here.
 """
 
 from __future__ import annotations
@@ -28,15 +26,15 @@ from comity.nodes.config import ValidatorConfig
 from comity.nodes.data_files import Files
 from comity.nodes.execution.record_index import RecordIndex
 
-# The ledger is asked again after so long; nothing that is told 90 days ahead is in a hurry.
+# The interval between reads of the ledger. Warnings come 90 days ahead, so there is no hurry.
 ASK_EVERY_S = 10.0
 MAX_PARTICIPANTS = 500
-# Of those that are only counted: so many each time that the ledger is asked, a few milliseconds' worth.
+# Participants counted per read of the ledger, which takes a few milliseconds.
 COUNTED_AT_ONCE = 200
 
 
 def own_certificates(config: ValidatorConfig, files: Files) -> list[ExpiryTime]:
-    """Of the node itself and of every CA that it believes. What cannot be read is the transport's to complain of."""
+    """Return the expiry dates of the node's certificate and its CAs. The transport reports unreadable files."""
     named = [(f"certificate of {config.name}", config.certificate)]
     named += [(f"CA certificate of {each.name}", each.ca_certificate) for each in config.authorities]
     found = []
@@ -49,7 +47,7 @@ def own_certificates(config: ValidatorConfig, files: Files) -> list[ExpiryTime]:
 
 
 def key_endings(participant: Participant, now_ms: int) -> list[ExpiryTime]:
-    """The last end of a participant's keys; none if one goes on without end, or all have ended for long."""
+    """Return the latest expiry of a participant's active keys; nothing if one never expires or all expired long ago."""
     counting = [key for key in participant.keys if key.state == ACTIVE]
     ends_ms = [key.valid_until_ms for key in counting if key.valid_until_ms is not None]
     if not ends_ms or len(ends_ms) < len(counting) or max(ends_ms) < now_ms - 90 * DAY_MS:
@@ -59,7 +57,7 @@ def key_endings(participant: Participant, now_ms: int) -> list[ExpiryTime]:
 
 @dataclass(slots=True)
 class Counted:
-    """One walk through everybody: how many were looked at, and how many have ended or do within each warned day."""
+    """The result of one scan: how many participants were counted, and how many expire within each warning period."""
 
     participants: int = 0
     within_days: dict[int, int] = field(default_factory=lambda: dict.fromkeys((0, *WARNING_DAYS), 0))
@@ -73,20 +71,20 @@ class Counted:
 
 
 class Crowd:
-    """All participants of some prefixes of names, walked a few at a time, again and again."""
+    """Counts expiring keys among the participants under some name prefixes, a few at a time, in repeated scans."""
 
     def __init__(self, records: RecordIndex, state: StateView, prefixes: Sequence[str]) -> None:
         self._records = records
         self._state = state
         self._prefixes = prefixes
-        # Where the walk is: which prefix, behind which name.
+        # The scan's position: the index of the prefix, and the last name read.
         self._prefix, self._after = 0, ""
         self._counting = Counted()
-        # Of the last whole walk; what is known so far before there was one.
+        # The result of the last complete scan, or the partial counts during the first.
         self.counted = self._counting
 
     def walk(self, now_ms: int) -> None:
-        """The next few. Raises what reading raises; the same ones are read again then."""
+        """Count the next batch of participants. A read error propagates, and the next call resumes there."""
         left = COUNTED_AT_ONCE
         while left > 0:
             after = self._after
@@ -106,7 +104,7 @@ class Crowd:
 
 
 class Expiry:
-    """See the module. Belongs to the event loop."""
+    """Reports expiring certificates and keys, and contracts that need a newer release. Use on the event loop."""
 
     def __init__(
         self,
@@ -118,49 +116,49 @@ class Expiry:
         *,
         peers: Callable[[], Mapping[str, int]] = dict,
     ) -> None:
-        """`peers`: when the certificate ends that each peer has shown, in Unix milliseconds."""
+        """Create the monitor. `peers` returns the expiry time of each peer's certificate, in Unix milliseconds."""
         self._config = config
         self._peers = peers
         own = next(each for each in config.authorities if each.name == config.authority)
-        self._crowd = Crowd(records, state, (f"registry/{own.country.lower()}/", f"registry/{own.name}/"))
+        self._scanner = Crowd(records, state, (f"registry/{own.country.lower()}/", f"registry/{own.name}/"))
         self._state = state
         self._records = records
         self._clock = clock
         self._certificates = own_certificates(config, files)
         self._keys: list[ExpiryTime] = []
         self._releases: list[Missing] = []
-        self._asked_s: float | None = None
+        self._refreshed_s: float | None = None
 
     def endings(self) -> list[ExpiryTime]:
-        """All that has an end, near or not."""
-        self._ask()
+        """Return all known expiry dates, near or not."""
+        self._refresh()
         peers = [ExpiryTime(f"certificate of {name}", ends_ms) for name, ends_ms in sorted(self._peers().items())]
         return [*self._certificates, *peers, *self._keys]
 
     def counted(self) -> Counted:
-        """How many of all the own authority's participants have keys that end soon."""
-        self._ask()
-        return self._crowd.counted
+        """Return how many of our authority's participants have keys that expire soon."""
+        self._refresh()
+        return self._scanner.counted
 
     def releases_needed(self) -> list[Missing]:
-        """Contracts that are approved or proposed, and that this program does not have."""
-        self._ask()
+        """Return the approved or proposed contracts that this release does not have."""
+        self._refresh()
         return self._releases
 
-    def _ask(self) -> None:
+    def _refresh(self) -> None:
         now_s = self._clock.monotonic_s()
-        if self._asked_s is None or now_s - self._asked_s >= ASK_EVERY_S:
-            self._asked_s = now_s
+        if self._refreshed_s is None or now_s - self._refreshed_s >= ASK_EVERY_S:
+            self._refreshed_s = now_s
             now_ms = self._clock.now_ms()
-            # A disk in trouble has a line of its own in the status, and so has a ledger of a later release.
+            # The status reports disk problems and a ledger that needs a newer release separately.
             with suppress(LedgerError, UnreadableRecord):
                 found = {participant.id: participant for participant in self._participants()}
                 self._keys = [each for who in sorted(found) for each in key_endings(found[who], now_ms)]
                 self._releases = missing_ahead(self._state)
-                self._crowd.walk(now_ms)
+                self._scanner.walk(now_ms)
 
     def nearing(self) -> list[ExpiryTime]:
-        """What an operator is to be told of now."""
+        """Return the expiry dates that are near enough for a warning."""
         return expiring_soon(self.endings(), self._clock.now_ms())
 
     def _participants(self) -> Iterator[Participant]:

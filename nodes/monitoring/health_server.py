@@ -1,8 +1,8 @@
-"""The small HTTP port of a validator, read only: `/healthz`, `/readyz`, `/storage`, `/metrics`.
+"""A validator's small read-only HTTP server: `/healthz`, `/readyz`, `/storage` and `/metrics`.
 
-`/healthz` answers 200 as long as the event loop turns. `/readyz` answers 200 when the validator takes part, 503 with
-the reason in plain words when it does not. `/storage` says in JSON how the disk is and how far the scrub has come. Only
-`GET` and `HEAD`; a request line over 4 KiB or slower than five seconds is cut off. For an operator's network.
+`/healthz` returns 200 as long as the event loop runs. `/readyz` returns 200 when the validator is ready, or 503 with a
+readable reason. `/storage` returns the disk's health and the scrub's progress as JSON. Only `GET` and `HEAD` are
+allowed; a request line over 4 KiB, or a request slower than five seconds, is dropped. Meant for the operator's network.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ class HealthServer:
         self._open = 0
 
     async def start(self) -> None:
-        """Listen. Raises OSError when the port is taken."""
+        """Start listening. Raises OSError if the port is in use."""
         self._server = await asyncio.start_server(
             self._serve, self._address.host, self._address.port, limit=MAX_REQUEST_LINE_BYTES
         )
@@ -47,7 +47,7 @@ class HealthServer:
             self._server.close()
 
     def answer(self, target: str) -> tuple[str, str, bytes]:
-        """Status line, content type and body for a path."""
+        """Return the status line, content type and body for a path."""
         path = target.partition("?")[0]
         if path == "/healthz":
             return "200 OK", "text/plain; charset=utf-8", b"ok\n"
@@ -70,20 +70,20 @@ class HealthServer:
             if self._open > MAX_CONNECTIONS:
                 return
             async with asyncio.timeout(REQUEST_TIMEOUT_S):
-                status, kind, body, whole = await self._read(reader)
+                status, kind, body, with_body = await self._read(reader)
                 head = f"HTTP/1.1 {status}\r\nContent-Type: {kind}\r\nContent-Length: {len(body)}\r\n"
                 head += "Connection: close\r\n\r\n"
-                writer.write(head.encode() + (body if whole else b""))
+                writer.write(head.encode() + (body if with_body else b""))
                 await writer.drain()
         except (TimeoutError, OSError, ValueError, asyncio.IncompleteReadError):
-            pass  # whoever asked is gone or speaks no HTTP; there is nobody to tell
+            pass  # the client has disconnected or does not speak HTTP
         finally:
             self._open -= 1
             with contextlib.suppress(OSError):
                 writer.close()
 
     async def _read(self, reader: asyncio.StreamReader) -> tuple[str, str, bytes, bool]:
-        """The answer, and whether it is wanted with its body."""
+        """Read a request, and return the response and whether to send its body."""
         words = (await reader.readline()).decode("latin-1").split()
         for _ in range(MAX_HEADER_LINES):
             if await reader.readline() in (b"\r\n", b"\n", b""):

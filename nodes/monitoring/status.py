@@ -1,7 +1,4 @@
-"""How a validator is: for its gateways, for Prometheus, and in plain words for people.
-
-Does not: act on what it finds. It reads the other parts of the validator.
-"""
+"""Reports a validator's status: to its gateways, to Prometheus, and as text for operators. It only reads."""
 
 from __future__ import annotations
 
@@ -47,7 +44,7 @@ from comity.nodes.transport.misbehaviour import MisbehaviourTracker
 
 CATCHING_UP_BLOCKS = 20
 LATE_FINAL_MS = 3000
-# What people read; `comity evidence` has all.
+# The most evidence summaries in a status. `comity evidence` lists all.
 EVIDENCE_WORDS_MAX = 16
 
 
@@ -60,53 +57,53 @@ GAUGES = {
     "ledger_height": "Blocks of the ledger",
     "final_size": "Entries that are final",
     "final_lag_seconds": "How long the oldest executed entry has been waiting to become final",
-    "pending_statements": "Statements that wait to be ordered and executed",
+    "pending_statements": "Statements waiting to be ordered and executed",
     "blocks_in_flight": "Blocks proposed and not executed here",
     "unchecked_or_unexecuted_statements": "Statements whose signatures are checked or being checked",
-    "peers_connected": "Validators to which a stream is up",
+    "peers_connected": "Validators with an open stream",
     "peers_unreachable": "Validators that cannot be reached: comity status says why",
-    "peer_queue_envelopes": "Messages that wait to be sent",
+    "peer_queue_envelopes": "Messages waiting to be sent",
     "peer_refusals": "Streams and batches refused because their sender is not who it claims to be",
     "peer_drops": "Messages dropped because a queue was full",
     "cosignatures_refused": "Signature lines of known keys that do not verify",
     "peer_offences": "Messages from other validators that an honest validator never sends",
     "rate_limited_participants": "Participants who must wait because too many of their statements were rejected",
-    "protocol_highest": "Highest version of the protocol that this validator speaks",
-    "protocol_effective": "Highest version of the protocol that every validator of the network speaks",
+    "protocol_highest": "Highest protocol version that this validator supports",
+    "protocol_effective": "Highest protocol version that every validator of the network supports",
     "protocol_unknown_messages": "Messages ignored because this release does not know their kind",
     "evidence_bundles": "Bundles of evidence that this validator has made: comity evidence list shows them",
-    "key_unavailable": "1 while a key of this validator, in hardware, cannot be reached: it cosigns nothing",
+    "key_unavailable": "1 while a hardware key of this validator is unavailable, so that it cannot cosign",
     "disk_trouble": "1 while the disk cannot be written or has no room for a snapshot, or no file descriptor is left",
     "disk_slow": "1 while the disk is too slow for a leader",
-    "disk_free_bytes": "Room that is left on the disk of the ledger, for those who are not root",
-    "disk_size_bytes": "Size of that disk",
+    "disk_free_bytes": "Free space on the ledger's disk that is available to users other than root",
+    "disk_size_bytes": "Total size of the ledger's disk",
     "contracts_missing": "Contracts that are proposed or decided, and that this release does not have",
-    "scrub_read_bytes": "Stored bytes that were read and checked again since the start",
-    "scrub_passes": "How often everything stored was read again since the start",
-    "scrub_last_pass_seconds": "Unix time of the end of the last whole pass; 0 before any",
-    "scrub_faults": "1 if the scrub found damage: the validator is ending",
-    "never_sign_up_to": "After its ledger was lost: nothing up to this size is signed again",
+    "scrub_read_bytes": "Stored bytes that the scrub has verified since startup",
+    "scrub_passes": "Complete passes of the scrub since startup",
+    "scrub_last_pass_seconds": "Unix time at which the scrub's last complete pass ended; 0 before the first",
+    "scrub_faults": "1 if the scrub found damage: the validator is exiting",
+    "never_sign_up_to": "After the ledger was lost: the size up to which nothing is signed again",
     "halted": "1 if this validator has halted",
     "order_first_index": "The first position of the Raft log that is still kept",
     "catching_up_by_snapshot": "1 while a snapshot is being fetched",
-    "catch_up_entries": "Entries of the snapshot that are here and verified",
-    "catch_up_entries_expected": "Entries that the snapshot has",
-    "catch_up_records": "Records of the state of the snapshot that are here",
-    "catch_up_fraction": "How much of the snapshot is here, from 0 to 1",
-    "snapshots_refused": "Snapshots that were refused because something in them was wrong",
+    "catch_up_entries": "Entries of the snapshot that have been received and verified",
+    "catch_up_entries_expected": "Total entries in the snapshot",
+    "catch_up_records": "State records of the snapshot that have been received",
+    "catch_up_fraction": "Fraction of the snapshot that has been received, from 0 to 1",
+    "snapshots_refused": "Snapshots that were refused as invalid",
     "snapshot_unconfirmed": "1 while no other validator of this authority has confirmed the position of its snapshot",
     "snapshots_being_sent": "Validators that are being sent a snapshot",
-    "log_lines_dropped": "Log lines that were dropped because nothing reads them: a full disk, or a program that hangs",
-    "participants_counted": "Participants of the own authority that were looked at for keys that end",
-    "participants_ended": "Of these, whose last key has ended within the last 90 days",
-    "participants_ending_within_7_days": "Of these, whose last key ends within 7 days, or has ended",
-    "participants_ending_within_30_days": "Of these, whose last key ends within 30 days, or has ended",
-    "participants_ending_within_90_days": "Of these, whose last key ends within 90 days, or has ended",
+    "log_lines_dropped": "Log lines dropped because the disk is full or the program that reads them hangs",
+    "participants_counted": "Participants of this authority that were checked for expiring keys",
+    "participants_ended": "Participants whose last key has expired within the last 90 days",
+    "participants_ending_within_7_days": "Participants whose last key expires within 7 days, or has expired",
+    "participants_ending_within_30_days": "Participants whose last key expires within 30 days, or has expired",
+    "participants_ending_within_90_days": "Participants whose last key expires within 90 days, or has expired",
 }
 
 
-def _disk_room(folder: Path) -> tuple[float, float]:
-    """Bytes free and in all on the disk of a folder; not a number where nobody can say."""
+def _disk_space(folder: Path) -> tuple[float, float]:
+    """Return the free and total bytes of the disk that contains a folder, or NaN if they are unknown."""
     try:
         room = os.statvfs(folder)
     except OSError:
@@ -153,7 +150,7 @@ class StatusSources:
 
 
 class StatusReport:
-    """Reads the parts of a validator; changes nothing but its note of when what was executed became final."""
+    """Builds status reports and gauges from a validator's components, and measures the finality lag."""
 
     def __init__(self, sources: StatusSources) -> None:
         self._sources = sources
@@ -178,10 +175,12 @@ class StatusReport:
     def final_lag_ms(self) -> int:
         return int((self._sources.clock.monotonic_s() - self._waiting[0][1]) * 1000) if self._waiting else 0
 
-    # --- in words ----------------------------------------------------------------------------------------------------
+    # --- status -------------------------------------------------------------------------------------------------------
 
     def readiness(self) -> tuple[bool, str]:
-        """Whether the validator takes part, how it is, and what an operator has to see to before it is late."""
+        """Return whether the validator is ready, and a text with its state and any actions that the operator must
+        take.
+        """
         ready, _, state = self._readiness()
         near = self._sources.expiry.nearing()
         ahead = [str(each) for each in self._sources.expiry.releases_needed()]
@@ -191,7 +190,7 @@ class StatusReport:
         return ready, "; ".join([state, *ahead])
 
     def _readiness(self) -> tuple[bool, str, str]:
-        """Whether it takes part, the code of how it is (`api.gateway.models.StateCode`), and the same in words."""
+        """Return whether the validator is ready, its state code (`api.gateway.models.StateCode`), and a description."""
         sources = self._sources
         if sources.halt_reason() is not None:
             return False, "halted", f"halted: {sources.halt_reason()}"
@@ -270,7 +269,7 @@ class StatusReport:
         return True, "ready", "ready"
 
     def for_operators(self) -> tuple[bool, str]:
-        """As `readiness`, with each validator that cannot be reached, and why."""
+        """Return `readiness`, extended with each unreachable validator and the reason."""
         ready, state = self.readiness()
         unreachable = self._sources.transport.unreachable()
         return ready, "; ".join([state, *(f"{name}: {why}" for name, why in sorted(unreachable.items()))])
@@ -280,7 +279,7 @@ class StatusReport:
         return sources.ordering.disk_trouble or sources.applying.disk_trouble or sources.snapshots.catch_up.disk_trouble
 
     def storage(self) -> dict[str, Any]:
-        """How the disk is, and what was found on it, for an operator."""
+        """Return the disk's health and the scrub's results, for `/storage`."""
         sources = self._sources
         scrub, disk = sources.scrub, sources.ordering.disk_health
         return {
@@ -299,11 +298,11 @@ class StatusReport:
         }
 
     def latest_final(self) -> tuple[int, bytes] | None:
-        """Size and note of the newest final checkpoint."""
+        """Return the size and note of the newest final checkpoint."""
         return self._sources.concluding.latest
 
     def evidence(self) -> list[validator_pb2.EvidenceBundle]:
-        """The bundles that this validator has made, in the order of their files."""
+        """Return this validator's evidence bundles, sorted by file name."""
         kept = self._sources.bundles.kept
         return [
             validator_pb2.EvidenceBundle(
@@ -373,7 +372,7 @@ class StatusReport:
         )
 
     def further(self) -> Health | None:
-        """How far behind the further cosigners are; None where none are asked."""
+        """Return how far behind the extra cosigners are, or None if there are none."""
         exchange = self._sources.further
         if exchange is None or not exchange.further.asked:
             return None
@@ -390,31 +389,31 @@ class StatusReport:
         return validator_pb2.FurtherStatus(size=health.size, lag_ms=health.lag_ms, cosigners=cosigners)
 
     def protocols(self) -> list[validator_pb2.ProtocolSpoken]:
-        """What each member of the network speaks, as far as it has said so."""
+        """Return the protocol versions that each member has announced."""
         versions = self._sources.versions
         spoken = []
         for name in sorted({*self._sources.roster.members(), self._sources.config.name}):
-            said = versions.said(name)
+            announced = versions.said(name)
             spoken.append(
                 validator_pb2.ProtocolSpoken(
                     validator=name,
-                    lowest=said.versions.lowest if said else 0,
-                    highest=said.versions.highest if said else 0,
-                    release=said.release if said else "",
+                    lowest=announced.versions.lowest if announced else 0,
+                    highest=announced.versions.highest if announced else 0,
+                    release=announced.release if announced else "",
                     refusal=versions.refusals.get(name, ""),
                     unknown_messages=versions.unknown.get(name, 0),
                 )
             )
         return spoken
 
-    # --- in numbers --------------------------------------------------------------------------------------------------
+    # --- gauges -------------------------------------------------------------------------------------------------------
 
     def gauges(self) -> dict[str, float]:
         sources = self._sources
         catch_up = sources.snapshots.catch_up
         progress = catch_up.progress()
         counted = sources.expiry.counted()
-        free_bytes, size_bytes = _disk_room(sources.config.data)
+        free_bytes, size_bytes = _disk_space(sources.config.data)
         return {
             "raft_term": sources.ordering.term,
             "raft_leading": sources.ordering.leading,

@@ -1,6 +1,6 @@
-"""What a validator adds to the trace of a statement: when it was ordered, executed, and final.
+"""Adds a validator's spans to the trace of a statement: ordering, execution and finality.
 
-One that was handed in elsewhere is known here from its execution on.
+For a statement submitted to another validator, the spans begin with its execution.
 """
 
 from __future__ import annotations
@@ -15,21 +15,21 @@ from comity.nodes.execution.executor import Accepted, Executed
 if TYPE_CHECKING:
     from comity.api.runtime.spans import Tracer
 
-# Not final for so long, or never ordered: the oldest are given up.
+# The most statements tracked while they wait to be ordered or final. The oldest are dropped.
 MAX_OPEN = 10_000
 
 
 class StatementTraces:
-    """Belongs to the event loop."""
+    """Records the spans of sampled statements. Use on the event loop."""
 
     def __init__(self, tracer: Tracer) -> None:
         self._tracer = tracer
         self._taken_ns: dict[bytes, int] = {}
-        # Places on the log, in their order, with the statement and the time at which it was executed.
+        # Log index, statement id and execution time of each statement that is not final yet, in log order.
         self._not_final: deque[tuple[int, bytes, int]] = deque(maxlen=MAX_OPEN)
 
     def taken(self, raw: bytes) -> None:
-        """A gateway has handed it in, and it waits to be ordered."""
+        """Record when a gateway submitted a statement."""
         statement_id = leaf_hash(raw)
         if self._tracer.traces(statement_id):
             if len(self._taken_ns) >= MAX_OPEN:
@@ -52,7 +52,7 @@ class StatementTraces:
                 self._not_final.append((result.index, statement_id, ended_ns))
 
     def final(self, size: int) -> None:
-        """Both authorities have cosigned so many entries."""
+        """End the spans of the statements among the first `size` entries, which are now final."""
         now_ns = time.time_ns()
         while self._not_final and self._not_final[0][0] < size:
             index, statement_id, executed_ns = self._not_final.popleft()

@@ -1,4 +1,4 @@
-"""What ends is told 90, 30 and 7 days ahead, and once it has ended: by a clock that the test moves."""
+"""An expiry is reported 90, 30 and 7 days ahead, and after it has passed. The test controls the clock."""
 
 from __future__ import annotations
 
@@ -61,12 +61,12 @@ class MovedClock:
         (-DAY_MS, 0),
     ],
 )
-def test_an_end_is_told_at_its_day_and_not_a_millisecond_before(before_ms: int, days: int | None) -> None:
+def test_an_expiry_is_reported_on_its_day_and_not_a_millisecond_before(before_ms: int, days: int | None) -> None:
     assert END.within_days(NOW_MS - before_ms) == days
     assert bool(expiring_soon([END], NOW_MS - before_ms)) is (days is not None)
 
 
-def test_the_nearest_stands_first_and_a_crowd_is_counted() -> None:
+def test_the_nearest_expiry_comes_first_and_many_are_summarised_as_a_count() -> None:
     ends = [ExpiryTime(f"key {number}", NOW_MS + number * DAY_MS) for number in (5, 2, 4, 1, 3)]
     assert warning(expiring_soon(ends, NOW_MS), NOW_MS) == (
         "key 1 expires in 1 days, on 2026-11-23; key 2 expires in 2 days, on 2026-11-24; "
@@ -76,7 +76,7 @@ def test_the_nearest_stands_first_and_a_crowd_is_counted() -> None:
     assert warning([], NOW_MS) == ""
 
 
-def test_metrics_say_when_each_ends_and_how_many_are_near() -> None:
+def test_metrics_report_each_expiry_and_how_many_are_near() -> None:
     registry = CollectorRegistry()
     gauges = ExpiryGauges("comity", registry)
     gauges.set([END, ExpiryTime("CA", NOW_MS + 40 * DAY_MS), ExpiryTime("CA", NOW_MS + 400 * DAY_MS)], NOW_MS - DAY_MS)
@@ -88,7 +88,7 @@ def test_metrics_say_when_each_ends_and_how_many_are_near() -> None:
     assert "kz-kgd-1" not in generate_latest(registry).decode()
 
 
-def test_a_certificates_end_is_read_from_its_file_and_a_file_that_is_none_is_left_to_whoever_uses_it(
+def test_a_certificates_expiry_is_read_from_its_file_and_an_invalid_file_is_skipped(
     tmp_path: Path,
 ) -> None:
     authority = certificates.create_authority("kz-kgd", "KZ", NOW)
@@ -105,7 +105,7 @@ def _with_ends(participant: Participant, *ends_ms: int | None) -> Participant:
     return replace(participant, keys=tuple(replace(key, valid_until_ms=end) for end in ends_ms))
 
 
-def test_a_participant_with_one_key_without_end_is_not_told_of() -> None:
+def test_a_participant_with_a_key_that_never_expires_is_not_reported() -> None:
     registrar = c.Ledger.of_corridor().participant("kz-kgd/registrar")
     assert key_endings(registrar, NOW_MS) == []
     assert key_endings(_with_ends(registrar, NOW_MS, None), NOW_MS) == []
@@ -114,7 +114,7 @@ def test_a_participant_with_one_key_without_end_is_not_told_of() -> None:
     ]
 
 
-def test_a_revoked_key_is_not_told_of_nor_does_it_hide_one_that_ends() -> None:
+def test_a_revoked_key_is_not_reported_and_does_not_hide_an_expiring_one() -> None:
     registrar = _with_ends(c.Ledger.of_corridor().participant("kz-kgd/registrar"), None, NOW_MS)
     keys: tuple[Key, ...] = (replace(registrar.keys[0], state=REVOKED), registrar.keys[1])
     assert len(key_endings(replace(registrar, keys=keys), NOW_MS)) == 1
@@ -135,7 +135,7 @@ def _expiry(ledger: c.Ledger, directory: Path, clock: MovedClock, names: list[st
     return Expiry(cast(Any, config), Files(), ledger.state, cast(RecordIndex, records), clock, peers=lambda: peers)
 
 
-def test_a_validator_tells_of_both_registrars_and_of_its_own_customs_and_asks_the_ledger_again(tmp_path: Path) -> None:
+def test_a_validator_reports_both_registrars_and_its_own_customs_and_rereads_the_ledger(tmp_path: Path) -> None:
     ledger, clock = c.Ledger.of_corridor(), MovedClock(NOW_MS)
     for name in ("cn-gacc/registrar", "kz-kgd/system", "kz/truck/t-001"):
         ending = _with_ends(ledger.participant(name), NOW_MS + 20 * DAY_MS)
@@ -152,7 +152,7 @@ def test_a_validator_tells_of_both_registrars_and_of_its_own_customs_and_asks_th
     assert "CA certificate of kz-kgd" in [each.what for each in expiry.nearing()]
 
 
-def test_no_crowd_of_participants_is_read_without_end(tmp_path: Path) -> None:
+def test_the_number_of_participants_read_is_bounded(tmp_path: Path) -> None:
     read: list[str] = []
     ledger = c.Ledger.of_corridor()
     names = [f"registry/kz-kgd/{number:05}" for number in range(2 * MAX_PARTICIPANTS)]
@@ -203,19 +203,19 @@ def test_no_more_than_a_few_are_counted_at_a_time(tmp_path: Path) -> None:
         clock.ms += int(ASK_EVERY_S * 1000)
 
 
-def test_the_certificates_that_peers_show_are_told_of(tmp_path: Path) -> None:
+def test_the_certificates_of_peers_are_reported(tmp_path: Path) -> None:
     expiry = _expiry(c.Ledger.of_corridor(), tmp_path, MovedClock(NOW_MS), [], shown=True)
     assert [each.what for each in expiry.nearing()] == ["certificate of cn-gacc-1"]
 
 
-def test_a_release_that_will_be_needed_is_told_with_what_ends(tmp_path: Path) -> None:
+def test_a_needed_release_is_reported_with_the_expiry_dates(tmp_path: Path) -> None:
     ledger = Governed.begin()
     ledger.agree("kz-kgd/1", contract("escort", 1, 99, "9.0.0"))
     expiry = _expiry(ledger, tmp_path, MovedClock(NOW_MS), [])
     assert [(each.contract, each.release) for each in expiry.releases_needed()] == [("escort", "9.0.0")]
 
 
-def test_a_ledger_of_a_later_release_leaves_the_certificates_to_be_told_of(tmp_path: Path) -> None:
+def test_certificates_are_still_reported_if_the_ledger_needs_a_later_release(tmp_path: Path) -> None:
     ledger = Governed.begin()
     ledger.propose("kz-kgd/1", contract("escort", 1, 9, "9.0.0"))
     ledger.state.records[proposal_key("kz-kgd/1")] = encode(["proposal.v9", 1])

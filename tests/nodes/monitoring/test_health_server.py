@@ -43,11 +43,11 @@ async def ask(port: int, request: bytes) -> bytes:
         (b"\x16\x03\x01\r\n\r\n", b"405", b"only GET\n"),
     ],
 )
-async def test_each_question_has_its_answer(port: int, request_: bytes, status: bytes, body: bytes) -> None:
+async def test_each_path_has_its_response(port: int, request_: bytes, status: bytes, body: bytes) -> None:
     answer = await ask(port, request_)
     assert answer.split()[1] == status
     assert answer.partition(b"\r\n\r\n")[2] == body
 
 
-async def test_a_request_line_without_end_is_cut_off(port: int) -> None:
+async def test_an_endless_request_line_is_dropped(port: int) -> None:
     assert await ask(port, b"GET /" + b"x" * 100_000) == b""

@@ -112,7 +112,7 @@ async def test_a_statement_is_one_trace_through_gateway_and_validator(tmp_path: 
     assert len({span for _, span, _ in collector.spans.values()}) == len(collector.spans)
 
 
-def test_a_collector_that_is_away_is_said_once_until_it_takes_spans_again(
+def test_an_unreachable_collector_is_logged_once_until_it_accepts_spans_again(
     collector: Collector, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     monkeypatch.setattr(spans, "EXPORT_TIMEOUT_S", 0.2)
