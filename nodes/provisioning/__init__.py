@@ -1,6 +1,4 @@
-"""Makes what a network or a new node needs to start: keys, certificates, configuration and the genesis record.
+"""Creates what a network or a new node needs to start: keys, certificates, configuration and the genesis record.
 
-Promises: overwrites no file. Each authority's private keys stay on its own machine.
-
-Does not: start a node.
+No file is overwritten, and each authority's private keys stay on its own machine. Nothing here starts a node.
 """

@@ -1,8 +1,7 @@
-"""Makes the folder of another gateway for a running network, like one that the authority has already.
+"""Creates the folder of an additional gateway for a running network, modelled on an existing one of the same authority.
 
-Promises: overwrites no file. It refuses and keeps what the other one does: their limits and reference tables are equal.
-
-Does not: change the validators. Their operator adds the new gateway's name to their configuration.
+No file is overwritten. The new gateway gets the same limits and reference tables, so both accept and store the same.
+The operator must add its name to the validators' configuration.
 """
 
 from __future__ import annotations
@@ -25,12 +24,12 @@ _match_name = re.compile(rf"(\*\.)?{_LABEL}(\.{_LABEL})*\.?", re.ASCII).fullmatc
 
 
 def check_host(host: str) -> None:
-    """Raise ConfigError unless a certificate can be for it: whoever calls a gateway compares its name with that."""
+    """Raise ConfigError unless `host` can be named in a TLS certificate, which clients compare it with."""
     try:
         ipaddress.ip_address(host)
     except ValueError:
         if not _match_name(host):
-            other = "" if host.isascii() else "; a name in other letters begins with xn-- in a certificate"
+            other = "" if host.isascii() else "; a non-ASCII name must be given in its xn-- form"
             raise ConfigError(
                 f"expected a host name or an IP address, without https:// and without a port, got {host!r}{other}"
             ) from None
@@ -39,20 +38,23 @@ def check_host(host: str) -> None:
 def make_gateway(
     directory: Path, *, name: str, like: GatewayConfig, ca_directory: Path, http: Address, grpc: Address, listen: str
 ) -> Path:
-    """Make the folder, and return its configuration. `http`, `grpc`: where it is reached. Raises ConfigError."""
+    """Create a gateway's folder, and return the path of its configuration. Raises ConfigError.
+
+    `http` and `grpc` are the addresses at which clients reach it.
+    """
     check_node_name(name)
     check_host(http.host)
     if name == like.name:
-        raise ConfigError(f"{name}: is the name of the gateway that it is made like; expected another")
+        raise ConfigError(f"{name}: is the name of the existing gateway; choose another")
     try:
         ca = certificates.load_authority((ca_directory / "ca.pem").read_bytes(), (ca_directory / "ca.key").read_bytes())
         policy = None if like.policy is None else like.policy.read_bytes()
-        believed = b"" if like.tls is None else like.tls.authority_ca.read_bytes()
+        trusted = b"" if like.tls is None else like.tls.authority_ca.read_bytes()
     except (OSError, ValueError) as error:
         raise ConfigError(f"{ca_directory}: expected ca.pem and ca.key of {like.authority}: {error}") from error
-    if certificates.certificate_sha256(ca.certificate_pem) not in certificates.certificates_by_sha256(believed):
-        raise ConfigError(f"{ca_directory}: is not the CA of {like.authority} that {like.name} believes")
-    chosen, tables = _chosen(like, directory)
+    if certificates.certificate_sha256(ca.certificate_pem) not in certificates.certificates_by_sha256(trusted):
+        raise ConfigError(f"{ca_directory}: is not the CA of {like.authority} that {like.name} trusts")
+    chosen, tables = _copied_settings(like, directory)
     files = (
         gateway_keys(directory, name, ca, http.host)
         | tables
@@ -88,8 +90,8 @@ def _with_documents_like(like: GatewayConfig, files: Files, config: Path, name: 
     return with_copying(files, config, copier_id(like.authority, name), sources, like.copying.rate_bytes_per_s)
 
 
-def _chosen(like: GatewayConfig, directory: Path) -> tuple[dict[str, dict[str, Any]], Files]:
-    """The settings of the other one that are not about its place, and its reference tables for the new folder."""
+def _copied_settings(like: GatewayConfig, directory: Path) -> tuple[dict[str, dict[str, Any]], Files]:
+    """Return the existing gateway's settings other than addresses, and copies of its reference tables."""
     given: dict[str, Any] = {
         "unbound_tokens": like.unbound_tokens,
         "console": like.console,
@@ -99,8 +101,8 @@ def _chosen(like: GatewayConfig, directory: Path) -> tuple[dict[str, dict[str, A
     usual = {each.name: each.default for each in fields(GatewayConfig)}
     chosen: dict[str, dict[str, Any]] = {
         "": {name: value for name, value in given.items() if value != usual[name]},
-        "limits": _unusual(like.limits, RequestLimits),
-        "attachments": {} if like.attachments is None else _unusual(like.attachments, AttachmentLimits),
+        "limits": _non_default(like.limits, RequestLimits),
+        "attachments": {} if like.attachments is None else _non_default(like.attachments, AttachmentLimits),
     }
     if like.tracing is not None:
         chosen["tracing"] = {"endpoint": like.tracing.endpoint, "one_in": like.tracing.one_in}
@@ -124,8 +126,8 @@ def _chosen(like: GatewayConfig, directory: Path) -> tuple[dict[str, dict[str, A
     return chosen, tables
 
 
-def _unusual(limits: RequestLimits | AttachmentLimits, kind: type) -> dict[str, int]:
-    """What somebody has set, and not to what it is anyway."""
+def _non_default(limits: RequestLimits | AttachmentLimits, kind: type) -> dict[str, int]:
+    """Return the limits that differ from their defaults."""
     numbers = [each for each in fields(kind) if each.name != "directory"]
     return {each.name: getattr(limits, each.name) for each in numbers if getattr(limits, each.name) != each.default}
 

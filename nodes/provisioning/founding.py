@@ -1,14 +1,13 @@
-"""Lets two authorities set up a network together, each at home.
+"""Lets two authorities set up a network together, each on its own machines.
 
-1. `make_part`: an authority makes its folder with its CA, its keys, the certificates of its nodes, and `<name>.part`,
-   which is public.
-2. The authorities exchange their parts and the terms: a few kilobytes that anybody may read
+1. `make_part`: an authority creates its folder with its CA, its keys, the certificates of its nodes, and the public
+   file `<name>.part`.
+2. The authorities exchange their parts and the terms: a few kilobytes with no secrets
    (`nodes.provisioning.founding_documents`).
-3. `Ceremony.agreement`: from the same files, both compute the same genesis record. Each reads its digits to the other.
-4. `Ceremony.conclude`: if the digits are right, the rest of the folder is written, and the nodes can run.
+3. `agreement`: both compute the same genesis record from the same files. Each reads its fingerprint to the other.
+4. `conclude`: if the fingerprint matches, the rest of the folder is written, and the nodes can run.
 
-Promises: no private key leaves the authority that made it. Step 4 writes nothing if the digits of the other side are
-wrong.
+No private key leaves the authority that created it. Step 4 writes nothing if the other side's fingerprint is wrong.
 
 The folder has the layout of `nodes.provisioning.rehearsal_network`, with the nodes of one authority. Its `network.toml`
 names no origin.
@@ -47,7 +46,7 @@ from comity.nodes.provisioning.rehearsal_network import (
 from comity.nodes.transport import certificates
 
 PART_SUFFIX = ".part"
-# As far as a validator lets another one's clock be ahead.
+# The same tolerance that a validator gives a peer's clock.
 CLOCK_TOLERANCE_MS = 5000
 
 
@@ -61,17 +60,17 @@ def make_part(
     listen_host: str | None = None,
     new_key: NewKey = in_a_file,
 ) -> Path:
-    """Make an authority's folder, in an empty or absent one, and return its part.
+    """Create an authority's folder, which must be empty or absent, and return the path of its part file.
 
-    Raises ConfigError, and then has written nothing.
+    On ConfigError, nothing has been written.
 
-    `validators`: where the other side reaches each; it listens for its gateways at the next port, and for those who
-    watch it at the one after. `gateways`: where each serves HTTP, and gRPC at the next port. `new_key` makes each key
-    that signs, and may do so in hardware.
+    `validators` are the addresses at which the other side reaches each validator; the next port is for its gateways,
+    and the one after for monitoring. `gateways` are their HTTP addresses; the next port is for gRPC. `new_key` creates
+    each signing key, possibly in hardware.
     """
     root = directory.resolve()
     if root.exists() and (not root.is_dir() or any(root.iterdir())):
-        raise ConfigError(f"{root}: is there already and is not empty; keys are never overwritten")
+        raise ConfigError(f"{root}: already exists and is not empty; keys are never overwritten")
     check_authority(name, country)
     for nodes, low, what in ((validators, 1, "validators"), (gateways, 0, "gateways")):
         if not low <= len(nodes) <= MAX_NODES_PER_AUTHORITY:
@@ -82,11 +81,11 @@ def make_part(
         root / "genesis.cbor",
         (network_authority(root, name, country),),
         tuple(
-            network_validator(root, f"{name}-{number}", name, *_row(address, 3))
+            network_validator(root, f"{name}-{number}", name, *_consecutive_ports(address, 3))
             for number, address in enumerate(validators, start=1)
         ),
         tuple(
-            network_gateway(root, f"{name}-gateway-{number}", name, *_row(address, 2))
+            network_gateway(root, f"{name}-gateway-{number}", name, *_consecutive_ports(address, 2))
             for number, address in enumerate(gateways, start=1)
         ),
         listen_host,
@@ -111,7 +110,7 @@ def make_part(
     return path
 
 
-def _row(first: Address, count: int) -> list[Address]:
+def _consecutive_ports(first: Address, count: int) -> list[Address]:
     return [Address(first.host, first.port + number) for number in range(count)]
 
 
@@ -130,7 +129,7 @@ def _check_addresses(network: Network) -> None:
 
 def _check_unused(used: dict[Address, str], address: Address, name: str) -> None:
     if address.port > 65_535:
-        raise ConfigError(f"{name}: expected room for its further ports, got {address}")
+        raise ConfigError(f"{name}: the ports after the given one would exceed 65535, got {address}")
     other = used.setdefault(address, name)
     if other != name:
         raise ConfigError(f"{name}: {address} is one of the ports of {other}: a validator takes three, a gateway two")
@@ -138,14 +137,14 @@ def _check_unused(used: dict[Address, str], address: Address, name: str) -> None
 
 @dataclass(frozen=True, slots=True)
 class Ceremony:
-    """An authority's folder after `make_part`."""
+    """The remaining steps of founding a network, for an authority's folder that `make_part` has created."""
 
     network: Network
     part: Part
 
     @classmethod
     def load(cls, directory: Path) -> Ceremony:
-        """Raises ConfigError where the folder is none, or its part is not of the keys in it."""
+        """Load an authority's folder. Raises ConfigError if it is not one, or if its part does not match its keys."""
         network = load_network(directory)
         if len(network.authorities) != 1:
             raise ConfigError(f"{network.directory}: expected the folder of one authority, as `network part` makes it")
@@ -167,7 +166,7 @@ class Ceremony:
         return cls(network, part)
 
     def agreement(self, terms: Terms, parts: Iterable[Part], now_ms: int) -> Agreement:
-        """What comes of the terms and the others' parts. Raises Untrue."""
+        """Combine the terms, our part and the others' parts into an agreement. Raises Untrue."""
         if terms.time_ms > now_ms + CLOCK_TOLERANCE_MS:
             raise Untrue(
                 "clock_behind",
@@ -179,16 +178,16 @@ class Ceremony:
     def conclude(
         self, agreement: Agreement, heard: Sequence[str], copy_from: Sequence[Mapping[str, str]] = ()
     ) -> Network:
-        """Write what the nodes need, if `heard` is what the other side reads out.
+        """Write the nodes' files, if `heard` has the fingerprints that the other authorities have read out.
 
-        `copy_from`: the gateways from which this authority's gateways copy attachments. Raises Untrue, Malformed
-        or ConfigError, and then has written nothing.
+        `copy_from` lists the gateways from which this authority's gateways copy attachments. On Untrue, Malformed or
+        ConfigError, nothing has been written.
         """
         agreement.check_heard(self.part.name, heard)
         if self.network.genesis.exists():
             raise ConfigError(
-                f"{self.network.genesis}: is there already: this folder belongs to a network. For another one, begin "
-                "with `comity network part` in a new folder"
+                f"{self.network.genesis}: already exists: this folder belongs to a network. For another one, "
+                "begin with `comity network part` in a new folder"
             )
         parties = [
             Party(part.name, part.country, certificates.certificate_pem(part.ca_certificate))
@@ -202,10 +201,10 @@ class Ceremony:
                 raise ConfigError(f"--copy-from: {source['authority']} is not an authority of this network")
         for gateway in network.gateways if copy_from else ():
             files = with_copying(files, gateway.config, copier_id(gateway.authority, gateway.name), copy_from)
-        # Last of all: where it is, nothing is missing.
+        # Write the genesis record last, so that its presence means that the folder is complete.
         files[network.genesis] = files.pop(network.genesis)
         left = [str(path) for path in files if path.exists()]
         if left:
-            raise ConfigError(f"an attempt that was cut off has left files; remove them first: {' '.join(left)}")
+            raise ConfigError(f"an interrupted attempt has left files; remove them first: {' '.join(left)}")
         write_files(files, durable=True)
         return network

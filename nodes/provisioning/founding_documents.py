@@ -1,14 +1,14 @@
-"""What two authorities exchange before there is a ledger: a part of each, common terms, and digits to compare.
+"""The documents that two authorities exchange to found a network: a part from each, common terms, and fingerprints.
 
-A *part* is what one authority says about itself: its CA, its keys, its validators and their addresses. It is a C2SP
-signed note, signed by every key in it and by the CA. So nobody can put somebody else's key into a part. The *terms* are
-what both have in common. Neither file proves who sent it: people check that by telephone.
+A *part* describes one authority: its CA, its keys, its validators and their addresses. It is a C2SP signed note, signed
+by every key in it and by the CA, so nobody can include a key that is not theirs. The *terms* are the settings that both
+share. Neither file proves who sent it: people verify that by telephone.
 
-From the same terms and parts, in any order, everybody computes the same genesis record and the same `Agreement.text`.
-Each authority has its own digits, made from the whole text. If you hear the right digits, the other side has the same
-text. Nobody sees on the own screen the digits that he must hear.
+From the same terms and parts, in any order, everyone computes the same genesis record and the same `Agreement.text`.
+Each authority has its own fingerprint of that text. Hearing the right fingerprint shows that the other side has the
+same text. An operator's screen never shows the fingerprint that they must hear.
 
-Promises: each file has only one valid form. Nothing here uses a disk, and a private key is held only while it signs.
+Each file has one canonical form. This module uses no disk, and holds a private key only while signing.
 """
 
 from __future__ import annotations
@@ -52,8 +52,8 @@ AGREEMENT_HEADER = "comity network agreement v1"
 MAX_PART_BYTES = 32 * 1024
 MAX_TERMS_BYTES = 32 * 1024
 
-# Who can alter files on their way may try many until the digits are right: until one side is content, 2^50 times what
-# scrypt costs here, a tenth of a second and 32 MiB; until both are, 2^100 times.
+# An attacker who can alter files in transit may search for a matching fingerprint. Deceiving one side takes 2^50 scrypt
+# runs (each a tenth of a second and 32 MiB), and deceiving both takes 2^100.
 CODE_DIGITS = 30
 CODE_GROUP = 5
 _SCRYPT_N, _SCRYPT_R = 1 << 15, 8
@@ -70,7 +70,7 @@ def _bad_terms(text: str) -> Malformed:
 
 
 def _check_layout(header: str, data: bytes, code: str) -> None:
-    """Raise Malformed for one of our files whose ends of lines, or whose own end, a mail program has changed."""
+    """Raise Malformed if an editor or a mail program has changed the line endings or whitespace of one of our files."""
     check_unaltered(code, data)
     if not data.lstrip().startswith(header.encode()):
         return
@@ -91,18 +91,20 @@ def _check_layout(header: str, data: bytes, code: str) -> None:
 
 @dataclass(frozen=True, slots=True)
 class Part:
-    """One authority as it describes itself to the others."""
+    """One authority's public description of itself: its CA, keys and validators."""
 
     name: str
     country: str
     ca_certificate: bytes  # DER
-    log_key: bytes  # Ed25519, as all of them
+    log_key: bytes  # Ed25519, like all keys here
     registrar_key: bytes
     validators: tuple[Member, ...]
 
     @property
     def keys(self) -> tuple[VerifierKey, ...]:
-        """All that are named, as they sign the part. The log key has the authority's name: there is no origin yet."""
+        """All keys that the part names, in signing order. The log key has the authority's name: there is no origin
+        yet.
+        """
         return (
             VerifierKey(self.name, ED25519, self.log_key),
             VerifierKey(f"{self.name}/registrar", ED25519, self.registrar_key),
@@ -110,7 +112,7 @@ class Part:
         )
 
     def text(self) -> str:
-        """The one spelling, which is what is signed."""
+        """Return the canonical text, which is what is signed."""
         log, registrar = self.keys[:2]
         lines = [
             PART_HEADER,
@@ -124,7 +126,7 @@ class Part:
 
     @property
     def genesis(self) -> GenesisAuthority:
-        """As it stands in the genesis record."""
+        """The authority's entry in the genesis record."""
         return GenesisAuthority(
             name=self.name,
             country=self.country,
@@ -137,7 +139,7 @@ class Part:
 
 
 def sign_part(part: Part, signers: Sequence[Callable[[bytes], bytes]]) -> bytes:
-    """The part as it is sent. `signers`: what signs with each of `Part.keys`, in their order. Raises LedgerError."""
+    """Sign a part and return the file to send. `signers` has one function per `Part.keys`. Raises LedgerError."""
     text = part.text()
     lines = [
         NoteSignature(key.name, key.key_id, sign(text.encode())) for key, sign in zip(part.keys, signers, strict=True)
@@ -148,12 +150,12 @@ def sign_part(part: Part, signers: Sequence[Callable[[bytes], bytes]]) -> bytes:
 
 
 def parse_part(data: bytes) -> Part:
-    """The part, signed by every key that it names. Raises Malformed, or Untrue and says whose signature fails."""
+    """Parse a part, and verify that every key it names has signed it. Raises Malformed or Untrue."""
     if len(data) > MAX_PART_BYTES:
         raise Malformed("too_large", f"part is too large: expected at most {MAX_PART_BYTES} bytes, got {len(data)}")
     _check_layout(PART_HEADER, data, "bad_part")
     if not data.startswith(f"{PART_HEADER}\n".encode()):
-        raise _bad_part(f"is no part of a network: expected the first line {PART_HEADER!r}, got {data[:40]!r}")
+        raise _bad_part(f"is not a network part: expected the first line {PART_HEADER!r}, got {data[:40]!r}")
     note = parse_note(data)
     part = _parse_part_text(note.text)
     expected = [(key.name, key.key_id) for key in part.keys]
@@ -209,7 +211,7 @@ def _parse_part_text(text: str) -> Part:
             raise _bad_part(f"expected the cosigner key of {items[0]}, got {items[2][:80]!r}")
         validators.append(member)
     part = Part(name, country, ca, log.public_key, registrar.public_key, tuple(validators))
-    # The names and types of the keys, and what was not looked at above.
+    # This checks the names and types of the keys, and everything not checked above.
     if part.text() != text:
         raise _bad_part(f"part of {name} is not in its canonical form")
     return part
@@ -227,16 +229,16 @@ def _field(line: str, name: str, bad: Callable[[str], Malformed]) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Terms:
-    """What is not one side's alone. One proposes it, and all have the same."""
+    """The settings that all founding authorities share. One of them proposes these."""
 
     origin: str
     time_ms: int
-    majority: bool  # of each authority more than half of the validators cosign what is final, not any one
+    majority: bool  # finality needs more than half of each authority's validators, instead of any one
     contracts: dict[str, int]
-    parameters: dict[str, int | str]  # those that are to have another value than the usual one
+    parameters: dict[str, int | str]  # only those that differ from their defaults
 
     def text(self) -> str:
-        """The one spelling."""
+        """Return the canonical text."""
         lines = [
             TERMS_HEADER,
             f"origin {self.origin}",
@@ -249,19 +251,19 @@ class Terms:
 
 
 def parse_terms(data: bytes) -> Terms:
-    """The terms. Raises Malformed, or Untrue where this release knows no such contract or parameter."""
+    """Parse the terms. Raises Malformed, or Untrue for a contract or parameter that this release does not know."""
     if len(data) > MAX_TERMS_BYTES:
         raise Malformed("too_large", f"terms are too large: expected at most {MAX_TERMS_BYTES} bytes, got {len(data)}")
     _check_layout(TERMS_HEADER, data, "bad_terms")
     if not data.startswith(f"{TERMS_HEADER}\n".encode()):
-        raise _bad_terms(f"are no terms of a network: expected the first line {TERMS_HEADER!r}, got {data[:40]!r}")
+        raise _bad_terms(f"are not network terms: expected the first line {TERMS_HEADER!r}, got {data[:40]!r}")
     try:
         text = data.decode()
     except UnicodeDecodeError as error:
         raise _bad_terms("terms are not utf-8") from error
     lines = text.removesuffix("\n").split("\n")
     if len(lines) < 4:
-        raise _bad_terms("terms end early")
+        raise _bad_terms("terms are truncated")
     origin = _field(lines[1], "origin", _bad_terms)
     if not is_key_name(origin):
         raise _bad_terms(f"origin: expected a name without spaces or plus signs, got {origin[:80]!r}")
@@ -314,19 +316,19 @@ def _parameter(name: str, value: str) -> int | str:
     return number
 
 
-# --- what comes of both ----------------------------------------------------------------------------------------------
+# --- the agreement ----------------------------------------------------------------------------------------------------
 
 
 @dataclass(frozen=True)
 class Agreement:
-    """The terms and the parts of all authorities, by name: the same for everybody who has the same files."""
+    """The terms and all authorities' parts, sorted by name. Everyone with the same files gets the same agreement."""
 
     terms: Terms
     parts: tuple[Part, ...]
 
     @classmethod
     def of(cls, terms: Terms, parts: Iterable[Part]) -> Agreement:
-        """Raises Untrue if these make no network."""
+        """Combine terms and parts. Raises Untrue if they do not form a valid network."""
         found: dict[str, Part] = {}
         for part in parts:
             if found.setdefault(part.name, part) != part:
@@ -338,13 +340,13 @@ class Agreement:
         if len(found) < 2:
             raise Untrue("part_missing", f"expected the parts of at least two authorities, got {', '.join(found)}")
         for one, other in combinations(found.values(), 2):
-            _check_apart(one, other)
+            _check_independent(one, other)
         _check_reachable([each for part in found.values() for each in part.validators])
         agreement = cls(terms, tuple(found[name] for name in sorted(found)))
         try:
             Genesis.decode(agreement.genesis.encode())
         except LedgerError as error:
-            raise Untrue("no_network", f"these parts make no network: {error}") from error
+            raise Untrue("no_network", f"these parts do not form a valid network: {error}") from error
         return agreement
 
     @cached_property
@@ -358,22 +360,22 @@ class Agreement:
         )
 
     def text(self) -> str:
-        """All that is agreed on, and what this release makes of it. Each part of it begins with its own first line."""
+        """Return the text to fingerprint: the terms, the parts, and the hash of the resulting genesis record."""
         texts = [self.terms.text(), *(part.text() for part in self.parts)]
         return f"{AGREEMENT_HEADER}\n{''.join(texts)}genesis {sha256(self.genesis.encode()).hexdigest()}\n"
 
     @cached_property
     def codes(self) -> dict[str, str]:
-        """What each authority reads out to the others, by its name: groups of digits."""
+        """The fingerprint that each authority reads out to the others, by the authority's name."""
         return {part.name: fingerprint(self.text(), part.name) for part in self.parts}
 
     def check_heard(self, own: str, heard: Iterable[str]) -> None:
-        """Raise Untrue unless `heard` is what all authorities but `own` read out, Malformed if it cannot be."""
-        said = {code: name for name, code in self.codes.items()}
+        """Check that `heard` has the fingerprints of all authorities except `own`. Raises Untrue or Malformed."""
+        by_fingerprint = {code: name for name, code in self.codes.items()}
         others = sorted(set(self.codes) - {own})
         missing = set(others)
         for text in heard:
-            name = said.get(_grouped(_digits(text)))
+            name = by_fingerprint.get(_grouped(_digits(text)))
             if name == own:
                 raise Untrue(
                     "own_fingerprint",
@@ -392,7 +394,7 @@ class Agreement:
 
 
 def _check_reachable(validators: Sequence[Member]) -> None:
-    """An address of one's own machine is one for a rehearsal, in which all have such."""
+    """Refuse a loopback address unless all validators have one, as in a rehearsal."""
     here = [each for each in validators if is_loopback(each.address)]
     if here and len(here) < len(validators):
         raise Untrue(
@@ -402,8 +404,8 @@ def _check_reachable(validators: Sequence[Member]) -> None:
         )
 
 
-def _check_apart(one: Part, other: Part) -> None:
-    """Two authorities that share anything would not be two."""
+def _check_independent(one: Part, other: Part) -> None:
+    """Check that two authorities share no country, key, CA or address."""
     if one.country == other.country:
         raise Untrue("not_apart", f"{one.name} and {other.name} are both of {one.country}: expected two countries")
     shared = {key.public_key: key.name for key in one.keys}
@@ -419,7 +421,7 @@ def _check_apart(one: Part, other: Part) -> None:
 
 
 def fingerprint(text: str, name: str) -> str:
-    """What an authority reads out of an agreement, as groups of digits."""
+    """Return an authority's fingerprint of an agreement's text, as groups of digits."""
     digest = scrypt(text.encode(), salt=name.encode(), n=_SCRYPT_N, r=_SCRYPT_R, p=1, maxmem=1 << 26, dklen=32)
     return _grouped(f"{int.from_bytes(digest, 'big') % 10**CODE_DIGITS:0{CODE_DIGITS}}")
 
@@ -429,7 +431,7 @@ def _grouped(digits: str) -> str:
 
 
 def _digits(heard: str) -> str:
-    """The digits that somebody typed, with any spaces and hyphens, and as any keyboard writes them."""
+    """Normalise a typed fingerprint to ASCII digits, ignoring spaces and hyphens."""
     digits = re.sub(r"[\s-]", "", unicodedata.normalize("NFKC", heard[:400]))
     if len(digits) != CODE_DIGITS or not digits.isascii() or not digits.isdigit():
         raise Malformed("bad_fingerprint", f"fingerprint: expected {CODE_DIGITS} digits, got {heard[:80]!r}")

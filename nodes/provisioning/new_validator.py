@@ -1,15 +1,13 @@
-"""Makes the folder of a validator that is to join a running network: keys, certificate and configuration.
+"""Creates the folder of a validator that is to join a running network: keys, certificate and configuration.
 
-It takes what it needs to know of the network from the folder of another validator: the genesis record, the CAs, the
-members and their addresses, and the changes of the membership so far. The authority's CA signs the new certificate, so
-its private key has to be here. A neutral party has its own CA; it is made here if there is none yet.
+It copies the network's details from another validator's folder: the genesis record, the CAs, the members and their
+addresses, and the membership changes so far. The authority's CA signs the new certificate, so its private key must be
+available. A neutral party has its own CA, which is created if necessary.
 
-The folder has a file `member`: one line with the name, party, address and public key of the new validator. A change of
-the membership adds the validator with this line (`ledger.tlog.membership`).
+The file `member` in the folder is one line with the new validator's name, party, address and public key. The validator
+joins only when both registrars sign a membership change with that line (`ledger.tlog.membership`).
 
-Promises: nothing is overwritten, and a name that a validator has or had is refused, as far as the given changes show.
-
-Does not: add the validator to the network. Both registrars sign the change that does.
+Nothing is overwritten. A name that a validator has or had, according to the given changes, is refused.
 """
 
 from __future__ import annotations
@@ -47,7 +45,7 @@ MEMBER = "member"
 
 @dataclass(frozen=True, slots=True)
 class Newcomer:
-    """What was made."""
+    """A newly created validator: its configuration, its addresses, and the step that adds it to the membership."""
 
     name: str
     party: str
@@ -60,7 +58,7 @@ class Newcomer:
 
 @dataclass(frozen=True, slots=True)
 class Addresses:
-    """Where a validator can be reached, and where it listens if that differs."""
+    """The host and ports at which a validator is reached, and the host on which it listens."""
 
     host: str
     peer_port: int
@@ -89,12 +87,13 @@ def make_newcomer(
     like_address: Address | None = None,
     new_key: NewKey = in_a_file,
 ) -> Newcomer:
-    """Make the folder. Raises ConfigError, and then has written nothing.
+    """Create a new validator's folder. On ConfigError, nothing has been written.
 
-    `like`: the configuration of a validator of the network. `party`: a neutral one, else the authority of `like`.
-    `like_address`: where it is reached, which its configuration does not say if it listens everywhere.
-    `new_key` makes the key that cosigns, and may do so in hardware.
-    `observer`: without the authority's log key, so that it can never be a voter on this machine as it is.
+    - `like`: the configuration of an existing validator of the network.
+    - `party`: a neutral party; by default the authority of `like`.
+    - `like_address`: where `like` is reached, needed if it listens on all interfaces.
+    - `new_key`: creates the cosigner key, possibly in hardware.
+    - `observer`: leave out the authority's log key, so that this machine cannot become a voter as it is.
     """
     _check_place(directory, name, like, like_address)
     genesis, genesis_raw = _genesis(like)
@@ -104,8 +103,8 @@ def make_newcomer(
     if party is not None and not neutral and party != like.authority:
         raise ConfigError(f"{party}: expected the folder of a validator of its own, got one of {like.authority}")
     ca, files = _authority(authority_directory, owner, new=neutral)
-    believed = {entry.name: _certificates(entry) for entry in like.authorities if entry.name in authorities}
-    if not neutral and certificates.certificate_sha256(ca.certificate_pem) not in believed[owner]:
+    trusted = {entry.name: _certificates(entry) for entry in like.authorities if entry.name in authorities}
+    if not neutral and certificates.certificate_sha256(ca.certificate_pem) not in trusted[owner]:
         raise ConfigError(
             f"{authority_directory}: is not the CA of {owner} that the genesis record or {like.name} names"
         )
@@ -123,16 +122,16 @@ def make_newcomer(
         step = newcomer(name, owner, address, credential)
     except LedgerError as error:
         raise ConfigError(str(error)) from error
-    # A ledger that is still empty knows the genesis record's CA alone; the newest of the others has to be named.
+    # An empty ledger knows only the genesis record's CA, so the configuration must name the newest other one.
     parties = [
         Party(
             each.name,
             each.country,
-            b"".join(believed[each.name].values()),
-            next((digest.hex() for digest in reversed(believed[each.name]) if digest != each.ca_sha256), ""),
+            b"".join(trusted[each.name].values()),
+            next((digest.hex() for digest in reversed(trusted[each.name]) if digest != each.ca_sha256), ""),
         )
         for each in genesis.authorities
-        if each.name in believed
+        if each.name in trusted
     ]
     if neutral:
         parties.append(Party(owner, NEUTRAL_COUNTRY, ca.certificate_pem))
@@ -168,18 +167,18 @@ def make_newcomer(
 
 
 def _check_place(directory: Path, name: str, like: ValidatorConfig, like_address: Address | None) -> None:
-    """That the folder can be made there under that name, and that others will reach the one it is made like."""
+    """Check the name, that the folder is empty or absent, and that the address of `like` is known."""
     check_node_name(name)
     if like_address is None and like.peer_address.host in EVERYWHERE:
         raise ConfigError(
             f"{like.name} listens on {like.peer_address}: expected the address at which others reach it too"
         )
     if directory.exists() and (not directory.is_dir() or any(directory.iterdir())):
-        raise ConfigError(f"{directory}: is there already and is not empty; a validator is never overwritten")
+        raise ConfigError(f"{directory}: already exists and is not empty; a validator is never overwritten")
 
 
 def _check_reachable(name: str, address: str, peers: Sequence[Peer]) -> None:
-    """Both registrars are to sign the address, and a name is spent with it."""
+    """Refuse an address that peers cannot reach: both registrars will sign it, and the name cannot be reused."""
     elsewhere = next((peer for peer in peers if not is_loopback(peer.address)), None)
     if elsewhere is not None and (is_loopback(address) or parse_address(address, ConfigError).host in EVERYWHERE):
         raise ConfigError(
@@ -189,18 +188,18 @@ def _check_reachable(name: str, address: str, peers: Sequence[Peer]) -> None:
 
 
 def _register(genesis: Genesis, notes: Sequence[bytes], name: str) -> Register:
-    """Who is there before the newcomer, whose name nobody has had."""
+    """Return the current register, after checking that the new name has never been used."""
     try:
         register = verify_chain(genesis, notes)[-1]
     except LedgerError as error:
-        raise ConfigError(f"changes of the membership do not hold: {error}") from error
+        raise ConfigError(f"the membership changes are invalid: {error}") from error
     if name in register.members or name in register.retired:
         raise ConfigError(f"{name}: a validator has or had this name; a new validator needs a new name")
     return register
 
 
 def _peers(like: ValidatorConfig, register: Register, like_address: Address | None) -> tuple[Peer, ...]:
-    """Who is there, and where. Who has left since the other folder was made is not called any more."""
+    """Return the current members and their addresses, without those removed since the other folder was created."""
     peers = {peer.name: Peer(peer.name, peer.authority, str(peer.address)) for peer in like.peers}
     peers[like.name] = Peer(like.name, like.authority, str(like_address or like.peer_address))
     for member in register.members.values():
@@ -210,15 +209,15 @@ def _peers(like: ValidatorConfig, register: Register, like_address: Address | No
 
 
 def _certificates(entry: AuthorityEntry) -> dict[bytes, bytes]:
-    """The CA certificates that a validator has of an authority, by their hash."""
+    """Return the CA certificates that a validator has for an authority, keyed by their hash."""
     try:
         return certificates.certificates_by_sha256(entry.ca_certificate.read_bytes())
     except (OSError, ValueError) as error:
-        raise ConfigError(f"{entry.ca_certificate}: is no certificate: {error}") from error
+        raise ConfigError(f"{entry.ca_certificate}: is not a certificate: {error}") from error
 
 
 def known_notes(like: ValidatorConfig) -> list[bytes]:
-    """The changes that another validator's folder came with."""
+    """Return the membership changes that another validator's folder was created with."""
     if like.membership is None:
         return []
     try:
@@ -236,7 +235,7 @@ def _genesis(like: ValidatorConfig) -> tuple[Genesis, bytes]:
 
 
 def _authority(directory: Path, name: str, *, new: bool) -> tuple[certificates.CertificateAuthority, Files]:
-    """A CA, and the files that it is to get if it is a new one."""
+    """Load a CA, or create one for a new neutral party. Return it with any files that must be written."""
     if new and not (directory / "ca.key").exists():
         made = certificates.create_authority(name, NEUTRAL_COUNTRY, datetime.datetime.now(datetime.UTC))
         return made, ca_files(directory, made)

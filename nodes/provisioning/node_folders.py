@@ -1,9 +1,9 @@
-"""Writes the folders of nodes and authorities. A rehearsal, two real authorities and a new node all use it.
+"""Writes the folders of nodes and authorities, for a rehearsal, a real founding or a new node.
 
-Promises: overwrites nothing. All files are written, or none: after an error, the files of that attempt are removed.
-Only the owner can read a file whose name ends in `.key`. Private keys are PKCS #8 PEM, unencrypted.
+Nothing is overwritten. All files are written or none: after an error, the files of that attempt are removed. A file
+whose name ends in `.key` is readable only by its owner. Private keys are unencrypted PKCS #8 PEM.
 
-Does not: decide who belongs to the network, or at which address.
+The caller decides who belongs to the network, and at which address.
 """
 
 from __future__ import annotations
@@ -28,24 +28,24 @@ PRIVATE_FILE_MODE = 0o600
 PRIVATE_DIRECTORY_MODE = 0o700
 PRIVATE_SUFFIX = ".key"
 
-# None: a folder for its owner alone.
+# File contents by path. None stands for a folder that only its owner can access.
 Files: TypeAlias = dict[Path, bytes | str | None]
 
 
 @dataclass(frozen=True, slots=True)
 class Party:
-    """Whose machines a validator believes: an authority or a neutral party, and its CA."""
+    """An authority or a neutral party, with the CA that certifies its machines."""
 
     name: str
     country: str
-    ca_certificate: bytes  # PEM; several while one takes the place of another
-    # The CA in force, where the genesis record does not say so.
+    ca_certificate: bytes  # PEM; several certificates while one CA replaces another
+    # The current CA, if it differs from the one in the genesis record.
     ca_sha256: str = ""
 
 
 @dataclass(frozen=True, slots=True)
 class Peer:
-    """A validator as the others know it."""
+    """A validator's name, party and address, as written into its peers' configuration."""
 
     name: str
     party: str
@@ -54,7 +54,7 @@ class Peer:
 
 @dataclass(frozen=True, slots=True)
 class Listen:
-    """Where a validator listens: for other validators, for its authority's gateways, for those who watch it."""
+    """The addresses on which a validator listens for peers, for its authority's gateways, and for monitoring."""
 
     peers: Address
     gateways: Address
@@ -63,14 +63,14 @@ class Listen:
 
 @dataclass(frozen=True, slots=True)
 class Surroundings:
-    """What a validator is told of its network, beside its own keys."""
+    """The description of the network that is written into a validator's folder."""
 
     origin: str
     genesis: bytes
     policy: str | bytes
     parties: tuple[Party, ...]
     peers: tuple[Peer, ...]  # the validator itself may be among them
-    # The signed changes of the membership since genesis; None where there can be none yet.
+    # The signed membership changes since genesis. None for a new network.
     membership: bytes | None = None
 
 
@@ -78,13 +78,13 @@ MEMBERSHIP = "membership.notes"
 
 
 def write_files(files: Mapping[Path, bytes | str | None], *, durable: bool = False) -> None:
-    """All of them or none. Raises ConfigError if one is there already, or the disk does not take them.
+    """Write all files or none. Raises ConfigError if one already exists or cannot be written.
 
-    `durable`: what cannot be made again, as keys that somebody was told of, is to survive a power cut from now on.
+    Use `durable` for files that cannot be recreated, such as keys that have been announced: they are then synced.
     """
     for path in files:
         if path.exists():
-            raise ConfigError(f"{path}: is there already; nothing is overwritten")
+            raise ConfigError(f"{path}: already exists; nothing is overwritten")
     made: list[Path] = []
     try:
         for path, data in files.items():
@@ -98,7 +98,7 @@ def write_files(files: Mapping[Path, bytes | str | None], *, durable: bool = Fal
             made.append(path)
         for path in made if durable else ():
             sync(path)
-    except BaseException as error:  # an interrupt, too, leaves nothing half-made
+    except BaseException as error:  # also clean up after an interrupt
         for path in reversed(made):
             with suppress(OSError):
                 path.rmdir() if path.is_dir() else path.unlink()
@@ -108,7 +108,7 @@ def write_files(files: Mapping[Path, bytes | str | None], *, durable: bool = Fal
 
 
 def write_new(path: Path, data: bytes | str, *, durable: bool = False) -> None:
-    """One file, which is not there yet. Raises OSError, and then has left none."""
+    """Write one new file. Raises OSError, and then leaves no file behind."""
     mode = PRIVATE_FILE_MODE if path.suffix == PRIVATE_SUFFIX else PUBLIC_FILE_MODE
     write_new_file(path, data.encode() if isinstance(data, str) else data, mode, durable=durable)
 
@@ -117,18 +117,18 @@ def toml_text(values: Mapping[str, str | int | list[str]]) -> str:
     return "".join(f"{key} = {json.dumps(value, ensure_ascii=False)}\n" for key, value in values.items())
 
 
-# --- what is in them -------------------------------------------------------------------------------------------------
+# --- folder contents --------------------------------------------------------------------------------------------------
 
 
 def ca_files(directory: Path, ca: certificates.CertificateAuthority) -> Files:
-    """The CA of an authority or a neutral party."""
+    """Return the certificate and key files of a CA."""
     return {directory / "ca.pem": ca.certificate_pem, directory / "ca.key": ca.key_pem}
 
 
 def authority_files(
     directory: Path, ca: certificates.CertificateAuthority, log_key: NoteSigner, role_keys: Mapping[str, PrivateKey]
 ) -> Files:
-    """What an authority keeps off the machines that run nodes."""
+    """Return an authority's own files, which it keeps away from the machines that run nodes."""
     files = ca_files(directory, ca) | {directory / "log.key": file_of_key(log_key)}
     for role, key in role_keys.items():
         files |= {directory / f"{role}.key": file_of_key(key), directory / f"{role}.key.pub": key.public.cose_key}
@@ -142,7 +142,7 @@ def validator_keys(
     cosigner_key: NoteSigner | None = None,
     log_key: NoteSigner | None = None,
 ) -> Files:
-    """What makes a validator who it is. A witness has neither of the keys that sign, an observer no log key."""
+    """Return a validator's certificate and key files. A witness has no signing keys, and an observer no log key."""
     certificate, key_pem = certificates.issue(ca, name, datetime.datetime.now(datetime.UTC))
     files: Files = {directory / "certificate.pem": certificate, directory / "certificate.key": key_pem}
     signing = {"cosigner.key": cosigner_key, "log.key": log_key}
@@ -159,7 +159,7 @@ def validator_settings(
     gateways: Sequence[str],
     signs: Sequence[str] = ("cosigner", "log"),
 ) -> Files:
-    """What a validator knows of the others. `signs`: which keys it has beside that of its certificate."""
+    """Return a validator's configuration and network files. `signs` names the signing keys that it has."""
     files: Files = {directory / "genesis.cbor": around.genesis, directory / "network.policy": around.policy}
     if around.membership is not None:
         files[directory / MEMBERSHIP] = around.membership
@@ -192,13 +192,13 @@ def validator_settings(
 
 
 def gateway_keys(directory: Path, name: str, ca: certificates.CertificateAuthority, host: str) -> Files:
-    """What makes a gateway who it is, to its authority's validators and to those who reach it at `host`."""
+    """Return a gateway's certificate and key files. The certificate is also valid for `host`."""
     certificate, key_pem = certificates.issue(ca, name, datetime.datetime.now(datetime.UTC), extra_names=[host])
     return {
         directory / "certificate.pem": certificate,
         directory / "certificate.key": key_pem,
         directory / "ca.pem": ca.certificate_pem,
-        # Made here, so that it belongs to whoever the rest belongs to where it is mounted.
+        # Created now, so that it has the same owner as the other files when the folder is mounted.
         directory / "attachments": None,
     }
 
@@ -215,8 +215,10 @@ def gateway_settings(
     policy: str | bytes | None = None,
     chosen: Mapping[str, Mapping[str, str | int | list[str]]] = MappingProxyType({}),
 ) -> Files:
-    """`validators`: those of its authority, and where they listen for gateways. `policy`: that of its authority.
-    `chosen`: further settings by table; those of no table under "".
+    """Return a gateway's configuration and policy files.
+
+    `validators` are its authority's validators, with their addresses for gateways. `policy` is its authority's policy.
+    `chosen` has additional settings by TOML table, with top-level keys under "".
     """
     parts = [
         f"# Gateway {name} of {authority}. Paths are relative to this file.\n",

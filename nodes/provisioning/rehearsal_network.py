@@ -1,13 +1,13 @@
-"""Makes a whole network in one place, for a demonstration or a rehearsal: all keys, certificates and configurations.
+"""Creates a complete network in one folder, for a demonstration or a rehearsal: keys, certificates and configuration.
 
-Does not: set up a network of two real authorities, which never have each other's private keys. With
-`nodes.provisioning.founding`, each makes its own part, by the same functions.
+Real authorities never have each other's private keys. They use `nodes.provisioning.founding`, with which each creates
+its own part.
 
 Layout. A node needs only its own folder to run:
 
-    network.toml                           what there is: names, addresses, where the files are
-    genesis.cbor                           the same bytes for everybody
-    policy/<authority>.trust               what that authority's people verify with
+    network.toml                           the nodes' names and addresses
+    genesis.cbor                           the same bytes for every node
+    policy/<authority>.trust               the trust file for that authority's verifiers
     policy/<authority>.policy              the same as a plain C2SP policy, valid until keys change
     authorities/<authority>/               ca.pem, ca.key, log.key, registrar.key, officer.key, system.key
     validators/<name>/                     validator.toml, genesis.cbor, network.policy, certificate.pem,
@@ -58,13 +58,13 @@ from comity.nodes.provisioning.node_folders import (
 )
 from comity.nodes.transport import certificates
 
-# Below the range from which Linux takes local ports of outgoing connections: a restarted node must get its port back.
+# Below Linux's range of ephemeral ports, so that a restarted node gets its port back.
 FREE_PORT_RANGE = (18_000, 32_000)
 ROLES_WITH_KEYS = ("registrar", "officer", "system")
 _NAME = re.compile(r"[a-z0-9][a-z0-9-]{0,31}")
 _COUNTRY = re.compile(r"[A-Z]{2}")
 MAX_NODES_PER_AUTHORITY = 9
-NEUTRAL_COUNTRY = "ZZ"  # user-assigned in ISO 3166: of no country
+NEUTRAL_COUNTRY = "ZZ"  # user-assigned in ISO 3166, so it names no country
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,7 +75,9 @@ class NetworkAuthority:
     policy: Path
 
     def key(self, role: str) -> Path:
-        """The private key file of `registrar`, `officer` or `system`, whose participant id is `<name>/<role>`."""
+        """Return the private key file of `registrar`, `officer` or `system`, whose participant id is
+        `<name>/<role>`.
+        """
         return self.directory / f"{role}.key"
 
 
@@ -106,26 +108,26 @@ class Network:
     authorities: tuple[NetworkAuthority, ...]
     validators: tuple[NetworkValidator, ...]
     gateways: tuple[NetworkGateway, ...]
-    # Where all nodes listen; None: each at the host of its own addresses.
+    # The host on which all nodes listen. With None, each listens on the host of its own addresses.
     listen_host: str | None = None
 
     def listening(self, address: Address) -> Address:
-        """Where a node listens that others reach at this address."""
+        """Return the address on which a node listens, given the address at which others reach it."""
         return Address(self.listen_host or address.host, address.port)
 
 
-# Makes an Ed25519 key; its name says whose it is and what for.
+# Creates an Ed25519 key, given a label for its owner and purpose.
 NewKey = Callable[[str], PrivateKey]
 
 
 def in_a_file(_name: str) -> PrivateKey:
-    """A key that is written down as what it is."""
+    """Generate a software key, to be stored in a file."""
     return PrivateKey.generate(EDDSA)
 
 
 @dataclass(frozen=True, slots=True)
 class AuthorityKeys:
-    """One authority with its secrets, before anything is on disk."""
+    """One authority's CA and private keys, before they are written to disk."""
 
     name: str
     country: str
@@ -178,13 +180,17 @@ def init_network(
     majority: bool = False,
     documents: bool = False,
 ) -> Network:
-    """Make a network in an empty or absent directory. Raises ConfigError, and then has written nothing.
+    """Create a network in an empty or absent directory. On ConfigError, nothing has been written.
 
-    `host` is what nodes call each other by; it may hold `{name}`, as for containers that are named after their node,
-    and then they listen on `listen_host` (everywhere if not given). Ports go up from `base_port`, or are free ones.
-    `witness`: a neutral party that gets one validator, which votes and cosigns nothing. `majority`: policies in which
-    more than half of each authority's validators have to cosign. `documents`: the gateways copy each other's
-    attachments, and have their authority's envelope key; the registrars then send `document_statements`.
+    - `host`: the name by which nodes reach each other. It may contain `{name}`, as for containers named after their
+      node;
+      they then listen on `listen_host`, or on all interfaces.
+    - `base_port`: the first of consecutive ports. By default, free ports are chosen.
+    - `witness`: a neutral party that gets one validator, which votes but does not cosign.
+    - `majority`: the policies require cosignatures from more than half of each authority's validators.
+    - `documents`: the gateways copy each other's attachments, and have their authority's envelope key. The registrars
+      then
+      send `document_statements`.
     """
     root = Path(directory).resolve()
     _check(root, origin, authorities, validators_per_authority, gateways_per_authority)
@@ -290,7 +296,7 @@ def network_gateway(root: Path, name: str, authority: str, http: Address, grpc: 
 
 
 def key_files(network: Network, keys: AuthorityKeys) -> Files:
-    """All that is an authority's own: its folder, and keys and certificates of its nodes."""
+    """Return an authority's own files: its folder, and the keys and certificates of its nodes."""
     files = authority_files(network.directory / "authorities" / keys.name, keys.ca, keys.log_key, keys.role_keys)
     for validator in network.validators:
         if validator.authority == keys.name:
@@ -305,7 +311,9 @@ def key_files(network: Network, keys: AuthorityKeys) -> Files:
 def setting_files(
     network: Network, genesis: Genesis, parties: Sequence[Party], peers: Sequence[Peer], *, majority: bool
 ) -> Files:
-    """All that follows from what the authorities agreed on: genesis record, policies, configuration of these nodes."""
+    """Return the files that follow from the agreement: the genesis record, the policies and the nodes'
+    configuration.
+    """
     raw = genesis.encode()
     policies = {each.name: policy_text(genesis, each.name, majority=majority) for each in genesis.authorities}
     files: Files = {network.genesis: raw}
@@ -356,12 +364,12 @@ def setting_files(
 
 
 def newest_contracts() -> dict[str, int]:
-    """The contracts of a new network: the newest version of each that is no example."""
+    """Return the default contracts of a new network: the newest version of each, except examples."""
     return usual_versions()
 
 
 def contracts_of(named: Sequence[str]) -> dict[str, int]:
-    """The contracts of a new network, with `named` beside or instead: `phytosanitary:1`, or a name for its newest."""
+    """Return the default contracts, extended or overridden by `named`: `phytosanitary:1`, or a name for its newest."""
     contracts: dict[str, int] = {}
     for text in named:
         name, colon, version = text.partition(":")
@@ -377,14 +385,14 @@ def contracts_of(named: Sequence[str]) -> dict[str, int]:
 
 def _check(root: Path, origin: str, authorities: Sequence[tuple[str, str]], validators: int, gateways: int) -> None:
     if root.exists() and (not root.is_dir() or any(root.iterdir())):
-        raise ConfigError(f"{root}: is there already and is not empty; a network is never overwritten")
+        raise ConfigError(f"{root}: already exists and is not empty; a network is never overwritten")
     if not origin or any(character.isspace() or character in "+\x7f" for character in origin):
         raise ConfigError(f"origin: expected a name without spaces or plus signs, got {origin!r}")
     if len(authorities) < 2:
         raise ConfigError(f"authorities: expected at least two, got {len(authorities)}")
     for position, what in ((0, "name"), (1, "country")):
         if len({authority[position] for authority in authorities}) != len(authorities):
-            raise ConfigError(f"authorities: a {what} is there twice")
+            raise ConfigError(f"authorities: a {what} is listed twice")
     for name, country in authorities:
         check_authority(name, country)
     for count, low, what in ((validators, 1, "validators_per_authority"), (gateways, 0, "gateways_per_authority")):
@@ -393,15 +401,15 @@ def _check(root: Path, origin: str, authorities: Sequence[tuple[str, str]], vali
 
 
 def check_authority(name: str, country: str) -> None:
-    """Raises ConfigError."""
+    """Validate an authority's name and country code. Raises ConfigError."""
     if not _NAME.fullmatch(name):
         raise ConfigError(f"authority name: expected lower-case letters, digits and hyphens, got {name!r}")
     if not _COUNTRY.fullmatch(country):
         raise ConfigError(f"country of {name}: expected two capital letters, got {country!r}")
 
 
-def _address_here(host: str) -> tuple[int, str]:
-    """The family and the number of an address, looked up once: a name that nobody knows yet may take seconds."""
+def _resolve(host: str) -> tuple[int, str]:
+    """Resolve a host to its address family and IP address. Call it once: an unknown name may take seconds."""
     try:
         found = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)
     except (OSError, UnicodeError) as error:
@@ -417,9 +425,9 @@ def free_ports(base_port: int | None, host: str) -> Iterator[int]:
         yield from range(base_port, 65_536)
         raise ConfigError(f"base_port {base_port}: not enough ports above it")
     low, high = FREE_PORT_RANGE
-    family, address = _address_here(host)
+    family, address = _resolve(host)
     given: set[int] = set()
-    # Which ports, does not matter and is hashed nowhere.
+    # The choice of ports is never hashed, so it may be random.
     for port in random.SystemRandom().sample(range(low, high), high - low):
         with socket.socket(family, socket.SOCK_STREAM) as probe:
             try:
@@ -437,12 +445,12 @@ def free_ports(base_port: int | None, host: str) -> Iterator[int]:
 
 
 def policy_text(genesis: Genesis, authority: str, *, majority: bool = False) -> str:
-    """The policy, as of genesis, by which this authority's people verify."""
+    """Return the policy text for this authority's verifiers, as of genesis."""
     return policy_of_members(genesis, authority, Register.of_genesis(genesis).of(Role.VOTER), majority=majority)
 
 
 def check_node_name(name: str) -> None:
-    """Raises ConfigError."""
+    """Validate a node's name. Raises ConfigError."""
     if not _NAME.fullmatch(name):
         raise ConfigError(f"name: expected lower-case letters, digits and hyphens, got {name!r}")
 
@@ -509,14 +517,14 @@ def load_network(directory: str | Path) -> Network:
             values.get("listen_host"),
         )
     except OSError as error:
-        raise ConfigError(f"{root}: is no network: {error.strerror or error}") from error
+        raise ConfigError(f"{root}: is not a network folder: {error.strerror or error}") from error
     except (KeyError, TypeError, ValueError) as error:
         raise ConfigError(f"{root / 'network.toml'}: cannot be read: {error}") from error
 
 
 def _agreed_origin(genesis: Path) -> str:
-    """What authorities agreed on after their folders were made; nothing as long as they have not."""
+    """Return the origin from the genesis record, or an empty string if the authorities have not agreed on one yet."""
     try:
         return Genesis.decode(genesis.read_bytes()).origin if genesis.exists() else ""
     except LedgerError as error:
-        raise ConfigError(f"{genesis}: is no genesis record: {error}") from error
+        raise ConfigError(f"{genesis}: is not a genesis record: {error}") from error

@@ -1,4 +1,4 @@
-"""A further gateway of a running network, made as docs/gateways.md says."""
+"""An additional gateway of a running network, created as docs/gateways.md describes."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def border(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path / "border"
 
 
-def test_the_documented_command_makes_one_that_validators_will_know(border: Path) -> None:
+def test_the_documented_command_creates_a_gateway_that_validators_accept(border: Path) -> None:
     words, link = documented_commands(PAGE)
     made = run(*words[1:])
     assert made.exit_code == EXIT_HOLDS, made.output
@@ -53,7 +53,7 @@ def test_the_documented_command_makes_one_that_validators_will_know(border: Path
     assert run(*words[1:]).exit_code == EXIT_MISUSE
 
 
-def test_it_refuses_and_keeps_what_the_other_one_does(border: Path) -> None:
+def test_it_gets_the_limits_and_reference_tables_of_the_existing_gateway(border: Path) -> None:
     like = border / "gateways/kz-kgd-gateway-1/gateway.toml"
     for folder in ("old", "new"):
         (border / folder).mkdir()
@@ -82,7 +82,7 @@ def test_it_refuses_and_keeps_what_the_other_one_does(border: Path) -> None:
     assert not second.reference.refuse
 
 
-def test_a_ca_that_its_validators_do_not_believe_makes_no_gateway(border: Path) -> None:
+def test_a_ca_that_its_validators_do_not_trust_is_refused(border: Path) -> None:
     like = border / "gateways/kz-kgd-gateway-1/gateway.toml"
     options = ("--name", "g2", "--like", like, "--ca", border / "authorities/cn-gacc")
     refused = run("gateway", "init", border / "g2", *options)

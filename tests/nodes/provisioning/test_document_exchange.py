@@ -48,7 +48,7 @@ def test_each_gateway_gets_its_own_authoritys_key_and_copies_from_all_others(tmp
     assert payloads["kz-kgd/registrar"]["key"] != payloads["cn-gacc/registrar"]["key"]
 
 
-def test_a_further_gateway_opens_and_copies_like_the_first_under_its_own_key(tmp_path):
+def test_an_additional_gateway_opens_and_copies_like_the_first_under_its_own_key(tmp_path):
     made = network(tmp_path, documents=True)
     like, place = load_gateway_config(made.gateways[0].config), Address("127.0.0.1", 7100)
     folder = made.authorities[0].directory

@@ -53,7 +53,7 @@ def agreed(parts: dict[str, Path], name: str) -> tuple[Ceremony, Agreement, str]
 # --- each at home ----------------------------------------------------------------------------------------------------
 
 
-def test_no_private_key_is_in_what_leaves_and_none_can_be_read_by_others(parts: dict[str, Path]) -> None:
+def test_the_part_has_no_private_key_and_key_files_are_private(parts: dict[str, Path]) -> None:
     for path in parts.values():
         part, note = parse_part(path.read_bytes()), parse_note(path.read_bytes())
         leaves = [part.ca_certificate, *(key.public_key for key in part.keys), *(s.signature for s in note.signatures)]
@@ -80,13 +80,13 @@ def secret(path: Path) -> bytes:
         ({"validators": []}, "validators: expected 1 to 9, got 0"),
         ({"validators": [Address("0.0.0.0", 7000)]}, "at which the other side reaches it"),
         ({"validators": [Address("a b", 7000)]}, "expected 'validator kz-kgd-1 HOST:PORT KEY'"),
-        ({"validators": [Address("a", 65_534)]}, "room for its further ports"),
+        ({"validators": [Address("a", 65_534)]}, "would exceed 65535"),
         ({"validators": [Address("a", 7000), Address("a", 7002)]}, "a:7002 is one of the ports of kz-kgd-1"),
         ({"gateways": [Address("a", 7000)]}, "kz-kgd-gateway-1: a:7000 is one of the ports of kz-kgd-1"),
         ({"gateways": [Address("b", port) for port in range(1, 21, 2)]}, "gateways: expected 0 to 9, got 10"),
     ],
 )
-def test_a_part_that_could_not_be_used_is_not_made(tmp_path: Path, options: dict[str, object], match: str) -> None:
+def test_an_unusable_part_is_not_created(tmp_path: Path, options: dict[str, object], match: str) -> None:
     usual = {"name": "kz-kgd", "country": "KZ", "validators": [Address("a", 7000)], "gateways": []}
     with pytest.raises(ConfigError, match=match):
         make_part(tmp_path / "kz", **(usual | options))  # type: ignore[arg-type]
@@ -130,7 +130,7 @@ def test_both_sides_get_the_same_record_and_nodes_that_know_each_other(parts: di
         assert len(load_gateway_config(gateway).validators) == 2
 
 
-def test_without_the_right_digits_nothing_is_written(parts: dict[str, Path]) -> None:
+def test_without_the_right_fingerprint_nothing_is_written(parts: dict[str, Path]) -> None:
     ceremony, agreement, heard = agreed(parts, "kz-kgd")
     before = tree(parts["kz-kgd"].parent)
     for wrong in ([], [agreement.codes["kz-kgd"]], [heard[::-1]], ["1"]):
@@ -164,7 +164,7 @@ def test_a_network_is_made_once(parts: dict[str, Path]) -> None:
     assert tree(parts["kz-kgd"].parent) == before
 
 
-def test_what_a_power_cut_has_left_is_named(parts: dict[str, Path]) -> None:
+def test_files_left_by_a_power_cut_are_named(parts: dict[str, Path]) -> None:
     ceremony, agreement, heard = agreed(parts, "kz-kgd")
     left = parts["kz-kgd"].parent / "validators" / "kz-kgd-1" / "network.policy"
     left.write_text("half of a pol")
@@ -174,7 +174,7 @@ def test_what_a_power_cut_has_left_is_named(parts: dict[str, Path]) -> None:
     ceremony.conclude(agreement, [heard])
 
 
-def test_terms_of_tomorrow_are_refused_before_anybody_reads_out_anything(parts: dict[str, Path]) -> None:
+def test_terms_dated_in_the_future_are_refused_before_fingerprints_are_compared(parts: dict[str, Path]) -> None:
     ceremony, agreement, _ = agreed(parts, "kz-kgd")
     with pytest.raises(Untrue, match="60 s after now, by this machine's clock"):
         ceremony.agreement(TERMS, agreement.parts, TERMS.time_ms - 60_000)
@@ -183,15 +183,15 @@ def test_terms_of_tomorrow_are_refused_before_anybody_reads_out_anything(parts: 
 # --- folders that are not what they were -----------------------------------------------------------------------------
 
 
-def test_a_part_in_the_place_of_ones_own_is_noticed(parts: dict[str, Path], tmp_path: Path) -> None:
+def test_a_replaced_own_part_is_detected(parts: dict[str, Path], tmp_path: Path) -> None:
     again = made(tmp_path / "again", "kz-kgd")
     parts["kz-kgd"].write_bytes(again.read_bytes())
     with pytest.raises(ConfigError, match=r"cosigner\.key: is not the key that .*kz-kgd\.part names"):
         Ceremony.load(parts["kz-kgd"].parent)
 
 
-def test_a_folder_that_is_no_part_is_refused(parts: dict[str, Path], tmp_path: Path) -> None:
-    with pytest.raises(ConfigError, match="is no network"):
+def test_a_folder_without_a_part_is_refused(parts: dict[str, Path], tmp_path: Path) -> None:
+    with pytest.raises(ConfigError, match="is not a network folder"):
         Ceremony.load(tmp_path)
     part = parts["kz-kgd"]
     kept = part.read_bytes()

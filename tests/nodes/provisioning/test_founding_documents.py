@@ -1,4 +1,4 @@
-"""What two authorities compare before there is a ledger: attacks on parts, terms and the telephone call first."""
+"""The documents for founding a network, and attacks on parts, terms and the comparison of fingerprints."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def test_a_part_that_was_altered_on_its_way_is_refused_and_says_so(before: str, 
         parse_part(changed)
 
 
-def test_nobody_can_name_a_key_that_he_does_not_have() -> None:
+def test_a_part_cannot_name_a_key_that_its_author_does_not_have() -> None:
     """Whichever of the keys it is: all others sign, and the thief signs with one of his own in its place."""
     thief = NoteSigner.generate()
     for number, key in enumerate(KZ.part.keys):
@@ -71,7 +71,7 @@ def test_a_part_without_one_of_its_signatures_or_with_them_exchanged_is_refused(
             parse_part(format_note(replace(note, signatures=lines)))
 
 
-def test_the_ca_has_to_be_one_and_to_vouch_for_itself() -> None:
+def test_the_ca_must_be_a_valid_self_signed_ca_certificate() -> None:
     node, _ = issue(KZ.keys.ca, "kz-kgd-1", KZ.keys.ca.certificate.not_valid_before_utc)
     other = bytearray(KZ.part.ca_certificate)
     other[-1] ^= 1
@@ -80,9 +80,9 @@ def test_the_ca_has_to_be_one_and_to_vouch_for_itself() -> None:
             sign_part(replace(KZ.part, ca_certificate=der), KZ.signers)
 
 
-def test_other_files_and_large_ones_are_not_taken_for_a_part() -> None:
+def test_other_files_and_oversized_ones_are_not_accepted_as_a_part() -> None:
     for data in (b"", b"\x1b[2J", TERMS.text().encode(), KZ.file[1:], KZ.keys.ca.certificate_pem):
-        with pytest.raises(Malformed, match="is no part of a network"):
+        with pytest.raises(Malformed, match="is not a network part"):
             parse_part(data)
     with pytest.raises(Malformed, match="too large"):
         parse_part(KZ.file + b"\n" * MAX_PART_BYTES)
@@ -104,7 +104,7 @@ def test_other_files_and_large_ones_are_not_taken_for_a_part() -> None:
         lambda part: replace(part, validators=(replace(part.validators[0], name="cn-gacc-1"),)),
     ],
 )
-def test_a_part_says_who_and_where_in_one_way_only(change: Callable[[Part], Part]) -> None:
+def test_a_part_has_one_canonical_form(change: Callable[[Part], Part]) -> None:
     part = change(KZ.part)
     signers = [NoteSigner.generate().sign] * len(part.keys)
     with pytest.raises(Malformed):
@@ -155,7 +155,7 @@ def test_terms_are_read_as_they_were_written_or_not_at_all(
         ("time ", "time -", "canonical decimal"),
     ],
 )
-def test_terms_that_make_no_network_are_refused(before: str, after: str, match: str) -> None:
+def test_invalid_terms_are_refused(before: str, after: str, match: str) -> None:
     text = TERMS.text()
     assert before in text
     with pytest.raises((Malformed, Untrue), match=match) as raised:
@@ -181,7 +181,7 @@ def test_two_parts_of_one_authority_with_different_keys_are_refused() -> None:
         Agreement.of(TERMS, [KZ.part, CN.part, again.part])
 
 
-def test_an_authority_alone_makes_no_network() -> None:
+def test_one_authority_alone_cannot_form_a_network() -> None:
     with pytest.raises(Untrue, match="at least two authorities, got kz-kgd"):
         Agreement.of(TERMS, [KZ.part, KZ.part])
 
@@ -201,24 +201,26 @@ def test_two_authorities_share_no_country_no_key_no_ca_and_no_address() -> None:
             Agreement.of(TERMS, [KZ.part, part])
 
 
-def test_what_the_genesis_record_cannot_be_is_refused() -> None:
+def test_parts_that_give_an_invalid_genesis_record_are_refused() -> None:
     twice = replace(CN.part, log_key=CN.part.validators[0].cosigner_key)
-    with pytest.raises(Untrue, match=r"these parts make no network: .* occurs twice"):
+    with pytest.raises(Untrue, match=r"these parts do not form a valid network: .* occurs twice"):
         Agreement.of(TERMS, [KZ.part, twice])
     one_key = replace(CN.part, log_key=CN.part.registrar_key)
-    with pytest.raises(Untrue, match=r"these parts make no network: .*registrar key of cn-gacc is its log key, too"):
+    with pytest.raises(
+        Untrue, match=r"these parts do not form a valid network: .*registrar key of cn-gacc is its log key, too"
+    ):
         Agreement.of(TERMS, [KZ.part, one_key])
 
 
 @given(st.permutations([KZ.part, CN.part, KG.part, CN.part]))
-def test_whoever_gives_the_files_in_whatever_order_gets_the_same_bytes(parts: list[Part]) -> None:
+def test_the_files_give_the_same_bytes_in_any_order(parts: list[Part]) -> None:
     first = Agreement.of(TERMS, [CN.part, KG.part, KZ.part])
     found = Agreement.of(TERMS, parts)
     assert found.genesis.encode() == first.genesis.encode()
     assert found.text() == first.text()
 
 
-def test_any_difference_changes_what_is_read_out() -> None:
+def test_any_difference_changes_the_fingerprint() -> None:
     """Also what the genesis record does not hold: addresses, and how many have to cosign."""
     moved = replace(
         CN.part, validators=(replace(CN.part.validators[0], address="evil.example:1"), *CN.part.validators[1:])
@@ -246,12 +248,12 @@ def agreement() -> Agreement:
     return Agreement.of(TERMS, [KZ.part, CN.part])
 
 
-def test_what_the_own_screen_shows_is_not_what_the_other_side_has_read_out(agreement: Agreement) -> None:
+def test_our_own_fingerprint_is_not_accepted_as_the_other_sides(agreement: Agreement) -> None:
     with pytest.raises(Untrue, match="is what kz-kgd reads out itself"):
         agreement.check_heard("kz-kgd", [agreement.codes["kz-kgd"]])
 
 
-def test_wrong_digits_are_refused_and_the_right_ones_are_not_given_away(agreement: Agreement) -> None:
+def test_a_wrong_fingerprint_is_refused_without_revealing_the_right_one(agreement: Agreement) -> None:
     right = agreement.codes["cn-gacc"]
     wrong = right[:-1] + str((int(right[-1]) + 1) % 10)
     with pytest.raises(Untrue, match="is not what cn-gacc reads out") as raised:
@@ -264,25 +266,25 @@ def test_wrong_digits_are_refused_and_the_right_ones_are_not_given_away(agreemen
             agreement.check_heard("kz-kgd", [text])
 
 
-def test_the_right_digits_are_taken_as_any_hand_and_keyboard_write_them(agreement: Agreement) -> None:
+def test_the_right_fingerprint_is_accepted_with_any_spacing_and_digit_forms(agreement: Agreement) -> None:
     right = agreement.codes["cn-gacc"]
     wide = "".join(chr(ord(each) + 0xFEE0) for each in right)  # as a Chinese keyboard may write them
     for text in (right, right.replace("-", " "), right.replace("-", ""), f" {right} ", wide):
         agreement.check_heard("kz-kgd", [text])
 
 
-def test_with_three_authorities_both_others_have_to_be_heard() -> None:
+def test_with_three_authorities_both_other_fingerprints_are_required() -> None:
     three = Agreement.of(TERMS, [KZ.part, CN.part, KG.part])
     with pytest.raises(Untrue, match="expected what kg-gts reads out, too"):
         three.check_heard("kz-kgd", [three.codes["cn-gacc"]] * 2)
     three.check_heard("kz-kgd", [three.codes["kg-gts"], three.codes["cn-gacc"]])
 
 
-def test_releases_read_out_the_same_digits() -> None:
+def test_fingerprints_are_stable_across_releases() -> None:
     assert fingerprint("comity network agreement v1\n", "kz-kgd") == "12506-16720-85305-67473-40022-85429"
 
 
-def test_an_address_of_ones_own_machine_is_for_a_rehearsal_in_which_all_have_such() -> None:
+def test_a_loopback_address_is_allowed_only_if_all_validators_have_one() -> None:
     here, there = Side("kz-kgd", "KZ", "127.0.0.1"), Side("cn-gacc", "CN", "127.0.0.2")
     assert Agreement.of(TERMS, [here.part, there.part]).parts
     with pytest.raises(Untrue, match=r"kz-kgd-1 is said to be at 127\.0\.0\.1:7000, .*kz-kgd makes its part again"):

@@ -33,7 +33,7 @@ def _make(network: Network, directory: Path, like_address: Address | None, host:
     return made.config
 
 
-def test_a_newcomer_calls_everybody_by_the_address_at_which_they_are_reached(tmp_path: Path) -> None:
+def test_a_newcomer_is_configured_with_the_public_addresses_of_its_peers(tmp_path: Path) -> None:
     network = _container_network(tmp_path / "net")
     config = _make(network, tmp_path / "kz-kgd-3", network.validators[0].peer_address)
     peers = {peer.name: peer.address for peer in load_validator_config(config).peers}
@@ -41,14 +41,14 @@ def test_a_newcomer_calls_everybody_by_the_address_at_which_they_are_reached(tmp
 
 
 @pytest.mark.parametrize("host", ["127.0.0.1", "localhost", "0.0.0.0"])
-def test_nobody_is_asked_to_sign_an_address_at_which_only_the_newcomer_finds_itself(tmp_path: Path, host: str) -> None:
+def test_a_loopback_address_for_a_newcomer_is_refused_if_its_peers_are_remote(tmp_path: Path, host: str) -> None:
     network = _container_network(tmp_path / "net")
     with pytest.raises(ConfigError, match=r"kz-kgd-3 would be at .*:7100, where nobody finds it: .* --host ADDRESS"):
         _make(network, tmp_path / "kz-kgd-3", network.validators[0].peer_address, host)
     assert not (tmp_path / "kz-kgd-3").exists()
 
 
-def test_a_validator_that_listens_everywhere_does_not_say_where_it_is(tmp_path: Path) -> None:
+def test_the_address_of_a_validator_that_listens_everywhere_must_be_given(tmp_path: Path) -> None:
     network = _container_network(tmp_path / "net")
     with pytest.raises(ConfigError, match=r"listens on 0\.0\.0\.0:7000: expected the address"):
         _make(network, tmp_path / "kz-kgd-3", None)

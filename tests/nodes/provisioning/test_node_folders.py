@@ -1,4 +1,4 @@
-"""Files of a node or an authority: whole or not at all, never over what is there, private keys for their owner only."""
+"""Node and authority files are written all or none, never overwrite anything, and private keys stay private."""
 
 from __future__ import annotations
 
@@ -13,17 +13,17 @@ from comity.nodes.provisioning.node_folders import write_files, write_new
 from tests.nodes.provisioning.node_folders_support import tree
 
 
-def test_nothing_is_written_where_one_of_the_files_is_there_already(tmp_path: Path) -> None:
+def test_nothing_is_written_if_one_of_the_files_already_exists(tmp_path: Path) -> None:
     (tmp_path / "b").mkdir()
     (tmp_path / "b" / "log.key").write_bytes(b"somebody's only key")
     before = tree(tmp_path)
-    with pytest.raises(ConfigError, match=r"log\.key: is there already; nothing is overwritten"):
+    with pytest.raises(ConfigError, match=r"log\.key: already exists; nothing is overwritten"):
         write_files({tmp_path / "a" / "log.key": b"new", tmp_path / "b" / "log.key": b"new"})
     assert tree(tmp_path) == before
 
 
 @pytest.mark.parametrize("error", [OSError(28, "No space left on device", "c"), KeyboardInterrupt()])
-def test_what_a_failed_attempt_has_made_it_takes_away_again(
+def test_a_failed_attempt_removes_the_files_that_it_created(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, error: BaseException
 ) -> None:
     (tmp_path / "a").mkdir()

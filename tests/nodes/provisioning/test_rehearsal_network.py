@@ -1,4 +1,4 @@
-"""`comity network init`: what it makes, and that nobody can join with what is not theirs."""
+"""`comity network init`: what it creates, and that a validator refuses files that are not its own."""
 
 from __future__ import annotations
 
@@ -130,7 +130,7 @@ def test_nodes_can_be_called_by_their_own_names(tmp_path: Path) -> None:
         ({"base_port": 65_530}, "not enough ports"),
     ],
 )
-def test_what_makes_no_network_is_refused(tmp_path: Path, changes: dict[str, object], match: str) -> None:
+def test_invalid_network_settings_are_refused(tmp_path: Path, changes: dict[str, object], match: str) -> None:
     options = {"origin": "comity.example/bad", "authorities": AUTHORITIES, "base_port": 23_000} | changes
     with pytest.raises(ConfigError, match=match):
         init_network(tmp_path / "net", **options)  # type: ignore[arg-type]
@@ -210,11 +210,11 @@ def test_a_file_may_hold_a_ca_beside_that_of_the_genesis_record(fresh: Network) 
         load_identity(load_validator_config(config))
 
 
-def test_another_ca_alone_is_taken_only_where_the_configuration_names_that_very_one(fresh: Network) -> None:
+def test_another_ca_alone_is_accepted_only_if_the_configuration_names_it(fresh: Network) -> None:
     config = fresh.validators[0].config
     pem, digest = new_ca()
     (config.parent / "ca" / "cn-gacc.pem").write_bytes(pem)
-    with pytest.raises(ConfigError, match="say its SHA-256 as ca_sha256"):
+    with pytest.raises(ConfigError, match="set it as ca_sha256"):
         load_identity(load_validator_config(config))
     before = config.read_text()
     name_ca(config, new_ca()[1])
@@ -229,7 +229,7 @@ def test_another_ca_alone_is_taken_only_where_the_configuration_names_that_very_
         load_validator_config(config)
 
 
-def test_a_log_key_that_the_policy_file_names_is_taken_and_no_other(fresh: Network) -> None:
+def test_only_a_log_key_that_the_policy_file_names_is_accepted(fresh: Network) -> None:
     config = fresh.validators[0].config
     key = NoteSigner.generate()
     (config.parent / "log.key").write_bytes(key.to_pem())
@@ -241,7 +241,7 @@ def test_a_log_key_that_the_policy_file_names_is_taken_and_no_other(fresh: Netwo
     assert [each.public_key for each in load_identity(load_validator_config(config)).log_keys] == [key.public_key]
 
 
-def test_the_next_log_key_is_another_one_and_not_the_other_sides(fresh: Network) -> None:
+def test_the_next_log_key_must_be_new_and_not_the_other_sides(fresh: Network) -> None:
     config = fresh.validators[0].config
     home = config.parent
     config.write_text(config.read_text().replace('log = "log.key"\n', 'log = "log.key"\nlog_next = "next.key"\n'))
@@ -258,7 +258,7 @@ def test_the_next_log_key_is_another_one_and_not_the_other_sides(fresh: Network)
         load_identity(load_validator_config(config))
 
 
-def test_a_newcomer_is_told_of_the_newest_ca_that_its_model_has(fresh: Network, tmp_path: Path) -> None:
+def test_a_newcomer_is_configured_with_the_newest_ca_of_the_existing_validator(fresh: Network, tmp_path: Path) -> None:
     """Its own ledger is empty: it knows the genesis record's alone, and nobody may have a certificate of that."""
     like = load_validator_config(fresh.validators[0].config)
     pem, digest = new_ca()
@@ -276,7 +276,7 @@ def test_a_newcomer_is_told_of_the_newest_ca_that_its_model_has(fresh: Network, 
     assert bytes.fromhex(digest) in load_identity(load_validator_config(made.config)).cas["cn-gacc"]
 
 
-def test_a_network_can_want_more_than_half_of_each_side_from_the_beginning(tmp_path: Path) -> None:
+def test_a_network_can_require_a_majority_of_each_side_from_genesis(tmp_path: Path) -> None:
     made = init_network(
         tmp_path / "net",
         origin="comity.example/test",
@@ -296,7 +296,7 @@ def test_a_network_can_want_more_than_half_of_each_side_from_the_beginning(tmp_p
 @pytest.mark.parametrize(
     ("host", "says"), [("validator.invalid", "does not resolve here"), ("192.0.2.1", "no address of this machine")]
 )
-def test_a_host_of_elsewhere_is_said_at_once_where_a_free_port_is_looked_for(
+def test_a_remote_host_fails_immediately_when_free_ports_are_searched(
     monkeypatch: pytest.MonkeyPatch, host: str, says: str
 ) -> None:
     """Port after port was tried, each with a look-up of the name that may take seconds."""

@@ -91,7 +91,7 @@ def test_a_file_that_does_not_hold_is_named(exchanged: Path) -> None:
     for data, status, says in (
         (kept.replace(b"198.51.100.11", b"198.51.100.12"), EXIT_DOES_NOT_HOLD, "the file was altered"),
         (kept[:-20], EXIT_MISUSE, "cn-gacc.part: "),
-        (b"\x1b]0;owned\x07", EXIT_MISUSE, "is no part of a network"),
+        (b"\x1b]0;owned\x07", EXIT_MISUSE, "is not a network part"),
         (side("kz-kgd").file, EXIT_DOES_NOT_HOLD, "two different parts of kz-kgd"),
     ):
         part.write_bytes(data)
