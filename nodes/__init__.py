@@ -1,8 +1,7 @@
-"""The validator, and the command line `comity`.
+"""The validator and the `comity` command line.
 
-Begin with `nodes.validator`, which puts the parts together. Each folder here is one part.
+Start with `nodes.validator`, which runs the components. Each subpackage is one component.
 
-Promises: only this package uses the disk, the clock and the network of a validator.
-
-Does not: decide what the ledger accepts; `contracts` does.
+Only this package uses a validator's disk, clock and network. It does not decide what the ledger accepts; `contracts`
+does.
 """

@@ -95,19 +95,19 @@ class ValidatorComponents(ABC):
         )
         self._assemble()
 
-    # --- putting it together -----------------------------------------------------------------------------------------
+    # --- construction -------------------------------------------------------------------------------------------------
 
     def _assemble(self) -> None:
-        self._assemble_order()
+        self._assemble_ordering()
         self._assemble_execution()
         self._assemble_finality()
-        self._assemble_upkeep()
+        self._assemble_background()
         self._assemble_messages()
         self._assemble_status()
         self._assemble_service()
 
-    def _assemble_order(self) -> None:
-        """Statements checked, forwarded, ordered; and the order's messages."""
+    def _assemble_ordering(self) -> None:
+        """Build the components that check, forward and order statements, and the peer transport."""
         config, identity, tuning, environment = self.config, self.identity, self.config.tuning, self.environment
         processes = environment.checking_processes(tuning.signature_processes)
         threads = len(processes) or tuning.signature_threads
@@ -190,7 +190,7 @@ class ValidatorComponents(ABC):
         self.transport.cut_off = self.offences.why
 
     def _assemble_execution(self) -> None:
-        """What is ordered, executed and signed; the state of it, and what is attested from that."""
+        """Build the components that execute and sign blocks, and that attest to the resulting state."""
         config, identity = self.config, self.identity
         cosigner = Cosigner(
             config.name,
@@ -237,17 +237,17 @@ class ValidatorComponents(ABC):
         )
 
     def _assemble_finality(self) -> None:
-        """Cosignatures of the others, and who belongs here; then what is ordered can be taken in turn."""
+        """Build the components for peers' cosignatures and for the membership, then the apply loop."""
         config, identity, environment = self.config, self.identity, self.environment
         latest = self.chain.latest_final
         note = latest[1] if latest is not None else None
         policy = self.participation.policy() if note is None else self.participation.policy_of_note(note)
         self.finality = Finality(identity.genesis, policy, note, self.participation.ever())
-        kept = config.data / "evidence"
+        evidence_folder = config.data / "evidence"
         self.bundles = Bundles(
-            identity.genesis, kept, environment.files, self.chain, self.finality, self.participation.policy
+            identity.genesis, evidence_folder, environment.files, self.chain, self.finality, self.participation.policy
         )
-        self.divergences = Divergences(policy, kept, self.metrics, environment.files, self.bundles)
+        self.divergences = Divergences(policy, evidence_folder, self.metrics, environment.files, self.bundles)
         self.concluding = Concluding(
             self.chain,
             self.finality,
@@ -257,7 +257,7 @@ class ValidatorComponents(ABC):
             became_final=self._became_final,
             on_refused=self.offences.add,
         )
-        self.reads = ReadBarrier(self.ordering, lambda: self.execution.applied, self._no_fresh_reads)
+        self.reads = ReadBarrier(self.ordering, lambda: self.execution.applied, self._why_reads_unavailable)
         self.recollection = RollbackDetector(
             config.name, config.origin, identity.cosigner_key, self.promises.ceiling_at_start
         )
@@ -295,16 +295,16 @@ class ValidatorComponents(ABC):
             self.stores.log_index,
             clock=self.clock,
             thread=environment.executor(1, "execution"),
-            # The event loop waits for no token.
+            # The event loop must never wait for a hardware token.
             quick_max_bytes=0 if self.identity.signs_with_hardware else config.tuning.inline_max_bytes,
-            absorb=self._absorb,
+            absorb=self._on_executed,
             halt=self.halt,
             halted=lambda: self.halted is not None,
             hand_over=self.handing_over.now,
         )
 
-    def _assemble_upkeep(self) -> None:
-        """What looks after this machine, and the cosignatures that nothing waits for."""
+    def _assemble_background(self) -> None:
+        """Build the background components: scrubbing, extra cosignatures, key history and expiry monitoring."""
         config, tuning, environment = self.config, self.config.tuning, self.environment
         self.scrub = Scrubber(
             {
@@ -412,7 +412,7 @@ class ValidatorComponents(ABC):
         self.report = StatusReport(sources)
 
     def _assemble_service(self) -> None:
-        """What gateways and operators are told."""
+        """Build the service for gateways and register the metrics."""
         config = self.config
         tracer = tracer_of(config.tracing, config.name, config.authority)
         self.traces = None if tracer is None else StatementTraces(tracer)
@@ -455,10 +455,12 @@ class ValidatorComponents(ABC):
         self.metrics.further(self.report.further)
         self.metrics.endings(lambda: (self.expiry.endings(), self.clock.now_ms()))
 
-    # --- messages ----------------------------------------------------------------------------------------------------
+    # --- blocks -------------------------------------------------------------------------------------------------------
 
     def _appended(self, entries: Sequence[Entry]) -> None:
-        """Blocks on their way to our disk: begin to check their signatures, long before they are committed."""
+        """Start checking the signatures in blocks that are being appended to the Raft log, before they are
+        committed.
+        """
         for entry in entries:
             grows_by = 0
             if entry.data:
@@ -466,15 +468,17 @@ class ValidatorComponents(ABC):
                 try:
                     block = decode_block(entry.data)
                 except Malformed:
-                    pass  # execution will say so, if it is ever committed
+                    pass  # execution reports this if the block is ever committed
                 else:
                     grows_by += len(block.statements)
                     self.proposals.block_seen(block.time_ms)
                     self.checks.expect(block.statements)
             self.promises.appended(entry.index, grows_by)
 
-    def _absorb(self, executed: Sequence[Executed]) -> None:
-        """Back on the event loop: answer, publish our signatures, see what is final now."""
+    def _on_executed(self, executed: Sequence[Executed]) -> None:
+        """Process executed blocks on the event loop: reply to submitters, publish our signatures and update
+        finality.
+        """
         grown = False
         for each in executed:
             if each.block is None:
@@ -515,17 +519,17 @@ class ValidatorComponents(ABC):
         self.report.final(size)
         self.following.changed()
 
-    def _no_fresh_reads(self) -> str | None:
-        """Why reads cannot be confirmed now, in words; None if they may."""
+    def _why_reads_unavailable(self) -> str | None:
+        """Return why linearizable reads cannot be confirmed now, or None if they can."""
         if self.halted is not None:
             return "this validator has halted"
         leader = self.ordering.leader
-        said = self.versions.said(leader) if leader is not None else None
-        if said is not None and said.versions.highest < SINCE[Feature.LINEARIZABLE_READS]:
-            return f"{leader}, which leads, does not know linearizable reads: upgrade it"
+        announced = self.versions.said(leader) if leader is not None else None
+        if announced is not None and announced.versions.highest < SINCE[Feature.LINEARIZABLE_READS]:
+            return f"{leader}, the leader, does not support linearizable reads: upgrade it"
         return None
 
-    # --- who is there ------------------------------------------------------------------------------------------------
+    # --- membership ---------------------------------------------------------------------------------------------------
 
     def _apply_membership(self) -> None:
         """Pass the current membership on to the components that count signatures or votes."""
@@ -539,7 +543,7 @@ class ValidatorComponents(ABC):
         return {self.config.name} | {name for name in self.roster.members() if self.transport.reachable(name)}
 
     def missing_authorities(self) -> tuple[str, ...]:
-        """The authorities of which no validator can be reached: without them nothing is committed."""
+        """Return the authorities that have no reachable validator. Nothing is committed without them."""
         return self.ordering.missing_authorities(self.reachable())
 
     # --- life cycle, implemented by the validator ---------------------------------------------------------------------

@@ -1,6 +1,6 @@
-"""Reads the configuration file of `comity bridge fleet`: TOML, as strict as the files of nodes (`nodes.config`).
+"""Reads the TOML configuration file of `comity bridge fleet`, as strictly as `nodes.config` reads those of nodes.
 
-Does not: open a connection, or read the private keys of the trucks.
+It opens no connection and does not read the trucks' private keys.
 """
 
 from __future__ import annotations
@@ -67,25 +67,27 @@ def read_url(table: _Table, key: str, *begins: str) -> str:
     url = table.text(key)
     try:
         parts = urlsplit(url)
-        is_one = url.lower().startswith(begins) and bool(parts.hostname) and parts.port != 0
-    except ValueError:  # of a port that is no number
-        is_one = False
-    if not is_one:
+        is_valid = url.lower().startswith(begins) and bool(parts.hostname) and parts.port != 0
+    except ValueError:  # the port is not a number
+        is_valid = False
+    if not is_valid:
         raise table.fault(key, f"expected a URL that begins with {' or '.join(begins)}, got {url!r}")
     return url
 
 
 def read_topics(table: _Table) -> tuple[str, ...]:
-    """A broker takes one wrong topic for a reason to end the line."""
+    """Read and validate MQTT topic filters. A broker closes the connection if one filter is invalid."""
     topics = table.texts("topics")
     levels = [topic.split("/") for topic in topics]
-    if not topics or any("#" in "".join(each[:-1]) or any(_is_odd(level) for level in each) for each in levels):
-        what = "expected topics of MQTT, where + stands for a whole level, and # for all at the end"
+    if not topics or any(
+        "#" in "".join(each[:-1]) or any(_has_misplaced_wildcard(level) for level in each) for each in levels
+    ):
+        what = "expected MQTT topics, in which + replaces one whole level and # may only be the last level"
         raise table.fault("topics", f"{what}, got {', '.join(topics) or 'none'}")
     return topics
 
 
-def _is_odd(level: str) -> bool:
+def _has_misplaced_wildcard(level: str) -> bool:
     return level not in ("+", "#") and bool(set("+#") & set(level))
 
 
@@ -106,7 +108,7 @@ def read_broker(table: _Table) -> Broker:
             raise table.fault("password_file", f"{file} cannot be read: {error}") from error
     certificate = table.file("certificate") if "certificate" in table else None
     if certificate is not None and "ca_certificate" not in table:
-        raise table.fault("certificate", "goes with ca_certificate")
+        raise table.fault("certificate", "requires ca_certificate")
     broker = Broker(
         address.host,
         address.port,
@@ -146,10 +148,10 @@ def _seals(table: _Table) -> MessageSource:
     if "zone" in table:
         try:
             zone = ZoneInfo(table.text("zone"))
-        except (ValueError, OSError) as error:  # as ZoneInfoNotFoundError is a KeyError
-            raise table.fault("zone", f"expected a time zone as Asia/Almaty: {error}") from error
+        except (ValueError, OSError) as error:  # ZoneInfoNotFoundError is a KeyError, and is handled below
+            raise table.fault("zone", f"expected a time zone such as Asia/Almaty: {error}") from error
         except KeyError as error:
-            raise table.fault("zone", f"expected a time zone as Asia/Almaty, got {error}") from error
+            raise table.fault("zone", f"expected a time zone such as Asia/Almaty, got {error}") from error
     fields = seals.SealFieldPaths(table.text("device"), table.text("code"), table.text("time"), zone)
     topics = read_topics(table)
     table.end()
@@ -170,7 +172,7 @@ def _rules(table: _Table, border_nodes: tuple[str, ...]) -> FleetRules:
     try:
         route = positions_of(corridor.texts("route"), {})
     except (IdentifierError, Misuse) as error:
-        raise corridor.fault("route", f"{error}; expected places as KZ/BAKHTY@46660000,82750000") from error
+        raise corridor.fault("route", f"{error}; expected places such as KZ/BAKHTY@46660000,82750000") from error
     if not route:
         raise corridor.fault("route", "expected at least one place")
     width_m = corridor.number("corridor_m", 1, MAX_CORRIDOR_M)
@@ -190,7 +192,7 @@ def _trucks(table: _Table, folder: Path) -> tuple[tuple[TruckConfig, ...], dict[
         except IdentifierError as error:
             raise item.fault("participant", str(error)) from error
         if participant in keys:
-            raise item.fault("participant", f"{participant} is there twice")
+            raise item.fault("participant", f"{participant} is listed twice")
         try:
             keys[participant] = key_place(item.text("key"), folder)
         except Malformed as error:
@@ -206,10 +208,10 @@ def _trucks(table: _Table, folder: Path) -> tuple[tuple[TruckConfig, ...], dict[
                 raise item.fault("jt808", what) from None
         own_seals = _seals_of(item.table("seals")) if "seals" in item else {}
         if not devices and not own_seals:
-            raise item.fault("participant", "expected what it is called: vda5050, jt808 or seals")
+            raise item.fault("participant", "expected a device identifier for this truck: vda5050, jt808 or seals")
         for name, device in (*devices.items(), *((SEALS, each) for each in own_seals)):
             if (name, device) in known:
-                raise item.fault("participant", f"{name} {device!r} is {known[name, device]} already")
+                raise item.fault("participant", f"{name} {device!r} already belongs to {known[name, device]}")
             known[name, device] = participant
         trucks.append(TruckConfig(participant, devices, own_seals))
         item.end()
@@ -219,7 +221,7 @@ def _trucks(table: _Table, folder: Path) -> tuple[tuple[TruckConfig, ...], dict[
 
 
 def _seals_of(table: _Table) -> dict[str, str]:
-    """The number of each seal, by what its device is called."""
+    """Read the seal numbers, keyed by device name."""
     found = {}
     for device in table.left():
         try:

@@ -1,7 +1,7 @@
-"""The clocks of a node: the wall clock, which may be wrong and may go back, and one that only ever goes forward.
+"""The clocks of a node: a wall clock, which may be wrong or jump backwards, and a monotonic clock.
 
-The only place where a validator asks what time it is, so that a test or the simulator can hand in another one. What
-ends up in a block or a cosignature comes from `now_ms`; how long something took or has waited, from `monotonic_s`.
+A validator reads the time only here, so that tests and the simulator can substitute another clock. Timestamps in blocks
+and cosignatures come from `now_ms`; durations come from `monotonic_s`.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from typing import Protocol
 
 
 class Clock(Protocol):
-    """`SystemClock` here; a clock set by hand in the tests, a clock that drifts in the simulator."""
+    """A source of time: `SystemClock` in production, a manual clock in tests, a drifting clock in the simulator."""
 
     def now_ms(self) -> int: ...
 

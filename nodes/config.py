@@ -1,9 +1,9 @@
-"""Reads the configuration files of a validator and of a gateway: TOML, with paths relative to the file.
+"""Reads the TOML configuration files of a validator and of a gateway. Paths are relative to the file.
 
-Promises: a typing error never becomes a default. An unknown key, a missing key or a value of the wrong type is a
+A typing error never falls back to a default: an unknown key, a missing key or a value of the wrong type raises a
 `ConfigError` that names the file, the line and the key.
 
-Does not: open a connection, or read the keys and certificates that the file names.
+It opens no connection and does not read a validator's keys and certificates.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ MAX_PORT = 65535
 LOG_LEVELS = ("debug", "info", "warning", "error")
 MAX_GATEWAY_LIMIT = 1 << 30
 _Key = TypeVar("_Key")
-MAX_ATTACHMENT_LIMIT = 1 << 50  # bytes; more days than anybody will count
+MAX_ATTACHMENT_LIMIT = 1 << 50  # for limits in bytes and in days
 
 _match_digest = re.compile(r"[0-9a-f]{64}", re.ASCII).fullmatch
 
@@ -53,13 +53,13 @@ class Address:
 
 @dataclass(frozen=True, slots=True)
 class AuthorityEntry:
-    """An authority as its partners know it: its name and the CA that alone may certify its machines."""
+    """A configured authority: its name, and the only CA that may certify its machines."""
 
     name: str
     country: str
-    # PEM; several while one CA takes the place of another.
+    # A PEM file. It contains several certificates while one CA replaces another.
     ca_certificate: Path
-    # The CA in force, where the genesis record and the ledger as far as it is known here do not say so yet.
+    # The current CA, if neither the genesis record nor the local copy of the ledger names it yet.
     ca_sha256: bytes | None = None
 
 
@@ -72,10 +72,10 @@ class PeerEntry:
 
 @dataclass(frozen=True, slots=True)
 class Tuning:
-    """Limits and pacing. The defaults hold on a machine that stalls for half a second now and then.
+    """Limits and timing of a validator. The defaults tolerate a machine that occasionally stalls for half a second.
 
-    Threads of one process hand the interpreter to each other, at a cost that was measured: hence half as many threads
-    that check signatures as there are cores, and no shorter turns than Python's own.
+    Switching the interpreter between threads has a measurable cost. So by default there are half as many signature
+    threads as cores, and the switch interval is Python's own.
     """
 
     tick_ms: int = 50
@@ -90,20 +90,20 @@ class Tuning:
     pending_max_bytes: int = 64 * 1024 * 1024
     order_timeout_ms: int = 3000
     signature_threads: int = field(default_factory=lambda: max(1, (os.cpu_count() or 1) // 2))
-    # In the place of those threads, processes of 30 MB each: for a machine that has cores to spare.
+    # Use this many processes (30 MB each) instead of those threads, on a machine with spare cores.
     signature_processes: int = 0
     inline_max_bytes: int = 16 * 1024
-    # Everything stored is read again and held against itself: so fast, so long after the last time. 0: never.
+    # The scrub re-reads and verifies all stored data: its rate (0 disables it), and the pause between passes.
     scrub_bytes_per_s: int = 2 * 1024 * 1024
     scrub_interval_s: int = 3600
-    # Blocks of the order that are kept after they were executed, at most so many, and of these so many bytes:
-    # a validator that was away for no longer gets those.
+    # How many executed entries of the Raft log are retained, and how many bytes. A validator that is no further behind
+    # catches up from them, without a snapshot.
     order_tail_entries: int = 100_000
     order_tail_bytes: int = 512 * 1024 * 1024
-    # Entries of the order after which an observer that was let in, and was never heard of, holds nothing back any more.
+    # After this many Raft entries, an admitted observer that has never connected no longer delays anything.
     unheard_observer_entries: int = 10_000
     switch_interval_us: int = 5000
-    # What one participant may put on the ledger in a day, by its roles (`nodes.intake.budgets`).
+    # Daily budget of one participant, depending on its roles (`nodes.intake.budgets`).
     budget_statements: int = 10_000
     budget_bytes: int = 24 * 1024**2
     device_budget_statements: int = 200_000
@@ -114,9 +114,9 @@ class Tuning:
 
 @dataclass(frozen=True, slots=True)
 class FurtherEntry:
-    """Further cosignatures: whose, and how often to ask for them."""
+    """Settings for extra cosignatures: who cosigns, and how often they are requested."""
 
-    # The policy that names them; None: as both authorities have agreed on the ledger.
+    # The policy file that names the cosigners. None uses the policy that both authorities agreed on the ledger.
     policy: Path | None = None
     interval_s: int = 30
 
@@ -135,39 +135,39 @@ class ValidatorConfig:
     http_address: Address | None
     certificate: Path
     certificate_key: Path
-    # None where nothing is cosigned: a witness has neither, an observer may do without its authority's log key.
+    # None if the node does not cosign: a witness has neither key, and an observer may lack its authority's log key.
     cosigner_key: KeyPlace | None
     log_key: KeyPlace | None
     authorities: tuple[AuthorityEntry, ...]
     peers: tuple[PeerEntry, ...]
     gateways: tuple[str, ...]
-    # An ML-DSA-44 key for further cosignatures, and whose of those are collected: both optional.
+    # Optional: an ML-DSA-44 key for extra cosignatures, and the settings for collecting them.
     ml_dsa_key: Path | None = None
     further: FurtherEntry | None = None
-    # The signed changes of the membership that were in force when this folder was made, one after the other.
+    # A file with the signed membership changes that were in force when this folder was created, in order.
     membership: Path | None = None
-    # The log key that is to take the place of the other, at the height that both authorities have agreed on.
+    # The key that replaces `log_key` at the height that both authorities have agreed on.
     log_key_next: KeyPlace | None = None
     log_level: str = "info"
     tuning: Tuning = field(default_factory=Tuning)
     tracing: TracingTarget | None = None
-    # Further keys for further cosignatures.
+    # Optional keys of other algorithms for extra cosignatures.
     sm2_key: Path | None = None
     gost_key: Path | None = None
 
     def authority_of(self, validator: str) -> AuthorityEntry:
-        """The authority whose validator this is, the node itself included."""
+        """Return the authority of a validator, which may be this node itself."""
         name = self.authority
         if validator != self.name:
             name = next((peer.authority for peer in self.peers if peer.name == validator), "")
         for authority in self.authorities:
             if authority.name == name:
                 return authority
-        raise ConfigError(f"{self.path}: {validator} is no validator of this network")
+        raise ConfigError(f"{self.path}: {validator} is not a validator of this network")
 
 
 class _Table:
-    """One TOML table being read: takes keys out, and complains about what is left."""
+    """Reads one TOML table: removes each key as it is read, and reports any left over as unknown."""
 
     def __init__(self, path: Path, text: TomlText, where: str, values: Mapping[str, Any]) -> None:
         self._path = path
@@ -221,7 +221,7 @@ class _Table:
     def file(self, key: str) -> Path:
         text = self.text(key)
         if text.startswith(SCHEME):
-            raise self.fault(key, "expected a file: this cannot be in a token")
+            raise self.fault(key, "expected a file: this key cannot be stored in a hardware token")
         return (self._path.parent / text).resolve()
 
     def signing_key(self, key: str) -> KeyPlace:
@@ -241,9 +241,9 @@ class _Table:
         return value
 
     def texts(self, key: str) -> tuple[str, ...]:
-        values = self._take(key, list, "a list of texts")
+        values = self._take(key, list, "a list of strings")
         if not all(isinstance(value, str) and value for value in values):
-            raise self.fault(key, f"expected a list of texts, got {values!r}")
+            raise self.fault(key, f"expected a list of strings, got {values!r}")
         return tuple(values)
 
     def address(self, key: str) -> Address:
@@ -263,7 +263,7 @@ class _Table:
         return [_Table(self._path, self._text, f"{where}[{number}]", value) for number, value in enumerate(values)]
 
     def left(self) -> tuple[str, ...]:
-        """The keys that are not taken yet, of a table whose keys are names."""
+        """Return the keys that have not been read yet, for a table whose keys are names."""
         return tuple(self._left)
 
     def end(self) -> None:
@@ -272,7 +272,7 @@ class _Table:
 
 
 def parse_address(text: str, fail: Any = ValueError) -> Address:
-    """`host:port` or `[v6]:port`."""
+    """Parse `host:port` or `[v6]:port`."""
     host, _, port = text.rpartition(":")
     host = host.removeprefix("[").removesuffix("]")
     if not host or not port.isascii() or not port.isdigit() or not 0 < int(port) <= MAX_PORT:
@@ -356,7 +356,7 @@ def _tracing(table: _Table) -> TracingTarget:
         raise table.fault("endpoint", "traces need OpenTelemetry: install comity[tracing]")
     endpoint = table.text("endpoint")
     if not endpoint.startswith(("http://", "https://")):
-        raise table.fault("endpoint", f"expected an address as {COLLECTOR}, got {endpoint!r}")
+        raise table.fault("endpoint", f"expected a URL such as {COLLECTOR}, got {endpoint!r}")
     one_in = {"one_in": table.number("one_in", 1, 1_000_000)} if "one_in" in table else {}
     table.end()
     return TracingTarget(endpoint, **one_in)
@@ -415,8 +415,9 @@ def _check_names(config: ValidatorConfig) -> None:
     validators = [config.name, *(peer.name for peer in config.peers)]
     for names, what in ((authorities, "authorities"), (validators, "peers"), (list(config.gateways), "gateways")):
         if len(set(names)) != len(names):
-            raise ConfigError(f"{config.path}: {what}: a name is there twice")
-    # A peer may be of a neutral party, whose CA the genesis record or a change brings.
+            raise ConfigError(f"{config.path}: {what}: a name is listed twice")
+    # Peers are not checked: one may belong to a neutral party, whose CA is in the genesis record or a membership
+    # change.
     if config.authority not in authorities:
         raise ConfigError(f"{config.path}: authority {config.authority!r} is not listed under authorities")
 
@@ -479,7 +480,7 @@ def _networks(table: _Table, key: str) -> tuple[str, ...]:
 
 
 def _origins(table: _Table, key: str) -> tuple[str, ...]:
-    """Web origins as browsers send them: in lower case, without a path or the scheme's default port."""
+    """Read web origins and normalise them as browsers do: lower case, with no path and no default port."""
     origins = []
     for each in table.texts(key):
         found = re.fullmatch(r"(https?://(?:[a-z0-9.-]+|\[[0-9a-f:]+\]))(:[0-9]{1,5})?/?", each.lower())

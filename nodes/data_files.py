@@ -1,6 +1,6 @@
-"""The few files that a validator has beside its stores: the mark of a first start, certificates, evidence of lies.
+"""Reads and writes the few files that a validator has besides its stores: markers, certificates and evidence.
 
-Promises that what was kept or removed survives a power cut, and that a kept file is there whole or not at all.
+Writes and removals survive a power cut, and a file is written atomically.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from comity.nodes.fsync import sync_directory
 
 
 def give_to_owner(folder: Path, like: Path) -> None:
-    """Let what root has made in a folder belong to whom `like` does: a validator that runs as that user has to open it.
+    """When running as root, give a folder and its contents to the owner of `like`, who will run the validator.
 
     Raises OSError.
     """
@@ -25,24 +25,24 @@ def give_to_owner(folder: Path, like: Path) -> None:
 
 
 class Files:
-    """See the module. The simulator has another one, in memory."""
+    """Durable file operations on the real disk. The simulator substitutes an in-memory implementation."""
 
     def exists(self, path: Path) -> bool:
         return path.exists()
 
     def read(self, path: Path) -> bytes:
-        """Raises OSError."""
+        """Return the contents of a file. Raises OSError."""
         return path.read_bytes()
 
     def names(self, folder: Path) -> list[str]:
-        """The names of the files in a folder, in order; none if there is no such folder. Raises OSError."""
+        """Return the sorted names of the files in a folder, or an empty list if it does not exist. Raises OSError."""
         try:
             return sorted(each.name for each in folder.iterdir() if each.is_file())
         except FileNotFoundError:
             return []
 
     def remove(self, path: Path) -> None:
-        """Raises OSError."""
+        """Remove a file durably. Raises OSError."""
         path.unlink()
         sync_directory(path.parent)
 
@@ -54,12 +54,12 @@ class Files:
             sync_directory(old.parent)
 
     def remove_folder(self, path: Path) -> None:
-        """With all that is in it. A power cut may leave any part. Raises OSError."""
+        """Remove a folder and its contents. A power cut may leave some of them behind. Raises OSError."""
         shutil.rmtree(path)
         sync_directory(path.parent)
 
     def size_bytes(self, folder: Path) -> int:
-        """Of all files in a folder. One that an open store removes meanwhile counts nothing. Raises OSError."""
+        """Return the total size of the files in a folder, skipping any that are removed meanwhile. Raises OSError."""
         total = 0
         for each in folder.iterdir():
             with suppress(FileNotFoundError):
@@ -67,11 +67,11 @@ class Files:
         return total
 
     def free_bytes(self, folder: Path) -> int:
-        """What may still be written on the disk of a folder. Raises OSError."""
+        """Return the free space on the disk that contains a folder. Raises OSError."""
         return shutil.disk_usage(folder).free
 
     def keep(self, path: Path, data: bytes) -> None:
-        """Write a file whole or not at all, and its folder if there is none. Raises OSError."""
+        """Write a file atomically, creating its folder if necessary. Raises OSError."""
         path.parent.mkdir(parents=True, exist_ok=True)
         part = path.with_suffix(".part")
         with part.open("wb") as file:

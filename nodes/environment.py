@@ -1,10 +1,8 @@
-"""What a validator touches of the machine it runs on: clocks, chance, threads, the disk, the network.
+"""A validator's access to its machine: clocks, randomness, threads, the disk and the network.
 
-Promises: nothing else in a running validator reads a clock, makes a thread, opens a store or a socket. `Environment` is
-the real machine; the simulator hands in another one (FoundationDB's way of testing: the same program over a machine
-that does what a seed says).
-
-Does not promise anything of its own: every method is the plain call that the validator would make itself.
+Nothing else in a running validator reads a clock, starts a thread, or opens a store or a socket. `Environment` is the
+real machine, and each method is a plain call with no logic of its own. The simulator substitutes a deterministic
+machine driven by a seed, as FoundationDB's tests do.
 """
 
 from __future__ import annotations
@@ -29,42 +27,42 @@ from comity.nodes.storage.checksummed_stores import open_checksummed
 from comity.nodes.transport._interface import Transport as Transport
 from comity.nodes.transport.peers import MembershipExchange, PeerTransport, ServeFetch
 
-# Free space that a snapshot on its way leaves alone: twice what the order, which has to go on meanwhile, asks for.
+# Free space that an incoming snapshot must not use: twice the reserve of the Raft log, which keeps growing meanwhile.
 STAGING_RESERVE_BYTES = 2 * DISK_RESERVE_BYTES
-# LevelDB merges tables from the fourth on. With this, an increment of 100,000 entries has three, and is never merged.
+# LevelDB compacts once it has four tables. With this buffer, 100,000 entries make three, and are never compacted.
 STAGING_BUFFER_BYTES = 24 * 1024 * 1024
 
 
 class Server(Protocol):
-    """What answers gateways: a `grpc.aio.Server` promises it."""
+    """The server that answers gateways. `grpc.aio.Server` implements it."""
 
     async def stop(self, grace: float | None) -> None: ...
 
 
 class Environment:
-    """The machine as it is."""
+    """Gives a validator the real machine's clock, disk, threads and network."""
 
     def __init__(self) -> None:
         self.clock: Clock = SystemClock()
         self.files = Files()
 
     def seed(self) -> int:
-        """For what must differ between the nodes, and between two starts of one: election time-outs."""
+        """Return a random seed for election timeouts, which must differ between nodes and between restarts."""
         return time.time_ns()
 
     def open_store(self, path: Path) -> Store:
-        """A store in which every record is checked. Raises StoreUnavailable, UnknownDurableState."""
+        """Open a store whose records are checksummed. Raises StoreUnavailable, UnknownDurableState."""
         return open_checksummed(path)
 
     def open_staging(self, path: Path) -> Store:
-        """As `open_store`, for what comes from others in any amount: it stops long before the order has no room."""
+        """Open a store for a snapshot from peers. It refuses writes well before the Raft log runs out of disk space."""
         return open_checksummed(path, disk_reserve_bytes=STAGING_RESERVE_BYTES, buffer_bytes=STAGING_BUFFER_BYTES)
 
     def executor(self, threads: int, name: str) -> Executor:
         return ThreadPoolExecutor(threads, thread_name_prefix=name)
 
     def checking_processes(self, count: int) -> list[CheckingProcess]:
-        """Processes that check signatures; each is started when it is first asked."""
+        """Create the processes that check signatures. Each starts on first use."""
         return [CheckingProcess() for _ in range(count)]
 
     def transport(
@@ -94,9 +92,9 @@ class Environment:
         )
 
     def post(self, url: str, body: bytes) -> Answer:
-        """Ask a third party's witness, in a thread. Raises NoAnswer."""
+        """Send a request to a third-party witness. Blocks, so call it in a thread. Raises NoAnswer."""
         return post(url, body)
 
     async def serve(self, service: ValidatorService, config: ValidatorConfig) -> Server:
-        """Answer gateways. Raises OSError when the port is taken."""
+        """Start the gRPC server for gateways. Raises OSError if the port is in use."""
         return await serve(service, config)

@@ -1,4 +1,4 @@
-"""Names in a directory are on the disk only when the directory itself was synced."""
+"""Syncs a directory. Changes to its entries are durable only after that."""
 
 from __future__ import annotations
 

@@ -1,8 +1,7 @@
-"""Reads the configuration file of `comity bridge lane`: one lane of a gate, and its devices.
+"""Reads the TOML configuration file of `comity bridge lane`, which describes one lane of a gate and its devices.
 
-The file is TOML, and read as strictly as the files of nodes (`nodes.config`).
-
-Does not: open a connection, or read the terminal's private key.
+The file is read as strictly as `nodes.config` reads those of nodes. This module opens no connection and does not read
+the terminal's private key.
 """
 
 from __future__ import annotations
@@ -25,12 +24,12 @@ from comity.nodes.config import _read, _Table
 
 SEAL_CLASSES = ("I", "S", "H")
 OPC_UA = "opc.tcp://"
-# On the console the number of a movement may stand behind it.
+# Leaves room for a movement's number after the name in the console.
 MAX_NAME_CHARS = 40
 
 
 def load_bridge_config(path: Path) -> FleetConfig | LaneConfig:
-    """Read the file of either bridge: that of a lane names it. Raises ConfigError."""
+    """Read the file of a lane bridge if it has the key `lane`, otherwise that of a fleet bridge. Raises ConfigError."""
     return load_lane_config(path) if "lane" in _read(path) else load_fleet_config(path)
 
 
@@ -100,17 +99,17 @@ def _readings(table: _Table, broker: Broker | None, http: bool) -> tuple[tuple[R
     for item in table.tables("readings"):
         name = item.text("name")
         if name in readings or "/" in name:
-            raise item.fault("name", f"expected a name of its own without /, got {name!r}")
+            raise item.fault("name", f"expected a unique name without /, got {name!r}")
         field = item.text("field") if "field" in item else ""
         country = item.text("country") if "country" in item else ""
         readings[name] = ReaderConfig(name, item.choice("kind", KINDS), field, country)
         if "topic" in item:
             topic = item.text("topic")
             if broker is None or topic in topics or set("+#") & set(topic):
-                raise item.fault("topic", "expected a table mqtt, and a topic of its own without + and #")
+                raise item.fault("topic", "expected an [mqtt] table, and a unique topic without + and #")
             topics[topic] = name
         elif not http:
-            raise item.fault("topic", "is missing: expected it, or the address `listen` for readings by HTTP")
+            raise item.fault("topic", "is missing: set it, or set `listen` to receive readings over HTTP")
         item.end()
     return tuple(readings.values()), topics
 
@@ -124,7 +123,7 @@ def _barrier(table: _Table, broker: Broker | None) -> Barrier:
     elif broker is not None:
         barrier = MqttBarrier(broker, table.text("topic"))
     else:
-        raise table.fault("url", "is missing: expected url, or opcua and node, or topic with a table mqtt")
+        raise table.fault("url", "is missing: expected url, or opcua and node, or topic with an [mqtt] table")
     table.end()
     return barrier
 

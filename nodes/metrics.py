@@ -45,29 +45,29 @@ _DWELL_BUCKETS_S = (60, 300, 900, 1800, 3600, 7200, 14_400, 28_800, 86_400)
 _LAG_BUCKETS_S = (0.005, 0.01, 0.02, 0.03, 0.05, 0.1, 0.2, 0.5, 1.0, 5.0, 30.0)
 
 
-class _FurtherGauges:
-    """How far behind the further cosigners are. The labelled ones are there only where some are asked."""
+class _ExtraCosignatureGauges:
+    """Gauges of how far behind the extra cosigners are. The labelled ones exist only if cosigners are configured."""
 
     def __init__(self, registry: CollectorRegistry) -> None:
         self._size = Gauge(
             "comity_further_size",
-            "Entries under the newest checkpoint that satisfies the policy of further cosignatures",
+            "Entries covered by the newest checkpoint that satisfies the policy for extra cosignatures",
             registry=registry,
         )
         self._lag_s = Gauge(
             "comity_further_lag_seconds",
-            "How long the oldest final entry has been waiting to be under such a checkpoint",
+            "How long the oldest final entry has been waiting for extra cosignatures",
             registry=registry,
         )
         self._cosigned = Gauge(
             "comity_further_cosigned_size",
-            "Largest size that a further cosigner has cosigned, as this validator knows since its start",
+            "Largest ledger size that an extra cosigner has cosigned, as seen since this validator started",
             ["cosigner"],
             registry=registry,
         )
         self._trouble = Gauge(
             "comity_further_trouble",
-            "1 while something is wrong with a further cosigner: comity status says what",
+            "1 while an extra cosigner has a problem: comity status shows it",
             ["cosigner"],
             registry=registry,
         )
@@ -89,24 +89,27 @@ class Metrics:
         self.registry = CollectorRegistry()
         self.validator = validator
         registry = self.registry
-        # Open file descriptors and their limit, among others: a store that cannot open a file cannot go on.
+        # Includes open file descriptors and their limit: a store stalls if it cannot open a file.
         ProcessCollector(registry=registry)
         self._endings = ExpiryGauges("comity", registry)
         self._read_endings: Callable[[], tuple[Iterable[ExpiryTime], int]] = lambda: ((), 0)
-        self._further = _FurtherGauges(registry)
+        self._further = _ExtraCosignatureGauges(registry)
         self.without_ledger = Counter(
             "comity_statements_without_ledger",
-            "Statements taken from a gateway that are bound to no ledger, for each role of their issuer",
+            "Statements received from a gateway that are not bound to a ledger, by the issuer's role",
             ["role"],
             registry=registry,
         )
         self._read_further: Callable[[], _ExtraCosignatureHealth | None] = lambda: None
         self.sync_s = Histogram(
-            "comity_raft_sync_seconds", "Synced write of the Raft log", buckets=_SYNC_BUCKETS_S, registry=registry
+            "comity_raft_sync_seconds",
+            "Time for a synced write of the Raft log",
+            buckets=_SYNC_BUCKETS_S,
+            registry=registry,
         )
         self.late_s = Histogram(
             "comity_event_loop_late_seconds",
-            "How much later than planned each tick of Raft came: all messages and answers waited meanwhile",
+            "Delay of each Raft tick, during which all messages and responses also waited",
             buckets=_LATE_BUCKETS_S,
             registry=registry,
         )
@@ -115,16 +118,19 @@ class Metrics:
         )
         self.execute_s = Histogram(
             "comity_block_execute_seconds",
-            "Executing and appending a block, the synced write included",
+            "Time to execute and append a block, including the synced write",
             buckets=_EXECUTE_BUCKETS_S,
             registry=registry,
         )
         self.final_s = Histogram(
-            "comity_final_seconds", "From executed here to final", buckets=_LAG_BUCKETS_S, registry=registry
+            "comity_final_seconds",
+            "Time from execution on this validator to finality",
+            buckets=_LAG_BUCKETS_S,
+            registry=registry,
         )
         self.dwell_s = Histogram(
             "comity_dwell_seconds",
-            "Intervals of passages that ended since the start: docs/dwell-times.md defines each",
+            "Intervals of the passages completed since startup: docs/dwell-times.md defines each",
             ["interval", "side"],
             buckets=_DWELL_BUCKETS_S,
             registry=registry,
@@ -135,38 +141,38 @@ class Metrics:
         )
         self.late = Counter(
             "comity_statements_late",
-            "Statements appended that were dated before the soft limit of skew",
+            "Appended statements whose timestamp was older than the soft limit for clock skew",
             registry=registry,
         )
         self.refused = Counter(
-            "comity_statements_refused", "Statements that were not ordered", ["reason"], registry=registry
+            "comity_statements_refused", "Statements refused before ordering", ["reason"], registry=registry
         )
         self.budget_refusals = Counter(
             "comity_budget_refusals", "Statements refused because their signer had spent its budget", registry=registry
         )
         self.signature_checks = Counter(
-            "comity_signature_checks", "Signatures of statements checked", ["when"], registry=registry
+            "comity_signature_checks", "Statement signatures checked", ["when"], registry=registry
         )
         self.malformed_blocks = Counter(
-            "comity_malformed_blocks", "Ordered payloads that are no block", registry=registry
+            "comity_malformed_blocks", "Committed Raft payloads that are not valid blocks", registry=registry
         )
         self.divergences = Counter(
-            "comity_divergences", "Valid cosignatures of another root than ours", registry=registry
+            "comity_divergences", "Valid cosignatures of a root that differs from this validator's", registry=registry
         )
 
     def gauges(self, read: Callable[[], Mapping[str, float]], meanings: Mapping[str, str]) -> None:
-        """Register gauges by name and meaning; `read` gives their values when somebody asks."""
+        """Register gauges by name and description. `read` returns their values on each scrape."""
         self._read = read
         self._gauges = {
             name: Gauge(f"comity_{name}", meaning, registry=self.registry) for name, meaning in meanings.items()
         }
 
     def endings(self, read: Callable[[], tuple[Iterable[ExpiryTime], int]]) -> None:
-        """Tell what ends by itself: `read` gives it, and the time, when somebody asks."""
+        """Register the source of expiry dates. `read` returns them and the current time on each scrape."""
         self._read_endings = read
 
     def further(self, read: Callable[[], _ExtraCosignatureHealth | None]) -> None:
-        """Tell how far behind the further cosigners are: `read` says it when somebody asks; None if none are asked."""
+        """Register the source of the extra cosigners' health. `read` returns None if there are no such cosigners."""
         self._read_further = read
 
     def text(self) -> bytes:

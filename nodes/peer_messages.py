@@ -1,9 +1,11 @@
-"""What a validator and the others tell each other: takes each message to the part that it is for.
+"""Routes each message from another validator to the component that handles it.
 
-Promises: nothing is taken from a validator that was cut off. What only a later release knows is ignored, and noted. If
-the disk fails on the way, the validator ends: whoever holds the connection would only log it, and go on.
+Guarantees:
+- Messages from a validator that was cut off for misbehaviour are dropped.
+- Message types of a later release are ignored and counted.
+- If the disk fails while a message is handled, the validator exits. The transport would only log the error.
 
-Does not: hold connections; `nodes.transport` does.
+`nodes.transport` manages the connections.
 """
 
 from __future__ import annotations
@@ -64,7 +66,7 @@ class MessageHandlers:
 
 
 class PeerMessages:
-    """Of one validator. Belongs to its event loop."""
+    """Routes one validator's incoming peer messages and sends its periodic progress report. Use on the event loop."""
 
     def __init__(self, handlers: MessageHandlers, on_disk_failed: Callable[[Exception, str], None]) -> None:
         self._handlers = handlers
@@ -72,17 +74,17 @@ class PeerMessages:
 
     def deliver(self, peer: str, envelope: peer_pb2.Envelope) -> None:
         if self._handlers.offences.why(peer) is None:
-            with self._on_disk():
-                self._take(peer, envelope)
+            with self._disk_errors_reported():
+                self._route(peer, envelope)
 
     @contextlib.contextmanager
-    def _on_disk(self) -> Iterator[None]:
+    def _disk_errors_reported(self) -> Iterator[None]:
         try:
             yield
         except (UnknownDurableState, consensus.UnknownDurableState) as error:
             self._on_disk_failed(error, "messages")
 
-    def _take(self, peer: str, envelope: peer_pb2.Envelope) -> None:
+    def _route(self, peer: str, envelope: peer_pb2.Envelope) -> None:
         handlers = self._handlers
         kind = envelope.WhichOneof("body")
         if kind == "raft":
@@ -96,7 +98,7 @@ class PeerMessages:
         elif kind == "cosignatures":
             message = envelope.cosignatures
             lines = wire.from_cosignatures(message)
-            self._recollect(peer, message, lines)
+            self._check_for_rollback(peer, message, lines)
             handlers.concluding.receive(peer, message.size, message.root, lines)
             handlers.concluding.conclude()
             if handlers.further is not None:
@@ -106,8 +108,8 @@ class PeerMessages:
             handlers.peer_clocks.heard(peer, query.time_ms)
             handlers.changes.heard(peer, query.executed_size)
             handlers.changes.tell(peer, query.membership)
-            for size, root, kept in handlers.finality.answer(query.final_size, query.executed_size, query.final_root):
-                handlers.transport.send(peer, wire.to_cosignatures(size, root, kept))
+            for size, root, known in handlers.finality.answer(query.final_size, query.executed_size, query.final_root):
+                handlers.transport.send(peer, wire.to_cosignatures(size, root, known))
         elif kind in ("membership_notes", "membership_change", "membership_answer"):
             handlers.changes.take(peer, envelope)
         elif kind in ("attestation_query", "attestation_answer"):
@@ -115,23 +117,23 @@ class PeerMessages:
         else:
             handlers.versions.ignore(peer, "envelope")
 
-    def _recollect(self, peer: str, message: peer_pb2.Cosignatures, lines: Sequence[NoteSignature]) -> None:
-        """Raises UnknownDurableState where this validator signed what its folder does not know."""
+    def _check_for_rollback(self, peer: str, message: peer_pb2.Cosignatures, lines: Sequence[NoteSignature]) -> None:
+        """Raise UnknownDurableState if a peer has a cosignature of ours that our data folder has no record of."""
         handlers = self._handlers
         handlers.recollection.heard(peer, message)
         why = handlers.recollection.forgotten(message.size, message.root, lines)
         if why is not None:
-            with contextlib.suppress(OSError):  # without the mark it is told again at the next start
+            with contextlib.suppress(OSError):  # without the marker, a peer reports it again at the next start
                 handlers.files.keep(handlers.data_folder / ROLLBACK_MARKER, why.encode())
             raise UnknownDurableState(why)
 
     def connected(self, peer: str) -> None:
-        with self._on_disk():
+        with self._disk_errors_reported():
             self.exchange()
             self._handlers.ordering.returned(peer)
 
     def exchange(self) -> None:
-        """Tell everybody how far we are, and what we signed last; who has signatures that help us sends them."""
+        """Broadcast our progress and our latest cosignature. Peers reply with the signatures that we lack."""
         handlers = self._handlers
         handlers.publishing.remind_of_us()
         query = peer_pb2.CosignatureQuery(

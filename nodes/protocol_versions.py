@@ -1,16 +1,17 @@
-"""Which version of the protocol each validator speaks, and which version the whole network uses.
+"""Tracks which protocol versions each validator supports, and which version the whole network uses.
 
-A *protocol version* says what validators may send each other and put into the Raft log. Each release speaks several
-versions, so two consecutive releases can run together (docs/design.md#versions-and-upgrades). When a stream opens, each
-validator says which versions it speaks. The *effective* version is the highest one that every member speaks. A feature
-is used only when the effective version has it.
+A *protocol version* defines what validators may send each other and put into the Raft log. Each release supports
+several versions, so two consecutive releases can run together (docs/design.md#versions-and-upgrades). Each validator
+announces its versions when a stream opens. The *effective* version is the highest that every member supports. A feature
+is used only if the effective version has it.
 
-Promises: two validators without a common version exchange nothing, and both are told which one to upgrade first. A
-member that has never answered counts as one with our lowest version; an observer that has been given up does not count.
-The last answer of each member is on the disk, so a member that is away does not switch off features.
+Guarantees:
+- Two validators without a common version exchange nothing, and both report which one to upgrade first.
+- A member that has never announced its versions counts as supporting our lowest. An abandoned observer does not count.
+- Each member's last announcement is stored, so an offline member does not switch features off.
 
-Does not: check that the answer is true. A member that names a lower version than it speaks can hold features back, as
-it could by staying away.
+Announcements are not verified. A member that announces too low a version can block features, as it could by staying
+offline.
 """
 
 from __future__ import annotations
@@ -28,12 +29,12 @@ from comity.ledger.errors import Malformed
 from comity.ledger.store.interface import Store, StoreUnavailable
 
 VERSIONS_KEY = b"node/versions"
-# What a range may name: far beyond any release, and small enough for whoever prints it.
+# Far beyond any release, and short enough to print.
 MAX_VERSION = 65_535
 MAX_RELEASE_CHARS = 32
 MAX_REMEMBERED_PEERS = 1024
 MAX_RECORD_BYTES = 256 * 1024
-# So many kinds of unknown messages are logged by name; the rest is only counted.
+# Unknown message types beyond this number are counted but not logged.
 MAX_UNKNOWN_LOGGED = 64
 
 
@@ -42,7 +43,7 @@ class VersionsDoNotMeet(Exception):
 
 
 class NotSpokenByAll(Exception):
-    """A feature that some member of the network does not speak yet; `members` are those to upgrade."""
+    """Some members do not support a feature yet. `members` names those to upgrade."""
 
     def __init__(self, feature: Feature, members: Collection[str]) -> None:
         self.feature = feature
@@ -65,23 +66,23 @@ class VersionRange:
         return str(self.lowest) if self.lowest == self.highest else f"{self.lowest} to {self.highest}"
 
 
-# Version 1 was spoken before versions were announced: whoever announces none speaks it, and nothing else.
+# Version 1 predates announcements: a peer that announces nothing supports only that version.
 UNANNOUNCED = VersionRange(1, 1)
 SPOKEN = VersionRange(1, 5)
 
 
 class Feature(Enum):
-    """What only some versions know; the value is what people call it."""
+    """A feature that only some protocol versions have. The value is its name in messages."""
 
     MEMBERSHIP_CHANGES = "membership changes"
     LINEARIZABLE_READS = "linearizable reads"
     SNAPSHOTS = "snapshots"
-    REGISTRAR_KEYS = "registrar keys in a change of the membership"
+    REGISTRAR_KEYS = "registrar keys in a membership change"
     ATTESTATIONS = "receipts and crossing passes"
     RECOVERY = "recoveries of an authority that lost all its validators"
 
 
-# The first version that has each. An entry here never changes once a release carried it.
+# The first version that has each feature. An entry never changes once it is released.
 SINCE = {
     Feature.MEMBERSHIP_CHANGES: 2,
     Feature.LINEARIZABLE_READS: 2,
@@ -94,14 +95,14 @@ SINCE = {
 
 @dataclass(frozen=True, slots=True)
 class Announcement:
-    """What a validator says of itself when a stream opens. The release is for people only."""
+    """The protocol versions that a validator announces when a stream opens. `release` is only for display."""
 
     versions: VersionRange
     release: str = ""
 
 
 def announcement_of(lowest: int, highest: int, release: str) -> Announcement:
-    """What is on the wire, or version 1 where nothing is. Raises ValueError for a range that is none."""
+    """Parse a received announcement; an empty one means version 1. Raises ValueError for an invalid range."""
     if lowest == highest == 0:
         return Announcement(UNANNOUNCED)
     shown = "".join(char for char in release[:MAX_RELEASE_CHARS] if char.isascii() and char.isprintable())
@@ -110,7 +111,7 @@ def announcement_of(lowest: int, highest: int, release: str) -> Announcement:
 
 @cache
 def _own_release() -> str:
-    """Read from the disk once: the release under a running process does not change."""
+    """Return the installed release. It is cached, because an upgrade on disk does not change a running process."""
     return metadata.version("comity")
 
 
@@ -119,18 +120,18 @@ def own_announcement(spoken: VersionRange = SPOKEN) -> Announcement:
 
 
 def check_meeting(own: str, spoken: VersionRange, peer: str, theirs: VersionRange) -> None:
-    """Raises VersionsDoNotMeet."""
+    """Check that two validators have a protocol version in common. Raises VersionsDoNotMeet."""
     if theirs.highest >= spoken.lowest and theirs.lowest <= spoken.highest:
         return
     behind = peer if theirs.highest < spoken.lowest else own
     raise VersionsDoNotMeet(
-        f"{own} speaks protocol version {spoken}, {peer} speaks {theirs}: upgrade {behind} first, "
-        "to a release that speaks a version of both"
+        f"{own} speaks protocol version {spoken}, {peer} speaks {theirs}: upgrade {behind} first, to a "
+        "release that has a version in common with both"
     )
 
 
 class Versions:
-    """What is known of everybody's versions. Belongs to the event loop. `members` is the present membership."""
+    """Tracks the protocol versions of all members. Use on the event loop. `members` returns the current members."""
 
     def __init__(
         self,
@@ -141,23 +142,25 @@ class Versions:
         spoken: VersionRange = SPOKEN,
         given_up: Callable[[str], bool] = lambda _: False,
     ) -> None:
-        """`given_up`: whether nobody waits for a member any more that was never heard."""
+        """Load the stored announcements. `given_up` returns whether a member that never connected is no longer
+        awaited.
+        """
         self._given_up = given_up
         self.own = own_announcement(spoken)
         self._name = name
         self._members = members
         self._store = store
-        self._said = _decode(store.get(VERSIONS_KEY))
+        self._announced = _decode(store.get(VERSIONS_KEY))
         self._log = structlog.get_logger().bind(part="versions")
-        self._shown = 0
-        # Why a peer is not listened to: its versions and ours do not meet.
+        self._logged_version = 0
+        # By peer: why it is refused for having no protocol version in common with us.
         self.refusals: dict[str, str] = {}
         # Messages of a kind that this release does not know, by peer.
         self.unknown: dict[str, int] = {}
         self._unknown_logged: set[tuple[str, str]] = set()
 
     def hear(self, peer: str, announcement: Announcement) -> None:
-        """A peer has announced itself. Raises VersionsDoNotMeet."""
+        """Record a peer's announcement. Raises VersionsDoNotMeet."""
         try:
             check_meeting(self._name, self.own.versions, peer, announcement.versions)
         except VersionsDoNotMeet as error:
@@ -167,50 +170,50 @@ class Versions:
                 self.refusals[peer] = str(error)
             raise
         self.refusals.pop(peer, None)
-        before = self._said.get(peer)
+        before = self._announced.get(peer)
         if before == announcement:
             return
         if before is not None and announcement.versions.highest < before.versions.highest:
             self._log.warning("peer_went_back", peer=peer, before=str(before.versions), now=str(announcement.versions))
-        if before is None and len(self._said) >= MAX_REMEMBERED_PEERS:
-            self._forget_strangers()
-        self._said[peer] = announcement
+        if before is None and len(self._announced) >= MAX_REMEMBERED_PEERS:
+            self._drop_non_members()
+        self._announced[peer] = announcement
         self._log.info(
             "peer_announced", peer=peer, versions=str(announcement.versions), release=announcement.release or "unnamed"
         )
-        self._remember()
-        self._show()
+        self._persist()
+        self._log_effective_version()
 
     def said(self, peer: str) -> Announcement | None:
-        """What a member announced last, or None if it has never been heard."""
-        return self.own if peer == self._name else self._said.get(peer)
+        """Return a member's latest announcement, or None if it has never sent one."""
+        return self.own if peer == self._name else self._announced.get(peer)
 
     @property
     def effective(self) -> int:
-        """The highest version that every member speaks."""
+        """The highest version that every member supports."""
         return min(self._highest(member) for member in self._counted())
 
     def speak(self, feature: Feature) -> bool:
-        """Whether every member speaks the feature, so that it may be used."""
+        """Return whether every member supports the feature, so that it may be used."""
         return not self.lacking(feature)
 
     def lacking(self, feature: Feature, *, leaving: Collection[str] = ()) -> list[str]:
-        """The members that do not speak a feature, those left out that are about to leave."""
+        """Return the members that do not support a feature, except those in `leaving`."""
         members = self._counted().difference(leaving)
         return sorted(member for member in members if self._highest(member) < SINCE[feature])
 
     def peer_speaks(self, peer: str, feature: Feature) -> bool:
-        """Whether one member does: for what is said to nobody else."""
+        """Return whether one peer supports a feature. Use it for messages that go only to that peer."""
         return self._highest(peer) >= SINCE[feature]
 
     def require(self, feature: Feature, *, leaving: Collection[str] = ()) -> None:
-        """Raises NotSpokenByAll."""
+        """Check that all members, except those in `leaving`, support a feature. Raises NotSpokenByAll."""
         lacking = self.lacking(feature, leaving=leaving)
         if lacking:
             raise NotSpokenByAll(feature, lacking)
 
     def ignore(self, peer: str, kind: str) -> None:
-        """Count a message of a kind that this release does not know; say so once of each kind and peer."""
+        """Count a message of a type that this release does not know, and log it once per type and peer."""
         self.unknown[peer] = self.unknown.get(peer, 0) + 1
         key = (peer, kind)
         if key not in self._unknown_logged and len(self._unknown_logged) < MAX_UNKNOWN_LOGGED:
@@ -218,7 +221,7 @@ class Versions:
             self._log.warning("unknown_message_ignored", peer=peer, kind=kind)
 
     def _counted(self) -> set[str]:
-        """The members that hold features back as long as they do not speak them."""
+        """Return the members whose versions limit the effective version."""
         members = {self._name, *self._members()}
         return {member for member in members if self.said(member) is not None or not self._given_up(member)}
 
@@ -226,21 +229,23 @@ class Versions:
         said = self.said(member)
         return self.own.versions.lowest if said is None else said.versions.highest
 
-    def _forget_strangers(self) -> None:
+    def _drop_non_members(self) -> None:
         members = set(self._members())
-        self._said = {peer: said for peer, said in self._said.items() if peer in members}
+        self._announced = {peer: said for peer, said in self._announced.items() if peer in members}
 
-    def _remember(self) -> None:
-        """Not synced: what is lost is announced again, and until then too little is used and never too much."""
+    def _persist(self) -> None:
+        """Store the announcements without a sync. If they are lost, fewer features are used until peers announce
+        again.
+        """
         try:
-            self._store.write({VERSIONS_KEY: _encode(self._said)}, sync=False)
+            self._store.write({VERSIONS_KEY: _encode(self._announced)}, sync=False)
         except StoreUnavailable as error:
             self._log.warning("versions_not_kept", reason=str(error))
 
-    def _show(self) -> None:
+    def _log_effective_version(self) -> None:
         effective = self.effective
-        if effective != self._shown:
-            self._shown = effective
+        if effective != self._logged_version:
+            self._logged_version = effective
             self._log.info("effective_protocol_version", version=effective)
 
 
@@ -249,7 +254,7 @@ def _encode(said: dict[str, Announcement]) -> bytes:
 
 
 def _decode(record: bytes | None) -> dict[str, Announcement]:
-    """What was kept. What does not read as such is no reason to stop: everybody says it again."""
+    """Decode the stored announcements. Unreadable ones are skipped, because peers announce again."""
     if record is None:
         return {}
     try:

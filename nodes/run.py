@@ -1,7 +1,7 @@
-"""Runs one validator in this process, from its configuration to the exit status.
+"""Runs one validator in this process and returns its exit status.
 
-Promises: if the validator has caught up by a snapshot, it starts again from the new ledger, under the same process id.
-If the validator's key is in a hardware token that is away, it waits for the token.
+After catching up from a snapshot, the validator restarts on the new ledger, with the same process id. If its key is in
+a hardware token that is unavailable, it waits for the token.
 """
 
 from __future__ import annotations
@@ -32,9 +32,9 @@ from comity.nodes.shell_commands import command
 from comity.nodes.validator import EXIT_CONFIG, EXIT_DURABLE_STATE, EXIT_STOPPED, EXIT_UNAVAILABLE, REOPEN, Validator
 
 SIGNAL_ON_ITS_WAY_S = 0.01
-# So long after another a token that is away is asked again.
+# Interval between attempts to reach an unavailable hardware token.
 KEY_RETRY_S = 2.0
-# What the stores, the peers and the gateways of one validator may have open together, where the machine allows it.
+# The limit on open files to request for stores, peers and gateways together.
 OPEN_FILES = 65_536
 
 
@@ -44,10 +44,10 @@ async def serve_validator(
     on_started: Callable[[Validator], None] | None = None,
     begin_anew: Callable[[], None] | None = None,
 ) -> int:
-    """Run one validator until a signal or until it can no longer be trusted. Returns the exit status.
+    """Run one validator until it receives a stop signal or cannot safely continue. Return the exit status.
 
-    `begin_anew`: how a validator that has caught up by a snapshot exchanges the process image, and does not come back;
-    without it, it begins anew in this event loop.
+    After a catch-up from a snapshot, `begin_anew` replaces the process image and does not return. Without it, the
+    validator restarts in this event loop.
     """
     present: list[Validator] = []
     stopping = asyncio.Event()
@@ -61,7 +61,7 @@ async def serve_validator(
     signals = stop_signals()
     for number in signals:
         loop.add_signal_handler(number, stop)
-    # What came while this process exchanged its image was held back, and comes now.
+    # Deliver any signal that was blocked while the process image was replaced.
     signal.pthread_sigmask(signal.SIG_UNBLOCK, signals)
     while True:
         try:
@@ -75,9 +75,9 @@ async def serve_validator(
         if stopping.is_set():
             return EXIT_STOPPED
         if begin_anew is not None:
-            # From here on until the new image listens, a signal waits: it would end the process as if it had crashed.
+            # Block signals until the new image has its handlers: one would otherwise kill the process like a crash.
             signal.pthread_sigmask(signal.SIG_BLOCK, signals)
-            # One that came before is on its way to `stop`: through a pipe, and then as a callback.
+            # Let a signal that has already arrived reach `stop`, through the wake-up pipe and a callback.
             await asyncio.sleep(SIGNAL_ON_ITS_WAY_S)
             if not stopping.is_set():
                 begin_anew()
@@ -99,8 +99,8 @@ async def _serve_once(
         log.error("unavailable", reason=str(error))
         return EXIT_UNAVAILABLE
     except (LedgerError, consensus.UnknownDurableState) as error:
-        # A final note that our own policy does not accept is one of these.
-        return _damaged(config, error)
+        # This includes a final note that our own policy does not accept.
+        return _report_damage(config, error)
     present.append(validator)
     try:
         await validator.start()
@@ -108,7 +108,7 @@ async def _serve_once(
         log.error("unavailable", reason=str(error))
         return EXIT_UNAVAILABLE
     except UnknownDurableState as error:
-        return _damaged(config, error)
+        return _report_damage(config, error)
     if on_started is not None:
         on_started(validator)
     code = await validator.run()
@@ -117,9 +117,13 @@ async def _serve_once(
 
 
 async def _wait_for_key(config: ValidatorConfig, first: KeyUnavailable, stopping: asyncio.Event) -> bool:
-    """Say that a key's token is away, until it is back. False if we are told to stop first."""
+    """Wait until the key's hardware token is available, and report the problem meanwhile. Return False if stopped
+    first.
+    """
     log = structlog.get_logger().bind(part="validator")
-    log.error("key_unavailable", reason=str(first), do="bring its token back: this validator starts by itself then")
+    log.error(
+        "key_unavailable", reason=str(first), do="reconnect its hardware token: the validator then starts automatically"
+    )
     trouble = str(first)
     health = None
     if config.http_address is not None:
@@ -137,7 +141,7 @@ async def _wait_for_key(config: ValidatorConfig, first: KeyUnavailable, stopping
             except KeyUnavailable:
                 continue
             except ConfigError:
-                pass  # the start says it
+                pass  # reported when the validator starts
             return not stopping.is_set()
         return False
     finally:
@@ -146,21 +150,23 @@ async def _wait_for_key(config: ValidatorConfig, first: KeyUnavailable, stopping
 
 
 def _metrics_without_key() -> bytes:
-    """All that there is to say: an alarm goes by it."""
+    """Return the one metric that exists while the key is unavailable. An alert depends on it."""
     registry = CollectorRegistry()
     Gauge("comity_key_unavailable", GAUGES["key_unavailable"], registry=registry).set(1)
     return generate_latest(registry)
 
 
-def _damaged(config: ValidatorConfig, error: Exception) -> int:
+def _report_damage(config: ValidatorConfig, error: Exception) -> int:
     structlog.get_logger().bind(part="validator").error(
-        "durable_state_unknown", reason=str(error), remedy=f"look with: {command('storage', 'check', config.data)}"
+        "durable_state_unknown",
+        reason=str(error),
+        remedy=f"inspect the data with: {command('storage', 'check', config.data)}",
     )
     return EXIT_DURABLE_STATE
 
 
 def _raise_file_limit() -> None:
-    """As many file descriptors as are allowed: connections of others must not take those that the stores need."""
+    """Raise the limit on open files, so that incoming connections do not use up the descriptors that stores need."""
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     wanted = OPEN_FILES if hard == resource.RLIM_INFINITY else min(hard, OPEN_FILES)
     if soft != resource.RLIM_INFINITY and soft < wanted:
@@ -173,21 +179,21 @@ def run_validator(config: ValidatorConfig) -> int:
     _raise_file_limit()
     sys.setswitchinterval(config.tuning.switch_interval_us / 1_000_000)
     with capture_python_logs():
-        return _run_until_it_ends(config)
+        return _run_event_loop(config)
 
 
-def _exchange_the_image() -> None:
-    """The same process id, and nothing of what was in it. Beginning anew beside the remains of a gRPC server that was
-    stopped has ended in an abort inside gRPC (a reference count below zero), some tenths of a second later.
+def _reexec() -> None:
+    """Replace the process image with a fresh one, keeping the process id.
 
-    While the event loop still runs: once it is closed, a signal to stop would be nobody's.
+    Restarting inside a process whose gRPC server was stopped has caused aborts in gRPC (a negative reference count).
+    Call this while the event loop still runs: after it closes, a stop signal has no handler.
     """
     flush_logs()
     os.execv(sys.executable, sys.orig_argv)
 
 
-def _run_until_it_ends(config: ValidatorConfig) -> int:
-    serving = serve_validator(config, on_started=lambda _: freeze_gc(), begin_anew=_exchange_the_image)
+def _run_event_loop(config: ValidatorConfig) -> int:
+    serving = serve_validator(config, on_started=lambda _: freeze_gc(), begin_anew=_reexec)
     try:
         from uvloop import new_event_loop
     except ImportError:

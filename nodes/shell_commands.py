@@ -1,4 +1,4 @@
-"""Commands that we tell somebody to give: so written that a shell takes them as they are meant."""
+"""Formats the commands that our messages suggest, quoted so that they can be pasted into a shell."""
 
 from __future__ import annotations
 
@@ -6,5 +6,5 @@ import shlex
 
 
 def command(*words: object) -> str:
-    """A command line of ours; a folder's name may have blanks and quotes in it."""
+    """Return a `comity` command line with its arguments quoted for a shell."""
     return shlex.join(["comity", *map(str, words)])

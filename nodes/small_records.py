@@ -1,6 +1,6 @@
-"""Reads the small records of a validator, which are a few named values in canonical CBOR.
+"""Reads a validator's small stored records, each of which is a few named values in canonical CBOR.
 
-Promises: a record of another shape stops the validator; nothing of it is guessed.
+A record of an unexpected shape stops the validator; nothing is guessed.
 """
 
 from __future__ import annotations
@@ -12,7 +12,9 @@ from comity.ledger.errors import Malformed, UnknownDurableState
 
 
 def read_small_record(data: bytes, what: str, max_bytes: int, **types: type) -> dict[str, Any]:
-    """Its values by name; UnknownDurableState unless it has exactly these, each of its type."""
+    """Decode a record into its values by name. Raises UnknownDurableState unless it has exactly the fields in
+    `types`.
+    """
     try:
         value = cbor.decode(data, max_bytes=max_bytes)
     except Malformed as error:

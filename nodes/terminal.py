@@ -1,12 +1,13 @@
 """Makes everything that the command line prints safe for a terminal or a file.
 
-Promises: no control character from outside reaches the terminal, and none that turns the direction of writing: they are
-printed as codes (`ledger.safe_text`). So is a character that the terminal does not have. A document that somebody
-asked for is written unchanged. If the reader goes away, as `grep -q` does, the exit status stays the same. If the
-output cannot be written, for example on a full disk, the command ends with *not available*.
+Guarantees:
+- Control characters and bidirectional overrides are printed as escape codes (`ledger.safe_text`), and so are characters
+  that the terminal cannot encode. A requested document is written unchanged.
+- If the reader closes the pipe, as `grep -q` does, the exit status stays the same.
+- If the output cannot be written, for example on a full disk, the command exits with the status *unavailable*.
 
-Does not: hide line breaks. If a foreign text is printed, the caller writes them as codes, so that the text cannot look
-like a line of ours.
+Line breaks are not escaped. A caller that prints untrusted text must escape them, so that the text cannot imitate a
+line of ours.
 """
 
 from __future__ import annotations
@@ -28,37 +29,39 @@ KEPT = "\n\t"
 STANDARD_ERROR = 2
 
 
-class _Whole:
-    """What is written to a stream gets there, or the command ends, or nobody wants it."""
+class _GuardedStream:
+    """Wraps a stream to handle write errors: a broken pipe is ignored, and other errors on the result end the
+    command.
+    """
 
     def __init__(self, stream: Any, *, holds_result: bool) -> None:
         self._stream = stream
         self._holds_result = holds_result
 
     def write(self, data: Any) -> int:
-        with self._watched():
+        with self._handling_errors():
             self._stream.write(data)
         return len(data)
 
     def flush(self) -> None:
-        with self._watched():
+        with self._handling_errors():
             self._stream.flush()
 
     @contextmanager
-    def _watched(self) -> Iterator[None]:
+    def _handling_errors(self) -> Iterator[None]:
         try:
             yield
         except BrokenPipeError:
-            self._let_go()
+            self._discard_output()
         except OSError as error:
-            self._let_go()
-            # Of standard error there is nobody to tell.
+            self._discard_output()
+            # A failure of standard error cannot be reported anywhere.
             if self._holds_result:
                 click.echo(f"error: the output cannot be written: {error.strerror or error}", err=True)
                 raise SystemExit(EXIT_UNAVAILABLE) from error
 
-    def _let_go(self) -> None:
-        """What is written from now on, and what is in the buffer still, goes nowhere."""
+    def _discard_output(self) -> None:
+        """Redirect the stream to the null device, discarding buffered and future output."""
         nowhere = os.open(os.devnull, os.O_WRONLY)
         os.dup2(nowhere, self._stream.fileno())
         os.close(nowhere)
@@ -68,23 +71,23 @@ class _Whole:
 
 
 class PlainStream:
-    """A text stream that writes plain text to another. `holds_result`: a command without it has not done its work."""
+    """A text stream that escapes control characters. With `holds_result`, a write error makes the command fail."""
 
     def __init__(self, stream: TextIO, *, holds_result: bool = True) -> None:
         self.unfiltered = stream
-        self._whole = _Whole(stream, holds_result=holds_result)
+        self._guarded = _GuardedStream(stream, holds_result=holds_result)
         self._holds_result = holds_result
 
     @property
     def buffer(self) -> Any:
-        return _Whole(self.unfiltered.buffer, holds_result=self._holds_result)
+        return _GuardedStream(self.unfiltered.buffer, holds_result=self._holds_result)
 
     def write(self, text: str) -> int:
-        self._whole.write(plain(text, KEPT))
+        self._guarded.write(plain(text, KEPT))
         return len(text)
 
     def flush(self) -> None:
-        self._whole.flush()
+        self._guarded.flush()
 
     def writelines(self, lines: Any) -> None:
         for line in lines:
@@ -96,7 +99,7 @@ class PlainStream:
 
 @contextmanager
 def plain_streams() -> Iterator[None]:
-    """Standard output and standard error, plain; also where they are it already."""
+    """Escape control characters on standard output and standard error inside the block. Can be nested."""
     _occupy_standard_streams()
     before = sys.stdout, sys.stderr
     sys.stdout, sys.stderr = _plain(sys.stdout, holds_result=True), _plain(sys.stderr, holds_result=False)
@@ -107,8 +110,9 @@ def plain_streams() -> Iterator[None]:
 
 
 def _occupy_standard_streams() -> None:
-    """Whoever started us may have closed some (`>&-`). The next file to be opened, a store's perhaps, would get that
-    number, and what libraries print would be written into it.
+    """Open the null device in place of any standard stream that the parent process has closed (`>&-`).
+
+    Otherwise the next file opened, perhaps a store's, would get that descriptor and receive what libraries print.
     """
     while (descriptor := os.open(os.devnull, os.O_RDWR)) <= STANDARD_ERROR:
         pass
@@ -121,7 +125,7 @@ def _plain(stream: TextIO | None, *, holds_result: bool) -> Any:
     if stream is None:
         stream = open(os.devnull, "w")  # noqa: SIM115 - as long as the process
     if isinstance(stream, io.TextIOWrapper) and codecs.lookup(stream.encoding).name == "ascii":
-        # Click takes ASCII for a mistake, and would write UTF-8 to the bytes below such a stream, past this one.
+        # Click treats ASCII as a misconfiguration, and would bypass this filter by writing UTF-8 to the buffer.
         stream.reconfigure(encoding="utf-8", errors="replace")
     elif isinstance(stream, io.TextIOWrapper):
         stream.reconfigure(errors="backslashreplace")
@@ -129,6 +133,6 @@ def _plain(stream: TextIO | None, *, holds_result: bool) -> Any:
 
 
 def unfiltered(stream: TextIO) -> TextIO:
-    """For what draws on the terminal with escape sequences of its own, and nothing from outside."""
+    """Return the stream without its filter, for output that uses its own escape sequences and no untrusted text."""
     found: TextIO = getattr(stream, "unfiltered", stream)
     return found

@@ -1,15 +1,15 @@
-"""A validator: puts all parts together, from the configuration to the exit status.
+"""The life cycle of a validator: start, background tasks, halting and shutdown. `nodes._components` builds its parts.
 
-What happens to a statement here: `nodes.intake` checks it and forwards it to the leader, who puts it into a block;
+The path of a statement: `nodes.intake` checks it and forwards it to the leader, which puts it into a block;
 `nodes.ordering` orders the block; `nodes.execution` executes it and writes the ledger; `nodes.finality` signs the
-result and says when it is final; `nodes.intake.service` answers the gateway.
+result and determines when it is final; `nodes.intake.service` responds to the gateway.
 
-Promises: a validator never continues with a doubt about itself. If its disk contradicts itself, the process ends. If a
-contract has a bug, or the other authority got another result, it stops executing and signing, and keeps running to say
-so.
+A validator never continues when its own state may be wrong. If its stored data is inconsistent, the process exits. If a
+contract has a bug, or the other authority computed a different result, it stops executing and signing, and keeps
+running to report the problem.
 
 One event loop handles the messages, the ticks and the Raft core, and executes small blocks. One thread executes large
-blocks; a few check signatures.
+blocks, and a few threads check signatures.
 """
 
 from __future__ import annotations
@@ -33,11 +33,11 @@ from comity.nodes.shell_commands import command
 
 EXIT_STOPPED = 0
 EXIT_CONFIG = 2
-EXIT_UNAVAILABLE = 3  # a port is taken, the disk cannot be written
-EXIT_DURABLE_STATE = 4  # what is on disk contradicts itself: people must look before it starts again
-EXIT_HALTED = 5  # it had halted by the time it was told to stop
-EXIT_REMOVED = 6  # a change of the membership, signed by all authorities, has removed it for good
-REOPEN = -1  # no exit status: it starts again in the same process, from the ledger that it has caught up to
+EXIT_UNAVAILABLE = 3  # a port is in use, or the disk cannot be written
+EXIT_DURABLE_STATE = 4  # the stored data is inconsistent: an operator must inspect it before a restart
+EXIT_HALTED = 5  # the validator had already halted when it was stopped
+EXIT_REMOVED = 6  # a membership change signed by all authorities has removed this validator permanently
+REOPEN = -1  # not an exit status: restart in the same process, on the ledger installed from a snapshot
 
 EXCHANGE_S = 1.0
 HAND_OVER_S = 0.5
@@ -54,18 +54,18 @@ class Validator(ValidatorComponents):
         environment: Environment | None = None,
         spoken: VersionRange = SPOKEN,
     ) -> None:
-        # Whether that is for people to end; a halt in doubt may end by itself.
-        self._halted_for_good = False
-        self._going_on = asyncio.Event()
-        self._going_on.set()
+        # A permanent halt needs an operator. A halt with `in_doubt` may end automatically.
+        self._halted_permanently = False
+        self._not_halted = asyncio.Event()
+        self._not_halted.set()
         self._tasks: list[asyncio.Task[None]] = []
         self._ended: asyncio.Future[int] = asyncio.get_running_loop().create_future()
         super().__init__(config, identity, environment or Environment(), spoken)
 
-    # --- life --------------------------------------------------------------------------------------------------------
+    # --- life cycle ---------------------------------------------------------------------------------------------------
 
     async def start(self) -> None:
-        """Sign again what was promised, then listen and take part. Raises OSError when a port is taken."""
+        """Repeat the last recorded signature, then start the servers and tasks. Raises OSError if a port is in use."""
         signed = self.execution.open_signature()
         counting = self.execution.log_keys_at
         if signed is not None:
@@ -83,7 +83,7 @@ class Validator(ValidatorComponents):
             )
             await self._health.start()
         if self.further is not None:
-            self._spawn(self.further.run(), "further cosignatures")
+            self._spawn(self.further.run(), "extra cosignatures")
         for run, name in (
             (self.ordering.run(), "ordering"),
             (self._apply(), "execution"),
@@ -93,10 +93,10 @@ class Validator(ValidatorComponents):
             (self.scrub.run(), "scrub"),
             (self.proposals.propose_blocks(), "proposing"),
             (self.proposals.keep_house(), "housekeeping"),
-            (self._exchange_for_ever(), "exchange"),
+            (self._run_periodic_tasks(), "exchange"),
             (self.applying.keep_index(), "log index"),
             (self.applying.keep_lists(self.stores.state_lists), "state lists"),
-            (self.applying.list_when_asked(self.stores.state_lists), "records that wait"),
+            (self.applying.list_when_asked(self.stores.state_lists), "waiting records"),
         ):
             self._spawn(run, name)
         self._log.info("started", size=self.chain.size, height=self.chain.height, applied=self.chain.applied)
@@ -107,7 +107,7 @@ class Validator(ValidatorComponents):
         self._tasks.append(task)
 
     def _task_ended(self, task: asyncio.Task[None]) -> None:
-        """No part of a validator may end without the whole: what is left would only seem to work."""
+        """Exit when any background task ends: without it, the validator would only appear to work."""
         if task.cancelled() or self._ended.done():
             return
         error = task.exception()
@@ -118,12 +118,12 @@ class Validator(ValidatorComponents):
             self._ended.set_result(EXIT_DURABLE_STATE)
 
     def _disk_failed(self, error: Exception, part: str) -> None:
-        """End. After a write that failed half way, starting again tells what is there; damage is for people."""
+        """Exit after a storage error. A restart recovers from a failed write; damaged data needs an operator."""
         if isinstance(error, WriteFailed | StoreUnavailable):
             self._log.error("disk_failed", task=part, reason=str(error))
             self.finish(EXIT_UNAVAILABLE)
         else:
-            remedy = f"look with: {command('storage', 'check', self.config.data)}"
+            remedy = f"inspect the data with: {command('storage', 'check', self.config.data)}"
             self._log.error("durable_state_unknown", task=part, reason=str(error), remedy=remedy)
             self.finish(EXIT_DURABLE_STATE)
 
@@ -140,7 +140,7 @@ class Validator(ValidatorComponents):
 
     async def stop(self) -> None:
         if self.ordering.leading:
-            # A planned stop need not cost the others an election time-out.
+            # Transfer leadership, so that the others do not have to wait for an election timeout.
             self.handing_over.now()
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(HAND_OVER_S):
@@ -152,7 +152,7 @@ class Validator(ValidatorComponents):
             await self._health.stop()
         await self._grpc.stop(grace=0.2)
         await self.transport.stop()
-        # Every thread that reads the ledger has to be done before that is closed: LevelDB would end the process.
+        # All threads that read the ledger must finish before it is closed, or LevelDB aborts the process.
         self._reading.shutdown(wait=True, cancel_futures=True)
         self.applying.close()
         self.submissions.close()
@@ -169,64 +169,66 @@ class Validator(ValidatorComponents):
         self._log.info("stopped", size=self.chain.size, final_size=self.finality.final_size)
 
     def halt(self, why: str, *, in_doubt: bool = False) -> None:
-        """Stop executing and signing; stay up, keep the copy of the order, and say why."""
-        if self.halted is None or not (self._halted_for_good or in_doubt):
-            self._halted_for_good = not in_doubt
-            self._going_on.clear()
+        """Stop executing and signing. The validator keeps running, replicates the Raft log and reports the reason."""
+        if self.halted is None or not (self._halted_permanently or in_doubt):
+            self._halted_permanently = not in_doubt
+            self._not_halted.clear()
             self.halted = why
             self._log.error("halted", reason=why)
             self.proposals.halt(why)
             self.ordering.set_passive(passive=True)
             self.following.changed()
 
-    def _go_on(self) -> None:
-        """After a halt in doubt: others are there again who can end it."""
+    def _resume(self) -> None:
+        """Resume after a halt with `in_doubt`, now that peers who can resolve the divergence are reachable."""
         self._log.warning("goes_on", halted=self.halted)
         self.halted = self.proposals.halted = None
         self.ordering.set_passive(passive=not self.participation.orders())
-        self._going_on.set()
+        self._not_halted.set()
         self.following.changed()
 
     async def _catch_up(self) -> None:
-        """A ledger that was made from a snapshot takes over when this validator starts again, at once."""
+        """Wait until a snapshot has been fetched, then restart the validator on the new ledger."""
         await self.snapshots.run()
         self.finish(REOPEN)
         await asyncio.Event().wait()
 
     async def _settle(self) -> None:
-        """Until then it does not count as ready: during an upgrade the next machine would be stopped too early."""
+        """Catch up after a start. The validator is not ready before that, or a rolling upgrade would move on too
+        early.
+        """
         await self.reads.settle()
         await asyncio.Event().wait()
 
     # --- execution ---------------------------------------------------------------------------------------------------
 
     async def _apply(self) -> None:
-        """Nothing is executed while this validator has halted, nor where the order lacks what comes next."""
+        """Run the apply loop, except while the validator is halted or the Raft log lacks the next entry."""
         while not self.stores.behind:
-            await self._going_on.wait()
+            await self._not_halted.wait()
             await self.applying.run()
         await asyncio.Event().wait()
 
-    async def _exchange_for_ever(self) -> None:
+    async def _run_periodic_tasks(self) -> None:
         while True:
             await asyncio.sleep(EXCHANGE_S)
-            with contextlib.suppress(StoreUnavailable):  # there may be no file descriptor for a moment
+            with contextlib.suppress(StoreUnavailable):  # file descriptors may be exhausted temporarily
                 self.stores.check()
             self.messages.exchange()
             self.changes.remind()
             self.concluding.retry()
             if self.versions.speak(Feature.SNAPSHOTS):
-                with contextlib.suppress(StoreUnavailable):  # what cannot be read now is forgotten later
+                with contextlib.suppress(StoreUnavailable):  # compaction is retried in the next round
                     self.ordering.compact(self.snapshots.compactable())
-            self.clock_doubt()  # asked here too, so that it notices when a fault has passed
+            self.clock_doubt()  # also polled here, to notice when a clock fault has cleared
             self.handing_over.transfer_if_unhealthy()
             self.divergences.retry()
             self.bundles.improve()
             self.key_history.tick()
             now_s = self.clock.monotonic_s()
             if self.halted is not None:
-                if not self._halted_for_good and self.divergences.may_go_on(self.reachable(), now_s):
-                    self._go_on()
+                if not self._halted_permanently and self.divergences.may_go_on(self.reachable(), now_s):
+                    self._resume()
                 continue
             why = self.divergences.verdict(self.finality.final_size, now_s)
             if why is not None:

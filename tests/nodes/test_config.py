@@ -32,7 +32,7 @@ def files(tmp_path: Path) -> tuple[Path, Path]:
         ("127.0.0.1:25000", "127.0.0.1", "listen.peers: expected host:port"),
         ("127.0.0.1:25000", "127.0.0.1:99999", "listen.peers: expected host:port"),
         ('authority = "kz-kgd"\norigin', 'authority = "xx"\norigin', "not listed under authorities"),
-        ('name = "cn-gacc-2"', 'name = "cn-gacc-1"', "is there twice"),
+        ('name = "cn-gacc-2"', 'name = "cn-gacc-1"', "is listed twice"),
         ("[listen]", "[listen", "is not TOML"),
         ('data = "data"', 'data = "data"\nlog_level = "loud"', "log_level: expected debug or info or warning or error"),
     ],
@@ -115,7 +115,7 @@ def test_reference_tables_are_named_relative_to_the_file(files: tuple[Path, Path
     for wrong, says in (
         ('unlisted = "maybe"', "unlisted: expected refuse or report"),
         ('hs = "hs.csv"', "unlisted: is missing"),
-        ('unlisted = "refuse"\nunlocode = "a.csv"', "unlocode: expected a list of texts"),
+        ('unlisted = "refuse"\nunlocode = "a.csv"', "unlocode: expected a list of strings"),
         ('unlisted = "refuse"\ntaric = "t.csv"', "taric: is not a known key"),
     ):
         path.write_text(f"{before}\n[reference]\n{wrong}\n")
@@ -136,7 +136,7 @@ def test_code_tables_are_checked_when_the_configuration_is_read(files: tuple[Pat
         load_gateway_config(path)
 
 
-def test_a_file_that_is_not_there_is_named(tmp_path: Path) -> None:
+def test_a_missing_file_is_named(tmp_path: Path) -> None:
     with pytest.raises(ConfigError, match=r"nowhere\.toml: cannot be read"):
         load_validator_config(tmp_path / "nowhere.toml")
 
@@ -155,6 +155,6 @@ def test_addresses_are_read_and_written_alike(text: str, address: Address) -> No
 
 
 @pytest.mark.parametrize("text", ["", "host", "host:", ":80", "host:0", "host:65536", "host:x", "host:٣"])
-def test_what_is_no_address_is_refused(text: str) -> None:
+def test_an_invalid_address_is_refused(text: str) -> None:
     with pytest.raises(ValueError, match="expected host:port"):
         parse_address(text)

@@ -10,7 +10,9 @@ import pytest
 from comity.nodes.data_files import Files
 
 
-def test_the_size_of_a_store_is_told_while_it_removes_files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_size_of_a_store_can_be_read_while_it_removes_files(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """LevelDB removes a log as soon as its table is written."""
     for name, size in (("000003.log", 1000), ("000005.ldb", 70), ("000006.log", 5)):
         (tmp_path / name).write_bytes(bytes(size))

@@ -175,7 +175,9 @@ def test_a_key_that_can_only_be_a_file_is_not_looked_for_in_a_token(tmp_path: Pa
     lines = [line for line in config.read_text().splitlines() if not line.startswith(f"{key} = ")]
     lines.insert(lines.index("[keys]") + 1, f'{key} = "pkcs11:token=kz;object=further"')
     config.write_text("\n".join(lines))
-    with pytest.raises(ConfigError, match=rf"line \d+: keys.{key}: expected a file: this cannot be in a token"):
+    with pytest.raises(
+        ConfigError, match=rf"line \d+: keys.{key}: expected a file: this key cannot be stored in a hardware token"
+    ):
         load_validator_config(config)
 
 

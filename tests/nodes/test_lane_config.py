@@ -1,4 +1,4 @@
-"""The file of a lane: how long a vehicle is there, and what its weighbridge says."""
+"""The configuration file of a lane: timing, and the weighbridge's settings."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def test_a_vehicle_stands_on_the_weighbridge_until_the_barrier_opens_unless_the_
     assert other.weighbridge == TcpLineSource("127.0.0.1", 4001, "Net")
 
 
-def test_a_tare_is_no_mass_to_sign(tmp_path: Path) -> None:
+def test_a_tare_weight_cannot_be_chosen_as_the_mass_to_sign(tmp_path: Path) -> None:
     with pytest.raises(ConfigError, match="value"):
         load_lane_config(written(tmp_path, "", 'value = "Tare"'))
 
@@ -38,7 +38,7 @@ def test_a_tare_is_no_mass_to_sign(tmp_path: Path) -> None:
         ('lane = "2"', f'lane = "{41 * "2"}"', "lane: expected at most 40 characters, got 41"),
     ],
 )
-def test_what_cannot_work_is_found_before_a_vehicle_comes(tmp_path: Path, was: str, written_as: str, says: str) -> None:
+def test_an_unusable_setting_is_refused_at_startup(tmp_path: Path, was: str, written_as: str, says: str) -> None:
     file = written(tmp_path)
     file.write_text(file.read_text().replace(was, written_as))
     with pytest.raises(ConfigError, match=says):

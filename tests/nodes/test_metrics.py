@@ -1,4 +1,4 @@
-"""What operators are told to watch is there to be watched, and what is there to be watched is told."""
+"""Every documented metric exists, and every metric is documented."""
 
 from __future__ import annotations
 
@@ -29,14 +29,14 @@ def test_every_metric_that_a_page_names_is_one_that_a_validator_or_a_gateway_has
     assert named - exposed() - PREFIXES == set()
 
 
-def test_the_operators_pages_tell_what_to_watch() -> None:
+def test_the_operator_pages_say_what_to_monitor() -> None:
     pages = "".join(
         (DOCS / name).read_text() for name in ("install.md", "monitoring.md", "repair.md", "configuration.md")
     )
     assert len(set(re.findall(r"`(?:comity|process)_[a-z_]+`", pages))) > 15
 
 
-def test_the_page_of_metrics_has_every_one_that_is_ours() -> None:
+def test_the_metrics_page_lists_all_our_metrics() -> None:
     listed = set(re.findall(r"(?m)^\| `(\w+)` \|", text()))
     ours = {
         name for name in exposed() if not name.startswith(("process_", "python_")) and not name.endswith("_created")
@@ -44,7 +44,7 @@ def test_the_page_of_metrics_has_every_one_that_is_ours() -> None:
     assert listed == ours
 
 
-def test_a_gauge_is_what_was_read_when_somebody_asked() -> None:
+def test_a_gauge_is_read_on_each_scrape() -> None:
     metrics, values = Metrics("kz-kgd-1"), {"halted": 0.0}
     metrics.gauges(lambda: values, {"halted": "1 if this validator has halted"})
     assert b"comity_halted 0.0" in metrics.text()
@@ -52,7 +52,7 @@ def test_a_gauge_is_what_was_read_when_somebody_asked() -> None:
     assert b"comity_halted 1.0" in metrics.text()
 
 
-def test_who_of_the_further_cosigners_is_behind_is_told_by_name_and_only_where_some_are_asked() -> None:
+def test_extra_cosigners_are_reported_by_name_and_only_if_configured() -> None:
     metrics = Metrics("kz-kgd-1")
     metrics.gauges(dict, {})
     assert b"{cosigner=" not in metrics.text()

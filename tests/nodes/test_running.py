@@ -1,4 +1,4 @@
-"""From one image of the process to the next, a signal to stop is neither lost nor an end as by a crash."""
+"""A stop signal is neither lost nor fatal while the process image is replaced."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def stop_me(number: signal.Signals = signal.SIGTERM) -> None:
     signal.pthread_kill(ident, number)
 
 
-async def test_a_terminal_that_is_closed_stops_a_validator_in_its_own_time(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_closing_the_terminal_stops_a_validator_gracefully(monkeypatch: pytest.MonkeyPatch) -> None:
     async def serve_once(*_: Any) -> int:
         stop_me(signal.SIGHUP)
         return REOPEN
@@ -30,12 +30,14 @@ async def test_a_terminal_that_is_closed_stops_a_validator_in_its_own_time(monke
     assert await running.serve_validator(config, begin_anew=lambda: None) == EXIT_STOPPED
 
 
-def test_under_nohup_a_closed_terminal_stops_nobody() -> None:
+def test_under_nohup_closing_the_terminal_does_not_stop_it() -> None:
     signal.signal(signal.SIGHUP, signal.SIG_IGN)
     assert stop_signals() == (signal.SIGTERM, signal.SIGINT)
 
 
-async def test_a_signal_that_comes_while_the_old_image_ends_stops_it(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_signal_during_the_shutdown_of_the_old_image_stops_the_validator(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     begun: list[int] = []
 
     async def serve_once(*_: Any) -> int:
@@ -48,7 +50,7 @@ async def test_a_signal_that_comes_while_the_old_image_ends_stops_it(monkeypatch
     assert not begun
 
 
-async def test_a_signal_that_comes_while_the_image_is_exchanged_waits_for_the_new_one(
+async def test_a_signal_during_the_image_replacement_is_delivered_to_the_new_image(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     served, pending = [], []

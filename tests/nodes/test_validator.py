@@ -1,4 +1,4 @@
-"""What a validator as a whole must never do, whatever its parts are busy with."""
+"""Invariants of a complete validator, whatever its components are doing."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ async def test_nothing_is_executed_while_something_is_being_signed(tmp_path: Pat
 async def test_blocks_that_cannot_be_read_for_a_moment_are_waited_for(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """For want of a file descriptor, say: the validator goes on by itself when there is one."""
+    """For example when file descriptors run out: the validator resumes once one is free."""
     monkeypatch.setattr("comity.nodes.execution.apply_loop.DISK_RETRY_S", 0.01)
     make_network(tmp_path / "n")
     validator = await made(tmp_path / "n")
@@ -80,7 +80,9 @@ async def test_blocks_that_cannot_be_read_for_a_moment_are_waited_for(
     task.cancel()
 
 
-async def test_an_order_that_cannot_be_read_is_forgotten_later(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_compaction_is_retried_when_the_raft_log_cannot_be_read(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr("comity.nodes.validator.EXCHANGE_S", 0.01)
     make_network(tmp_path / "n")
     validator = await made(tmp_path / "n")
@@ -93,16 +95,16 @@ async def test_an_order_that_cannot_be_read_is_forgotten_later(tmp_path: Path, m
 
     monkeypatch.setattr(validator.snapshots, "compactable", compactable)
     monkeypatch.setattr(validator.versions, "speak", lambda _: True)
-    task = asyncio.create_task(validator._exchange_for_ever())
+    task = asyncio.create_task(validator._run_periodic_tasks())
     await asyncio.wait({task}, timeout=0.5)
     assert asked > 1
     task.cancel()
 
 
-async def test_a_record_that_is_damaged_when_a_peer_connects_ends_the_validator(
+async def test_a_damaged_record_found_when_a_peer_connects_stops_the_validator(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Found by a fresh seed: whoever holds the connection only logs what is raised."""
+    """The transport only logs exceptions, so the validator must handle this one itself."""
     make_network(tmp_path / "n")
     validator = await made(tmp_path / "n")
 
@@ -114,7 +116,7 @@ async def test_a_record_that_is_damaged_when_a_peer_connects_ends_the_validator(
     assert await validator.run() == EXIT_DURABLE_STATE
 
 
-async def test_a_question_for_cosignatures_is_answered_once(tmp_path: Path) -> None:
+async def test_a_cosignature_query_is_answered_once(tmp_path: Path) -> None:
     make_network(tmp_path / "n")
     validator = await made(tmp_path / "n")
     sent: list[tuple[str, peer_pb2.Envelope]] = []
@@ -132,7 +134,7 @@ async def test_a_question_for_cosignatures_is_answered_once(tmp_path: Path) -> N
     assert answers == [("cn-gacc-1", 5)]
 
 
-async def test_the_ledger_is_closed_when_nobody_reads_it_any_more(
+async def test_the_ledger_is_closed_only_after_all_readers_have_finished(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """LevelDB ends the process if it is closed under a reader: a planned stop would look like a crash."""
@@ -213,7 +215,7 @@ async def test_a_validator_whose_lost_ledger_was_repaired_starts_and_knows_what_
     again.ordering.close()
 
 
-async def test_the_metrics_say_how_much_room_the_disk_has(tmp_path: Path) -> None:
+async def test_the_metrics_report_free_disk_space(tmp_path: Path) -> None:
     make_network(tmp_path / "n")
     validator = await made(tmp_path / "n")
     told = validator.report.gauges()
@@ -238,7 +240,7 @@ async def test_evidence_shows_in_the_status_the_metrics_and_to_gateways(tmp_path
     validator.ordering.close()
 
 
-async def test_a_validator_is_ready_once_it_has_executed_what_was_ordered_before_it_came(tmp_path: Path) -> None:
+async def test_a_validator_is_ready_once_it_has_executed_what_was_ordered_before_it_started(tmp_path: Path) -> None:
     """However little that is: the next machine of an upgrade is stopped as soon as this one is ready."""
     network = init_network(tmp_path / "n", origin=ORIGIN, authorities=AUTHORITIES, validators_per_authority=1)
     validators = []
@@ -246,7 +248,7 @@ async def test_a_validator_is_ready_once_it_has_executed_what_was_ordered_before
         config = load_validator_config(each.config)
         validators.append(Validator(config, load_identity(config)))
     late, other = validators
-    late._going_on.clear()  # it executes nothing yet
+    late._not_halted.clear()  # it executes nothing yet
     try:
         for each in validators:
             await each.start()
@@ -262,7 +264,7 @@ async def test_a_validator_is_ready_once_it_has_executed_what_was_ordered_before
         await until(other_is_ready)
         ready, state = late.report.readiness()
         assert (ready, state.partition(";")[0]) == (False, "catching up with what was ordered while it was away")
-        late._going_on.set()
+        late._not_halted.set()
 
         async def is_ready() -> bool:
             return late.report.readiness()[0]

@@ -1,4 +1,4 @@
-"""Which version everybody speaks, what that allows, and who is told to upgrade. Attacks first."""
+"""Protocol version negotiation: which features may be used, and which validator must upgrade."""
 
 from __future__ import annotations
 
@@ -34,27 +34,27 @@ def versions_of(store: MemoryStore | None = None, members: list[str] = MEMBERS) 
 
 
 @pytest.mark.parametrize(("lowest", "highest"), [(0, 2), (2, 1), (1, 65_536), (0, 1), (5, 0)])
-def test_a_range_that_is_none_is_refused(lowest: int, highest: int) -> None:
+def test_an_invalid_version_range_is_refused(lowest: int, highest: int) -> None:
     with pytest.raises(ValueError, match="expected 1 <= lowest <= highest"):
         announcement_of(lowest, highest, "")
 
 
-def test_a_release_is_shown_without_what_could_harm_a_terminal_or_fill_a_disk() -> None:
+def test_a_release_name_is_sanitised_and_truncated() -> None:
     assert announcement_of(1, 2, "\x1b[2Jnew\n").release == "[2Jnew"
     assert len(announcement_of(1, 2, "x" * 10_000).release) == MAX_RELEASE_CHARS
 
 
-def test_who_announces_nothing_speaks_version_1_and_nothing_else() -> None:
+def test_a_peer_without_an_announcement_supports_only_version_1() -> None:
     assert announcement_of(0, 0, "ignored") == Announcement(UNANNOUNCED, "")
 
 
-def test_whoever_speaks_only_older_versions_is_to_be_upgraded_first() -> None:
+def test_the_validator_with_only_older_versions_must_upgrade_first() -> None:
     versions = Versions("kz-kgd-1", lambda: MEMBERS, MemoryStore(), spoken=VersionRange(3, 4))
     with pytest.raises(VersionsDoNotMeet) as error:
         versions.hear("cn-gacc-1", TWO)
     assert str(error.value) == (
         "kz-kgd-1 speaks protocol version 3 to 4, cn-gacc-1 speaks 1 to 2: upgrade cn-gacc-1 first, "
-        "to a release that speaks a version of both"
+        "to a release that has a version in common with both"
     )
     assert versions.refusals == {"cn-gacc-1": str(error.value)}
     assert versions.said("cn-gacc-1") is None
@@ -62,7 +62,7 @@ def test_whoever_speaks_only_older_versions_is_to_be_upgraded_first() -> None:
     assert versions.refusals == {}
 
 
-def test_of_two_that_do_not_meet_both_name_the_same_one() -> None:
+def test_two_incompatible_validators_name_the_same_one_to_upgrade() -> None:
     for own, spoken, peer, theirs in (
         ("a", VersionRange(1, 2), "b", VersionRange(3, 3)),
         ("b", VersionRange(3, 3), "a", VersionRange(1, 2)),
@@ -75,7 +75,7 @@ ranges = st.tuples(st.integers(1, 6), st.integers(0, 5)).map(lambda pair: Versio
 
 
 @given(ranges, ranges)
-def test_two_ranges_meet_exactly_when_some_version_is_in_both(one: VersionRange, other: VersionRange) -> None:
+def test_two_ranges_are_compatible_exactly_when_they_share_a_version(one: VersionRange, other: VersionRange) -> None:
     common = set(range(one.lowest, one.highest + 1)) & set(range(other.lowest, other.highest + 1))
     try:
         check_meeting("a", one, "b", other)
@@ -85,7 +85,7 @@ def test_two_ranges_meet_exactly_when_some_version_is_in_both(one: VersionRange,
         assert common
 
 
-def test_a_feature_is_used_once_the_last_member_speaks_it() -> None:
+def test_a_feature_is_used_once_the_last_member_supports_it() -> None:
     versions = versions_of()
     assert versions.effective == 1
     for number, member in enumerate(("cn-gacc-1", "cn-gacc-2", "kz-kgd-2")):
@@ -98,7 +98,7 @@ def test_a_feature_is_used_once_the_last_member_speaks_it() -> None:
     versions.require(Feature.MEMBERSHIP_CHANGES)
 
 
-def test_a_member_that_goes_back_takes_the_feature_along() -> None:
+def test_downgrading_a_member_disables_the_feature() -> None:
     versions = versions_of(members=["kz-kgd-1", "cn-gacc-1"])
     versions.hear("cn-gacc-1", TWO)
     assert versions.speak(Feature.LINEARIZABLE_READS)
@@ -106,14 +106,14 @@ def test_a_member_that_goes_back_takes_the_feature_along() -> None:
     assert versions.lacking(Feature.LINEARIZABLE_READS) == ["cn-gacc-1"]
 
 
-def test_a_stranger_holds_nothing_back_and_a_member_that_leaves_does_not_either() -> None:
+def test_non_members_and_leaving_members_do_not_block_a_feature() -> None:
     versions = versions_of(members=["kz-kgd-1", "cn-gacc-1"])
     versions.hear("stranger", Announcement(UNANNOUNCED))
     assert versions.lacking(Feature.MEMBERSHIP_CHANGES) == ["cn-gacc-1"]
     versions.require(Feature.MEMBERSHIP_CHANGES, leaving={"cn-gacc-1"})
 
 
-def test_a_new_member_counts_from_the_moment_it_is_one() -> None:
+def test_a_new_member_counts_as_soon_as_it_joins() -> None:
     members = ["kz-kgd-1", "cn-gacc-1"]
     versions = versions_of(members=members)
     versions.hear("cn-gacc-1", TWO)
@@ -124,7 +124,7 @@ def test_a_new_member_counts_from_the_moment_it_is_one() -> None:
     assert versions.effective == 2
 
 
-def test_an_observer_that_nobody_ever_heard_holds_nothing_back_once_it_is_given_up() -> None:
+def test_an_abandoned_observer_that_never_connected_blocks_no_feature() -> None:
     given_up: set[str] = set()
     members = ["kz-kgd-1", "cn-gacc-1", "cn-gacc-9"]
     versions = Versions(
@@ -140,7 +140,7 @@ def test_an_observer_that_nobody_ever_heard_holds_nothing_back_once_it_is_given_
     assert versions.lacking(Feature.SNAPSHOTS) == ["cn-gacc-9"]
 
 
-def test_what_a_member_said_is_remembered_while_it_is_away() -> None:
+def test_the_announcement_of_an_offline_member_is_kept() -> None:
     store = MemoryStore()
     versions = versions_of(store)
     for member in MEMBERS[:2] + MEMBERS[3:]:
@@ -155,13 +155,13 @@ def test_what_a_member_said_is_remembered_while_it_is_away() -> None:
     lambda inner: st.lists(inner, max_size=3) | st.dictionaries(st.text(max_size=3), inner, max_size=3),
     max_leaves=8,
 ).map(cbor.encode)))  # fmt: skip
-def test_a_record_of_versions_that_does_not_read_is_as_none(record: bytes) -> None:
+def test_an_unreadable_version_record_counts_as_empty(record: bytes) -> None:
     store = MemoryStore()
     store.write({VERSIONS_KEY: record})
     assert versions_of(store).effective == 1
 
 
-def test_a_full_disk_is_no_reason_not_to_listen() -> None:
+def test_announcements_are_accepted_when_the_disk_is_full() -> None:
     class Full(MemoryStore):
         def write(self, batch: Batch, sync: bool = True) -> None:
             raise StoreUnavailable("no space left on device")
@@ -171,7 +171,7 @@ def test_a_full_disk_is_no_reason_not_to_listen() -> None:
     assert versions.said("cn-gacc-1") == TWO
 
 
-def test_unknown_messages_are_counted_and_named_once() -> None:
+def test_unknown_messages_are_counted_and_logged_once() -> None:
     versions = versions_of()
     for _ in range(3):
         versions.ignore("cn-gacc-1", "envelope")
@@ -182,16 +182,16 @@ def test_unknown_messages_are_counted_and_named_once() -> None:
     assert len(versions._unknown_logged) == MAX_UNKNOWN_LOGGED
 
 
-def test_strangers_do_not_push_members_out_of_memory() -> None:
+def test_non_members_do_not_evict_members_from_the_cache() -> None:
     versions = versions_of(members=["kz-kgd-1", "cn-gacc-1"])
     versions.hear("cn-gacc-1", TWO)
     for number in range(MAX_REMEMBERED_PEERS + 5):
-        versions._said[f"stranger-{number}"] = TWO
+        versions._announced[f"stranger-{number}"] = TWO
     versions.hear("last", TWO)
     assert versions.said("cn-gacc-1") == TWO
-    assert len(versions._said) == 2
+    assert len(versions._announced) == 2
 
 
-def test_this_release_still_speaks_the_version_before_it() -> None:
+def test_this_release_still_supports_the_previous_version() -> None:
     """Two consecutive releases run together: raising the lowest version is a release of its own."""
     assert SPOKEN.highest - SPOKEN.lowest >= 1

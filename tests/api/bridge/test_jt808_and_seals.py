@@ -174,14 +174,17 @@ def test_the_configuration_names_terminals_and_seals(tmp_path: Path) -> None:
     assert [source.name for source in config.sources] == ["JT/T 808", SEALS]
     for wrong, says in (
         (FILE.replace("Asia/Almaty", "Asia/Bakhty"), "zone: expected a time zone"),
-        (FILE.replace('jt808 = "013900000001"\nseals = { 42 = "KZE0000001" }\n', ""), "expected what it is called"),
+        (
+            FILE.replace('jt808 = "013900000001"\nseals = { 42 = "KZE0000001" }\n', ""),
+            "expected a device identifier for this truck",
+        ),
         (FILE.replace("KZE0000001", "?"), "42: seal"),
         (FILE.replace('"013900000001"', '"+8613900000001"'), "jt808: expected the digits of a phone number"),
         (FILE.replace('jt808 = "013900000001"', 'vda5050 = "T-001"'), "vda5050: expected MANUFACTURER/SERIAL"),
-        (FILE.replace("jt808/+/+/up", "jt808/#/up"), "topics: expected topics of MQTT"),
-        (FILE.replace("seals/#", "seals/no+"), "topics: expected topics of MQTT"),
-        (FILE.replace('["seals/#"]', "[]"), "topics: expected topics of MQTT"),
-        (FILE + FILE[FILE.index("[[trucks]]") :].replace("t-001", "t-002"), "is cn/truck/t-001 already"),
+        (FILE.replace("jt808/+/+/up", "jt808/#/up"), "topics: expected MQTT topics"),
+        (FILE.replace("seals/#", "seals/no+"), "topics: expected MQTT topics"),
+        (FILE.replace('["seals/#"]', "[]"), "topics: expected MQTT topics"),
+        (FILE + FILE[FILE.index("[[trucks]]") :].replace("t-001", "t-002"), "already belongs to cn/truck/t-001"),
     ):
         file.write_text(wrong)
         with pytest.raises(ConfigError, match=says):
