@@ -16,31 +16,31 @@ from comity.consensus import Config, Entry
 from comity.ledger.errors import Malformed
 from comity.nodes.config import ValidatorConfig
 from comity.nodes.environment import Environment
-from comity.nodes.execution.apply_loop import Applying
-from comity.nodes.execution.executor import Accepted, Executed, Execution, Rejected
-from comity.nodes.execution.signature_checks import KnownKeys, SignatureChecks
+from comity.nodes.execution.apply_loop import ApplyLoop
+from comity.nodes.execution.executor import Accepted, ExecutedBlock, Execution, Rejected
+from comity.nodes.execution.signature_checks import PublicKeyCache, SignatureChecker
 from comity.nodes.finality._history_draft import HistoryDrafter
 from comity.nodes.finality._history_keeper import HistoryKeeper, HistoryPeers
-from comity.nodes.finality.attestations import Attesting, Surroundings
-from comity.nodes.finality.cosignature_broadcast import Publishing
-from comity.nodes.finality.cosigning import Cosigner, Finality
-from comity.nodes.finality.divergence import Divergences
-from comity.nodes.finality.evidence_store import Bundles
-from comity.nodes.finality.extra_cosignature_exchange import further_exchange
-from comity.nodes.finality.final_state import FinalState
-from comity.nodes.finality.finaliser import Concluding
-from comity.nodes.finality.proof_service import Proving
+from comity.nodes.finality.attestations import AttesterContext, Attesting
+from comity.nodes.finality.cosignature_broadcast import CosignatureBroadcaster
+from comity.nodes.finality.cosigning import Cosigner, FinalityTracker
+from comity.nodes.finality.divergence import DivergenceMonitor
+from comity.nodes.finality.evidence_store import EvidenceStore
+from comity.nodes.finality.extra_cosignature_exchange import make_extra_cosignature_exchange
+from comity.nodes.finality.final_state import FinalStateViews
+from comity.nodes.finality.finaliser import Finaliser
+from comity.nodes.finality.proof_service import ProofService
 from comity.nodes.intake.budgets import Budgets
-from comity.nodes.intake.pending import Proposals
+from comity.nodes.intake.pending import StatementQueue
 from comity.nodes.intake.rejection_limits import RejectionLimits
-from comity.nodes.intake.service import Following, ValidatorService
-from comity.nodes.intake.submissions import Submissions
-from comity.nodes.membership.active_keys import read_keys_in_force
-from comity.nodes.membership.changes import ChangeDependencies, Changes
-from comity.nodes.membership.identity import Identity, check_against_own_data
-from comity.nodes.membership.own_role import Participation
+from comity.nodes.intake.service import LedgerChangeNotifier, ValidatorService
+from comity.nodes.intake.submissions import SubmissionHandler
+from comity.nodes.membership.active_keys import read_active_keys
+from comity.nodes.membership.changes import ChangeDependencies, MembershipCoordinator
+from comity.nodes.membership.identity import ValidatorIdentity, check_against_own_data
+from comity.nodes.membership.own_role import MembershipView
 from comity.nodes.metrics import Metrics
-from comity.nodes.monitoring.expiry import Expiry
+from comity.nodes.monitoring.expiry import ExpiryMonitor
 from comity.nodes.monitoring.status import GAUGES, StatusReport, StatusSources
 from comity.nodes.monitoring.traces import StatementTraces
 from comity.nodes.ordering.blocks import decode_block
@@ -48,8 +48,8 @@ from comity.nodes.ordering.leader_transfer import LeadershipTransfer
 from comity.nodes.ordering.peer_clocks import ClockSkewGuard, PeerClocks
 from comity.nodes.ordering.raft_ordering import RaftOrdering
 from comity.nodes.ordering.read_index import ReadBarrier
-from comity.nodes.peer_messages import MessageHandlers, PeerMessages
-from comity.nodes.protocol_versions import SINCE, Feature, VersionRange, Versions
+from comity.nodes.peer_messages import MessageHandlers, PeerMessageRouter
+from comity.nodes.protocol_versions import FEATURE_VERSIONS, ProtocolFeature, ProtocolVersions, VersionRange
 from comity.nodes.statesync.snapshots import SnapshotService
 from comity.nodes.storage.open_stores import open_stores
 from comity.nodes.storage.rollback_detector import RollbackDetector
@@ -64,7 +64,7 @@ class ValidatorComponents(ABC):
     """The components of one validator, and the callbacks that pass events between them."""
 
     def __init__(
-        self, config: ValidatorConfig, identity: Identity, environment: Environment, spoken: VersionRange
+        self, config: ValidatorConfig, identity: ValidatorIdentity, environment: Environment, spoken: VersionRange
     ) -> None:
         self.config = config
         self.identity = identity
@@ -83,10 +83,10 @@ class ValidatorComponents(ABC):
             latest_intent=lambda: self.execution.intent,
         )
         self.roster = self.stores.roster
-        self.keys_in_force = read_keys_in_force(config, identity, self.chain, self.environment.files)
+        self.keys_in_force = read_active_keys(config, identity, self.chain, self.environment.files)
         check_against_own_data(config, identity, self.roster, self.keys_in_force.keys)
-        self.participation = Participation(config, identity, self.roster, self.keys_in_force)
-        self.versions = Versions(
+        self.participation = MembershipView(config, identity, self.roster, self.keys_in_force)
+        self.versions = ProtocolVersions(
             config.name,
             self.roster.members,
             self._store,
@@ -111,10 +111,10 @@ class ValidatorComponents(ABC):
         config, identity, tuning, environment = self.config, self.identity, self.config.tuning, self.environment
         processes = environment.checking_processes(tuning.signature_processes)
         threads = len(processes) or tuning.signature_threads
-        self.checks = SignatureChecks(
-            KnownKeys(self.chain).find, self.metrics, environment.executor(threads, "signatures"), processes
+        self.checks = SignatureChecker(
+            PublicKeyCache(self.chain).find, self.metrics, environment.executor(threads, "signatures"), processes
         )
-        self.following = Following()
+        self.following = LedgerChangeNotifier()
         self.offences = MisbehaviourTracker(self.clock)
         self.peer_clocks = PeerClocks(self.clock)
         self.clock_doubt = ClockSkewGuard(self.clock, lambda: self.ordering.objection_to(self.clock.now_ms()))
@@ -161,7 +161,7 @@ class ValidatorComponents(ABC):
             peer_clocks=self.peer_clocks,
         )
         self.handing_over = LeadershipTransfer(self.ordering, self.transport, self.roster, self.clock)
-        self.proposals = Proposals(
+        self.proposals = StatementQueue(
             config.name,
             self.ordering,
             tuning=tuning,
@@ -199,7 +199,7 @@ class ValidatorComponents(ABC):
             self.stores.intent,
             not_before_s=self.promises.last_time_s,
         )
-        self.final_state = FinalState(
+        self.final_state = FinalStateViews(
             self._store, self.chain, self.clock, lambda: self.concluding.latest, lambda: self.following.next_change
         )
         self.execution = Execution(
@@ -225,11 +225,11 @@ class ValidatorComponents(ABC):
             self.chain,
             self.final_state,
             self.clock,
-            Surroundings(
+            AttesterContext(
                 voters=self.roster.voters,
                 policy=self.participation.policy,
                 reachable=self.transport.reachable,
-                speaks=lambda name: self.versions.peer_speaks(name, Feature.ATTESTATIONS),
+                speaks=lambda name: self.versions.peer_speaks(name, ProtocolFeature.ATTESTATIONS),
                 send=self.transport.send,
                 objection=lambda: self.halted,
             ),
@@ -242,13 +242,13 @@ class ValidatorComponents(ABC):
         latest = self.chain.latest_final
         note = latest[1] if latest is not None else None
         policy = self.participation.policy() if note is None else self.participation.policy_of_note(note)
-        self.finality = Finality(identity.genesis, policy, note, self.participation.ever())
+        self.finality = FinalityTracker(identity.genesis, policy, note, self.participation.ever())
         evidence_folder = config.data / "evidence"
-        self.bundles = Bundles(
+        self.bundles = EvidenceStore(
             identity.genesis, evidence_folder, environment.files, self.chain, self.finality, self.participation.policy
         )
-        self.divergences = Divergences(policy, evidence_folder, self.metrics, environment.files, self.bundles)
-        self.concluding = Concluding(
+        self.divergences = DivergenceMonitor(policy, evidence_folder, self.metrics, environment.files, self.bundles)
+        self.concluding = Finaliser(
             self.chain,
             self.finality,
             self.divergences,
@@ -262,7 +262,7 @@ class ValidatorComponents(ABC):
             config.name, config.origin, identity.cosigner_key, self.promises.ceiling_at_start
         )
         self.transport.last_signed = self.recollection.told
-        self.publishing = Publishing(
+        self.publishing = CosignatureBroadcaster(
             config.name,
             config.authority,
             self.finality,
@@ -271,7 +271,7 @@ class ValidatorComponents(ABC):
             self.transport,
             self.recollection,
         )
-        self.changes = Changes(
+        self.changes = MembershipCoordinator(
             ChangeDependencies(
                 name=config.name,
                 ordering=self.ordering,
@@ -288,7 +288,7 @@ class ValidatorComponents(ABC):
             on_removed=self._removed,
         )
         self.changes.take_effect()
-        self.applying = Applying(
+        self.applying = ApplyLoop(
             self.ordering,
             self.execution,
             self.checks,
@@ -317,7 +317,7 @@ class ValidatorComponents(ABC):
             executor=environment.executor(1, "scrub"),
             catching_up=self.applying.is_catching_up,
         )
-        self.further = further_exchange(
+        self.further = make_extra_cosignature_exchange(
             config,
             self.identity,
             self.chain,
@@ -336,13 +336,15 @@ class ValidatorComponents(ABC):
                 config.name,
                 self.attesting.sign_history,
                 self.attesting.ask_history,
-                lambda name: self.transport.reachable(name) and self.versions.peer_speaks(name, Feature.ATTESTATIONS),
+                lambda name: (
+                    self.transport.reachable(name) and self.versions.peer_speaks(name, ProtocolFeature.ATTESTATIONS)
+                ),
             ),
             self.clock,
             environment.files,
             config.data,
         )
-        self.expiry = Expiry(
+        self.expiry = ExpiryMonitor(
             config,
             environment.files,
             self.chain.state,
@@ -373,7 +375,7 @@ class ValidatorComponents(ABC):
             further=self.further,
             changes=self.changes,
         )
-        self.messages = PeerMessages(handlers, self._disk_failed)
+        self.messages = PeerMessageRouter(handlers, self._disk_failed)
 
     def _assemble_status(self) -> None:
         sources = StatusSources(
@@ -418,7 +420,7 @@ class ValidatorComponents(ABC):
         self.traces = None if tracer is None else StatementTraces(tracer)
         self._gateways = PeerDirectory(dict.fromkeys(config.gateways, config.authority), self.participation.cas())
         self._reading = self.environment.executor(1, "reading")
-        self.submissions = Submissions(
+        self.submissions = SubmissionHandler(
             self.chain,
             self.checks,
             self.proposals,
@@ -439,7 +441,7 @@ class ValidatorComponents(ABC):
             self._gateways,
             self.changes,
             self.reads,
-            Proving(
+            ProofService(
                 self.chain,
                 self.final_state,
                 self.attesting,
@@ -475,7 +477,7 @@ class ValidatorComponents(ABC):
                     self.checks.expect(block.statements)
             self.promises.appended(entry.index, grows_by)
 
-    def _on_executed(self, executed: Sequence[Executed]) -> None:
+    def _on_executed(self, executed: Sequence[ExecutedBlock]) -> None:
         """Process executed blocks on the event loop: reply to submitters, publish our signatures and update
         finality.
         """
@@ -525,7 +527,7 @@ class ValidatorComponents(ABC):
             return "this validator has halted"
         leader = self.ordering.leader
         announced = self.versions.said(leader) if leader is not None else None
-        if announced is not None and announced.versions.highest < SINCE[Feature.LINEARIZABLE_READS]:
+        if announced is not None and announced.versions.highest < FEATURE_VERSIONS[ProtocolFeature.LINEARIZABLE_READS]:
             return f"{leader}, the leader, does not support linearizable reads: upgrade it"
         return None
 

@@ -113,7 +113,7 @@ class Tuning:
 
 
 @dataclass(frozen=True, slots=True)
-class FurtherEntry:
+class ExtraCosignatureSettings:
     """Settings for extra cosignatures: who cosigns, and how often they are requested."""
 
     # The policy file that names the cosigners. None uses the policy that both authorities agreed on the ledger.
@@ -143,7 +143,7 @@ class ValidatorConfig:
     gateways: tuple[str, ...]
     # Optional: an ML-DSA-44 key for extra cosignatures, and the settings for collecting them.
     ml_dsa_key: Path | None = None
-    further: FurtherEntry | None = None
+    further: ExtraCosignatureSettings | None = None
     # A file with the signed membership changes that were in force when this folder was created, in order.
     membership: Path | None = None
     # The key that replaces `log_key` at the height that both authorities have agreed on.
@@ -332,11 +332,11 @@ def _tuning(table: _Table) -> Tuning:
     return tuning
 
 
-def _further(table: _Table) -> FurtherEntry:
+def _further(table: _Table) -> ExtraCosignatureSettings:
     policy = table.file("policy") if "policy" in table else None
     interval = {"interval_s": table.number("interval_s", 1, 86_400)} if "interval_s" in table else {}
     table.end()
-    return FurtherEntry(policy, **interval)
+    return ExtraCosignatureSettings(policy, **interval)
 
 
 def _code_tables(table: _Table) -> Path:

@@ -24,7 +24,7 @@ def give_to_owner(folder: Path, like: Path) -> None:
             os.chown(path, owner.st_uid, owner.st_gid, follow_symlinks=False)
 
 
-class Files:
+class DataFiles:
     """Durable file operations on the real disk. The simulator substitutes an in-memory implementation."""
 
     def exists(self, path: Path) -> bool:

@@ -17,12 +17,12 @@ from comity.ledger.store.interface import Store
 from comity.ledger.store.leveldb import DISK_RESERVE_BYTES
 from comity.nodes.clock import Clock, SystemClock
 from comity.nodes.config import ValidatorConfig
-from comity.nodes.data_files import Files
-from comity.nodes.execution.signature_process import CheckingProcess
-from comity.nodes.finality.witness_client import Answer, post
+from comity.nodes.data_files import DataFiles
+from comity.nodes.execution.signature_process import SignatureCheckProcess
+from comity.nodes.finality.witness_client import WitnessResponse, post
 from comity.nodes.intake.service import ValidatorService, serve
 from comity.nodes.proto import peer_pb2
-from comity.nodes.protocol_versions import Announcement
+from comity.nodes.protocol_versions import VersionAnnouncement
 from comity.nodes.storage.checksummed_stores import open_checksummed
 from comity.nodes.transport._interface import Transport as Transport
 from comity.nodes.transport.peers import MembershipExchange, PeerTransport, ServeFetch
@@ -44,7 +44,7 @@ class Environment:
 
     def __init__(self) -> None:
         self.clock: Clock = SystemClock()
-        self.files = Files()
+        self.files = DataFiles()
 
     def seed(self) -> int:
         """Return a random seed for election timeouts, which must differ between nodes and between restarts."""
@@ -61,9 +61,9 @@ class Environment:
     def executor(self, threads: int, name: str) -> Executor:
         return ThreadPoolExecutor(threads, thread_name_prefix=name)
 
-    def checking_processes(self, count: int) -> list[CheckingProcess]:
+    def checking_processes(self, count: int) -> list[SignatureCheckProcess]:
         """Create the processes that check signatures. Each starts on first use."""
-        return [CheckingProcess() for _ in range(count)]
+        return [SignatureCheckProcess() for _ in range(count)]
 
     def transport(
         self,
@@ -71,8 +71,8 @@ class Environment:
         network: bytes,
         deliver: Callable[[str, peer_pb2.Envelope], None],
         *,
-        announcement: Announcement,
-        on_announced: Callable[[str, Announcement], None],
+        announcement: VersionAnnouncement,
+        on_announced: Callable[[str, VersionAnnouncement], None],
         on_connected: Callable[[str], None],
         on_unreachable: Callable[[str], None],
         serve_fetch: ServeFetch,
@@ -91,7 +91,7 @@ class Environment:
             clock=self.clock,
         )
 
-    def post(self, url: str, body: bytes) -> Answer:
+    def post(self, url: str, body: bytes) -> WitnessResponse:
         """Send a request to a third-party witness. Blocks, so call it in a thread. Raises NoAnswer."""
         return post(url, body)
 

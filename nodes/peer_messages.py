@@ -20,20 +20,20 @@ from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import UnknownDurableState
 from comity.ledger.tlog.note import NoteSignature
 from comity.nodes.clock import Clock
-from comity.nodes.data_files import Files
-from comity.nodes.execution.signature_checks import SignatureChecks
+from comity.nodes.data_files import DataFiles
+from comity.nodes.execution.signature_checks import SignatureChecker
 from comity.nodes.finality.attestations import Attesting
-from comity.nodes.finality.cosignature_broadcast import Publishing
-from comity.nodes.finality.cosigning import Finality
-from comity.nodes.finality.extra_cosignature_exchange import FurtherExchange
-from comity.nodes.finality.finaliser import Concluding
-from comity.nodes.intake.pending import Proposals
-from comity.nodes.membership.changes import Changes
+from comity.nodes.finality.cosignature_broadcast import CosignatureBroadcaster
+from comity.nodes.finality.cosigning import FinalityTracker
+from comity.nodes.finality.extra_cosignature_exchange import ExtraCosignatureExchange
+from comity.nodes.finality.finaliser import Finaliser
+from comity.nodes.intake.pending import StatementQueue
+from comity.nodes.membership.changes import MembershipCoordinator
 from comity.nodes.membership.roster import Roster
 from comity.nodes.ordering.peer_clocks import PeerClocks
 from comity.nodes.ordering.raft_ordering import RaftOrdering
 from comity.nodes.proto import peer_pb2
-from comity.nodes.protocol_versions import Versions
+from comity.nodes.protocol_versions import ProtocolVersions
 from comity.nodes.storage.rollback_detector import ROLLBACK_MARKER, RollbackDetector
 from comity.nodes.transport import codec as wire
 from comity.nodes.transport._interface import Transport
@@ -45,27 +45,27 @@ class MessageHandlers:
     """The components that handle messages from peers, or supply the figures sent to them."""
 
     data_folder: Path
-    files: Files
+    files: DataFiles
     clock: Clock
     chain: Chain
     roster: Roster
     transport: Transport
-    versions: Versions
+    versions: ProtocolVersions
     offences: MisbehaviourTracker
     peer_clocks: PeerClocks
     ordering: RaftOrdering
-    proposals: Proposals
-    checks: SignatureChecks
-    finality: Finality
-    concluding: Concluding
-    publishing: Publishing
+    proposals: StatementQueue
+    checks: SignatureChecker
+    finality: FinalityTracker
+    concluding: Finaliser
+    publishing: CosignatureBroadcaster
     recollection: RollbackDetector
     attesting: Attesting
-    further: FurtherExchange | None
-    changes: Changes
+    further: ExtraCosignatureExchange | None
+    changes: MembershipCoordinator
 
 
-class PeerMessages:
+class PeerMessageRouter:
     """Routes one validator's incoming peer messages and sends its periodic progress report. Use on the event loop."""
 
     def __init__(self, handlers: MessageHandlers, on_disk_failed: Callable[[Exception, str], None]) -> None:
@@ -135,7 +135,7 @@ class PeerMessages:
     def exchange(self) -> None:
         """Broadcast our progress and our latest cosignature. Peers reply with the signatures that we lack."""
         handlers = self._handlers
-        handlers.publishing.remind_of_us()
+        handlers.publishing.broadcast_latest()
         query = peer_pb2.CosignatureQuery(
             final_size=handlers.finality.final_size,
             executed_size=handlers.chain.size,

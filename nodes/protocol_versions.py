@@ -32,24 +32,24 @@ VERSIONS_KEY = b"node/versions"
 # Far beyond any release, and short enough to print.
 MAX_VERSION = 65_535
 MAX_RELEASE_CHARS = 32
-MAX_REMEMBERED_PEERS = 1024
+MAX_TRACKED_PEERS = 1024
 MAX_RECORD_BYTES = 256 * 1024
 # Unknown message types beyond this number are counted but not logged.
 MAX_UNKNOWN_LOGGED = 64
 
 
-class VersionsDoNotMeet(Exception):
+class IncompatibleVersions(Exception):
     """Two validators have no protocol version in common; the message says which of them to upgrade first."""
 
 
-class NotSpokenByAll(Exception):
+class FeatureNotSupported(Exception):
     """Some members do not support a feature yet. `members` names those to upgrade."""
 
-    def __init__(self, feature: Feature, members: Collection[str]) -> None:
+    def __init__(self, feature: ProtocolFeature, members: Collection[str]) -> None:
         self.feature = feature
         self.members = tuple(sorted(members))
         super().__init__(
-            f"{feature.value} need protocol version {SINCE[feature]}: upgrade {', '.join(self.members)} first"
+            f"{feature.value} need protocol version {FEATURE_VERSIONS[feature]}: upgrade {', '.join(self.members)} first"
         )
 
 
@@ -68,10 +68,10 @@ class VersionRange:
 
 # Version 1 predates announcements: a peer that announces nothing supports only that version.
 UNANNOUNCED = VersionRange(1, 1)
-SPOKEN = VersionRange(1, 5)
+SUPPORTED_VERSIONS = VersionRange(1, 5)
 
 
-class Feature(Enum):
+class ProtocolFeature(Enum):
     """A feature that only some protocol versions have. The value is its name in messages."""
 
     MEMBERSHIP_CHANGES = "membership changes"
@@ -83,30 +83,30 @@ class Feature(Enum):
 
 
 # The first version that has each feature. An entry never changes once it is released.
-SINCE = {
-    Feature.MEMBERSHIP_CHANGES: 2,
-    Feature.LINEARIZABLE_READS: 2,
-    Feature.SNAPSHOTS: 2,
-    Feature.REGISTRAR_KEYS: 3,
-    Feature.ATTESTATIONS: 4,
-    Feature.RECOVERY: 5,
+FEATURE_VERSIONS = {
+    ProtocolFeature.MEMBERSHIP_CHANGES: 2,
+    ProtocolFeature.LINEARIZABLE_READS: 2,
+    ProtocolFeature.SNAPSHOTS: 2,
+    ProtocolFeature.REGISTRAR_KEYS: 3,
+    ProtocolFeature.ATTESTATIONS: 4,
+    ProtocolFeature.RECOVERY: 5,
 }
 
 
 @dataclass(frozen=True, slots=True)
-class Announcement:
+class VersionAnnouncement:
     """The protocol versions that a validator announces when a stream opens. `release` is only for display."""
 
     versions: VersionRange
     release: str = ""
 
 
-def announcement_of(lowest: int, highest: int, release: str) -> Announcement:
+def announcement_of(lowest: int, highest: int, release: str) -> VersionAnnouncement:
     """Parse a received announcement; an empty one means version 1. Raises ValueError for an invalid range."""
     if lowest == highest == 0:
-        return Announcement(UNANNOUNCED)
+        return VersionAnnouncement(UNANNOUNCED)
     shown = "".join(char for char in release[:MAX_RELEASE_CHARS] if char.isascii() and char.isprintable())
-    return Announcement(VersionRange(lowest, highest), shown)
+    return VersionAnnouncement(VersionRange(lowest, highest), shown)
 
 
 @cache
@@ -115,22 +115,22 @@ def _own_release() -> str:
     return metadata.version("comity")
 
 
-def own_announcement(spoken: VersionRange = SPOKEN) -> Announcement:
-    return Announcement(spoken, _own_release())
+def own_announcement(spoken: VersionRange = SUPPORTED_VERSIONS) -> VersionAnnouncement:
+    return VersionAnnouncement(spoken, _own_release())
 
 
-def check_meeting(own: str, spoken: VersionRange, peer: str, theirs: VersionRange) -> None:
+def check_compatible(own: str, spoken: VersionRange, peer: str, theirs: VersionRange) -> None:
     """Check that two validators have a protocol version in common. Raises VersionsDoNotMeet."""
     if theirs.highest >= spoken.lowest and theirs.lowest <= spoken.highest:
         return
     behind = peer if theirs.highest < spoken.lowest else own
-    raise VersionsDoNotMeet(
+    raise IncompatibleVersions(
         f"{own} speaks protocol version {spoken}, {peer} speaks {theirs}: upgrade {behind} first, to a "
         "release that has a version in common with both"
     )
 
 
-class Versions:
+class ProtocolVersions:
     """Tracks the protocol versions of all members. Use on the event loop. `members` returns the current members."""
 
     def __init__(
@@ -139,7 +139,7 @@ class Versions:
         members: Callable[[], Iterable[str]],
         store: Store,
         *,
-        spoken: VersionRange = SPOKEN,
+        spoken: VersionRange = SUPPORTED_VERSIONS,
         given_up: Callable[[str], bool] = lambda _: False,
     ) -> None:
         """Load the stored announcements. `given_up` returns whether a member that never connected is no longer
@@ -159,14 +159,14 @@ class Versions:
         self.unknown: dict[str, int] = {}
         self._unknown_logged: set[tuple[str, str]] = set()
 
-    def hear(self, peer: str, announcement: Announcement) -> None:
+    def hear(self, peer: str, announcement: VersionAnnouncement) -> None:
         """Record a peer's announcement. Raises VersionsDoNotMeet."""
         try:
-            check_meeting(self._name, self.own.versions, peer, announcement.versions)
-        except VersionsDoNotMeet as error:
+            check_compatible(self._name, self.own.versions, peer, announcement.versions)
+        except IncompatibleVersions as error:
             if self.refusals.get(peer) != str(error):
                 self._log.error("protocol_versions_do_not_meet", peer=peer, reason=str(error))
-            if len(self.refusals) < MAX_REMEMBERED_PEERS:
+            if len(self.refusals) < MAX_TRACKED_PEERS:
                 self.refusals[peer] = str(error)
             raise
         self.refusals.pop(peer, None)
@@ -175,7 +175,7 @@ class Versions:
             return
         if before is not None and announcement.versions.highest < before.versions.highest:
             self._log.warning("peer_went_back", peer=peer, before=str(before.versions), now=str(announcement.versions))
-        if before is None and len(self._announced) >= MAX_REMEMBERED_PEERS:
+        if before is None and len(self._announced) >= MAX_TRACKED_PEERS:
             self._drop_non_members()
         self._announced[peer] = announcement
         self._log.info(
@@ -184,7 +184,7 @@ class Versions:
         self._persist()
         self._log_effective_version()
 
-    def said(self, peer: str) -> Announcement | None:
+    def said(self, peer: str) -> VersionAnnouncement | None:
         """Return a member's latest announcement, or None if it has never sent one."""
         return self.own if peer == self._name else self._announced.get(peer)
 
@@ -193,24 +193,24 @@ class Versions:
         """The highest version that every member supports."""
         return min(self._highest(member) for member in self._counted())
 
-    def speak(self, feature: Feature) -> bool:
+    def speak(self, feature: ProtocolFeature) -> bool:
         """Return whether every member supports the feature, so that it may be used."""
         return not self.lacking(feature)
 
-    def lacking(self, feature: Feature, *, leaving: Collection[str] = ()) -> list[str]:
+    def lacking(self, feature: ProtocolFeature, *, leaving: Collection[str] = ()) -> list[str]:
         """Return the members that do not support a feature, except those in `leaving`."""
         members = self._counted().difference(leaving)
-        return sorted(member for member in members if self._highest(member) < SINCE[feature])
+        return sorted(member for member in members if self._highest(member) < FEATURE_VERSIONS[feature])
 
-    def peer_speaks(self, peer: str, feature: Feature) -> bool:
+    def peer_speaks(self, peer: str, feature: ProtocolFeature) -> bool:
         """Return whether one peer supports a feature. Use it for messages that go only to that peer."""
-        return self._highest(peer) >= SINCE[feature]
+        return self._highest(peer) >= FEATURE_VERSIONS[feature]
 
-    def require(self, feature: Feature, *, leaving: Collection[str] = ()) -> None:
+    def require(self, feature: ProtocolFeature, *, leaving: Collection[str] = ()) -> None:
         """Check that all members, except those in `leaving`, support a feature. Raises NotSpokenByAll."""
         lacking = self.lacking(feature, leaving=leaving)
         if lacking:
-            raise NotSpokenByAll(feature, lacking)
+            raise FeatureNotSupported(feature, lacking)
 
     def ignore(self, peer: str, kind: str) -> None:
         """Count a message of a type that this release does not know, and log it once per type and peer."""
@@ -249,11 +249,11 @@ class Versions:
             self._log.info("effective_protocol_version", version=effective)
 
 
-def _encode(said: dict[str, Announcement]) -> bytes:
+def _encode(said: dict[str, VersionAnnouncement]) -> bytes:
     return cbor.encode({peer: [a.versions.lowest, a.versions.highest, a.release] for peer, a in said.items()})
 
 
-def _decode(record: bytes | None) -> dict[str, Announcement]:
+def _decode(record: bytes | None) -> dict[str, VersionAnnouncement]:
     """Decode the stored announcements. Unreadable ones are skipped, because peers announce again."""
     if record is None:
         return {}
@@ -261,7 +261,7 @@ def _decode(record: bytes | None) -> dict[str, Announcement]:
         value = cbor.decode(record, max_bytes=MAX_RECORD_BYTES)
     except Malformed:
         return {}
-    said: dict[str, Announcement] = {}
+    said: dict[str, VersionAnnouncement] = {}
     for peer, fields in value.items() if isinstance(value, dict) else ():
         if not isinstance(peer, str) or not isinstance(fields, list) or len(fields) != 3:
             continue

@@ -31,7 +31,7 @@ from comity.nodes.monitoring.status import GAUGES
 from comity.nodes.shell_commands import command
 from comity.nodes.validator import EXIT_CONFIG, EXIT_DURABLE_STATE, EXIT_STOPPED, EXIT_UNAVAILABLE, REOPEN, Validator
 
-SIGNAL_ON_ITS_WAY_S = 0.01
+SIGNAL_DELIVERY_S = 0.01
 # Interval between attempts to reach an unavailable hardware token.
 KEY_RETRY_S = 2.0
 # The limit on open files to request for stores, peers and gateways together.
@@ -78,7 +78,7 @@ async def serve_validator(
             # Block signals until the new image has its handlers: one would otherwise kill the process like a crash.
             signal.pthread_sigmask(signal.SIG_BLOCK, signals)
             # Let a signal that has already arrived reach `stop`, through the wake-up pipe and a callback.
-            await asyncio.sleep(SIGNAL_ON_ITS_WAY_S)
+            await asyncio.sleep(SIGNAL_DELIVERY_S)
             if not stopping.is_set():
                 begin_anew()
             signal.pthread_sigmask(signal.SIG_UNBLOCK, signals)

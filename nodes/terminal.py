@@ -25,7 +25,7 @@ import click
 from comity.ledger.safe_text import plain
 from comity.nodes.exit_status import EXIT_UNAVAILABLE
 
-KEPT = "\n\t"
+ALLOWED_CONTROL_CHARACTERS = "\n\t"
 STANDARD_ERROR = 2
 
 
@@ -70,7 +70,7 @@ class _GuardedStream:
         return getattr(self._stream, name)
 
 
-class PlainStream:
+class EscapingStream:
     """A text stream that escapes control characters. With `holds_result`, a write error makes the command fail."""
 
     def __init__(self, stream: TextIO, *, holds_result: bool = True) -> None:
@@ -83,7 +83,7 @@ class PlainStream:
         return _GuardedStream(self.unfiltered.buffer, holds_result=self._holds_result)
 
     def write(self, text: str) -> int:
-        self._guarded.write(plain(text, KEPT))
+        self._guarded.write(plain(text, ALLOWED_CONTROL_CHARACTERS))
         return len(text)
 
     def flush(self) -> None:
@@ -98,7 +98,7 @@ class PlainStream:
 
 
 @contextmanager
-def plain_streams() -> Iterator[None]:
+def escaping_streams() -> Iterator[None]:
     """Escape control characters on standard output and standard error inside the block. Can be nested."""
     _occupy_standard_streams()
     before = sys.stdout, sys.stderr
@@ -120,7 +120,7 @@ def _occupy_standard_streams() -> None:
 
 
 def _plain(stream: TextIO | None, *, holds_result: bool) -> Any:
-    if isinstance(stream, PlainStream):
+    if isinstance(stream, EscapingStream):
         return stream
     if stream is None:
         stream = open(os.devnull, "w")  # noqa: SIM115 - as long as the process
@@ -129,7 +129,7 @@ def _plain(stream: TextIO | None, *, holds_result: bool) -> Any:
         stream.reconfigure(encoding="utf-8", errors="replace")
     elif isinstance(stream, io.TextIOWrapper):
         stream.reconfigure(errors="backslashreplace")
-    return PlainStream(stream, holds_result=holds_result)
+    return EscapingStream(stream, holds_result=holds_result)
 
 
 def unfiltered(stream: TextIO) -> TextIO:

@@ -26,9 +26,9 @@ from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.nodes._components import ValidatorComponents
 from comity.nodes.config import ValidatorConfig
 from comity.nodes.environment import Environment
-from comity.nodes.membership.identity import Identity
+from comity.nodes.membership.identity import ValidatorIdentity
 from comity.nodes.monitoring.health_server import HealthServer
-from comity.nodes.protocol_versions import SPOKEN, Feature, VersionRange
+from comity.nodes.protocol_versions import SUPPORTED_VERSIONS, ProtocolFeature, VersionRange
 from comity.nodes.shell_commands import command
 
 EXIT_STOPPED = 0
@@ -49,10 +49,10 @@ class Validator(ValidatorComponents):
     def __init__(
         self,
         config: ValidatorConfig,
-        identity: Identity,
+        identity: ValidatorIdentity,
         *,
         environment: Environment | None = None,
-        spoken: VersionRange = SPOKEN,
+        spoken: VersionRange = SUPPORTED_VERSIONS,
     ) -> None:
         # A permanent halt needs an operator. A halt with `in_doubt` may end automatically.
         self._halted_permanently = False
@@ -92,11 +92,11 @@ class Validator(ValidatorComponents):
             (self.snapshots.corroborate(), "corroborating"),
             (self.scrub.run(), "scrub"),
             (self.proposals.propose_blocks(), "proposing"),
-            (self.proposals.keep_house(), "housekeeping"),
+            (self.proposals.run_housekeeping(), "housekeeping"),
             (self._run_periodic_tasks(), "exchange"),
             (self.applying.keep_index(), "log index"),
             (self.applying.keep_lists(self.stores.state_lists), "state lists"),
-            (self.applying.list_when_asked(self.stores.state_lists), "waiting records"),
+            (self.applying.list_deferred_records(self.stores.state_lists), "waiting records"),
         ):
             self._spawn(run, name)
         self._log.info("started", size=self.chain.size, height=self.chain.height, applied=self.chain.applied)
@@ -217,7 +217,7 @@ class Validator(ValidatorComponents):
             self.messages.exchange()
             self.changes.remind()
             self.concluding.retry()
-            if self.versions.speak(Feature.SNAPSHOTS):
+            if self.versions.speak(ProtocolFeature.SNAPSHOTS):
                 with contextlib.suppress(StoreUnavailable):  # compaction is retried in the next round
                     self.ordering.compact(self.snapshots.compactable())
             self.clock_doubt()  # also polled here, to notice when a clock fault has cleared
@@ -227,7 +227,7 @@ class Validator(ValidatorComponents):
             self.key_history.tick()
             now_s = self.clock.monotonic_s()
             if self.halted is not None:
-                if not self._halted_permanently and self.divergences.may_go_on(self.reachable(), now_s):
+                if not self._halted_permanently and self.divergences.may_resume(self.reachable(), now_s):
                     self._resume()
                 continue
             why = self.divergences.verdict(self.finality.final_size, now_s)

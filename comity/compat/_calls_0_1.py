@@ -168,7 +168,8 @@ def _replay_check(current: _Current, self: Any, replay: Any, faults: Any, joined
 
 
 @adapts(
-    "comity.nodes.finality.extra_cosignatures:Draft.__init__", when=lambda given: isinstance(given.get("further"), dict)
+    "comity.nodes.finality.extra_cosignatures:CosignatureDraft.__init__",
+    when=lambda given: isinstance(given.get("further"), dict),
 )
 def _draft(
     current: _Current,
@@ -184,17 +185,17 @@ def _draft(
     current(self, checkpoint, body, lines, signed, begun_s, told_s, further=further)
 
 
-@adapts("comity.nodes.finality.extra_cosignatures:Further.__init__")
+@adapts("comity.nodes.finality.extra_cosignatures:ExtraCosignatureCollector.__init__")
 def _further(current: _Current, self: Any, name: str, chain: Any, store: Any, policy: Any, key: Any) -> None:
     current(self, name, chain, store, policy, key)
 
 
-@adapts("comity.nodes.finality.extra_cosignature_exchange:FurtherExchange.receive")
+@adapts("comity.nodes.finality.extra_cosignature_exchange:ExtraCosignatureExchange.receive")
 def _further_exchange_receive(current: _Current, self: Any, size: int, root: bytes, lines: Any) -> None:
     current(self, "", size, root, lines)
 
 
-@adapts("comity.nodes.finality.extra_cosignature_exchange:further_exchange")
+@adapts("comity.nodes.finality.extra_cosignature_exchange:make_extra_cosignature_exchange")
 def _further_exchange(
     current: _Current, config: Any, identity: Any, chain: Any, store: Any, environment: Any, transport: Any
 ) -> Any:
@@ -206,7 +207,7 @@ def _further_exchange(
 
 
 @adapts(
-    "comity.nodes.membership.identity:Identity.__init__",
+    "comity.nodes.membership.identity:ValidatorIdentity.__init__",
     when=lambda given: not isinstance(given.get("ml_dsa_key", ()), tuple),
 )
 def _identity(
@@ -236,7 +237,7 @@ def _ml_dsa_key(identity: Any) -> Any:
     return next((key for key in identity.further_keys if isinstance(key, MlDsaCosigner)), None)
 
 
-adapts("comity.nodes.membership.identity:Identity.ml_dsa_key")(property(_ml_dsa_key))
+adapts("comity.nodes.membership.identity:ValidatorIdentity.ml_dsa_key")(property(_ml_dsa_key))
 
 
 @adapts("comity.nodes.storage.open_stores:Stores.__init__")

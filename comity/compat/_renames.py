@@ -856,8 +856,167 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     "ledger.store.sequential_reader": {
         "InOrder": "SequentialReader",
     },
+    "nodes.config": {
+        "FurtherEntry": "ExtraCosignatureSettings",
+    },
+    "nodes.data_files": {
+        "Files": "DataFiles",
+    },
+    "nodes.execution.apply_loop": {
+        "Applying": "ApplyLoop",
+    },
+    "nodes.execution.dwell_index": {
+        "Span": "DwellRange",
+        "TooMany": "TooManyIntervals",
+        "ended_in": "completed_intervals",
+        "whole_blocks": "complete_blocks",
+    },
     "nodes.execution.executor": {
-        "Signed": "nodes.finality.cosigning:Signed",
+        "Executed": "ExecutedBlock",
+        "Halted": "ExecutionHalted",
+        "Signed": "SignedCheckpoint",
+        "Unparsable": "UnparsableStatement",
+    },
+    "nodes.execution.log_index": {
+        "Derived": "DerivedIndex",
+        "Found": "LookupMatch",
+        "Incomplete": "IndexIncomplete",
+        "REMEMBERED_MAX_SUBJECTS": "SUBJECT_CACHE_SIZE",
+        "keep_up": "build_index",
+    },
+    "nodes.execution.record_index": {
+        "REMEMBERED_MAX_NAMES": "NAME_CACHE_SIZE",
+    },
+    "nodes.execution.signature_checks": {
+        "Checked": "CheckedStatement",
+        "KNOWN_KEYS_MAX": "KEY_CACHE_SIZE",
+        "KnownKeys": "PublicKeyCache",
+        "REMEMBERED_MAX_BYTES": "CACHE_MAX_BYTES",
+        "REMEMBERED_MAX_STATEMENTS": "CACHE_MAX_STATEMENTS",
+        "SignatureChecks": "SignatureChecker",
+    },
+    "nodes.execution.signature_process": {
+        "CheckingProcess": "SignatureCheckProcess",
+        "Gone": "HelperProcessFailed",
+        "Looked": "SignatureCheckResult",
+        "answer_all": "serve_requests",
+        "look": "check_statement",
+    },
+    "nodes.execution.state_lists": {
+        "ASKED_LATELY_BLOCKS": "RECENT_READ_BLOCKS",
+        "Listed": "ListedRecord",
+        "REMEMBERED_MAX_DECLARANTS": "DECLARANT_CACHE_SIZE",
+        "REMEMBERED_MAX_RECORDS": "RECORD_CACHE_SIZE",
+        "RecordsWait": "RecordsDeferred",
+    },
+    "nodes.finality.agreed_policy": {
+        "AgreedPolicy": "AgreedPolicyReader",
+    },
+    "nodes.finality.attestations": {
+        "MAX_REMEMBERED_SIGNATURES": "SIGNATURE_CACHE_SIZE",
+        "NotEnough": "NotEnoughSigners",
+        "Refused": "AttestationRefused",
+        "Surroundings": "AttesterContext",
+    },
+    "nodes.finality.cosignature_broadcast": {
+        "Publishing": "CosignatureBroadcaster",
+    },
+    "nodes.finality.cosigning": {
+        "AuthorityTimes": "LatestCosignature",
+        "Contradiction": "ConflictingSignature",
+        "Finality": "FinalityTracker",
+        "Intent": "SigningIntent",
+    },
+    "nodes.finality.divergence": {
+        "Divergences": "DivergenceMonitor",
+        "LOOK_MAX_S": "POLL_GAP_MAX_S",
+    },
+    "nodes.finality.evidence_store": {
+        "Bundles": "EvidenceStore",
+        "Kept": "StoredBundle",
+        "OWN_WORDS": "SELF_CONTRADICTION",
+    },
+    "nodes.finality.extra_cosignature_exchange": {
+        "FurtherExchange": "ExtraCosignatureExchange",
+        "LOOK_S": "POLL_S",
+        "further_exchange": "make_extra_cosignature_exchange",
+    },
+    "nodes.finality.extra_cosignatures": {
+        "Cosigner": "ExtraCosignerStatus",
+        "Draft": "CosignatureDraft",
+        "FURTHER_KEY": "EXTRA_COSIGNATURES_KEY",
+        "Further": "ExtraCosignatureCollector",
+        "Health": "ExtraCosignatureHealth",
+    },
+    "nodes.finality.final_state": {
+        "FinalState": "FinalStateViews",
+        "LOOK_AGAIN_S": "POLL_S",
+        "NotFinal": "FinalStateUnavailable",
+    },
+    "nodes.finality.finaliser": {
+        "Concluding": "Finaliser",
+    },
+    "nodes.finality.proof_service": {
+        "Proving": "ProofService",
+    },
+    "nodes.finality.witness_client": {
+        "Answer": "WitnessResponse",
+        "Feed": "WitnessClient",
+        "NoAnswer": "WitnessRequestFailed",
+    },
+    "nodes.intake.freshness_check": {
+        "Confirming": "FreshnessCheck",
+    },
+    "nodes.intake.pending": {
+        "CROWDED_MS_A_STATEMENT": "FULL_LOAD_MS_PER_STATEMENT",
+        "Proposals": "StatementQueue",
+        "REMEMBERED_REJECTIONS": "REJECTION_CACHE_SIZE",
+        "Unordered": "TemporaryRefusal",
+    },
+    "nodes.intake.precheck": {
+        "IN_ITSELF": "PAYLOAD_OUTCOMES",
+        "LOOKS": "ATTEMPTS",
+        "wrong_in_itself": "precheck_payload",
+    },
+    "nodes.intake.service": {
+        "Following": "LedgerChangeNotifier",
+        "Status": "StatusProvider",
+    },
+    "nodes.intake.submissions": {
+        "AnsweredStream": "ResultStream",
+        "KEY_LOOKS_MAX": "KEY_RETRIES_MAX",
+        "KEY_LOOK_S": "KEY_RETRY_S",
+        "LOOKING_MAX_STATEMENTS": "RETRYING_MAX_STATEMENTS",
+        "Submissions": "SubmissionHandler",
+    },
+    "nodes.intake.submit_replies": {
+        "Replies": "ReplyQueue",
+    },
+    "nodes.membership.active_keys": {
+        "KeysInForce": "ActiveKeys",
+        "read_keys_in_force": "read_active_keys",
+    },
+    "nodes.membership.changes": {
+        "Changes": "MembershipCoordinator",
+        "Outcome": "ChangeResult",
+        "State": "ChangeState",
+    },
+    "nodes.membership.identity": {
+        "Identity": "ValidatorIdentity",
+    },
+    "nodes.membership.member_policy": {
+        "further_witnesses": "extra_cosigners",
+        "wants_several": "requires_several_cosigners",
+    },
+    "nodes.membership.own_role": {
+        "Participation": "MembershipView",
+    },
+    "nodes.monitoring.expiry": {
+        "ASK_EVERY_S": "REFRESH_S",
+        "Counted": "ExpiryCounts",
+        "Crowd": "ParticipantScanner",
+        "Expiry": "ExpiryMonitor",
+        "key_endings": "key_expiries",
     },
     "nodes.ordering.disk_health": {
         "HAND_OVER_AGAIN_S": "TRANSFER_INTERVAL_S",
@@ -888,7 +1047,44 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "WHOLE_TIMEOUT_S": "CONSISTENT_READ_TIMEOUT_S",
         "whole": "read_consistently",
     },
+    "nodes.peer_messages": {
+        "PeerMessages": "PeerMessageRouter",
+    },
+    "nodes.protocol_versions": {
+        "Announcement": "VersionAnnouncement",
+        "Feature": "ProtocolFeature",
+        "MAX_REMEMBERED_PEERS": "MAX_TRACKED_PEERS",
+        "NotSpokenByAll": "FeatureNotSupported",
+        "SINCE": "FEATURE_VERSIONS",
+        "SPOKEN": "SUPPORTED_VERSIONS",
+        "Versions": "ProtocolVersions",
+        "VersionsDoNotMeet": "IncompatibleVersions",
+        "check_meeting": "check_compatible",
+    },
+    "nodes.provisioning.founding": {
+        "Ceremony": "FoundingCeremony",
+    },
+    "nodes.provisioning.founding_documents": {
+        "Part": "AuthorityPart",
+        "Terms": "NetworkTerms",
+    },
+    "nodes.provisioning.new_validator": {
+        "Addresses": "ValidatorAddresses",
+        "EVERYWHERE": "WILDCARD_HOSTS",
+        "Newcomer": "NewValidator",
+        "make_newcomer": "make_new_validator",
+    },
+    "nodes.provisioning.node_folders": {
+        "Files": "FileContents",
+        "Listen": "ListenAddresses",
+        "Surroundings": "NetworkDescription",
+    },
+    "nodes.provisioning.rehearsal_network": {
+        "NewKey": "KeyFactory",
+        "in_a_file": "generate_software_key",
+    },
     "nodes.run": {
+        "SIGNAL_ON_ITS_WAY_S": "SIGNAL_DELIVERY_S",
         "STOP_SIGNALS": "compat._removed:STOP_SIGNALS",
     },
     "nodes.statesync.confirm_position": {
@@ -962,6 +1158,11 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "Promises": "SigningWatermark",
         "growth": "max_ledger_growth",
     },
+    "nodes.terminal": {
+        "KEPT": "ALLOWED_CONTROL_CHARACTERS",
+        "PlainStream": "EscapingStream",
+        "plain_streams": "escaping_streams",
+    },
     "nodes.transport.certificates": {
         "MAX_PROVEN_CERTIFICATES": "CERTIFICATE_CACHE_SIZE",
         "NotThePeer": "PeerAuthenticationFailed",
@@ -1031,6 +1232,26 @@ MEMBERS: Final[dict[str, dict[str, dict[str, str]]]] = {
     "ledger.chain.chain": {
         "Chain": {
             "order_of_block": "raft_index_of_block",
+        },
+    },
+    "nodes.execution.apply_loop": {
+        "ApplyLoop": {
+            "list_when_asked": "list_deferred_records",
+        },
+    },
+    "nodes.finality.cosignature_broadcast": {
+        "CosignatureBroadcaster": {
+            "remind_of_us": "broadcast_latest",
+        },
+    },
+    "nodes.finality.divergence": {
+        "DivergenceMonitor": {
+            "may_go_on": "may_resume",
+        },
+    },
+    "nodes.intake.pending": {
+        "StatementQueue": {
+            "keep_house": "run_housekeeping",
         },
     },
     "nodes.ordering.leader_transfer": {

@@ -187,9 +187,9 @@ class _LazyGroup(click.Group):
         return command
 
     def invoke(self, ctx: click.Context) -> Any:
-        from comity.nodes.terminal import plain_streams
+        from comity.nodes.terminal import escaping_streams
 
-        with plain_streams():
+        with escaping_streams():
             try:
                 return super().invoke(ctx)
             except ModuleNotFoundError as error:
@@ -229,10 +229,10 @@ def _name_extra(command: str, error: ModuleNotFoundError) -> NoReturn:
 
 def main() -> None:
     """Entry point. A missing extra is named instead of shown as a traceback."""
-    from comity.nodes.terminal import plain_streams
+    from comity.nodes.terminal import escaping_streams
 
     # What is said before a command begins and after it failed may hold what it got from outside, too.
-    with plain_streams():
+    with escaping_streams():
         _run()
 
 

@@ -19,11 +19,11 @@ import structlog
 from comity.ledger.errors import LedgerError
 from comity.ledger.store.interface import StoreUnavailable
 from comity.nodes.clock import Clock
-from comity.nodes.execution.executor import CATCHING_UP_BLOCKS, Executed, Execution, Halted
-from comity.nodes.execution.log_index import Derived, LogIndex, keep_up
-from comity.nodes.execution.signature_checks import SignatureChecks
+from comity.nodes.execution.executor import CATCHING_UP_BLOCKS, ExecutedBlock, Execution, ExecutionHalted
+from comity.nodes.execution.log_index import DerivedIndex, LogIndex, build_index
+from comity.nodes.execution.signature_checks import SignatureChecker
 from comity.nodes.execution.state_lists import StateLists
-from comity.nodes.finality.cosigning import Contradiction, Signed
+from comity.nodes.finality.cosigning import ConflictingSignature, SignedCheckpoint
 from comity.nodes.ordering.raft_ordering import RaftOrdering
 
 EXECUTE_SLICE_S = 0.03
@@ -32,20 +32,20 @@ QUICK_S = 0.01
 DISK_RETRY_S = 0.5
 
 
-class Applying:
+class ApplyLoop:
     """Executes committed blocks in order. Other code that touches what execution writes must hold `executing`."""
 
     def __init__(
         self,
         ordering: RaftOrdering,
         execution: Execution,
-        checks: SignatureChecks,
+        checks: SignatureChecker,
         log_index: LogIndex,
         *,
         clock: Clock,
         thread: Executor,
         quick_max_bytes: int,
-        absorb: Callable[[Sequence[Executed]], None],
+        absorb: Callable[[Sequence[ExecutedBlock]], None],
         halt: Callable[[str], None],
         halted: Callable[[], bool],
         hand_over: Callable[[], None],
@@ -91,7 +91,7 @@ class Applying:
                     self.disk_trouble = None
                 elif isinstance(error, StoreUnavailable):
                     await self._wait_after_disk_error(error)
-                elif isinstance(error, Halted | Contradiction):
+                elif isinstance(error, ExecutionHalted | ConflictingSignature):
                     self._halt(str(error))
                 else:
                     raise error
@@ -117,14 +117,16 @@ class Applying:
             and self.disk_trouble is None
         )
 
-    def execute_some(self, blocks: Sequence[tuple[int, bytes]], behind: int) -> tuple[list[Executed], Exception | None]:
+    def execute_some(
+        self, blocks: Sequence[tuple[int, bytes]], behind: int
+    ) -> tuple[list[ExecutedBlock], Exception | None]:
         """Execute as many blocks as fit into one time slice, so that responses can be sent between slices."""
         started = self._clock.monotonic_s()
-        executed: list[Executed] = []
+        executed: list[ExecutedBlock] = []
         for index, payload in blocks:
             try:
                 executed.append(self._execution.execute(index, payload, behind - len(executed) - 1))
-            except (LedgerError, Halted) as error:
+            except (LedgerError, ExecutionHalted) as error:
                 return executed, error
             if self._clock.monotonic_s() - started > EXECUTE_SLICE_S:
                 break
@@ -133,7 +135,7 @@ class Applying:
             self._recent_s += (took_s - self._recent_s) / 8
         return executed, None
 
-    async def sign_now(self) -> Signed | None:
+    async def sign_now(self) -> SignedCheckpoint | None:
         """Sign the newest checkpoint if its signature was delayed and is now possible. Otherwise return None."""
         loop = asyncio.get_running_loop()
         try:
@@ -144,7 +146,7 @@ class Applying:
             return signed
         except StoreUnavailable as error:
             self.disk_trouble = str(error)
-        except Contradiction as error:
+        except ConflictingSignature as error:
             self._halt(str(error))
         return None
 
@@ -156,7 +158,7 @@ class Applying:
         """Build the state lists between blocks until they are complete."""
         await self._keep_up(lists, "state lists")
 
-    async def list_when_asked(self, lists: StateLists) -> None:
+    async def list_deferred_records(self, lists: StateLists) -> None:
         """Add deferred records to the state lists on request, between blocks. After a disk error they stay deferred.
 
         This is a task of its own: a request's task is cancelled when its client disconnects, which would leave the
@@ -175,13 +177,13 @@ class Applying:
             self._listed = asyncio.Event()
 
     async def list_waiting(self) -> None:
-        """Ask `list_when_asked` to list the deferred records, and wait until it has tried."""
+        """Ask `list_deferred_records` to list the deferred records, and wait until it has tried."""
         self._listing_requested.set()
         await self._listed.wait()
 
-    async def _keep_up(self, index: Derived, part: str) -> None:
+    async def _keep_up(self, index: DerivedIndex, part: str) -> None:
         in_thread = partial(asyncio.get_running_loop().run_in_executor, self._thread)
-        await keep_up(index, self.executing, in_thread, part, blocks_wait=self.is_catching_up)
+        await build_index(index, self.executing, in_thread, part, blocks_wait=self.is_catching_up)
 
     def is_catching_up(self) -> bool:
         """Return whether so many blocks are waiting that background work should pause."""

@@ -27,11 +27,11 @@ INTERVAL = b"index/d/"
 _TIME_AND_ENTRY_BYTES = 16
 
 
-class TooMany(Exception):
+class TooManyIntervals(Exception):
     """A query matches more intervals than can be processed at once."""
 
 
-class Span(NamedTuple):
+class DwellRange(NamedTuple):
     """The range of a dwell-time query: days at a given UTC offset, as of the first `size` entries."""
 
     first_day: int
@@ -67,7 +67,7 @@ def dwell_writes(
     return writes
 
 
-def ended_in(writes: Mapping[bytes, bytes | None]) -> Iterator[tuple[str, str, int]]:
+def completed_intervals(writes: Mapping[bytes, bytes | None]) -> Iterator[tuple[str, str, int]]:
     """Yield the name, side and duration in ms of each interval that these writes complete."""
     for key, value in writes.items():
         if value is not None and key.startswith(INTERVAL):
@@ -78,10 +78,10 @@ def ended_in(writes: Mapping[bytes, bytes | None]) -> Iterator[tuple[str, str, i
 
 def measured_in(store: Store, post: str, first_day: int, last_day: int, size: int, most: int) -> Iterator[Measured]:
     """Yield the intervals that ended on these UTC days. `passages_in` also gives their entries."""
-    return (each for each, _ in passages_in(store, post, Span(first_day, last_day, size), most))
+    return (each for each, _ in passages_in(store, post, DwellRange(first_day, last_day, size), most))
 
 
-def passages_in(store: Store, post: str, span: Span, most: int) -> Iterator[tuple[Measured, int]]:
+def passages_in(store: Store, post: str, span: DwellRange, most: int) -> Iterator[tuple[Measured, int]]:
     """Yield the intervals that ended on these days, each with the entry that completed it.
 
     An empty `post` means all posts. Raises TooMany if there are more than `most`.
@@ -101,7 +101,7 @@ def passages_in(store: Store, post: str, span: Span, most: int) -> Iterator[tupl
                 continue
             count += 1
             if count > most:
-                raise TooMany(f"more than {most} intervals were measured: ask for one post, or for fewer days")
+                raise TooManyIntervals(f"more than {most} intervals were measured: ask for one post, or for fewer days")
             interval, side, took_ms, reverted = _row(value)
             ended_ms = int.from_bytes(place[:8], "big")
             if ended_ms != latest_ms:
@@ -120,14 +120,14 @@ def longest_first(found: Iterable[tuple[Measured, int]], interval: str, side: st
     return sorted(wanted, key=lambda each: (-each[0].took_ms, each[0].ended_ms, each[1], each[0].post))
 
 
-def whole_blocks(chain: Chain, size: int) -> tuple[int, int]:
+def complete_blocks(chain: Chain, size: int) -> tuple[int, int]:
     """Return how many of the first `size` entries are in complete blocks, and the time of the last such block."""
     if size <= 1:
         return 1, chain.genesis.time_ms
     record = chain.block_of(size - 1)
     if record.first + record.count + 1 <= size:
         return size, record.time_ms
-    return whole_blocks(chain, record.first)
+    return complete_blocks(chain, record.first)
 
 
 def _posts(store: Store) -> Iterator[bytes]:

@@ -8,8 +8,8 @@ Guarantees:
 - A statement that would write too much is rejected, and cannot stop a validator. So are the last statements of a block
   whose writes would not fit into one batch.
 
-Runs in one thread at a time. An exception in a contract is a bug: `execute` raises `Halted` before anything from that
-block is written or signed.
+Runs in one thread at a time. An exception in a contract is a bug: `execute` raises `ExecutionHalted` before anything
+from that block is written or signed.
 """
 
 from __future__ import annotations
@@ -33,12 +33,12 @@ from comity.ledger.statement import Statement
 from comity.ledger.store.interface import Store, StoreUnavailable
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.nodes.clock import Clock
-from comity.nodes.execution.dwell_index import ended_in
+from comity.nodes.execution.dwell_index import completed_intervals
 from comity.nodes.execution.log_index import LogIndex
 from comity.nodes.execution.record_index import RecordIndex
-from comity.nodes.execution.signature_checks import SignatureChecks
+from comity.nodes.execution.signature_checks import SignatureChecker
 from comity.nodes.execution.state_lists import StateLists
-from comity.nodes.finality.cosigning import INTENT_KEY, Contradiction, Cosigner, Intent, Signed
+from comity.nodes.finality.cosigning import INTENT_KEY, ConflictingSignature, Cosigner, SignedCheckpoint, SigningIntent
 from comity.nodes.metrics import Metrics
 from comity.nodes.ordering.blocks import Block, decode_block
 
@@ -53,7 +53,7 @@ ADVANCE_EVERY = 1024
 MAX_CHANGES_BYTES = 128 * 1024 * 1024
 
 
-class Halted(Exception):
+class ExecutionHalted(Exception):
     """Execution must stop: a contract failed, or a signature would contradict an earlier one."""
 
 
@@ -72,19 +72,19 @@ class Rejected:
 
 
 @dataclass(frozen=True, slots=True)
-class Unparsable:
+class UnparsableStatement:
     """The result for bytes in a block that are not a valid statement. No honest validator orders such bytes."""
 
     error: Malformed
 
 
-Result = Accepted | Rejected | Unparsable
+Result = Accepted | Rejected | UnparsableStatement
 # A block's accepted statements, and the result of every statement (see `_execute_statement`).
 _BlockResults: TypeAlias = tuple[list[Statement], list[tuple[bytes, Result | int]]]
 
 
 @dataclass(frozen=True, slots=True)
-class Executed:
+class ExecutedBlock:
     """The result of executing one entry of the Raft log."""
 
     index: int
@@ -94,7 +94,7 @@ class Executed:
     checkpoint: Checkpoint | None
     height: int
     time_ms: int
-    signed: Signed | None
+    signed: SignedCheckpoint | None
     took_s: float
     # As of this block.
     keys: AuthorityKeys
@@ -107,7 +107,7 @@ class Execution:
         self,
         chain: Chain,
         store: Store,
-        checks: SignatureChecks,
+        checks: SignatureChecker,
         cosigner: Cosigner,
         records: RecordIndex,
         log_index: LogIndex,
@@ -154,7 +154,7 @@ class Execution:
 
     # --- signing -----------------------------------------------------------------------------------------------------
 
-    def open_signature(self) -> Signed | None:
+    def open_signature(self) -> SignedCheckpoint | None:
         """Reproduce, byte for byte, the signature of the last stored intent. Call this after a start."""
         intent = self._cosigner.intent
         if intent is None:
@@ -167,7 +167,7 @@ class Execution:
         checkpoint = Checkpoint(self._chain.genesis.origin, intent.size, self._chain.root_at(intent.size))
         try:
             return self._signed(checkpoint, intent, *self._height_and_time_at(intent.size))
-        except Contradiction as error:
+        except ConflictingSignature as error:
             raise UnknownDurableState(f"the ledger is not the one that was signed: {error}") from error
 
     def _height_and_time_at(self, size: int) -> tuple[int, int]:
@@ -175,13 +175,15 @@ class Execution:
         record = self._chain.block_of(size - 1) if size > 1 else None
         return (0, self._chain.genesis.time_ms) if record is None else (record.height, record.time_ms)
 
-    def _signed(self, checkpoint: Checkpoint, intent: Intent, height: int, time_ms: int) -> Signed | None:
+    def _signed(
+        self, checkpoint: Checkpoint, intent: SigningIntent, height: int, time_ms: int
+    ) -> SignedCheckpoint | None:
         """Sign with the keys valid at this height; `intent` must be on disk. If a key is unavailable, set
         `key_trouble`.
         """
         counting = self.keys.all_log_keys_at(height, time_ms)
         try:
-            signed = Signed(checkpoint, self._cosigner.sign(checkpoint, intent, counting))
+            signed = SignedCheckpoint(checkpoint, self._cosigner.sign(checkpoint, intent, counting))
         except KeyUnavailable as error:
             if self.key_trouble is None:
                 self._log.error("key_unavailable", size=intent.size, reason=str(error))
@@ -209,7 +211,7 @@ class Execution:
         """
         return time_ms <= self._clock.now_ms() + MAX_AHEAD_MS and self._clock_doubt() is None
 
-    def sign_now(self) -> Signed | None:
+    def sign_now(self) -> SignedCheckpoint | None:
         """Sign the current head of the ledger, if it is unsigned and our clock permits."""
         if self.key_trouble is not None:
             # Sign the stored intent first. That also shows whether the key is available again.
@@ -229,13 +231,13 @@ class Execution:
         return self._signed(checkpoint, intent, 0 if head.last_block is None else head.last_block.height, time_ms)
 
     @property
-    def intent(self) -> Intent | None:
+    def intent(self) -> SigningIntent | None:
         """The last signing intent that is on disk."""
         return self._cosigner.intent
 
     # --- executing ---------------------------------------------------------------------------------------------------
 
-    def execute(self, index: int, payload: bytes, behind: int) -> Executed:
+    def execute(self, index: int, payload: bytes, behind: int) -> ExecutedBlock:
         """Execute the next payload of the Raft log. `behind` is the number of payloads waiting after it.
 
         Raises StoreUnavailable (nothing was written: retry), UnknownDurableState, Halted.
@@ -246,17 +248,17 @@ class Execution:
         block = self._read(index, payload)
         if block is None:
             self.applied = index
-            return Executed(index, None, (), None, self._chain.height, 0, None, 0.0, self.keys)
+            return ExecutedBlock(index, None, (), None, self._chain.height, 0, None, 0.0, self.keys)
         try:
             executed = self._execute(index, block, behind, started)
         except (StoreUnavailable, UnknownDurableState):
             raise
         except ReleaseNeeded as error:
             self._log.error("release_needed", index=index, reason=str(error))
-            raise Halted(str(error)) from error
+            raise ExecutionHalted(str(error)) from error
         except Exception as error:
             self._log.error("halted", index=index, exc_info=True)
-            raise Halted(f"block at {index} of the Raft log: {type(error).__name__}: {error}") from error
+            raise ExecutionHalted(f"block at {index} of the Raft log: {type(error).__name__}: {error}") from error
         self.applied = index
         return executed
 
@@ -275,7 +277,7 @@ class Execution:
             return None
         return block
 
-    def _execute(self, index: int, block: Block, behind: int, started: float) -> Executed:
+    def _execute(self, index: int, block: Block, behind: int, started: float) -> ExecutedBlock:
         chain = self._chain
         last = chain.last_block
         time_ms = max(block.time_ms, last.time_ms if last is not None else chain.genesis.time_ms)
@@ -288,14 +290,14 @@ class Execution:
         first, height = chain.size, chain.height + 1
         self._metrics.late.inc(execution.late)
         sign = self._shall_sign(height, time_ms, behind)
-        intents: list[Intent] = []
+        intents: list[SigningIntent] = []
         ended: list[tuple[str, str, int]] = []
 
         def extra(checkpoint: Checkpoint) -> dict[bytes, bytes | None]:
             own: dict[bytes, bytes | None] = {**self._records.additions(changes)}
             indexed = self._log_index.additions(accepted, time_ms)
             own.update(indexed)
-            ended[:] = ended_in(indexed)
+            ended[:] = completed_intervals(indexed)
             if self._state_lists is not None:
                 own.update(self._state_lists.additions(changes, checkpoint.size))
             # Called for every checkpoint, signed or not: see `nodes.storage.signing_watermark`.
@@ -378,7 +380,7 @@ class Execution:
         try:
             statement = self._checks.statement(raw)
         except Malformed as error:
-            return Unparsable(error)
+            return UnparsableStatement(error)
         position = placed.get(statement.id)
         if position is not None:
             return 2 * position + 1
@@ -417,9 +419,9 @@ class Execution:
         results: tuple[tuple[bytes, Result], ...],
         checkpoint: Checkpoint | None,
         time_ms: int,
-        signed: Signed | None,
+        signed: SignedCheckpoint | None,
         started: float,
-    ) -> Executed:
+    ) -> ExecutedBlock:
         took_s = self._clock.monotonic_s() - started
         self._metrics.execute_s.observe(took_s)
-        return Executed(index, block, results, checkpoint, self._chain.height, time_ms, signed, took_s, self.keys)
+        return ExecutedBlock(index, block, results, checkpoint, self._chain.height, time_ms, signed, took_s, self.keys)

@@ -31,7 +31,7 @@ from comity.ledger.errors import LedgerError, Malformed, UnknownDurableState
 from comity.ledger.statement import Statement
 from comity.ledger.store.interface import Store, StoreUnavailable, flush
 from comity.ledger.tlog.entry import parse_entry
-from comity.nodes.execution.dwell_index import Span, dwell_writes, passages_in
+from comity.nodes.execution.dwell_index import DwellRange, dwell_writes, passages_in
 
 # Increase this when the rows under the keys above change: an index of another version is rebuilt.
 VERSION = 5
@@ -45,12 +45,12 @@ SLICE_ENTRIES = 256
 DELETE_KEYS = 2_000
 PAUSE_S = 0.02
 RETRY_S = 1.0
-REMEMBERED_MAX_SUBJECTS = 16_384
+SUBJECT_CACHE_SIZE = 16_384
 PAGE_MAX_FOUND = 500
 MEASURED_MAX = 1_000_000
 
 
-class Incomplete(Exception):
+class IndexIncomplete(Exception):
     """The index is still being built: it covers `covered` of the log's `size` entries."""
 
     def __init__(self, covered: int, size: int) -> None:
@@ -60,7 +60,7 @@ class Incomplete(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class Found:
+class LookupMatch:
     """A record whose statements mention an identifier; `position` is where the next page begins."""
 
     key: str
@@ -196,7 +196,7 @@ class LogIndex:
         known = self._chain.subject_entries(sub, limit=1)
         if not known or begun[sub] <= known[0]:
             return begun[sub]  # not cached: writing the block may still fail
-        if len(self._first_entries) >= REMEMBERED_MAX_SUBJECTS:
+        if len(self._first_entries) >= SUBJECT_CACHE_SIZE:
             self._first_entries.clear()
         self._first_entries[sub] = known[0]
         return known[0]
@@ -205,26 +205,26 @@ class LogIndex:
 
     def find(
         self, kind: str, text: str, *, limit: int, after: bytes = b"", newest_first: bool = True
-    ) -> tuple[list[Found], bool]:
+    ) -> tuple[list[LookupMatch], bool]:
         """Return a page of the records that mention an identifier, ordered by creation, and whether more follow.
 
         Raises Incomplete.
         """
         if not self.complete:
-            raise Incomplete(self.covered, self._chain.size)
+            raise IndexIncomplete(self.covered, self._chain.size)
         start = _identifier_prefix(kind, text)
         stop = start + b"\xff" * (NUMBER_BYTES + 1)
         prefix_bytes = len(start)
         if after:
             start, stop = (start, start + after) if newest_first else (start + after + b"\x00", stop)
         limit = min(limit, PAGE_MAX_FOUND)
-        found: list[Found] = []
+        found: list[LookupMatch] = []
         for key, value in self._store.iterate(start, stop, reverse=newest_first):
             if len(found) == limit:
                 return found, True
             position = key[prefix_bytes:]
             found.append(
-                Found(
+                LookupMatch(
                     key=position[NUMBER_BYTES:].decode(),
                     first_entry=int.from_bytes(position[:NUMBER_BYTES], "big"),
                     last_entry=int.from_bytes(value, "big"),
@@ -235,12 +235,12 @@ class LogIndex:
 
     def measured(self, post: str, first_day: int, last_day: int, size: int, utc_offset_min: int = 0) -> list[Measured]:
         """Return the intervals that ended on these days, as of the first `size` entries. Raises Incomplete, TooMany."""
-        return [each for each, _ in self.passages(post, Span(first_day, last_day, size, utc_offset_min))]
+        return [each for each, _ in self.passages(post, DwellRange(first_day, last_day, size, utc_offset_min))]
 
-    def passages(self, post: str, span: Span) -> list[tuple[Measured, int]]:
+    def passages(self, post: str, span: DwellRange) -> list[tuple[Measured, int]]:
         """Return the intervals that ended on these days, each with its completing entry. Raises Incomplete, TooMany."""
         if not self.complete:
-            raise Incomplete(self.covered, self._chain.size)
+            raise IndexIncomplete(self.covered, self._chain.size)
         return list(passages_in(self._store, post, span, MEASURED_MAX))
 
 
@@ -266,7 +266,7 @@ def _mention_key(kind: str, text: str, since: int, key: str) -> bytes:
     return _identifier_prefix(kind, text) + since.to_bytes(NUMBER_BYTES, "big") + key.encode()
 
 
-class Derived(Protocol):
+class DerivedIndex(Protocol):
     """An index that is derived from the ledger and can be rebuilt step by step."""
 
     @property
@@ -278,8 +278,8 @@ class Derived(Protocol):
     def catch_up(self) -> bool: ...
 
 
-async def keep_up(
-    index: Derived,
+async def build_index(
+    index: DerivedIndex,
     executing: asyncio.Lock,
     in_thread: Callable[[Callable[[], bool]], asyncio.Future[bool]],
     part: str = "log index",

@@ -23,7 +23,7 @@ LISTED = (
     "governed",
     "legal_basis/",
 )
-REMEMBERED_MAX_NAMES = 20_000
+NAME_CACHE_SIZE = 20_000
 MAX_NAME_BYTES = 512
 
 
@@ -50,7 +50,7 @@ class RecordIndex:
 
     def added(self, names: Iterable[str]) -> None:
         """Cache names that have been written, so that they are not written again soon."""
-        if len(self._known) > REMEMBERED_MAX_NAMES:
+        if len(self._known) > NAME_CACHE_SIZE:
             self._known.clear()
         self._known.update(name for name in names if name.startswith(LISTED))
 

@@ -22,17 +22,17 @@ from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.statement import Statement, parse_statement, verify_statement
 from comity.nodes.execution.signature_process import CHUNK_STATEMENTS as PROCESS_CHUNK_STATEMENTS
-from comity.nodes.execution.signature_process import CheckingProcess, FindKey
+from comity.nodes.execution.signature_process import FindKey, SignatureCheckProcess
 from comity.nodes.metrics import Metrics
 
 CHUNK_STATEMENTS = 32
-REMEMBERED_MAX_STATEMENTS = 40_000
-REMEMBERED_MAX_BYTES = 64 * 1024 * 1024
+CACHE_MAX_STATEMENTS = 40_000
+CACHE_MAX_BYTES = 64 * 1024 * 1024
 CHECK_TIMEOUT_S = 5.0
-KNOWN_KEYS_MAX = 50_000
+KEY_CACHE_SIZE = 50_000
 
 
-class KnownKeys:
+class PublicKeyCache:
     """A cache of participants' decoded public keys, used by the checking threads.
 
     A kid always identifies the same key, so entries never go stale. Execution decides whether a key is authorised.
@@ -51,13 +51,13 @@ class KnownKeys:
             if found is None:
                 return None
             key = PublicKey.from_cose_key(found.cose_key)
-            if len(self._keys) >= KNOWN_KEYS_MAX:
+            if len(self._keys) >= KEY_CACHE_SIZE:
                 self._keys.clear()
             self._keys[kid] = key
         return key
 
 
-class Checked:
+class CheckedStatement:
     """The result of checking one statement in advance. One pool thread writes it; read it once `future` is done."""
 
     __slots__ = ("future", "malformed", "raw", "statement", "untrue", "verified_kid")
@@ -86,7 +86,7 @@ class Checked:
                 self.future.result(CHECK_TIMEOUT_S)
 
 
-class SignatureChecks:
+class SignatureChecker:
     """Verifies signatures ahead of execution and caches the results.
 
     Call `expect` and `forget` on the event loop. The executing thread may call `check`.
@@ -97,17 +97,17 @@ class SignatureChecks:
         find_key: FindKey,
         metrics: Metrics,
         pool: concurrent.futures.Executor,
-        processes: Sequence[CheckingProcess] = (),
+        processes: Sequence[SignatureCheckProcess] = (),
     ) -> None:
         """Create the checker. ``processes`` has one process per pool thread, or none if the threads do the checking."""
         self._find_key = find_key
         self._metrics = metrics
-        self._known: dict[bytes, Checked] = {}
+        self._known: dict[bytes, CheckedStatement] = {}
         self._known_bytes = 0
         self._running: set[concurrent.futures.Future[None]] = set()
         self._pool = pool
         self._processes = processes
-        self._idle_processes: queue.SimpleQueue[CheckingProcess] = queue.SimpleQueue()
+        self._idle_processes: queue.SimpleQueue[SignatureCheckProcess] = queue.SimpleQueue()
         for process in processes:
             self._idle_processes.put(process)
         self._chunk_statements = PROCESS_CHUNK_STATEMENTS if processes else CHUNK_STATEMENTS
@@ -115,10 +115,10 @@ class SignatureChecks:
     def __len__(self) -> int:
         return len(self._known)
 
-    def expect(self, raws: Iterable[bytes]) -> list[Checked]:
+    def expect(self, raws: Iterable[bytes]) -> list[CheckedStatement]:
         """Start checking the statements that are not cached yet, and return the entries of all of them, in order."""
-        result: list[Checked] = []
-        fresh: list[Checked] = []
+        result: list[CheckedStatement] = []
+        fresh: list[CheckedStatement] = []
         for raw in raws:
             checked = self._known.get(raw)
             if checked is not None and checked.abandoned:
@@ -126,7 +126,7 @@ class SignatureChecks:
                 self.forget([raw])
                 checked = None
             if checked is None:
-                checked = self._known[raw] = Checked(raw)
+                checked = self._known[raw] = CheckedStatement(raw)
                 self._known_bytes += len(raw)
                 fresh.append(checked)
             result.append(checked)
@@ -136,7 +136,7 @@ class SignatureChecks:
             self._running.add(future)
             for checked in chunk:
                 checked.future = future
-        while len(self._known) > REMEMBERED_MAX_STATEMENTS or self._known_bytes > REMEMBERED_MAX_BYTES:
+        while len(self._known) > CACHE_MAX_STATEMENTS or self._known_bytes > CACHE_MAX_BYTES:
             self.forget([next(iter(self._known))])
         return result
 
@@ -145,7 +145,7 @@ class SignatureChecks:
         self._running = {future for future in self._running if not future.done()}
         return not self._running
 
-    def known(self, raw: bytes) -> Checked | None:
+    def known(self, raw: bytes) -> CheckedStatement | None:
         return self._known.get(raw)
 
     def forget(self, raws: Iterable[bytes]) -> None:
@@ -154,11 +154,11 @@ class SignatureChecks:
             if self._known.pop(raw, None) is not None:
                 self._known_bytes -= len(raw)
 
-    def _check_chunk(self, chunk: Sequence[Checked]) -> None:
+    def _check_chunk(self, chunk: Sequence[CheckedStatement]) -> None:
         if not self._processes or not self._check_in_process(chunk):
             self._check_in_thread(chunk)
 
-    def _check_in_process(self, chunk: Sequence[Checked]) -> bool:
+    def _check_in_process(self, chunk: Sequence[CheckedStatement]) -> bool:
         """Check a chunk in a helper process. Return False if none was available or it failed."""
         try:
             process = self._idle_processes.get_nowait()
@@ -177,7 +177,7 @@ class SignatureChecks:
         self._metrics.signature_checks.labels("ahead").inc(sum(each.verified or bool(each.untrue) for each in found))
         return True
 
-    def _check_in_thread(self, chunk: Sequence[Checked]) -> None:
+    def _check_in_thread(self, chunk: Sequence[CheckedStatement]) -> None:
         checked_count = 0
         for checked in chunk:
             try:

@@ -51,11 +51,11 @@ FindKey = Callable[[str, bytes], PublicKey | None]
 MALFORMED, KEY_UNKNOWN, VERIFIED, UNTRUE = range(4)
 
 
-class Gone(Exception):
+class HelperProcessFailed(Exception):
     """The helper process has exited or broken the protocol."""
 
 
-class Looked:
+class SignatureCheckResult:
     """The result of parsing and verifying one statement in a helper process."""
 
     __slots__ = ("malformed", "statement", "untrue", "verified")
@@ -70,7 +70,7 @@ class Looked:
 # --- in the helper process --------------------------------------------------------------------------------------------
 
 
-def look(raw: bytes, keys: dict[bytes, PublicKey]) -> tuple[Any, ...]:
+def check_statement(raw: bytes, keys: dict[bytes, PublicKey]) -> tuple[Any, ...]:
     """Parse one statement and verify its signature, if its key is among ``keys``."""
     try:
         statement = parse_statement(raw)
@@ -90,7 +90,7 @@ def look(raw: bytes, keys: dict[bytes, PublicKey]) -> tuple[Any, ...]:
     return (VERIFIED, *fields)
 
 
-def answer_all(requests: IO[bytes], answers: IO[bytes]) -> None:
+def serve_requests(requests: IO[bytes], answers: IO[bytes]) -> None:
     """Respond to requests until the input ends."""
     keys: dict[bytes, PublicKey] = {}
     while True:
@@ -103,7 +103,7 @@ def answer_all(requests: IO[bytes], answers: IO[bytes]) -> None:
         for cose_key in cose_keys:
             key = PublicKey.from_cose_key(cose_key)
             keys[key.kid] = key
-        _write_frame(answers, [look(raw, keys) for raw in statements])
+        _write_frame(answers, [check_statement(raw, keys) for raw in statements])
 
 
 def _write_frame(stream: IO[bytes], value: Any) -> None:
@@ -116,13 +116,13 @@ def main() -> None:
     """Run the helper on standard input and output, ignoring signals that are meant for the validator."""
     for number in (signal.SIGINT, signal.SIGHUP):
         signal.signal(number, signal.SIG_IGN)
-    answer_all(sys.stdin.buffer, sys.stdout.buffer)
+    serve_requests(sys.stdin.buffer, sys.stdout.buffer)
 
 
 # --- in the validator -----------------------------------------------------------------------------------------------
 
 
-class CheckingProcess:
+class SignatureCheckProcess:
     """A handle on a helper process that checks signatures. It starts on first use; use from one thread at a time."""
 
     def __init__(
@@ -138,7 +138,7 @@ class CheckingProcess:
     def pid(self) -> int | None:
         return None if self._process is None else self._process.pid
 
-    def check(self, raws: Sequence[bytes], find_key: FindKey) -> list[Looked] | None:
+    def check(self, raws: Sequence[bytes], find_key: FindKey) -> list[SignatureCheckResult] | None:
         """Parse and check up to `CHUNK_STATEMENTS` statements. Return None if the helper fails.
 
         If ``find_key(issuer, kid)`` returns None, the statement is only parsed.
@@ -152,13 +152,13 @@ class CheckingProcess:
                 again, _ = self._ask([raws[number] for number in unknown], cose_keys)
                 for number, each in zip(unknown, again, strict=True):
                     looked[number] = each
-        except (Gone, OSError, ValueError, EOFError, TypeError, LookupError) as error:
+        except (HelperProcessFailed, OSError, ValueError, EOFError, TypeError, LookupError) as error:
             self._log.warning("checking_process_gone", reason=str(error), starts=self._starts)
             self.close()
             return None
         return looked
 
-    def _find(self, looked: Sequence[Looked], unknown: Sequence[int], find_key: FindKey) -> list[bytes]:
+    def _find(self, looked: Sequence[SignatureCheckResult], unknown: Sequence[int], find_key: FindKey) -> list[bytes]:
         found: dict[bytes, PublicKey] = {}
         for number in unknown:
             statement = looked[number].statement
@@ -168,19 +168,19 @@ class CheckingProcess:
                     found[statement.kid] = key
         return [key.cose_key for key in found.values()]
 
-    def _ask(self, raws: Sequence[bytes], cose_keys: list[bytes]) -> tuple[list[Looked], list[int]]:
+    def _ask(self, raws: Sequence[bytes], cose_keys: list[bytes]) -> tuple[list[SignatureCheckResult], list[int]]:
         process = self._running()
         if process.stdin is None or process.stdout is None:
-            raise Gone("it has no pipes")
+            raise HelperProcessFailed("it has no pipes")
         _write_frame(process.stdin, (list(raws), cose_keys))
         timeout_s = ANSWER_TIMEOUT_S if self._answered else FIRST_ANSWER_TIMEOUT_S
         answers = marshal.loads(_read_frame(process.stdout.fileno(), timeout_s))
         self._answered = True
         if type(answers) is not list or len(answers) != len(raws):
-            raise Gone(f"expected {len(raws)} answers")
+            raise HelperProcessFailed(f"expected {len(raws)} answers")
         looked, unknown = [], []
         for number, (raw, answer) in enumerate(zip(raws, answers, strict=True)):
-            each = Looked()
+            each = SignatureCheckResult()
             if answer[0] == MALFORMED:
                 each.malformed = Malformed(answer[1], answer[2])
             else:
@@ -196,7 +196,7 @@ class CheckingProcess:
     def _running(self) -> subprocess.Popen[bytes]:
         if self._process is None:
             if self._starts >= MAX_STARTS:
-                raise Gone("it has reached the restart limit")
+                raise HelperProcessFailed("it has reached the restart limit")
             self._starts += 1
             self._answered = False
             root = str(Path(comity.__file__).parents[1])
@@ -234,15 +234,15 @@ def _read_frame(descriptor: int, timeout_s: float) -> bytes:
     while len(data) < wanted:
         left_ms = (deadline_s - time.monotonic()) * 1000
         if left_ms <= 0 or not poll.poll(left_ms):
-            raise Gone(f"no answer within {timeout_s:g} s")
+            raise HelperProcessFailed(f"no answer within {timeout_s:g} s")
         piece = os.read(descriptor, wanted - len(data))
         if not piece:
-            raise Gone("it has exited")
+            raise HelperProcessFailed("it has exited")
         data += piece
         if wanted == LENGTH_BYTES == len(data):
             wanted += int.from_bytes(data, "big")
             if wanted > MAX_FRAME_BYTES:
-                raise Gone(f"answer is too long: expected at most {MAX_FRAME_BYTES} bytes, got {wanted}")
+                raise HelperProcessFailed(f"answer is too long: expected at most {MAX_FRAME_BYTES} bytes, got {wanted}")
     return bytes(data[LENGTH_BYTES:])
 
 

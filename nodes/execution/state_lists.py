@@ -40,7 +40,7 @@ from comity.ledger import cbor
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.store.interface import Store
-from comity.nodes.execution.log_index import Incomplete
+from comity.nodes.execution.log_index import IndexIncomplete
 from comity.nodes.execution.record_index import RecordIndex
 
 # Increase this when `contracts.queries.lists` or the keys above change: all lists are then rebuilt.
@@ -60,24 +60,24 @@ LARGE_BLOCK_RECORDS = 8
 # Limits deferred records, because the first reader waits until all of them are listed.
 WAITING_MAX_RECORDS = 4096
 # No record is deferred for this many blocks after a read: a minute or two on a busy network.
-ASKED_LATELY_BLOCKS = 1000
+RECENT_READ_BLOCKS = 1000
 PAGE_MAX_LISTED = 500
 COUNT_MAX = 10_000
-REMEMBERED_MAX_RECORDS = 8_192
-REMEMBERED_MAX_DECLARANTS = 16_384
+RECORD_CACHE_SIZE = 8_192
+DECLARANT_CACHE_SIZE = 16_384
 MAX_ROWS_BYTES = 64 * 1024
 _NUL = b"\x00"
 
 
 @dataclass(frozen=True, slots=True)
-class Listed:
+class ListedRecord:
     """A record on a page; `position` is where the next page begins."""
 
     key: str
     position: bytes
 
 
-class RecordsWait(Incomplete):
+class RecordsDeferred(IndexIncomplete):
     """Some records are deferred and not listed yet. Call `list_waiting`, then retry."""
 
 
@@ -164,7 +164,7 @@ class StateLists:
             self._waiting.move_to_end(key)
         for key in self._listed:
             self._waiting.pop(key, None)
-        if len(self._rows) + len(self._changed) > REMEMBERED_MAX_RECORDS:
+        if len(self._rows) + len(self._changed) > RECORD_CACHE_SIZE:
             self._rows.clear()
         self._rows.update(self._changed)
         self._begin()
@@ -221,7 +221,7 @@ class StateLists:
         if raw is None:
             return None
         declaration: Any = remembered(raw) or read_record("declaration", raw)[1]
-        if len(self._declarants) >= REMEMBERED_MAX_DECLARANTS:
+        if len(self._declarants) >= DECLARANT_CACHE_SIZE:
             self._declarants.clear()
         self._declarants[ucr] = str(declaration.declarant)
         return self._declarants[ucr]
@@ -251,14 +251,14 @@ class StateLists:
 
     def page(
         self, name: str, facets: Sequence[Sequence[str]], *, after: bytes = b"", limit: int, newest_first: bool = False
-    ) -> tuple[list[Listed], bool]:
+    ) -> tuple[list[ListedRecord], bool]:
         """Return a page of a list, without duplicates, and whether more follows. Raises Incomplete, Misuse.
 
         `facets` has the allowed values of each facet; an empty sequence allows any.
         """
         groups = self._checked_groups(name, facets)
         limit = min(limit, PAGE_MAX_LISTED)
-        found: list[Listed] = []
+        found: list[ListedRecord] = []
         last = b""
         for position in merge(*(self._rows_in(group, after, newest_first) for group in groups), reverse=newest_first):
             if position == last:  # the record matches in more than one group
@@ -266,7 +266,7 @@ class StateLists:
             if len(found) == limit:
                 return found, True
             last = position
-            found.append(Listed(_key_of(name, position), position))
+            found.append(ListedRecord(_key_of(name, position), position))
         return found, False
 
     def count(self, name: str, facets: Sequence[Sequence[str]], count_to: int) -> int:
@@ -288,12 +288,12 @@ class StateLists:
 
     def _begin_read(self) -> None:
         """Note a read, which stops records from being deferred for a while. Raises Incomplete."""
-        self._eager_until_block = self._blocks + ASKED_LATELY_BLOCKS
+        self._eager_until_block = self._blocks + RECENT_READ_BLOCKS
         if not self.complete:
-            raise Incomplete(self.covered, self._chain.size)
+            raise IndexIncomplete(self.covered, self._chain.size)
         # Check in this order: the executing thread moves records from the first to the second.
         if self._deferring or self._waiting:
-            raise RecordsWait(self.covered, self._chain.size)
+            raise RecordsDeferred(self.covered, self._chain.size)
 
     def _checked_groups(self, name: str, facets: Sequence[Sequence[str]]) -> Iterator[bytes]:
         self._begin_read()

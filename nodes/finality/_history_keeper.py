@@ -26,14 +26,14 @@ from comity.ledger.tlog.note import Note, NoteSignature, format_note, parse_note
 from comity.ledger.tlog.trust import TrustFile
 from comity.ledger.tlog.trust.history import KeyHistory, parse_history, signature_line, verify_history
 from comity.nodes.clock import Clock
-from comity.nodes.data_files import Files
+from comity.nodes.data_files import DataFiles
 from comity.nodes.finality._history_draft import HistoryDrafter
-from comity.nodes.finality.attestations import Refused
+from comity.nodes.finality.attestations import AttestationRefused
 from comity.nodes.membership.roster import Roster
 
 FILE_NAME = "key-history"
 MAX_RETRY_S = 30.0
-_FAILURES = (LedgerError, UnreadableRecord, Refused, KeyUnavailable, OSError)
+_FAILURES = (LedgerError, UnreadableRecord, AttestationRefused, KeyUnavailable, OSError)
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,7 +58,7 @@ class HistoryKeeper:
         drafter: HistoryDrafter,
         peers: HistoryPeers,
         clock: Clock,
-        files: Files,
+        files: DataFiles,
         data: Path,
     ) -> None:
         self._genesis = genesis
@@ -144,13 +144,15 @@ class HistoryKeeper:
         if not self._note or proposed.text() != self.history.text():
             # Until we have asked the peers, a pin that looks new to us may be an old one with another end.
             if self._fetched_at != self._roster.committed.number:
-                raise Refused("not_ready", "this validator has not compared key histories with its peers yet")
+                raise AttestationRefused(
+                    "not_ready", "this validator has not compared key histories with its peers yet"
+                )
             try:
                 accepted = self._drafter.accepts(proposed, self.history, self._clock.now_ms() // 1000)
             except (LedgerError, UnreadableRecord):
                 accepted = False
             if not accepted:
-                raise Refused("other_history", "our ledger gives another key history")
+                raise AttestationRefused("other_history", "our ledger gives another key history")
         return await self._peers.sign(text)
 
     def _draft(self) -> KeyHistory | None:
@@ -181,7 +183,7 @@ class HistoryKeeper:
         found: dict[str, bytes] = {}
 
         async def ask(name: str) -> None:
-            with suppress(Refused, KeyUnavailable, TimeoutError):
+            with suppress(AttestationRefused, KeyUnavailable, TimeoutError):
                 found[name] = await (self.answer(text) if name == self._peers.name else self._peers.ask(name, text))
 
         await asyncio.gather(*map(ask, names))

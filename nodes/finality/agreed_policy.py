@@ -17,7 +17,7 @@ from comity.ledger.tlog.agreed_cosigners import Agreed, parse_agreed, with_agree
 from comity.ledger.tlog.policy import Policy
 
 
-class AgreedPolicy:
+class AgreedPolicyReader:
     """Returns the agreed policy for extra cosignatures. Call it for each use: any block may change the policy.
 
     If another thread is writing a block, so that state and ledger disagree, the call returns the previous policy.

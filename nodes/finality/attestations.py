@@ -47,7 +47,7 @@ from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey
 from comity.ledger.tlog.policy import Policy
 from comity.ledger.tlog.receipt import Receipt, receipt_message, sign_receipt
 from comity.nodes.clock import Clock
-from comity.nodes.finality.final_state import FinalState, NotFinal
+from comity.nodes.finality.final_state import FinalStateUnavailable, FinalStateViews
 from comity.nodes.proto import peer_pb2
 
 # The largest difference between a pass's time and our clock at which we still sign it.
@@ -56,7 +56,7 @@ ANSWER_TIMEOUT_S = 2.0
 ROUNDS_MAX = 3
 PEER_MAX_PER_S = 300
 MAX_ANSWERING = 256
-MAX_REMEMBERED_SIGNATURES = 16_384
+SIGNATURE_CACHE_SIZE = 16_384
 MAX_DETAIL_CHARS = 500
 # A peer that refuses with these codes may have newer information, so no other peer is tried.
 DECISIVE = ("other_facts", "may_not_pass")
@@ -64,7 +64,7 @@ DECISIVE = ("other_facts", "may_not_pass")
 Signed = TypeVar("Signed")
 
 
-class Refused(Exception):
+class AttestationRefused(Exception):
     """A validator refuses to sign, and an immediate retry will not help. `code` classifies the reason."""
 
     def __init__(self, code: str, why: str) -> None:
@@ -72,7 +72,7 @@ class Refused(Exception):
         self.code = code
 
 
-class NotEnough(Exception):
+class NotEnoughSigners(Exception):
     """Too few validators could be reached to sign. `missing` names their authorities. The caller may retry."""
 
     def __init__(self, missing: Sequence[str], why: str) -> None:
@@ -81,7 +81,7 @@ class NotEnough(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class Surroundings:
+class AttesterContext:
     """What the attester needs from the validator: the voters, the policy and access to peers."""
 
     voters: Callable[[], dict[str, Member]]
@@ -103,9 +103,9 @@ class Attesting:
         origin: str,
         key: NoteSigner | None,
         chain: Chain,
-        final_state: FinalState,
+        final_state: FinalStateViews,
         clock: Clock,
-        around: Surroundings,
+        around: AttesterContext,
         *,
         answer_history: Callable[[bytes], Awaitable[bytes]] | None = None,
     ) -> None:
@@ -147,11 +147,11 @@ class Attesting:
         key = self._signing_key()
         final = self._chain.latest_final
         if final is None or size > final[0]:
-            raise Refused("not_final", f"size {size} is not final here yet")
+            raise AttestationRefused("not_final", f"size {size} is not final here yet")
         if size < 1 or self._chain.root_at(size) != root:
-            raise Refused("other_root", f"our tree of {size} entries has another root")
+            raise AttestationRefused("other_root", f"our tree of {size} entries has another root")
         if not isinstance(parse_entry(self._chain.entry(size - 1)), BlockRecord):
-            raise Refused("no_block", f"no block ends at {size}")
+            raise AttestationRefused("no_block", f"no block ends at {size}")
         self.made += 1
         signature = await self._run_signer(partial(sign_receipt, key, self._name, self._origin, root))
         return self._cache_signature(self._name, root, signature)
@@ -165,12 +165,14 @@ class Attesting:
     def _signing_key(self) -> NoteSigner:
         why = self._context.objection()
         if why is not None or self._key is None or self._name not in self._context.voters():
-            raise Refused("signs_nothing", why or f"{self._name} is no validator whose signature is valid here")
+            raise AttestationRefused(
+                "signs_nothing", why or f"{self._name} is no validator whose signature is valid here"
+            )
         return self._key
 
     def _cache_signature(self, name: str, root: bytes, signature: bytes) -> bytes:
         self._signatures[name, root] = signature
-        while len(self._signatures) > MAX_REMEMBERED_SIGNATURES:
+        while len(self._signatures) > SIGNATURE_CACHE_SIZE:
             self._signatures.popitem(last=False)
         return signature
 
@@ -180,7 +182,7 @@ class Attesting:
         There are as many as the policy requires or, if `party` is given, one from that authority.
         """
         if party and party not in {member.party for member in self._context.voters().values()}:
-            raise Refused("unknown_authority", f"no authority here is called {party[:MAX_DETAIL_CHARS]}")
+            raise AttestationRefused("unknown_authority", f"no authority here is called {party[:MAX_DETAIL_CHARS]}")
         size, root = final.size, final.root
         query = peer_pb2.AttestationQuery(receipt=peer_pb2.ReceiptQuery(size=size, root=root))
 
@@ -212,7 +214,7 @@ class Attesting:
                 signed = await self._gather(
                     query, partial(self._sign_pass, facts), partial(_check_pass, facts.encode()), {}
                 )
-            except Refused as error:
+            except AttestationRefused as error:
                 # The peers' state or ours has advanced: retry with the current facts.
                 if error.code not in ("other_facts", "not_final") or round_ == ROUNDS_MAX - 1:
                     raise
@@ -221,7 +223,7 @@ class Attesting:
             return CrossingPass(
                 facts, tuple((kid_of(voters[name].cosigner_key), signature) for name, signature in signed.items())
             )
-        raise Refused("other_facts", "the movement changes faster than a pass can be signed")
+        raise AttestationRefused("other_facts", "the movement changes faster than a pass can be signed")
 
     async def _facts(self, mrn: str) -> PassFacts:
         final = await self._final_state.latest()
@@ -234,12 +236,12 @@ class Attesting:
             as_of_s=self._clock.now_ms() // 1000,
         )
         if facts is None:
-            raise Refused("not_found", f"there is no movement {mrn}")
+            raise AttestationRefused("not_found", f"there is no movement {mrn}")
         refused = objections(facts)
         if refused:
-            raise Refused("may_not_pass", "; ".join(refused))
+            raise AttestationRefused("may_not_pass", "; ".join(refused))
         if len(facts.encode()) > MAX_PASS_BYTES // 2:
-            raise Refused("too_large", f"a pass of movement {mrn} would be too large")
+            raise AttestationRefused("too_large", f"a pass of movement {mrn} would be too large")
         return facts
 
     async def _sign_pass(self, facts: PassFacts) -> bytes:
@@ -257,7 +259,7 @@ class Attesting:
         )
         refused = ["the movement is gone"] if now is None else objections(now)
         if refused:
-            raise Refused("may_not_pass", f"as executed here, not final yet: {'; '.join(refused)}")
+            raise AttestationRefused("may_not_pass", f"as executed here, not final yet: {'; '.join(refused)}")
         return (await self._run_signer(partial(sign_pass, self._signing_key(), facts)))[1]
 
     async def _sign_peer_facts(self, payload: bytes) -> bytes:
@@ -265,21 +267,23 @@ class Attesting:
         facts = parse_facts(payload)
         apart_s = abs(self._clock.now_ms() // 1000 - facts.as_of_s)
         if apart_s > MAX_APART_S:
-            raise Refused(
+            raise AttestationRefused(
                 "clocks_apart", f"the time of the pass is {apart_s} s from our clock: at most {MAX_APART_S} s"
             )
         self._signing_key()
         final = await self._final_state.latest(facts.size)
         if facts.origin != self._origin or self._chain.root_at(facts.size) != facts.root:
-            raise Refused("other_root", f"our tree of {facts.size} entries has another root")
+            raise AttestationRefused("other_root", f"our tree of {facts.size} entries has another root")
         ours = pass_facts(
             final.state.get, facts.mrn, origin=facts.origin, size=facts.size, root=facts.root, as_of_s=facts.as_of_s
         )
         if ours != facts:
-            raise Refused("other_facts", f"as of size {final.size}, movement {facts.mrn} is not as the pass says")
+            raise AttestationRefused(
+                "other_facts", f"as of size {final.size}, movement {facts.mrn} is not as the pass says"
+            )
         refused = objections(facts)
         if refused:
-            raise Refused("may_not_pass", "; ".join(refused))
+            raise AttestationRefused("may_not_pass", "; ".join(refused))
         return await self._sign_pass(facts)
 
     # --- requests to peers --------------------------------------------------------------------------------------------
@@ -304,7 +308,7 @@ class Attesting:
                 signed = {self._name: await own(), **signed}
             except KeyUnavailable as error:
                 failed[self._name] = str(error)  # another validator of our authority may be able to sign
-        refusal: Refused | None = None
+        refusal: AttestationRefused | None = None
         while not self._enough(signed, party):
             ask = self._choose_peers(wanted, signed, failed, party)
             if not ask:
@@ -316,7 +320,7 @@ class Attesting:
                         raise answer
                     check(wanted[name], answer)
                     signed[name] = answer
-                except Refused as error:
+                except AttestationRefused as error:
                     if error.code in DECISIVE:
                         raise
                     refusal = error
@@ -329,7 +333,9 @@ class Attesting:
             raise refusal
         missing = sorted({m.party for m in wanted.values()} - {voters[name].party for name in signed})
         reasons = "; ".join(f"{name}: {why}" for name, why in failed.items())
-        raise NotEnough(missing, reasons or f"no validator of {', '.join(missing) or 'an authority'} can be asked")
+        raise NotEnoughSigners(
+            missing, reasons or f"no validator of {', '.join(missing) or 'an authority'} can be asked"
+        )
 
     def _enough(self, names: Iterable[str], party: str) -> bool:
         names = list(names)
@@ -381,7 +387,7 @@ class Attesting:
         finally:
             del self._waiting[number]
         if answer.refused:
-            raise Refused(answer.refused, f"{name}: {answer.detail[:MAX_DETAIL_CHARS]}")
+            raise AttestationRefused(answer.refused, f"{name}: {answer.detail[:MAX_DETAIL_CHARS]}")
         return answer.signature
 
     # --- requests from peers ------------------------------------------------------------------------------------------
@@ -419,12 +425,12 @@ class Attesting:
             elif what == "key_history" and self.answer_history is not None:
                 signature = await self.answer_history(query.key_history)
             else:
-                raise Refused("unknown", "this release does not support the requested kind of attestation")
+                raise AttestationRefused("unknown", "this release does not support the requested kind of attestation")
             self._answer(peer, query.number, signature=signature)
         except KeyUnavailable as error:
             self._answer(peer, query.number, refused="signs_nothing", detail=str(error)[:MAX_DETAIL_CHARS])
-        except (Refused, NotFinal, Malformed) as error:
-            code = "not_final" if isinstance(error, NotFinal) else error.code
+        except (AttestationRefused, FinalStateUnavailable, Malformed) as error:
+            code = "not_final" if isinstance(error, FinalStateUnavailable) else error.code
             self._answer(peer, query.number, refused=code, detail=str(error)[:MAX_DETAIL_CHARS])
         except Exception:
             # A local fault: the peer tries another validator.

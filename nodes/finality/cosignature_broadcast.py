@@ -16,8 +16,8 @@ from typing import Protocol
 
 from comity.ledger.tlog.membership import Role
 from comity.ledger.tlog.note import NoteSignature
-from comity.nodes.finality.cosigning import Finality, Signed
-from comity.nodes.membership.own_role import Participation
+from comity.nodes.finality.cosigning import FinalityTracker, SignedCheckpoint
+from comity.nodes.membership.own_role import MembershipView
 from comity.nodes.ordering.raft_ordering import RaftOrdering
 from comity.nodes.transport import codec as wire
 from comity.nodes.transport._interface import Transport
@@ -35,15 +35,15 @@ class _SignatureRecorder(Protocol):
 LATE_S = 0.15
 
 
-class Publishing:
+class CosignatureBroadcaster:
     """Sends this validator's cosignatures to the peers that need them. Use on the event loop."""
 
     def __init__(
         self,
         name: str,
         authority: str,
-        finality: Finality,
-        participation: Participation,
+        finality: FinalityTracker,
+        participation: MembershipView,
         ordering: RaftOrdering,
         transport: Transport,
         recollection: _SignatureRecorder,
@@ -57,7 +57,7 @@ class Publishing:
         self._recollection = recollection
         self._late_scheduled = False
 
-    def publish(self, signed: Signed) -> None:
+    def publish(self, signed: SignedCheckpoint) -> None:
         """Record our signature of a checkpoint and send it, immediately or after `LATE_S`."""
         self._recollection.signed(signed.checkpoint.size, signed.lines)
         self._finality.signed(signed.checkpoint, signed.lines)
@@ -67,7 +67,7 @@ class Publishing:
             self._late_scheduled = True
             asyncio.get_running_loop().call_later(LATE_S, self._publish_late)
 
-    def remind_of_us(self) -> None:
+    def broadcast_latest(self) -> None:
         """Broadcast our newest cosignature, so that peers can reveal a rollback of our data later.
 
         See `nodes.storage.rollback_detector`.

@@ -4,9 +4,9 @@ A validator signs each ledger size at most once. It writes the size, root and ti
 the same atomic batch as the block, and only then signs. Ed25519 is deterministic, so signing again after a crash gives
 the same bytes. `Cosigner` refuses to sign anything that contradicts its last intent.
 
-`Finality` collects valid signatures by known keys, for sizes that this validator has executed itself. A checkpoint is
-final when the policy's quorum has cosigned it and the log key of every authority has signed it. A valid signature of a
-different root at an executed size is a `Divergence`, and is kept as evidence for people to judge.
+`FinalityTracker` collects valid signatures by known keys, for sizes that this validator has executed itself. A
+checkpoint is final when the policy's quorum has cosigned it and the log key of every authority has signed it. A valid
+signature of a different root at an executed size is a `Divergence`, and is kept as evidence for people to judge.
 
 Which log keys are valid depends on the height (`contracts.governance.authority_keys`). While an old and a new log key
 overlap, a validator that has both signs with both, so that old and new policy files both work. A signature by a log key
@@ -40,12 +40,12 @@ ROOT_BYTES = 32
 MAX_LINE_BYTES = 128
 
 
-class Contradiction(LedgerError):
+class ConflictingSignature(LedgerError):
     """A signature would contradict an earlier signature of this validator."""
 
 
 @dataclass(frozen=True, slots=True)
-class Intent:
+class SigningIntent:
     """The size, root and time of a signature, stored before the signature is made."""
 
     size: int
@@ -56,14 +56,14 @@ class Intent:
         return cbor.encode({"root": self.root, "size": self.size, "time_s": self.time_s})
 
     @classmethod
-    def decode(cls, data: bytes) -> Intent:
+    def decode(cls, data: bytes) -> SigningIntent:
         """Decode a stored intent. Raises UnknownDurableState."""
         what = "record of what was signed"
         return cls(**read_small_record(data, what, MAX_INTENT_BYTES, size=int, root=bytes, time_s=int))
 
 
 @dataclass(frozen=True, slots=True)
-class Signed:
+class SignedCheckpoint:
     """A checkpoint with this validator's signature lines."""
 
     checkpoint: Checkpoint
@@ -81,7 +81,7 @@ class Cosigner:
         name: str,
         key: NoteSigner | None,
         log_keys: Sequence[NoteSigner],
-        last: Intent | None,
+        last: SigningIntent | None,
         *,
         not_before_s: int = 0,
     ) -> None:
@@ -95,17 +95,17 @@ class Cosigner:
         self._log_keys = tuple(log_keys)
         self.intent = last
 
-    def intend(self, checkpoint: Checkpoint, now_s: int) -> Intent:
+    def intend(self, checkpoint: Checkpoint, now_s: int) -> SigningIntent:
         """Return the intent to store before signing. Its time never goes back, even if the clock does."""
         last = self.intent
         if last is not None and checkpoint.size <= last.size:
-            raise Contradiction(f"size {checkpoint.size} cannot be signed: {last.size} was signed before")
-        return Intent(
+            raise ConflictingSignature(f"size {checkpoint.size} cannot be signed: {last.size} was signed before")
+        return SigningIntent(
             checkpoint.size, checkpoint.root, max(now_s, self._not_before_s, 0 if last is None else last.time_s)
         )
 
     def sign(
-        self, checkpoint: Checkpoint, intent: Intent, counting: Container[bytes] | None = None
+        self, checkpoint: Checkpoint, intent: SigningIntent, counting: Container[bytes] | None = None
     ) -> tuple[NoteSignature, ...]:
         """Return the log signatures and our cosignature of a checkpoint. `intent` must be on disk.
 
@@ -113,13 +113,13 @@ class Cosigner:
         cosignature is still made, because another validator of our authority may have a valid log key.
         """
         if (intent.size, intent.root) != (checkpoint.size, checkpoint.root):
-            raise Contradiction(
+            raise ConflictingSignature(
                 f"the intent is to sign size {intent.size} with root {intent.root.hex()}, "
                 f"the ledger has size {checkpoint.size} with root {checkpoint.root.hex()}"
             )
         last = self.intent
         if last is not None and (intent.size < last.size or (intent.size == last.size and intent != last)):
-            raise Contradiction(f"the intent to sign size {intent.size} contradicts that of size {last.size}")
+            raise ConflictingSignature(f"the intent to sign size {intent.size} contradicts that of size {last.size}")
         if self._key is None or not self._log_keys:
             raise Misuse(f"{self._name} has no keys to sign with, and must not be asked to sign")
         self.intent = intent
@@ -165,14 +165,14 @@ class _PendingCheckpoint:
 
 
 @dataclass(slots=True)
-class AuthorityTimes:
+class LatestCosignature:
     """The newest size that an authority is known to have cosigned, and the time in that cosignature."""
 
     size: int = 0
     time_s: int = 0
 
 
-class Finality:
+class FinalityTracker:
     """Collects and verifies signatures of checkpoints, and determines which are final. Use on the event loop."""
 
     def __init__(
@@ -203,7 +203,7 @@ class Finality:
         self._roots: collections.OrderedDict[int, bytes] = collections.OrderedDict()
         self._early: dict[str, collections.OrderedDict[int, tuple[bytes, tuple[NoteSignature, ...]]]] = {}
         self._executed = 0
-        self.times = {name: AuthorityTimes() for name in self._authorities}
+        self.times = {name: LatestCosignature() for name in self._authorities}
         self.final_size = 0
         self.final_note = final_note
         self.final_lines: tuple[NoteSignature, ...] = ()

@@ -22,14 +22,14 @@ from pathlib import Path
 import structlog
 
 from comity.ledger.tlog.policy import Policy
-from comity.nodes.data_files import Files
+from comity.nodes.data_files import DataFiles
 from comity.nodes.finality.cosigning import Divergence
-from comity.nodes.finality.evidence_store import Bundles
+from comity.nodes.finality.evidence_store import EvidenceStore
 from comity.nodes.metrics import Metrics
 
 PATIENCE_S = 5.0
 # Polls are a second apart. Any gap beyond this is taken for a stall of this process, and does not count.
-LOOK_MAX_S = 2.0
+POLL_GAP_MAX_S = 2.0
 # The first and the longest pause before resuming after a halt in doubt.
 PAUSE_FIRST_S = 5.0
 PAUSE_LAST_S = 600.0
@@ -38,14 +38,14 @@ LIES_MAX = 16
 _QUORUM = "a quorum"
 
 
-class Divergences:
+class DivergenceMonitor:
     """Tracks divergent signatures and decides whether this validator must halt. Use on the event loop.
 
     `add` returns a reason to halt permanently, and `verdict` a reason to halt in doubt.
     """
 
     def __init__(
-        self, policy: Policy, directory: Path, metrics: Metrics, files: Files, bundles: Bundles | None = None
+        self, policy: Policy, directory: Path, metrics: Metrics, files: DataFiles, bundles: EvidenceStore | None = None
     ) -> None:
         self._policy = policy
         self._bundles = bundles
@@ -73,7 +73,7 @@ class Divergences:
     def _running_time(self, now_s: float) -> float:
         """Return how long this process has been running, without stalls."""
         if self._polled_s is not None:
-            self._running_s += min(now_s - self._polled_s, LOOK_MAX_S)
+            self._running_s += min(now_s - self._polled_s, POLL_GAP_MAX_S)
         self._polled_s = now_s
         return self._running_s
 
@@ -126,7 +126,7 @@ class Divergences:
                 )
         return None
 
-    def may_go_on(self, heard: Iterable[str], now_s: float) -> bool:
+    def may_resume(self, heard: Iterable[str], now_s: float) -> bool:
         """Return whether to resume after a halt in doubt. Call once a second.
 
         `heard` has the reachable validators, including this one. If our root is right, those that have not contradicted

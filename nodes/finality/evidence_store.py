@@ -30,17 +30,17 @@ from comity.ledger.tlog.checkpoint import log_verifier
 from comity.ledger.tlog.entry import Genesis
 from comity.ledger.tlog.note import ED25519, parse_note
 from comity.ledger.tlog.policy import Log, Policy, Witness, format_policy
-from comity.nodes.data_files import Files
-from comity.nodes.finality.cosigning import Finality
+from comity.nodes.data_files import DataFiles
+from comity.nodes.finality.cosigning import FinalityTracker
 
 NOTE_SUFFIX = ".note"
-SIGNED, FINAL, OWN_WORDS = 1, 2, 3
+SIGNED, FINAL, SELF_CONTRADICTION = 1, 2, 3
 # The most files read from the folder at startup. A validator writes far fewer.
 MAX_READ = 1024
 
 
 @dataclass(frozen=True, slots=True)
-class Kept:
+class StoredBundle:
     """A stored evidence bundle. `words` is its readable summary."""
 
     raw: bytes
@@ -49,16 +49,16 @@ class Kept:
     strength: int
 
 
-class Bundles:
+class EvidenceStore:
     """Builds and stores evidence bundles. Use on the event loop. `policy` returns the current finality policy."""
 
     def __init__(
         self,
         genesis: Genesis,
         directory: Path,
-        files: Files,
+        files: DataFiles,
         chain: Chain,
-        finality: Finality,
+        finality: FinalityTracker,
         policy: Callable[[], Policy],
     ) -> None:
         self._genesis = genesis
@@ -70,7 +70,7 @@ class Bundles:
         self._log = structlog.get_logger().bind(part="evidence")
         # Notes with divergent roots, and the bundles built from them, by file stem.
         self._divergent: dict[str, SignedHead] = {}
-        self.kept: dict[str, Kept] = {}
+        self.kept: dict[str, StoredBundle] = {}
         self._read_folder()
 
     def add(self, note_path: Path, note: bytes) -> None:
@@ -82,7 +82,7 @@ class Bundles:
         """Build or strengthen the bundles for which a better checkpoint is now available. Call periodically."""
         for stem, lie in self._divergent.items():
             kept = self.kept.get(stem)
-            if kept is not None and kept.strength == OWN_WORDS:
+            if kept is not None and kept.strength == SELF_CONTRADICTION:
                 continue
             self._watch(lie)
             try:
@@ -121,7 +121,7 @@ class Bundles:
         for line in parse_note(lie.note).signatures:
             note = self._finality.vouched(line.name, size)
             if note is not None:
-                found.append((SignedHead(note), OWN_WORDS))
+                found.append((SignedHead(note), SELF_CONTRADICTION))
         final = self._chain.cosigned_at_or_after(size)
         if final is not None:
             found.append((SignedHead(final[1]), FINAL))
@@ -134,7 +134,7 @@ class Bundles:
         raw = found.encode()
         path = self._directory / f"{stem}{SUFFIX}"
         self._files.keep(path, raw)
-        self.kept[stem] = Kept(raw, found, report.words, strength)
+        self.kept[stem] = StoredBundle(raw, found, report.words, strength)
         self._log.error("evidence", bundle=str(path), id=found.id, claim=found.claim.value, says=report.words)
 
     def _outsider_policy(self) -> bytes:
@@ -171,7 +171,7 @@ class Bundles:
                 elif name.endswith(SUFFIX):
                     raw = self._files.read(path)
                     report = check_evidence([self._outsider_policy()], raw)
-                    self.kept[path.stem] = Kept(raw, decode_evidence(raw), report.words, _strength(report))
+                    self.kept[path.stem] = StoredBundle(raw, decode_evidence(raw), report.words, _strength(report))
             except (OSError, Malformed) as error:
                 self._log.error("evidence_not_read", file=str(path), reason=str(error))
 
@@ -180,5 +180,5 @@ def _strength(report: EvidenceReport) -> int:
     """Rate a bundle. Two signatures by a log key are not the strongest case, because validators share that key."""
     validators = {name for each in report.signers for key, name in each.names.items() if key.algorithm != ED25519}
     if validators & set(report.accused):
-        return OWN_WORDS
+        return SELF_CONTRADICTION
     return FINAL if any(signers.final for signers in report.signers) else SIGNED

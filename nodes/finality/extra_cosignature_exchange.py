@@ -20,10 +20,10 @@ from comity.ledger.tlog.note import NoteSignature
 from comity.ledger.tlog.policy import Policy, Witness
 from comity.nodes.clock import Clock
 from comity.nodes.config import ValidatorConfig
-from comity.nodes.finality.agreed_policy import AgreedPolicy
-from comity.nodes.finality.extra_cosignatures import Draft, Further
-from comity.nodes.finality.witness_client import Answer, Feed, NoAnswer
-from comity.nodes.membership.identity import Identity
+from comity.nodes.finality.agreed_policy import AgreedPolicyReader
+from comity.nodes.finality.extra_cosignatures import CosignatureDraft, ExtraCosignatureCollector
+from comity.nodes.finality.witness_client import WitnessClient, WitnessRequestFailed, WitnessResponse
+from comity.nodes.membership.identity import ValidatorIdentity
 from comity.nodes.transport import codec as wire
 from comity.nodes.transport._interface import Transport
 
@@ -36,22 +36,22 @@ class _Machine(Protocol):
 
     def executor(self, threads: int, name: str) -> Executor: ...
 
-    def post(self, url: str, body: bytes) -> Answer: ...
+    def post(self, url: str, body: bytes) -> WitnessResponse: ...
 
 
 # Interval between checks for witnesses that are due and drafts that lack a signature.
-LOOK_S = 1.0
+POLL_S = 1.0
 # How many witnesses are contacted in parallel when the ledger, not a file, defines them.
 AGREED_WITNESSES_AT_ONCE = 4
 
 
-class FurtherExchange:
+class ExtraCosignatureExchange:
     """Requests extra cosignatures from witnesses and exchanges them with peers. Use on the event loop."""
 
     def __init__(
         self,
-        further: Further,
-        feeds: dict[str, Feed],
+        further: ExtraCosignatureCollector,
+        feeds: dict[str, WitnessClient],
         interval_s: int,
         clock: Clock,
         transport: Transport,
@@ -60,7 +60,7 @@ class FurtherExchange:
         on_refused: Callable[[str, str], None] = lambda _peer, _what: None,
         *,
         from_size: Callable[[], int] = lambda: 0,
-        new_feed: Callable[[str], Feed] | None = None,
+        new_feed: Callable[[str], WitnessClient] | None = None,
     ) -> None:
         """Create the exchange.
 
@@ -86,7 +86,7 @@ class FurtherExchange:
         """Collect extra cosignatures until cancelled."""
         try:
             while True:
-                await asyncio.sleep(min(LOOK_S, self._interval_s))
+                await asyncio.sleep(min(POLL_S, self._interval_s))
                 try:
                     await self._round()
                 except StoreUnavailable as error:
@@ -115,7 +115,7 @@ class FurtherExchange:
             if each.name not in self._requests:
                 self._requests[each.name] = asyncio.create_task(self._ask(each, draft))
         if self._requests:
-            await asyncio.wait(list(self._requests.values()), timeout=LOOK_S)
+            await asyncio.wait(list(self._requests.values()), timeout=POLL_S)
             self._reap_requests()
 
     def _follow(self, policy: Policy) -> None:
@@ -135,11 +135,11 @@ class FurtherExchange:
                 del self._requests[name]
                 task.result()
 
-    async def _ask(self, witness: Witness, draft: Draft) -> None:
+    async def _ask(self, witness: Witness, draft: CosignatureDraft) -> None:
         feed, cosigner = self._feeds[witness.name], self.further.cosigners[witness.name]
         try:
             lines = await asyncio.get_running_loop().run_in_executor(self._thread, feed.ask, draft)
-        except NoAnswer as error:
+        except WitnessRequestFailed as error:
             feed.failed(self._clock.monotonic_s())
             if cosigner.trouble != str(error):
                 self._log.warning("witness_refused", witness=witness.name, reason=str(error))
@@ -170,15 +170,15 @@ class FurtherExchange:
         if answer is not None:
             self._broadcast(answer)
 
-    def _broadcast(self, draft: Draft) -> None:
+    def _broadcast(self, draft: CosignatureDraft) -> None:
         if draft.further:
             checkpoint = draft.checkpoint
             self._transport.broadcast(wire.to_cosignatures(checkpoint.size, checkpoint.root, draft.all_lines()))
 
 
-def further_exchange(
+def make_extra_cosignature_exchange(
     config: ValidatorConfig,
-    identity: Identity,
+    identity: ValidatorIdentity,
     chain: Chain,
     store: Store,
     environment: _Machine,
@@ -186,7 +186,7 @@ def further_exchange(
     present: Callable[[], Policy | None],
     members: Callable[[], Policy],
     on_refused: Callable[[str, str], None] = lambda _peer, _what: None,
-) -> FurtherExchange | None:
+) -> ExtraCosignatureExchange | None:
     """Create the exchange that the configuration asks for, or return None if it asks for no extra cosignatures.
 
     With a policy file, `present` returns that policy adapted to the current validators. Without one, the policy agreed
@@ -196,18 +196,18 @@ def further_exchange(
     if entry is None:
         return None
 
-    def new_feed(url: str) -> Feed:
-        return Feed(url, chain, environment.post)
+    def new_feed(url: str) -> WitnessClient:
+        return WitnessClient(url, chain, environment.post)
 
     policy = identity.further_policy
-    agreed = AgreedPolicy(chain, members) if policy is None else None
+    agreed = AgreedPolicyReader(chain, members) if policy is None else None
     # A policy agreed on the ledger is read later, in the first round.
-    further = Further(config.name, chain, store, policy or identity.policy, identity.further_keys)
+    further = ExtraCosignatureCollector(config.name, chain, store, policy or identity.policy, identity.further_keys)
     feeds = (
         {} if policy is None else {each.name: new_feed(each.url) for each in policy.witnesses if each.url is not None}
     )
     thread = environment.executor(max(1, len(feeds)) if agreed is None else AGREED_WITNESSES_AT_ONCE, "witnesses")
-    return FurtherExchange(
+    return ExtraCosignatureExchange(
         further,
         feeds,
         entry.interval_s,

@@ -28,9 +28,9 @@ from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body
 from comity.ledger.tlog.cosignature import SubtreeCosigner, verify_cosignature
 from comity.ledger.tlog.note import MAX_NOTE_SIGNATURES, Note, NoteSignature, format_note, parse_note
 from comity.ledger.tlog.policy import Policy, Witness
-from comity.nodes.membership.member_policy import further_witnesses
+from comity.nodes.membership.member_policy import extra_cosigners
 
-FURTHER_KEY = b"node/further/"
+EXTRA_COSIGNATURES_KEY = b"node/further/"
 MAX_DRAFTS = 8
 # The shortest interval between signing checkpoints that peers propose, because each costs a signature.
 MIN_ANSWER_S = 0.2
@@ -38,7 +38,7 @@ Line = tuple[str, bytes]
 
 
 @dataclass(slots=True)
-class Cosigner:
+class ExtraCosignerStatus:
     """The latest signature and the latest problem of an extra cosigner."""
 
     name: str
@@ -48,17 +48,17 @@ class Cosigner:
 
 
 @dataclass(frozen=True, slots=True)
-class Health:
+class ExtraCosignatureHealth:
     """How far behind the extra cosigners are."""
 
     size: int
     # Age, by block time, of the oldest final entry that lacks the required extra cosignatures; 0 if there is none.
     lag_ms: int
-    cosigners: tuple[Cosigner, ...]
+    cosigners: tuple[ExtraCosignerStatus, ...]
 
 
 @dataclass(slots=True)
-class Draft:
+class CosignatureDraft:
     """A final checkpoint whose extra cosignatures are being collected."""
 
     checkpoint: Checkpoint
@@ -77,7 +77,7 @@ class Draft:
         return (*self.lines, *self.further.values())
 
 
-class Further:
+class ExtraCosignatureCollector:
     """Collects, verifies and stores the extra cosignatures of final checkpoints. Use on the event loop."""
 
     def __init__(
@@ -97,11 +97,11 @@ class Further:
         # The number of invalid lines by known keys.
         self.refused = 0
         self._witnesses: dict[Line, Witness] = {}
-        self._drafts: collections.OrderedDict[int, Draft] = collections.OrderedDict()
+        self._drafts: collections.OrderedDict[int, CosignatureDraft] = collections.OrderedDict()
         self._last_time_s = 0
         self._answered_s: float | None = None
         self._interval_s = MIN_ANSWER_S
-        self.cosigners: dict[str, Cosigner] = {}
+        self.cosigners: dict[str, ExtraCosignerStatus] = {}
         # Stored notes of smaller sizes were accepted under an earlier policy.
         self._from_size = 0
         self._load_witnesses()
@@ -121,17 +121,17 @@ class Further:
 
     def _load_witnesses(self) -> None:
         """Load the policy's extra cosigners, keeping the status of those whose key is unchanged."""
-        found = {(each.key.name, each.key.key_id): each for each in further_witnesses(self._policy)}
+        found = {(each.key.name, each.key.key_id): each for each in extra_cosigners(self._policy)}
         kept = {each.name for line, each in found.items() if self._witnesses.get(line) == each}
         self._witnesses = found
         self.cosigners = {
-            each.name: self.cosigners[each.name] if each.name in kept else Cosigner(each.name)
+            each.name: self.cosigners[each.name] if each.name in kept else ExtraCosignerStatus(each.name)
             for each in found.values()
         }
 
     # --- collecting --------------------------------------------------------------------------------------------------
 
-    def begin(self, monotonic_s: float, now_s: int, interval_s: float) -> Draft | None:
+    def begin(self, monotonic_s: float, now_s: int, interval_s: float) -> CosignatureDraft | None:
         """Return the draft of the newest final checkpoint. Return None if there is none, or one was started too
         recently.
         """
@@ -151,7 +151,7 @@ class Further:
 
     def receive(
         self, size: int, root: bytes, lines: Sequence[NoteSignature], monotonic_s: float, now_s: int
-    ) -> Draft | None:
+    ) -> CosignatureDraft | None:
         """Process signature lines for a checkpoint. Return its draft if that should be broadcast."""
         if not any((line.name, line.key_id) in self._witnesses for line in lines) or len(lines) > MAX_NOTE_SIGNATURES:
             return None
@@ -173,7 +173,7 @@ class Further:
             return draft if self._has_own(draft) else None
         return draft if self._should_resend(draft, lines, monotonic_s) else None
 
-    def _should_resend(self, draft: Draft, lines: Iterable[NoteSignature], monotonic_s: float) -> bool:
+    def _should_resend(self, draft: CosignatureDraft, lines: Iterable[NoteSignature], monotonic_s: float) -> bool:
         """Return whether to send our complete draft to a peer that lacks some lines. Nothing else would resend it."""
         if not self.is_complete(draft) or draft.further.keys() <= {(line.name, line.key_id) for line in lines}:
             return False
@@ -200,7 +200,7 @@ class Further:
 
     def _open(
         self, size: int, root: bytes, lines: Sequence[NoteSignature], monotonic_s: float, now_s: int
-    ) -> Draft | None:
+    ) -> CosignatureDraft | None:
         checkpoint = Checkpoint(self._chain.genesis.origin, size, root)
         body = checkpoint_body(checkpoint)
         base = tuple(line for line in lines if (line.name, line.key_id) not in self._witnesses)
@@ -210,7 +210,7 @@ class Further:
             return None
         if result.log is None:
             return None
-        draft = Draft(checkpoint, body, base, frozenset(result.signed), monotonic_s)
+        draft = CosignatureDraft(checkpoint, body, base, frozenset(result.signed), monotonic_s)
         self._drafts[size] = draft
         while len(self._drafts) > MAX_DRAFTS:
             self._drafts.popitem(last=False)
@@ -221,11 +221,11 @@ class Further:
             self.add(draft, [each.cosign(self._name, checkpoint, time_s) for each in self._keys])
         return draft
 
-    def _has_own(self, draft: Draft) -> bool:
+    def _has_own(self, draft: CosignatureDraft) -> bool:
         own = (each.verifier(self._name) for each in self._keys)
         return any((key.name, key.key_id) in draft.further for key in own)
 
-    def add(self, draft: Draft, lines: Iterable[NoteSignature]) -> bool:
+    def add(self, draft: CosignatureDraft, lines: Iterable[NoteSignature]) -> bool:
         """Verify and add the lines of extra cosigners, ignoring others. Return whether any was new."""
         grown = False
         for key, line in {(line.name, line.key_id): line for line in lines}.items():
@@ -246,24 +246,24 @@ class Further:
         self._store_if_satisfied(draft)
         return grown
 
-    def _satisfied(self, draft: Draft) -> bool:
+    def _satisfied(self, draft: CosignatureDraft) -> bool:
         names = {self._witnesses[line].name for line in draft.further}
         return self._policy.quorum_met_by(draft.signed | names)
 
-    def _store_if_satisfied(self, draft: Draft) -> None:
+    def _store_if_satisfied(self, draft: CosignatureDraft) -> None:
         """Store the draft with all its lines, once they satisfy the policy. Raises StoreUnavailable."""
         if len(draft.further) == draft.kept or not self._satisfied(draft):
             return
         note = format_note(Note(draft.body, draft.all_lines()[:MAX_NOTE_SIGNATURES]))
         # No sync is needed: cosignatures can be requested again.
-        self._store.write({FURTHER_KEY + draft.checkpoint.size.to_bytes(8, "big"): note}, sync=False)
+        self._store.write({EXTRA_COSIGNATURES_KEY + draft.checkpoint.size.to_bytes(8, "big"): note}, sync=False)
         draft.kept = len(draft.further)
 
-    def is_complete(self, draft: Draft) -> bool:
+    def is_complete(self, draft: CosignatureDraft) -> bool:
         """Return whether every extra cosigner has signed the draft."""
         return len(draft.further) == len(self._witnesses)
 
-    def unsigned(self, draft: Draft) -> list[Witness]:
+    def unsigned(self, draft: CosignatureDraft) -> list[Witness]:
         """Return the witnesses with a URL that have not signed this draft yet."""
         return [each for line, each in self._witnesses.items() if each.url is not None and line not in draft.further]
 
@@ -273,20 +273,20 @@ class Further:
         """Return the size and note of the first checkpoint of at least `size` that satisfies the policy, or None."""
         if not self.asked:
             return None
-        start = FURTHER_KEY + max(size, self._from_size).to_bytes(8, "big")
-        return _read(next(self._store.iterate(start, FURTHER_KEY + b"\xff" * 9), None))
+        start = EXTRA_COSIGNATURES_KEY + max(size, self._from_size).to_bytes(8, "big")
+        return _read(next(self._store.iterate(start, EXTRA_COSIGNATURES_KEY + b"\xff" * 9), None))
 
     @property
     def newest(self) -> tuple[int, bytes] | None:
         """Size and note of the newest checkpoint that satisfies the policy, or None."""
         if not self.asked:
             return None
-        start = FURTHER_KEY + self._from_size.to_bytes(8, "big")
-        return _read(next(self._store.iterate(start, FURTHER_KEY + b"\xff" * 9, reverse=True), None))
+        start = EXTRA_COSIGNATURES_KEY + self._from_size.to_bytes(8, "big")
+        return _read(next(self._store.iterate(start, EXTRA_COSIGNATURES_KEY + b"\xff" * 9, reverse=True), None))
 
     # --- monitoring ---------------------------------------------------------------------------------------------------
 
-    def health(self, now_ms: int) -> Health:
+    def health(self, now_ms: int) -> ExtraCosignatureHealth:
         """Return how many entries have the required extra cosignatures, and how long the next final entry has
         waited.
         """
@@ -295,7 +295,7 @@ class Further:
         first = max(size, 1)  # the genesis record is in no block
         waits = final is not None and first < final[0]
         lag_ms = max(0, now_ms - self._chain.block_of(first).time_ms) if waits else 0
-        return Health(size, lag_ms, tuple(self.cosigners.values()))
+        return ExtraCosignatureHealth(size, lag_ms, tuple(self.cosigners.values()))
 
 
 def _read(found: tuple[bytes, bytes] | None) -> tuple[int, bytes] | None:

@@ -5,7 +5,7 @@ block that is not final yet, and for the newest final one. Views are LevelDB sna
 values overwritten meanwhile. At most `MAX_VIEWS` are kept, and only for `WANTED_S` after the last request for a proof.
 
 `latest` returns a checkpoint and the state of the same block. The checkpoint is final and stored here, and the state
-matches the root in its block record. If no such checkpoint becomes final in time, it raises `NotFinal`.
+matches the root in its block record. If no such checkpoint becomes final in time, it raises `FinalStateUnavailable`.
 """
 
 from __future__ import annotations
@@ -28,12 +28,12 @@ from comity.nodes.clock import Clock
 WANTED_S = 10.0
 MAX_VIEWS = 64
 WAIT_S = 2.0
-LOOK_AGAIN_S = 0.02
+POLL_S = 0.02
 # The genesis record and one block record. Before that, no block commits to a state.
 FIRST_BLOCK_SIZE = 2
 
 
-class NotFinal(Exception):
+class FinalStateUnavailable(Exception):
     """No final checkpoint with a retained state is available yet. The caller may retry."""
 
 
@@ -56,7 +56,7 @@ class FinalBlock:
         return StatusProof(key, found.value, found.proof, self.block, self.path, self.note)
 
 
-class FinalState:
+class FinalStateViews:
     """Retains the state of the newest final checkpoint. Call `grown` in the executing thread, the rest on the loop."""
 
     def __init__(
@@ -134,10 +134,10 @@ class FinalState:
             if found is not None and found.size >= at_least:
                 return found
             if self._clock.monotonic_s() > deadline_s:
-                raise NotFinal("no checkpoint with an available state has become final in time")
+                raise FinalStateUnavailable("no checkpoint with an available state has become final in time")
             # Poll as well: a block that is being written is visible before the event is set.
             with suppress(TimeoutError):
-                async with asyncio.timeout(LOOK_AGAIN_S):
+                async with asyncio.timeout(POLL_S):
                     await change.wait()
 
     def _available(self) -> FinalBlock | None:

@@ -16,18 +16,18 @@ from comity.ledger.chain.chain import Chain
 from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.tlog.note import NoteSignature
 from comity.nodes.clock import Clock
-from comity.nodes.finality.cosigning import Finality
-from comity.nodes.finality.divergence import Divergences
+from comity.nodes.finality.cosigning import FinalityTracker
+from comity.nodes.finality.divergence import DivergenceMonitor
 
 
-class Concluding:
+class Finaliser:
     """Stores checkpoints as they become final, then calls `became_final` with the size. Use on the event loop."""
 
     def __init__(
         self,
         chain: Chain,
-        finality: Finality,
-        divergences: Divergences,
+        finality: FinalityTracker,
+        divergences: DivergenceMonitor,
         clock: Clock,
         *,
         halt: Callable[[str], None],

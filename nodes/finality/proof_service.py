@@ -19,22 +19,22 @@ from comity.ledger.tlog.checkpoint import parse_checkpoint
 from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.proof import Proof, format_proof
 from comity.ledger.tlog.receipt import format_transparent
-from comity.nodes.finality.attestations import Attesting, NotEnough, Refused
-from comity.nodes.finality.extra_cosignatures import Further
-from comity.nodes.finality.final_state import FinalState, NotFinal
+from comity.nodes.finality.attestations import AttestationRefused, Attesting, NotEnoughSigners
+from comity.nodes.finality.extra_cosignatures import ExtraCosignatureCollector
+from comity.nodes.finality.final_state import FinalStateUnavailable, FinalStateViews
 
 MAX_AUTHORITY_CHARS = 64
 
 
-class Proving:
+class ProofService:
     """Builds proofs, receipts and crossing passes for gateways. Use on the event loop."""
 
     def __init__(
         self,
         chain: Chain,
-        final_state: FinalState,
+        final_state: FinalStateViews,
         attesting: Attesting,
-        further: Further | None = None,
+        further: ExtraCosignatureCollector | None = None,
         *,
         is_current: Callable[[bytes], bool] = lambda _: True,
         trust_file: Callable[[], bytes] = bytes,
@@ -98,10 +98,10 @@ class Proving:
             checkpoint = parse_checkpoint(parse_note(final[1]).text)
             receipts = await self._attesting.receipts(index, checkpoint, authority)
             reply.document = receipts[0].encode() if authority else format_transparent(raw, receipts)
-        except NotEnough as error:
+        except NotEnoughSigners as error:
             reply.detail = str(error)
             reply.missing_authorities.extend(error.missing)
-        except Refused as error:
+        except AttestationRefused as error:
             reply.refused, reply.detail = error.code, str(error)
         return reply
 
@@ -111,7 +111,7 @@ class Proving:
         """
         try:
             final = await self._final_state.latest()
-        except NotFinal:
+        except FinalStateUnavailable:
             return validator_pb2.StatusProofReply(size=0)
         proof = final.prove(key)
         return validator_pb2.StatusProofReply(size=final.size, proof=proof.encode(), present=proof.value is not None)
@@ -120,11 +120,11 @@ class Proving:
         """Return a crossing pass for a movement, or the reason why none can be issued."""
         try:
             crossing = await self._attesting.crossing_pass(mrn)
-        except NotEnough as error:
+        except NotEnoughSigners as error:
             return validator_pb2.PassReply(detail=str(error), missing_authorities=error.missing)
-        except NotFinal as error:
+        except FinalStateUnavailable as error:
             return validator_pb2.PassReply(refused="not_final", detail=str(error))
-        except Refused as error:
+        except AttestationRefused as error:
             return validator_pb2.PassReply(refused=error.code, detail=str(error))
         return validator_pb2.PassReply(crossing_pass=crossing.encode())
 

@@ -27,7 +27,7 @@ from comity.ledger.tlog.witness_protocol import (
     parse_witness_lines,
     parse_witness_size,
 )
-from comity.nodes.finality.extra_cosignatures import Draft
+from comity.nodes.finality.extra_cosignatures import CosignatureDraft
 
 REQUEST_TIMEOUT_S = 5.0
 MAX_BACKOFF_S = 900.0
@@ -35,7 +35,7 @@ FIRST_BACKOFF_S = 5.0
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class WitnessResponse:
     """A witness's HTTP response."""
 
     status: int
@@ -43,14 +43,14 @@ class Answer:
     body: bytes
 
 
-Post = Callable[[str, bytes], Answer]
+Post = Callable[[str, bytes], WitnessResponse]
 
 
-class NoAnswer(Exception):
+class WitnessRequestFailed(Exception):
     """The witness was unreachable, or its response was unusable. The message gives the details."""
 
 
-def post(url: str, body: bytes) -> Answer:
+def post(url: str, body: bytes) -> WitnessResponse:
     """Send a POST request, and read a response of limited size within the timeout. Raises NoAnswer."""
     deadline_s = time.monotonic() + REQUEST_TIMEOUT_S
     try:
@@ -60,9 +60,9 @@ def post(url: str, body: bytes) -> Answer:
         except urllib.error.HTTPError as error:
             response = error
         with response:
-            return Answer(response.status, response.headers.get_content_type(), _read(response, deadline_s))
+            return WitnessResponse(response.status, response.headers.get_content_type(), _read(response, deadline_s))
     except (OSError, ValueError, http.client.HTTPException) as error:
-        raise NoAnswer(f"cannot be reached: {error}") from error
+        raise WitnessRequestFailed(f"cannot be reached: {error}") from error
 
 
 def _read(response: http.client.HTTPResponse | urllib.error.HTTPError, deadline_s: float) -> bytes:
@@ -80,7 +80,7 @@ def _read(response: http.client.HTTPResponse | urllib.error.HTTPError, deadline_
     return data
 
 
-class Feed:
+class WitnessClient:
     """A client for one witness, with backoff after failures. Only `ask` runs in a thread."""
 
     def __init__(self, url: str, chain: Chain, send: Post = post) -> None:
@@ -104,7 +104,7 @@ class Feed:
         self._backoff_s = min(max(2 * self._backoff_s, FIRST_BACKOFF_S), MAX_BACKOFF_S)
         self._not_before_s = monotonic_s + self._backoff_s
 
-    def ask(self, draft: Draft) -> tuple[NoteSignature, ...]:
+    def ask(self, draft: CosignatureDraft) -> tuple[NoteSignature, ...]:
         """Request cosignatures of a draft, and return the unverified lines. Raises NoAnswer."""
         answer = self._add(draft)
         for _ in range(2):
@@ -113,41 +113,41 @@ class Feed:
             # The witness has a different size than we assumed, or a different root at this size.
             reported = self._reported_size(answer)
             if reported == self.known_size:
-                raise NoAnswer(
+                raise WitnessRequestFailed(
                     f"has a different root than ours at size {reported}: keep its response, and tell its operator"
                 )
             self.known_size = reported
             if reported > draft.checkpoint.size:
-                raise NoAnswer(f"has cosigned size {reported} already, asked for {draft.checkpoint.size}")
+                raise WitnessRequestFailed(f"has cosigned size {reported} already, asked for {draft.checkpoint.size}")
             answer = self._add(draft)
         if answer.status != 200:
-            raise NoAnswer(f"status {answer.status}: {_reason(answer)}")
+            raise WitnessRequestFailed(f"status {answer.status}: {_reason(answer)}")
         try:
             lines = parse_witness_lines(answer.body)
         except Malformed as error:
-            raise NoAnswer(str(error)) from error
+            raise WitnessRequestFailed(str(error)) from error
         self.known_size = draft.checkpoint.size
         return lines
 
-    def _add(self, draft: Draft) -> Answer:
+    def _add(self, draft: CosignatureDraft) -> WitnessResponse:
         size = draft.checkpoint.size
         try:
             proof = self._chain.consistency_proof(self.known_size, size) if 0 < self.known_size < size else []
             note = format_note(Note(draft.body, draft.lines))
             return self._send(self._url, add_checkpoint_request(min(self.known_size, size), proof, note))
         except LedgerError as error:
-            raise NoAnswer(f"cannot be asked: {error}") from error
+            raise WitnessRequestFailed(f"cannot be asked: {error}") from error
 
-    def _reported_size(self, answer: Answer) -> int:
+    def _reported_size(self, answer: WitnessResponse) -> int:
         if answer.content_type != SIZE_CONTENT_TYPE:
-            raise NoAnswer(f"status 409 with {answer.content_type}, expected {SIZE_CONTENT_TYPE}")
+            raise WitnessRequestFailed(f"status 409 with {answer.content_type}, expected {SIZE_CONTENT_TYPE}")
         try:
             return parse_witness_size(answer.body)
         except Malformed as error:
-            raise NoAnswer(str(error)) from error
+            raise WitnessRequestFailed(str(error)) from error
 
 
-def _reason(answer: Answer) -> str:
+def _reason(answer: WitnessResponse) -> str:
     """Describe an error status as the specification defines it, followed by the printable part of the response."""
     meaning = {
         400: "considers the request malformed",

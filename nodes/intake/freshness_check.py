@@ -17,7 +17,7 @@ from collections.abc import Awaitable, Callable
 from comity.nodes.ordering.read_index import ReadNotConfirmed
 
 
-class Confirming:
+class FreshnessCheck:
     """Batches requests to confirm that this validator has executed everything committed. Use on the event loop."""
 
     def __init__(self, confirm: Callable[[], Awaitable[object]]) -> None:

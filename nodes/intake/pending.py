@@ -24,7 +24,7 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.statement import MAX_STATEMENT_BYTES
 from comity.nodes.clock import Clock
 from comity.nodes.config import Tuning
-from comity.nodes.execution.executor import Rejected, Unparsable
+from comity.nodes.execution.executor import Rejected, UnparsableStatement
 from comity.nodes.metrics import Metrics
 from comity.nodes.ordering.blocks import encode_block
 from comity.nodes.ordering.raft_ordering import NotLeading, Ordering
@@ -38,13 +38,13 @@ MOVING_TIMEOUT_FACTOR = 3
 KEEP_S = 20.0
 FORWARD_MAX_BYTES = 1024 * 1024
 # At one statement per this many ms (300 a second), the interval between blocks reaches its maximum.
-CROWDED_MS_A_STATEMENT = 3.3
+FULL_LOAD_MS_PER_STATEMENT = 3.3
 # The leader caches this many rejections, so that a statement forwarded twice is not executed twice.
-REMEMBERED_REJECTIONS = 20_000
+REJECTION_CACHE_SIZE = 20_000
 
 
 @dataclass(frozen=True, slots=True)
-class Unordered:
+class TemporaryRefusal:
     """A temporary refusal: the statement was not ordered, or is not known to have been."""
 
     overloaded: bool
@@ -74,12 +74,12 @@ class _Pending:
 
 def _was_forwarded_unchecked(result: object) -> bool:
     """Return whether a result shows that the forwarding validator skipped parsing or the signature check."""
-    return isinstance(result, Unparsable) or (
+    return isinstance(result, UnparsableStatement) or (
         isinstance(result, Rejected) and result.outcome is Outcome.SIGNATURE_INVALID
     )
 
 
-class Proposals:
+class StatementQueue:
     """The queue of statements waiting to be ordered. Use on the event loop. `applied` returns the executed Raft
     index.
     """
@@ -150,24 +150,24 @@ class Proposals:
             self._of_origin[""] += 1
             pending.answered, pending.origin, pending.submitted_s = False, "", self._clock.monotonic_s()
 
-    def _refusal(self, size: int) -> Unordered | None:
+    def _refusal(self, size: int) -> TemporaryRefusal | None:
         if self.halted is not None:
-            return Unordered(False, f"this validator has halted: {self.halted}", 5000)
+            return TemporaryRefusal(False, f"this validator has halted: {self.halted}", 5000)
         tuning = self._tuning
         if len(self._pending) >= tuning.pending_max_statements or self._bytes + size > tuning.pending_max_bytes:
-            return Unordered(True, f"{len(self._pending)} statements wait to be ordered", 500)
+            return TemporaryRefusal(True, f"{len(self._pending)} statements wait to be ordered", 500)
         oldest = next(iter(self._pending.values()), None)
         if oldest is not None and not oldest.answered and len(self._pending) > tuning.block_max_statements:
             waited_ms = (self._clock.monotonic_s() - oldest.submitted_s) * 1000
             # Statements arrive faster than they are ordered: refuse early, while the delay is a second or two.
             if waited_ms > tuning.order_timeout_ms / 2:
-                return Unordered(True, f"{len(self._pending)} statements wait to be ordered", 500)
+                return TemporaryRefusal(True, f"{len(self._pending)} statements wait to be ordered", 500)
         stuck = self._stuck_since_s
         if stuck is not None and (self._clock.monotonic_s() - stuck) * 1000 > tuning.order_timeout_ms:
             return self._unavailable()
         return None
 
-    def _unavailable(self) -> Unordered:
+    def _unavailable(self) -> TemporaryRefusal:
         missing = self._missing_authorities()
         if missing:
             detail = f"waiting for {', '.join(missing)}: nothing is committed until it is back"
@@ -175,7 +175,7 @@ class Proposals:
             detail = "no leader is elected at the moment"
         else:
             detail = "no new block was committed in time"
-        return Unordered(False, detail, 2000, missing)
+        return TemporaryRefusal(False, detail, 2000, missing)
 
     def forwarded(self, peer: str, statements: Iterable[bytes], since: int) -> list[bytes]:
         """Queue statements that another validator has forwarded. Return the new ones, whose signatures need
@@ -245,7 +245,7 @@ class Proposals:
         """Pass an executed statement's result to its waiters. `rejected_at` is the Raft index if it was rejected."""
         if rejected_at is not None:
             self._rejected[sha256(raw).digest()] = rejected_at
-            while len(self._rejected) > REMEMBERED_REJECTIONS:
+            while len(self._rejected) > REJECTION_CACHE_SIZE:
                 self._rejected.popitem(last=False)
         pending = self._pending.pop(raw, None)
         if pending is None:
@@ -297,12 +297,12 @@ class Proposals:
         for raw, pending in list(self._pending.items()):
             self._drop(raw, pending)
             for waiter in pending.waiters:
-                waiter(Unordered(False, f"this validator has halted: {why}", 5000))
+                waiter(TemporaryRefusal(False, f"this validator has halted: {why}", 5000))
         self._unproposed.clear()
 
     # --- timeouts -----------------------------------------------------------------------------------------------------
 
-    async def keep_house(self) -> None:
+    async def run_housekeeping(self) -> None:
         """Periodically re-forward statements, time out waiters, and propose an empty block when a deadline is due."""
         while True:
             await asyncio.sleep(HOUSEKEEPING_S)
@@ -367,7 +367,7 @@ class Proposals:
         tuning = self._tuning
         if (self._in_flight or not self._all_final()) and len(self._unproposed) < tuning.block_max_statements:
             return max(tuning.block_interval_ms, tuning.block_interval_max_ms)
-        crowded_ms = math.sqrt(self._last_count * CROWDED_MS_A_STATEMENT * tuning.block_interval_max_ms)
+        crowded_ms = math.sqrt(self._last_count * FULL_LOAD_MS_PER_STATEMENT * tuning.block_interval_max_ms)
         return max(tuning.block_interval_ms, min(crowded_ms, tuning.block_interval_max_ms / 2))
 
     def _take_batch(self) -> list[_Pending]:

@@ -23,8 +23,8 @@ from comity.ledger.statement import Statement
 from comity.nodes.execution.executor import Rejected
 
 # Another thread may be writing a block. The second attempt nearly always reads a consistent state.
-LOOKS = 3
-IN_ITSELF = frozenset(
+ATTEMPTS = 3
+PAYLOAD_OUTCOMES = frozenset(
     {
         Outcome.PAYLOAD_FIELD_MISSING,
         Outcome.PAYLOAD_FIELD_UNKNOWN,
@@ -39,13 +39,13 @@ IN_ITSELF = frozenset(
 )
 
 
-def wrong_in_itself(chain: Chain, statement: Statement) -> Rejected | None:
+def precheck_payload(chain: Chain, statement: Statement) -> Rejected | None:
     """Return the rejection of a correctly signed statement whose payload is invalid, or None if it should be
     ordered.
     """
     if not statement.kind.startswith("declaration.") or statement.payload.keys().isdisjoint(("content", "figures")):
         return None
-    for _ in range(LOOKS):
+    for _ in range(ATTEMPTS):
         last = chain.last_block
         try:
             # Use the last block's time: all deadlines up to then have been processed.
@@ -56,7 +56,7 @@ def wrong_in_itself(chain: Chain, statement: Statement) -> Rejected | None:
             continue
         except ReleaseNeeded:  # the ledger needs a newer release
             return None
-        return Rejected(outcome, execution.detail) if outcome in IN_ITSELF else None
+        return Rejected(outcome, execution.detail) if outcome in PAYLOAD_OUTCOMES else None
     return None
 
 

@@ -25,12 +25,12 @@ from comity.ledger.errors import Malformed, Misuse
 from comity.ledger.statement import parse_statement
 from comity.ledger.tlog.entry import BlockRecord
 from comity.nodes.config import ValidatorConfig
-from comity.nodes.execution.dwell_index import Span, TooMany, longest_first, whole_blocks
-from comity.nodes.execution.log_index import PAGE_MAX_FOUND, Found, Incomplete, LogIndex
+from comity.nodes.execution.dwell_index import DwellRange, TooManyIntervals, complete_blocks, longest_first
+from comity.nodes.execution.log_index import PAGE_MAX_FOUND, IndexIncomplete, LogIndex, LookupMatch
 from comity.nodes.execution.record_index import RecordIndex
-from comity.nodes.execution.state_lists import PAGE_MAX_LISTED, RecordsWait, StateLists
-from comity.nodes.finality.proof_service import Proving, refuse_unless_key, refuse_unless_mrn
-from comity.nodes.intake.submissions import Submissions
+from comity.nodes.execution.state_lists import PAGE_MAX_LISTED, RecordsDeferred, StateLists
+from comity.nodes.finality.proof_service import ProofService, refuse_unless_key, refuse_unless_mrn
+from comity.nodes.intake.submissions import SubmissionHandler
 from comity.nodes.ordering.read_index import ReadBarrier, ReadNotConfirmed, read_consistently
 from comity.nodes.transport.certificates import PeerAuthenticationFailed, PeerDirectory
 from comity.nodes.transport.peers import SERVER_OPTIONS
@@ -45,7 +45,7 @@ MAX_POSITION_BYTES = 512
 T = TypeVar("T")
 
 
-class Status(Protocol):
+class StatusProvider(Protocol):
     """The source of the validator's overall status for the service."""
 
     def status(self) -> validator_pb2.ValidatorStatus: ...
@@ -83,7 +83,7 @@ class MembershipChanges(Protocol):
     def report(self) -> validator_pb2.Membership: ...
 
 
-class Following:
+class LedgerChangeNotifier:
     """Wakes the tasks that follow the ledger. Each must take `next_change` before it reads the current position."""
 
     def __init__(self) -> None:
@@ -100,15 +100,15 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
     def __init__(
         self,
         chain: Chain,
-        submissions: Submissions,
-        following: Following,
+        submissions: SubmissionHandler,
+        following: LedgerChangeNotifier,
         records: RecordIndex,
         log_index: LogIndex,
-        status: Status,
+        status: StatusProvider,
         directory: PeerDirectory,
         changes: MembershipChanges,
         reads: ReadBarrier,
-        proving: Proving,
+        proving: ProofService,
         reading: Executor,
         state_lists: StateLists,
         list_waiting: Callable[[], Awaitable[None]],
@@ -306,7 +306,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
             await context.abort(grpc.StatusCode.INVALID_ARGUMENT, "identifier or position is too long")
         await self._await_linearizable(request.linearizable, context)
 
-        def read() -> tuple[int, tuple[list[Found], bool]]:
+        def read() -> tuple[int, tuple[list[LookupMatch], bool]]:
             found = self._log_index.find(
                 request.kind,
                 request.identifier,
@@ -318,7 +318,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
 
         try:
             size, (found, more) = await self._read_consistently(read, context)
-        except Incomplete as error:
+        except IndexIncomplete as error:
             return validator_pb2.FindReply(size=error.size, complete=False, covered=error.covered)
         reply = validator_pb2.FindReply(size=size, complete=True, covered=size, more=more)
         for each in found:
@@ -333,7 +333,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         await self._admit(context)
         try:
             return await self._from_lists(lambda: self._listed(request), context)
-        except Incomplete as error:
+        except IndexIncomplete as error:
             return validator_pb2.ListedReply(size=error.size, complete=False, covered=error.covered)
         except Misuse as error:
             await context.abort(grpc.StatusCode.INVALID_ARGUMENT, str(error))
@@ -343,7 +343,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         """Call `read` on up-to-date lists, listing deferred records first if necessary. Raises Incomplete."""
         try:
             return await self._read_consistently(read, context)
-        except RecordsWait:
+        except RecordsDeferred:
             await self._list_waiting()
             return await self._read_consistently(read, context)
 
@@ -381,7 +381,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
 
         try:
             return await self._from_lists(read, context)
-        except Incomplete as error:
+        except IndexIncomplete as error:
             return validator_pb2.TradeReply(size=error.size, complete=False, covered=error.covered)
 
     async def GetDwell(self, request: validator_pb2.DwellQuery, context: Any) -> validator_pb2.DwellReply:
@@ -402,7 +402,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
 
         try:
             found = await self._count_in_thread(count, context)
-        except Incomplete as error:
+        except IndexIncomplete as error:
             return validator_pb2.DwellReply(complete=False, covered=error.covered, size=error.size)
         for each in found:
             reply.figures.append(
@@ -428,7 +428,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
 
         try:
             found = await self._count_in_thread(counted, context)
-        except Incomplete as error:
+        except IndexIncomplete as error:
             return validator_pb2.PassagesReply(complete=False, covered=error.covered, size=error.size)
         reply = validator_pb2.PassagesReply(
             count=len(found),
@@ -452,11 +452,11 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
             )
         return reply
 
-    async def _span(self, request: validator_pb2.DwellQuery, context: Any) -> tuple[Span, int]:
+    async def _span(self, request: validator_pb2.DwellQuery, context: Any) -> tuple[DwellRange, int]:
         """Return the days and complete blocks that a query covers, and the number of final entries."""
         final = self._status.latest_final()
         final_size = final[0] if final is not None else 1
-        size, time_ms = whole_blocks(self._chain, min(request.size or final_size, final_size))
+        size, time_ms = complete_blocks(self._chain, min(request.size or final_size, final_size))
         offset_min = request.utc_offset_min
         if not dwell.MIN_UTC_OFFSET_MIN <= offset_min <= dwell.MAX_UTC_OFFSET_MIN:
             await context.abort(
@@ -468,7 +468,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         if not first_day <= last_day < first_day + dwell.MAX_DAYS:
             detail = f"days: expected 1 to {dwell.MAX_DAYS}, got {last_day - first_day + 1}"
             await context.abort(grpc.StatusCode.INVALID_ARGUMENT, detail)
-        return Span(first_day, last_day, size, offset_min), final_size
+        return DwellRange(first_day, last_day, size, offset_min), final_size
 
     async def _count_in_thread(self, count: Callable[[], T], context: Any) -> T:
         """Run `count` in a thread. Raises Incomplete.
@@ -477,7 +477,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         """
         try:
             return await asyncio.get_running_loop().run_in_executor(self._reading, count)
-        except TooMany as error:
+        except TooManyIntervals as error:
             await context.abort(grpc.StatusCode.INVALID_ARGUMENT, str(error))
             raise
 

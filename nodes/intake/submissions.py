@@ -26,32 +26,32 @@ from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Malformed
 from comity.ledger.statement import MAX_STATEMENT_BYTES, Statement
 from comity.nodes.execution.executor import Accepted, Rejected
-from comity.nodes.execution.signature_checks import Checked, SignatureChecks
+from comity.nodes.execution.signature_checks import CheckedStatement, SignatureChecker
 from comity.nodes.intake._binding import BindingCheck
 from comity.nodes.intake.budgets import Budgets
-from comity.nodes.intake.freshness_check import Confirming
-from comity.nodes.intake.pending import Proposals, Unordered
-from comity.nodes.intake.precheck import wrong_in_itself
+from comity.nodes.intake.freshness_check import FreshnessCheck
+from comity.nodes.intake.pending import StatementQueue, TemporaryRefusal
+from comity.nodes.intake.precheck import precheck_payload
 from comity.nodes.intake.rejection_limits import RejectionLimits
-from comity.nodes.intake.submit_replies import REASON, Replies, malformed, to_result
+from comity.nodes.intake.submit_replies import REASON, ReplyQueue, malformed, to_result
 from comity.nodes.metrics import Metrics
 
 MAX_ITEMS = 4096
 MAX_UNANSWERED = 32_768
 # For statements with an unknown key: the interval between attempts, their number, and how many may wait at once.
-KEY_LOOK_S = 0.2
-KEY_LOOKS_MAX = 4
-LOOKING_MAX_STATEMENTS = 1024
+KEY_RETRY_S = 0.2
+KEY_RETRIES_MAX = 4
+RETRYING_MAX_STATEMENTS = 1024
 # The number of the final attempt, which uses state that a majority has confirmed.
-CONFIRMED = KEY_LOOKS_MAX + 1
+CONFIRMED = KEY_RETRIES_MAX + 1
 # The retry delay for a statement that could be neither ordered nor refused.
 RETRY_MS = 2000
 
 
-class AnsweredStream:
+class ResultStream:
     """The responses to one stream of submitted statements. The caller must always close it."""
 
-    def __init__(self, replies: Replies, reader: asyncio.Task[None]) -> None:
+    def __init__(self, replies: ReplyQueue, reader: asyncio.Task[None]) -> None:
         self._replies = replies
         self._reader = reader
 
@@ -81,7 +81,7 @@ class _Traces(Protocol):
     def taken(self, raw: bytes) -> None: ...
 
 
-class Submissions:
+class SubmissionHandler:
     """Checks submitted statements and queues the valid ones for ordering.
 
     `readiness` returns whether this validator believes it is up to date, and what it is waiting for. `confirm` waits
@@ -91,8 +91,8 @@ class Submissions:
     def __init__(
         self,
         chain: Chain,
-        checks: SignatureChecks,
-        proposals: Proposals,
+        checks: SignatureChecker,
+        proposals: StatementQueue,
         rejections: RejectionLimits,
         metrics: Metrics,
         readiness: Callable[[], tuple[bool, str]],
@@ -109,15 +109,15 @@ class Submissions:
         self._readiness = readiness
         self._traces = traces
         self._binding = BindingCheck(chain, metrics)
-        self._confirming = Confirming(confirm)
+        self._confirming = FreshnessCheck(confirm)
         self._log = structlog.get_logger().bind(part="service")
         # Retry timers of statements whose key is unknown.
         self._retry_timers: set[asyncio.TimerHandle] = set()
 
-    def stream(self, requests: AsyncIterator[validator_pb2.SubmitRequest]) -> AnsweredStream:
+    def stream(self, requests: AsyncIterator[validator_pb2.SubmitRequest]) -> ResultStream:
         """Start reading a stream of requests, and return the stream of results."""
-        replies = Replies()
-        return AnsweredStream(replies, asyncio.create_task(self._read(requests, replies)))
+        replies = ReplyQueue()
+        return ResultStream(replies, asyncio.create_task(self._read(requests, replies)))
 
     def close(self) -> None:
         """Cancel all retries, because the signature checker is about to close."""
@@ -126,7 +126,7 @@ class Submissions:
         self._retry_timers.clear()
         self._confirming.close()
 
-    async def _read(self, requests: AsyncIterator[validator_pb2.SubmitRequest], replies: Replies) -> None:
+    async def _read(self, requests: AsyncIterator[validator_pb2.SubmitRequest], replies: ReplyQueue) -> None:
         try:
             async for request in requests:
                 try:
@@ -143,8 +143,8 @@ class Submissions:
             replies.wake.set()
 
     def _admit_items(
-        self, items: list[validator_pb2.SubmitRequest.Item], replies: Replies
-    ) -> list[tuple[int, Checked]]:
+        self, items: list[validator_pb2.SubmitRequest.Item], replies: ReplyQueue
+    ) -> list[tuple[int, CheckedStatement]]:
         """Start checking the items that are within the limits, and refuse the others."""
         within = []
         for position, item in enumerate(items):
@@ -153,15 +153,15 @@ class Submissions:
                 replies.put(malformed(item.tag, Malformed("too_large", detail)))
             elif position >= MAX_ITEMS or replies.unanswered > MAX_UNANSWERED:
                 self._metrics.refused.labels("overloaded").inc()
-                replies.put(to_result(item.tag, Unordered(True, "too many statements on one stream", 500)))
+                replies.put(to_result(item.tag, TemporaryRefusal(True, "too many statements on one stream", 500)))
             else:
                 within.append(item)
         checked = self._checks.expect(item.statement for item in within)
         return list(zip((item.tag for item in within), checked, strict=True))
 
-    def _start(self, admitted: list[tuple[int, Checked]], replies: Replies, looked: int = 0) -> None:
+    def _start(self, admitted: list[tuple[int, CheckedStatement]], replies: ReplyQueue, looked: int = 0) -> None:
         """Process each statement once it is checked, with one callback for each chunk that a thread checks."""
-        by_chunk: dict[Future[None], list[tuple[int, Checked]]] = {}
+        by_chunk: dict[Future[None], list[tuple[int, CheckedStatement]]] = {}
         for tag, checked in admitted:
             future = checked.future
             if future is None or future.done():
@@ -175,33 +175,33 @@ class Submissions:
     def _call_back(
         self,
         loop: asyncio.AbstractEventLoop,
-        part: list[tuple[int, Checked]],
-        replies: Replies,
+        part: list[tuple[int, CheckedStatement]],
+        replies: ReplyQueue,
         looked: int,
         _: object,
     ) -> None:
         """Pass a checked chunk from the checking thread to the event loop."""
         loop.call_soon_threadsafe(self._checked_chunk, part, replies, looked)
 
-    def _checked_chunk(self, part: list[tuple[int, Checked]], replies: Replies, looked: int) -> None:
+    def _checked_chunk(self, part: list[tuple[int, CheckedStatement]], replies: ReplyQueue, looked: int) -> None:
         for tag, checked in part:
             self._checked(tag, checked, replies, looked)
         # Break the reference cycle between the future, its callback and the statements, so that they are freed.
         part.clear()
 
-    def _checked(self, tag: int, checked: Checked, replies: Replies, looked: int) -> None:
+    def _checked(self, tag: int, checked: CheckedStatement, replies: ReplyQueue, looked: int) -> None:
         """Refuse or order a checked statement. An internal error becomes a temporary refusal."""
         try:
             self._refuse_or_order(tag, checked, replies, looked)
         except Exception:
             self._failed(tag, replies)
 
-    def _failed(self, tag: int, replies: Replies) -> None:
+    def _failed(self, tag: int, replies: ReplyQueue) -> None:
         """Log an internal error, and tell the sender to retry."""
         self._log.error("submission_failed", exc_info=True)
-        replies.put(to_result(tag, Unordered(False, "this validator could not process the statement", 1000)))
+        replies.put(to_result(tag, TemporaryRefusal(False, "this validator could not process the statement", 1000)))
 
-    def _refuse_or_order(self, tag: int, checked: Checked, replies: Replies, looked: int) -> None:
+    def _refuse_or_order(self, tag: int, checked: CheckedStatement, replies: ReplyQueue, looked: int) -> None:
         if checked.malformed is not None:
             self._checks.forget([checked.raw])
             self._metrics.refused.labels("malformed").inc()
@@ -234,7 +234,7 @@ class Submissions:
         self._order(tag, checked.raw, checked.statement, replies, looked, is_new=index is None)
 
     def _order(
-        self, tag: int, raw: bytes, statement: Statement, replies: Replies, looked: int, *, is_new: bool
+        self, tag: int, raw: bytes, statement: Statement, replies: ReplyQueue, looked: int, *, is_new: bool
     ) -> None:
         """Queue a correctly signed statement for ordering, unless its issuer has reached a limit."""
         if is_new and self._binding.is_missing(statement):
@@ -248,7 +248,7 @@ class Submissions:
             self._checks.forget([raw])
             replies.put(to_result(tag, limited))
             return
-        wrong = wrong_in_itself(self._chain, statement) if is_new else None
+        wrong = precheck_payload(self._chain, statement) if is_new else None
         if wrong is not None:
             self._checks.forget([raw])
             again = partial(self._order, tag, raw, statement, replies, CONFIRMED, is_new=True)
@@ -272,7 +272,7 @@ class Submissions:
             self._traces.taken(raw)
         self._proposals.submit(raw, answered)
 
-    def _refuse_unbound(self, tag: int, statement: Statement, replies: Replies, looked: int) -> None:
+    def _refuse_unbound(self, tag: int, statement: Statement, replies: ReplyQueue, looked: int) -> None:
         """Refuse it without counting it against its issuer: anybody may have replayed it."""
         self._checks.forget([statement.raw])
 
@@ -284,19 +284,19 @@ class Submissions:
             self._metrics.refused.labels(Outcome.LEDGER_BINDING_REQUIRED.fact).inc()
             replies.put(to_result(tag, Rejected(Outcome.LEDGER_BINDING_REQUIRED, None)))
 
-    def _limited(self, statement: Statement, account: str, is_new: bool) -> Unordered | None:
+    def _limited(self, statement: Statement, account: str, is_new: bool) -> TemporaryRefusal | None:
         """Return the refusal if too many of the issuer's statements were rejected, or its budget is spent."""
         if wait_ms := self._rejections.wait_ms(account):
             self._metrics.refused.labels("too_many_rejections").inc()
             detail = f"too many statements of {statement.iss} were rejected: send it again later"
-            return Unordered(True, detail, wait_ms)
+            return TemporaryRefusal(True, detail, wait_ms)
         if is_new and self._budgets is not None and (wait_ms := self._budgets.wait_ms(statement.iss)):
             self._metrics.budget_refusals.inc()
-            return Unordered(True, self._budgets.describe(statement.iss), wait_ms)
+            return TemporaryRefusal(True, self._budgets.describe(statement.iss), wait_ms)
         return None
 
     def _may_refuse(
-        self, tag: int, replies: Replies, looked: int, again: Callable[[], None], issuer: str | None = None
+        self, tag: int, replies: ReplyQueue, looked: int, again: Callable[[], None], issuer: str | None = None
     ) -> bool:
         """Return whether our state is confirmed, so that a statement may be refused permanently.
 
@@ -305,7 +305,7 @@ class Submissions:
         """
         ready, state = self._readiness()
         if not ready:
-            replies.put(to_result(tag, Unordered(False, state, RETRY_MS)))
+            replies.put(to_result(tag, TemporaryRefusal(False, state, RETRY_MS)))
         elif looked < CONFIRMED:
             if issuer is not None:
                 self._rejections.begun(issuer)
@@ -313,19 +313,19 @@ class Submissions:
         return ready and looked == CONFIRMED
 
     def _confirmed(
-        self, tag: int, replies: Replies, again: Callable[[], None], issuer: str | None, why_not: str | None
+        self, tag: int, replies: ReplyQueue, again: Callable[[], None], issuer: str | None, why_not: str | None
     ) -> None:
         if issuer is not None:
             self._rejections.ended(issuer)
         if why_not is not None:
-            replies.put(to_result(tag, Unordered(False, why_not, RETRY_MS)))
+            replies.put(to_result(tag, TemporaryRefusal(False, why_not, RETRY_MS)))
             return
         try:
             again()
         except Exception:
             self._failed(tag, replies)
 
-    def _unknown_key(self, tag: int, checked: Checked, replies: Replies, looked: int) -> None:
+    def _unknown_key(self, tag: int, checked: CheckedStatement, replies: ReplyQueue, looked: int) -> None:
         """Retry briefly, then refuse, a statement whose key is unknown. Its enrolment may be pending.
 
         It is never ordered: its signature is unchecked, and whatever is ordered is stored on every validator.
@@ -335,13 +335,13 @@ class Submissions:
         def look(looked: int) -> None:
             self._start([(tag, self._checks.expect([checked.raw])[0])], replies, looked)
 
-        if looked < KEY_LOOKS_MAX and len(self._retry_timers) < LOOKING_MAX_STATEMENTS:
+        if looked < KEY_RETRIES_MAX and len(self._retry_timers) < RETRYING_MAX_STATEMENTS:
 
             def look_again() -> None:
                 self._retry_timers.discard(waiting)
                 look(looked + 1)
 
-            waiting = asyncio.get_running_loop().call_later(KEY_LOOK_S, look_again)
+            waiting = asyncio.get_running_loop().call_later(KEY_RETRY_S, look_again)
             self._retry_timers.add(waiting)
             return
         if not self._may_refuse(tag, replies, looked, partial(look, CONFIRMED)):

@@ -7,15 +7,15 @@ import collections
 
 from comity.api.proto import validator_pb2
 from comity.ledger.errors import Malformed
-from comity.nodes.execution.executor import Accepted, Rejected, Unparsable
-from comity.nodes.intake.pending import Unordered
+from comity.nodes.execution.executor import Accepted, Rejected, UnparsableStatement
+from comity.nodes.intake.pending import TemporaryRefusal
 
 REPLY_MAX_RESULTS = 1024
 DETAIL_MAX_CHARS = 500
 REASON = validator_pb2.Refused.Reason
 
 
-class Replies:
+class ReplyQueue:
     """The results waiting to be sent on one submit stream."""
 
     def __init__(self) -> None:
@@ -48,7 +48,7 @@ def to_result(tag: int, result: object) -> validator_pb2.Result:
         detail = (result.detail or "")[:DETAIL_MAX_CHARS]
         rejected = validator_pb2.Rejected(code=int(result.outcome), name=result.outcome.fact, detail=detail)
         return validator_pb2.Result(tag=tag, rejected=rejected)
-    if isinstance(result, Unordered):
+    if isinstance(result, TemporaryRefusal):
         refused = validator_pb2.Refused(
             reason=REASON.OVERLOADED if result.overloaded else REASON.UNAVAILABLE,
             code="overloaded" if result.overloaded else "unavailable",
@@ -57,7 +57,7 @@ def to_result(tag: int, result: object) -> validator_pb2.Result:
             missing_authorities=result.missing_authorities,
         )
         return validator_pb2.Result(tag=tag, refused=refused)
-    if isinstance(result, Unparsable):
+    if isinstance(result, UnparsableStatement):
         return malformed(tag, result.error)
     raise TypeError(f"unknown type of result: {result!r}")
 

@@ -21,19 +21,19 @@ from comity.ledger.chain.chain import Chain
 from comity.ledger.tlog.checkpoint import log_verifier
 from comity.ledger.tlog.policy import Log, Policy
 from comity.nodes.config import ValidatorConfig
-from comity.nodes.data_files import Files
-from comity.nodes.membership.identity import Identity
+from comity.nodes.data_files import DataFiles
+from comity.nodes.membership.identity import ValidatorIdentity
 
 SHOWN_HEX_DIGITS = 16
 
 
-class KeysInForce:
+class ActiveKeys:
     """Tracks the currently valid log keys and trusted CAs. Call `follow` for every executed block."""
 
     def __init__(
         self,
         config: ValidatorConfig,
-        identity: Identity,
+        identity: ValidatorIdentity,
         certificate: bytes,
         keys: AuthorityKeys,
         height: int,
@@ -182,9 +182,11 @@ def _issued(certificate: bytes, cas: Sequence[bytes]) -> bool:
     return False
 
 
-def read_keys_in_force(config: ValidatorConfig, identity: Identity, chain: Chain, files: Files) -> KeysInForce:
+def read_active_keys(
+    config: ValidatorConfig, identity: ValidatorIdentity, chain: Chain, files: DataFiles
+) -> ActiveKeys:
     """Load the log keys and CAs that are valid at the ledger's last block."""
     last, genesis = chain.last_block, identity.genesis
     keys = read_authority_keys(chain.state, [authority.name for authority in genesis.authorities])
     place = (0, genesis.time_ms) if last is None else (last.height, last.time_ms)
-    return KeysInForce(config, identity, files.read(config.certificate), keys, *place)
+    return ActiveKeys(config, identity, files.read(config.certificate), keys, *place)

@@ -31,10 +31,10 @@ from comity.ledger.errors import LedgerError, Malformed, Untrue
 from comity.ledger.tlog.membership import MAX_CHANGE_BYTES, Change, Role, Verb
 from comity.ledger.tlog.signed_changes import split_change, verify_change
 from comity.nodes.config import PeerEntry
-from comity.nodes.membership.own_role import Participation
+from comity.nodes.membership.own_role import MembershipView
 from comity.nodes.membership.roster import Roster, change_of
 from comity.nodes.proto import peer_pb2
-from comity.nodes.protocol_versions import Feature, NotSpokenByAll, Versions
+from comity.nodes.protocol_versions import FeatureNotSupported, ProtocolFeature, ProtocolVersions
 from comity.nodes.transport._interface import Transport
 from comity.nodes.transport.misbehaviour import MisbehaviourTracker
 
@@ -49,7 +49,7 @@ LEAVING_S = 5.0
 MAX_WAITING = 16
 
 
-class State(Enum):
+class ChangeState(Enum):
     """The state of a submitted membership change."""
 
     COMMITTED = "committed"
@@ -59,15 +59,15 @@ class State(Enum):
 
 
 @dataclass(frozen=True, slots=True)
-class Outcome:
-    state: State
+class ChangeResult:
+    state: ChangeState
     number: int
     code: str = ""
     detail: str = ""
 
 
-def _refused(number: int, code: str, detail: str) -> Outcome:
-    return Outcome(State.REFUSED, number, code, detail)
+def _refused(number: int, code: str, detail: str) -> ChangeResult:
+    return ChangeResult(ChangeState.REFUSED, number, code, detail)
 
 
 class _Ordering(Protocol):
@@ -91,7 +91,7 @@ class ChangeDependencies:
     name: str
     ordering: _Ordering
     transport: Transport
-    versions: Versions
+    versions: ProtocolVersions
     offences: MisbehaviourTracker
     ledger_size: Callable[[], int]
     reachable: Callable[[], set[str]]
@@ -100,14 +100,14 @@ class ChangeDependencies:
     apply_membership: Callable[[], None]
 
 
-class Changes:
+class MembershipCoordinator:
     """Submits membership changes and applies them to this validator. Use on the event loop."""
 
     def __init__(
         self,
         dependencies: ChangeDependencies,
         roster: Roster,
-        participation: Participation,
+        participation: MembershipView,
         *,
         on_removed: Callable[[str], None],
     ) -> None:
@@ -185,7 +185,7 @@ class Changes:
 
     # --- submitting a change ------------------------------------------------------------------------------------------
 
-    async def submit(self, note: bytes) -> Outcome:
+    async def submit(self, note: bytes) -> ChangeResult:
         """Submit a signed change for ordering, and wait for the outcome. Works on any validator."""
         number = 0
         try:
@@ -215,7 +215,7 @@ class Changes:
         finally:
             self._waiting -= 1
 
-    def _recover(self, change: Change, note: bytes) -> Outcome | None:
+    def _recover(self, change: Change, note: bytes) -> ChangeResult | None:
         """Store a recovery and take part in it. Return a refusal, or None on success."""
         lost = [step.name for step in change.steps if step.verb is Verb.LOST]
         there = sorted(self._node.reachable().intersection(lost))
@@ -228,12 +228,12 @@ class Changes:
         members = self._roster.members()
         silent = [name for name in members if self._node.versions.said(name) is None]
         try:
-            self._node.versions.require(Feature.RECOVERY, leaving=[*lost, *silent])
+            self._node.versions.require(ProtocolFeature.RECOVERY, leaving=[*lost, *silent])
             if self._roster.learn_recovery(note):
                 self._log.warning("recovery", number=change.number, lost=lost)
                 self.take_effect()
                 self.remind()
-        except NotSpokenByAll as error:
+        except FeatureNotSupported as error:
             return _refused(change.number, "not_spoken_by_all", str(error))
         except LedgerError as error:
             return _refused(change.number, getattr(error, "code", "unavailable"), str(error))
@@ -248,7 +248,7 @@ class Changes:
         except LedgerError as error:
             self._log.info("recovery_not_taken", peer=peer, reason=str(error))
 
-    async def _send_to_leader(self, change: Change, note: bytes) -> Outcome | None:
+    async def _send_to_leader(self, change: Change, note: bytes) -> ChangeResult | None:
         """Pass a change to the leader. Return a refusal, or None if it may have been proposed."""
         ordering = self._node.ordering
         if ordering.leading:
@@ -271,7 +271,7 @@ class Changes:
                 del self._answers[digest]
         return _refused(change.number, answer.refused, answer.detail) if answer.refused else None
 
-    async def _await_commit(self, change: Change, note: bytes) -> Outcome:
+    async def _await_commit(self, change: Change, note: bytes) -> ChangeResult:
         roster = self._roster
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(COMMIT_TIMEOUT_S):
@@ -280,14 +280,18 @@ class Changes:
         if roster.committed.number < change.number:
             missing = self._unreachable_for(change) if change.recovery else [*self._node.missing_authorities()]
             because = f": {', '.join(missing)} cannot be reached" if missing else ""
-            return Outcome(State.PROPOSED, change.number, detail=f"not committed yet{because}; submit it again to ask")
+            return ChangeResult(
+                ChangeState.PROPOSED, change.number, detail=f"not committed yet{because}; submit it again to ask"
+            )
         if roster.notes(change.number - 1)[0] != note:
             return _refused(
                 change.number, "out_of_turn", f"another change has the number {change.number} now: propose yours again"
             )
         if roster.joint:
-            return Outcome(State.PROPOSED, change.number, detail="committed; the old members must still agree")
-        return Outcome(State.COMMITTED, change.number)
+            return ChangeResult(
+                ChangeState.PROPOSED, change.number, detail="committed; the old members must still agree"
+            )
+        return ChangeResult(ChangeState.COMMITTED, change.number)
 
     def _unreachable_for(self, recovery: Change) -> list[str]:
         """Return the unreachable validators that must or may take part in a recovery."""
@@ -312,9 +316,9 @@ class Changes:
             # Ignore the versions of members that are leaving, and of those that have never announced one.
             leaving = [step.name for step in change.steps if step.verb is Verb.REMOVE]
             silent = [name for name in self._roster.members() if self._node.versions.said(name) is None]
-            self._node.versions.require(Feature.MEMBERSHIP_CHANGES, leaving=[*leaving, *silent])
+            self._node.versions.require(ProtocolFeature.MEMBERSHIP_CHANGES, leaving=[*leaving, *silent])
             if any(step.signer is not None for step in change.steps):
-                self._node.versions.require(Feature.REGISTRAR_KEYS, leaving=[*leaving, *silent])
+                self._node.versions.require(ProtocolFeature.REGISTRAR_KEYS, leaving=[*leaving, *silent])
             self._node.ordering.propose_change(proposal)
         except (Malformed, Untrue) as error:
             answer.refused, answer.detail = error.code, str(error.args[0])
@@ -323,7 +327,7 @@ class Changes:
         except ProposalDropped as error:
             answer.refused = error.reason.value
             answer.detail = f"{error}: submit it again"
-        except NotSpokenByAll as error:
+        except FeatureNotSupported as error:
             answer.refused, answer.detail = "not_spoken_by_all", str(error)
         return answer
 

@@ -30,7 +30,7 @@ from comity.ledger.tlog.policy import Policy, parse_policy
 from comity.ledger.tlog.signed_changes import split_chain, verify_chain
 from comity.ledger.tlog.trust import TrustPolicy
 from comity.nodes.config import ConfigError, ValidatorConfig
-from comity.nodes.membership.member_policy import further_witnesses
+from comity.nodes.membership.member_policy import extra_cosigners
 from comity.nodes.membership.roster import Roster, configuration_of
 from comity.nodes.transport.certificates import certificates_by_sha256
 
@@ -39,7 +39,7 @@ _LEDGER_FOLDER = "ledger"  # `nodes.storage.open_stores.LEDGER`
 
 
 @dataclass(frozen=True, slots=True)
-class Identity:
+class ValidatorIdentity:
     genesis: Genesis
     genesis_raw: bytes
     network: bytes
@@ -82,7 +82,7 @@ def _read(path: Path) -> bytes:
     return data
 
 
-def load_identity(config: ValidatorConfig) -> Identity:
+def load_identity(config: ValidatorConfig) -> ValidatorIdentity:
     """Load and check a validator's keys, policy and genesis record.
 
     Raises ConfigError, or KeyUnavailable while a key's hardware token is unavailable.
@@ -113,7 +113,7 @@ def load_identity(config: ValidatorConfig) -> Identity:
         _check_log_key(config, genesis, policy, log_key, None)
     _check_next(config, genesis, log_key, log_key_next)
     further_policy, further_keys = _further(config, genesis)
-    return Identity(
+    return ValidatorIdentity(
         genesis=genesis,
         genesis_raw=raw,
         network=sha256(raw).digest(),
@@ -129,7 +129,9 @@ def load_identity(config: ValidatorConfig) -> Identity:
     )
 
 
-def check_against_own_data(config: ValidatorConfig, identity: Identity, roster: Roster, keys: AuthorityKeys) -> None:
+def check_against_own_data(
+    config: ValidatorConfig, identity: ValidatorIdentity, roster: Roster, keys: AuthorityKeys
+) -> None:
     """Check the policy file and the log key against all changes that the validator knows. Raises ConfigError."""
     _check_policy(config, identity.genesis, identity.policy, roster.former())
     _check_log_key(config, identity.genesis, identity.policy, identity.log_key, keys)
@@ -213,7 +215,7 @@ def _further_policy(path: Path, genesis: Genesis) -> Policy:
         raise ConfigError(f"{path}: is a trust file: leave further.policy out to use the agreed extra cosigners")
     if not any(log.key.name == genesis.origin for log in policy.logs):
         raise ConfigError(f"{path}: expected a log line of {genesis.origin}")
-    if not further_witnesses(policy):
+    if not extra_cosigners(policy):
         raise ConfigError(
             f"{path}: expected a witness with an ML-DSA-44, SM2 or GOST vkey or with a url: nobody could be asked"
         )

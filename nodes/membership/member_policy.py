@@ -45,14 +45,14 @@ def policy_of_members(
     return "\n".join(lines) + "\n"
 
 
-def wants_several(policy: Policy) -> bool:
+def requires_several_cosigners(policy: Policy) -> bool:
     """Return whether a policy requires cosignatures from more than one validator of some authority."""
     validators = {witness.name for witness in policy.witnesses}.difference(
-        witness.name for witness in further_witnesses(policy)
+        witness.name for witness in extra_cosigners(policy)
     )
     return any(group.threshold > 1 and validators.issuperset(group.members) for group in policy.groups)
 
 
-def further_witnesses(policy: Policy) -> tuple[Witness, ...]:
+def extra_cosigners(policy: Policy) -> tuple[Witness, ...]:
     """Return a policy's extra cosigners: external witnesses, which have a URL, and keys of other algorithms."""
     return tuple(each for each in policy.witnesses if each.url is not None or each.key.algorithm != COSIGNATURE_V1)

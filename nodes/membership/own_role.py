@@ -21,17 +21,17 @@ from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.policy import Policy, parse_policy
 from comity.ledger.tlog.policy_succession import policies_over
 from comity.nodes.config import PeerEntry, ValidatorConfig, parse_address
-from comity.nodes.membership.active_keys import KeysInForce
-from comity.nodes.membership.identity import Identity
-from comity.nodes.membership.member_policy import policy_of_members, wants_several
+from comity.nodes.membership.active_keys import ActiveKeys
+from comity.nodes.membership.identity import ValidatorIdentity
+from comity.nodes.membership.member_policy import policy_of_members, requires_several_cosigners
 from comity.nodes.membership.roster import Roster
 from comity.nodes.transport.certificates import certificate_pem
 
 
-class Participation:
+class MembershipView:
     """A read-only view of the roster: this validator's role, its peers and the finality policy."""
 
-    def __init__(self, config: ValidatorConfig, identity: Identity, roster: Roster, keys: KeysInForce) -> None:
+    def __init__(self, config: ValidatorConfig, identity: ValidatorIdentity, roster: Roster, keys: ActiveKeys) -> None:
         self._config = config
         self._keys = keys
         self._identity = identity
@@ -194,7 +194,7 @@ class Participation:
         names = [authority.name for authority in self._identity.genesis.authorities]
         # A witness has no log key; any authority's will do.
         authority = self._config.authority if self._config.authority in names else names[0]
-        return authority, wants_several(self._identity.policy)
+        return authority, requires_several_cosigners(self._identity.policy)
 
     def policies_of_snapshots(self) -> list[Policy]:
         """Return the policies under which a snapshot may be final: the current one, then one per known later change.

@@ -23,17 +23,17 @@ from comity.contracts.releases import Missing, missing_ahead
 from comity.ledger.errors import LedgerError
 from comity.nodes.clock import Clock
 from comity.nodes.config import ValidatorConfig
-from comity.nodes.data_files import Files
+from comity.nodes.data_files import DataFiles
 from comity.nodes.execution.record_index import RecordIndex
 
 # The interval between reads of the ledger. Warnings come 90 days ahead, so there is no hurry.
-ASK_EVERY_S = 10.0
+REFRESH_S = 10.0
 MAX_PARTICIPANTS = 500
 # Participants counted per read of the ledger, which takes a few milliseconds.
 COUNTED_AT_ONCE = 200
 
 
-def own_certificates(config: ValidatorConfig, files: Files) -> list[ExpiryTime]:
+def own_certificates(config: ValidatorConfig, files: DataFiles) -> list[ExpiryTime]:
     """Return the expiry dates of the node's certificate and its CAs. The transport reports unreadable files."""
     named = [(f"certificate of {config.name}", config.certificate)]
     named += [(f"CA certificate of {each.name}", each.ca_certificate) for each in config.authorities]
@@ -46,7 +46,7 @@ def own_certificates(config: ValidatorConfig, files: Files) -> list[ExpiryTime]:
     return found
 
 
-def key_endings(participant: Participant, now_ms: int) -> list[ExpiryTime]:
+def key_expiries(participant: Participant, now_ms: int) -> list[ExpiryTime]:
     """Return the latest expiry of a participant's active keys; nothing if one never expires or all expired long ago."""
     counting = [key for key in participant.keys if key.state == ACTIVE]
     ends_ms = [key.valid_until_ms for key in counting if key.valid_until_ms is not None]
@@ -56,7 +56,7 @@ def key_endings(participant: Participant, now_ms: int) -> list[ExpiryTime]:
 
 
 @dataclass(slots=True)
-class Counted:
+class ExpiryCounts:
     """The result of one scan: how many participants were counted, and how many expire within each warning period."""
 
     participants: int = 0
@@ -64,13 +64,13 @@ class Counted:
 
     def count(self, participant: Participant, now_ms: int) -> None:
         self.participants += 1
-        for ending in key_endings(participant, now_ms):
+        for ending in key_expiries(participant, now_ms):
             days = ending.within_days(now_ms)
             for band in self.within_days:
                 self.within_days[band] += days is not None and days <= band
 
 
-class Crowd:
+class ParticipantScanner:
     """Counts expiring keys among the participants under some name prefixes, a few at a time, in repeated scans."""
 
     def __init__(self, records: RecordIndex, state: StateView, prefixes: Sequence[str]) -> None:
@@ -79,7 +79,7 @@ class Crowd:
         self._prefixes = prefixes
         # The scan's position: the index of the prefix, and the last name read.
         self._prefix, self._after = 0, ""
-        self._counting = Counted()
+        self._counting = ExpiryCounts()
         # The result of the last complete scan, or the partial counts during the first.
         self.counted = self._counting
 
@@ -98,18 +98,18 @@ class Crowd:
                 return
             self._prefix, self._after = self._prefix + 1, ""
             if self._prefix == len(self._prefixes):
-                self.counted, self._counting = self._counting, Counted()
+                self.counted, self._counting = self._counting, ExpiryCounts()
                 self._prefix = 0
                 return
 
 
-class Expiry:
+class ExpiryMonitor:
     """Reports expiring certificates and keys, and contracts that need a newer release. Use on the event loop."""
 
     def __init__(
         self,
         config: ValidatorConfig,
-        files: Files,
+        files: DataFiles,
         state: StateView,
         records: RecordIndex,
         clock: Clock,
@@ -120,7 +120,9 @@ class Expiry:
         self._config = config
         self._peers = peers
         own = next(each for each in config.authorities if each.name == config.authority)
-        self._scanner = Crowd(records, state, (f"registry/{own.country.lower()}/", f"registry/{own.name}/"))
+        self._scanner = ParticipantScanner(
+            records, state, (f"registry/{own.country.lower()}/", f"registry/{own.name}/")
+        )
         self._state = state
         self._records = records
         self._clock = clock
@@ -135,7 +137,7 @@ class Expiry:
         peers = [ExpiryTime(f"certificate of {name}", ends_ms) for name, ends_ms in sorted(self._peers().items())]
         return [*self._certificates, *peers, *self._keys]
 
-    def counted(self) -> Counted:
+    def counted(self) -> ExpiryCounts:
         """Return how many of our authority's participants have keys that expire soon."""
         self._refresh()
         return self._scanner.counted
@@ -147,13 +149,13 @@ class Expiry:
 
     def _refresh(self) -> None:
         now_s = self._clock.monotonic_s()
-        if self._refreshed_s is None or now_s - self._refreshed_s >= ASK_EVERY_S:
+        if self._refreshed_s is None or now_s - self._refreshed_s >= REFRESH_S:
             self._refreshed_s = now_s
             now_ms = self._clock.now_ms()
             # The status reports disk problems and a ledger that needs a newer release separately.
             with suppress(LedgerError, UnreadableRecord):
                 found = {participant.id: participant for participant in self._participants()}
-                self._keys = [each for who in sorted(found) for each in key_endings(found[who], now_ms)]
+                self._keys = [each for who in sorted(found) for each in key_expiries(found[who], now_ms)]
                 self._releases = missing_ahead(self._state)
                 self._scanner.walk(now_ms)
 

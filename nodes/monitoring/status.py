@@ -15,26 +15,26 @@ from comity.ledger.chain.chain import Chain
 from comity.ledger.tlog.membership import Role
 from comity.nodes.clock import Clock
 from comity.nodes.config import ValidatorConfig
-from comity.nodes.execution.apply_loop import Applying
+from comity.nodes.execution.apply_loop import ApplyLoop
 from comity.nodes.execution.executor import Execution
-from comity.nodes.execution.signature_checks import SignatureChecks
-from comity.nodes.finality.cosigning import Finality
-from comity.nodes.finality.divergence import Divergences
-from comity.nodes.finality.evidence_store import Bundles
-from comity.nodes.finality.extra_cosignature_exchange import FurtherExchange
-from comity.nodes.finality.extra_cosignatures import Health
-from comity.nodes.finality.finaliser import Concluding
-from comity.nodes.intake.pending import Proposals
+from comity.nodes.execution.signature_checks import SignatureChecker
+from comity.nodes.finality.cosigning import FinalityTracker
+from comity.nodes.finality.divergence import DivergenceMonitor
+from comity.nodes.finality.evidence_store import EvidenceStore
+from comity.nodes.finality.extra_cosignature_exchange import ExtraCosignatureExchange
+from comity.nodes.finality.extra_cosignatures import ExtraCosignatureHealth
+from comity.nodes.finality.finaliser import Finaliser
+from comity.nodes.intake.pending import StatementQueue
 from comity.nodes.intake.rejection_limits import RejectionLimits
-from comity.nodes.membership.active_keys import KeysInForce
-from comity.nodes.membership.identity import Identity
-from comity.nodes.membership.own_role import Participation
+from comity.nodes.membership.active_keys import ActiveKeys
+from comity.nodes.membership.identity import ValidatorIdentity
+from comity.nodes.membership.own_role import MembershipView
 from comity.nodes.membership.roster import Roster
 from comity.nodes.metrics import Metrics
-from comity.nodes.monitoring.expiry import Expiry
+from comity.nodes.monitoring.expiry import ExpiryMonitor
 from comity.nodes.ordering.raft_ordering import RaftOrdering
 from comity.nodes.ordering.read_index import ReadBarrier
-from comity.nodes.protocol_versions import Versions
+from comity.nodes.protocol_versions import ProtocolVersions
 from comity.nodes.statesync.snapshots import SnapshotService
 from comity.nodes.storage.open_stores import Stores
 from comity.nodes.storage.scrub import Scrubber
@@ -116,7 +116,7 @@ class StatusSources:
     """The components whose state a status report shows."""
 
     config: ValidatorConfig
-    identity: Identity
+    identity: ValidatorIdentity
     clock: Clock
     metrics: Metrics
     stores: Stores
@@ -124,25 +124,25 @@ class StatusSources:
     promises: SigningWatermark
     scrub: Scrubber
     roster: Roster
-    participation: Participation
-    keys_in_force: KeysInForce
-    versions: Versions
+    participation: MembershipView
+    keys_in_force: ActiveKeys
+    versions: ProtocolVersions
     transport: Transport
     offences: MisbehaviourTracker
     ordering: RaftOrdering
     reads: ReadBarrier
     snapshots: SnapshotService
-    proposals: Proposals
+    proposals: StatementQueue
     rejections: RejectionLimits
-    checks: SignatureChecks
+    checks: SignatureChecker
     execution: Execution
-    applying: Applying
-    finality: Finality
-    concluding: Concluding
-    divergences: Divergences
-    bundles: Bundles
-    further: FurtherExchange | None
-    expiry: Expiry
+    applying: ApplyLoop
+    finality: FinalityTracker
+    concluding: Finaliser
+    divergences: DivergenceMonitor
+    bundles: EvidenceStore
+    further: ExtraCosignatureExchange | None
+    expiry: ExpiryMonitor
     # Returns why the validator has halted, or None.
     halt_reason: Callable[[], str | None]
     reachable: Callable[[], set[str]]
@@ -371,7 +371,7 @@ class StatusReport:
             ],
         )
 
-    def further(self) -> Health | None:
+    def further(self) -> ExtraCosignatureHealth | None:
         """Return how far behind the extra cosigners are, or None if there are none."""
         exchange = self._sources.further
         if exchange is None or not exchange.further.asked:

@@ -10,7 +10,7 @@ from collections import deque
 from typing import TYPE_CHECKING
 
 from comity.ledger.merkle import leaf_hash
-from comity.nodes.execution.executor import Accepted, Executed
+from comity.nodes.execution.executor import Accepted, ExecutedBlock
 
 if TYPE_CHECKING:
     from comity.api.runtime.spans import Tracer
@@ -36,7 +36,7 @@ class StatementTraces:
                 del self._taken_ns[next(iter(self._taken_ns))]
             self._taken_ns.setdefault(statement_id, time.time_ns())
 
-    def executed(self, block: Executed) -> None:
+    def executed(self, block: ExecutedBlock) -> None:
         ended_ns = time.time_ns()
         began_ns = ended_ns - int(block.took_s * 1e9)
         for raw, result in block.results:

@@ -15,7 +15,7 @@ from typing import Any
 from comity.api.gateway.config import AttachmentLimits, GatewayConfig, RequestLimits
 from comity.nodes.config import Address, ConfigError
 from comity.nodes.provisioning.document_exchange import copier_id, with_copying, with_envelope_keys
-from comity.nodes.provisioning.node_folders import Files, gateway_keys, gateway_settings, write_files
+from comity.nodes.provisioning.node_folders import FileContents, gateway_keys, gateway_settings, write_files
 from comity.nodes.provisioning.rehearsal_network import check_node_name
 from comity.nodes.transport import certificates
 
@@ -75,7 +75,7 @@ def make_gateway(
     return config
 
 
-def _with_documents_like(like: GatewayConfig, files: Files, config: Path, name: str) -> Files:
+def _with_documents_like(like: GatewayConfig, files: FileContents, config: Path, name: str) -> FileContents:
     """Give the new gateway the other one's envelope keys and sources, and a copier key of its own."""
     if like.envelope_keys:
         files = with_envelope_keys(files, config, like.envelope_keys)
@@ -90,7 +90,7 @@ def _with_documents_like(like: GatewayConfig, files: Files, config: Path, name: 
     return with_copying(files, config, copier_id(like.authority, name), sources, like.copying.rate_bytes_per_s)
 
 
-def _copied_settings(like: GatewayConfig, directory: Path) -> tuple[dict[str, dict[str, Any]], Files]:
+def _copied_settings(like: GatewayConfig, directory: Path) -> tuple[dict[str, dict[str, Any]], FileContents]:
     """Return the existing gateway's settings other than addresses, and copies of its reference tables."""
     given: dict[str, Any] = {
         "unbound_tokens": like.unbound_tokens,
@@ -106,7 +106,7 @@ def _copied_settings(like: GatewayConfig, directory: Path) -> tuple[dict[str, di
     }
     if like.tracing is not None:
         chosen["tracing"] = {"endpoint": like.tracing.endpoint, "one_in": like.tracing.one_in}
-    tables: Files = {}
+    tables: FileContents = {}
     if like.reference is not None:
         named: dict[str, Any] = {"unlisted": "refuse" if like.reference.refuse else "report"}
         copied: dict[Path, str] = {}

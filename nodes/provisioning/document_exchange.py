@@ -10,7 +10,7 @@ from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.atomic_files import replace_file
 from comity.nodes.config import ConfigError, load_gateway_config
-from comity.nodes.provisioning.node_folders import Files, toml_text, write_files
+from comity.nodes.provisioning.node_folders import FileContents, toml_text, write_files
 
 COPIER_KEY = "copier.key"
 ENVELOPE_KEY = "envelope.key"
@@ -42,12 +42,12 @@ def parse_sources(texts: Iterable[str]) -> list[dict[str, str]]:
 
 
 def with_copying(
-    files: Files,
+    files: FileContents,
     config: Path,
     participant: str,
     sources: Sequence[Mapping[str, str]],
     rate_bytes_per_s: int | None = None,
-) -> Files:
+) -> FileContents:
     """Return `files` with a new key for a gateway's copier, and with its settings appended to `files[config]`."""
     key = PrivateKey.generate(EDDSA)
     rate = {} if rate_bytes_per_s is None else {"rate_bytes_per_s": rate_bytes_per_s}
@@ -65,7 +65,7 @@ def with_copying(
     }
 
 
-def with_envelope_keys(files: Files, config: Path, keys: Sequence[EnvelopePrivateKey]) -> Files:
+def with_envelope_keys(files: FileContents, config: Path, keys: Sequence[EnvelopePrivateKey]) -> FileContents:
     """Return `files` with envelope keys in a gateway's folder, and named in the generated `files[config]`."""
     names = [ENVELOPE_KEY if number == 1 else f"envelope-{number}.key" for number in range(1, len(keys) + 1)]
     text = str(files[config]).replace("\n[attachments]\n", f"\n[attachments]\n{toml_text({'envelope_keys': names})}", 1)

@@ -25,16 +25,16 @@ from comity.ledger.tlog.membership import Member, Role
 from comity.nodes.config import Address, ConfigError
 from comity.nodes.provisioning.additional_gateway import check_host
 from comity.nodes.provisioning.document_exchange import copier_id, with_copying
-from comity.nodes.provisioning.founding_documents import Agreement, Part, Terms, parse_part, sign_part
-from comity.nodes.provisioning.new_validator import EVERYWHERE
+from comity.nodes.provisioning.founding_documents import Agreement, AuthorityPart, NetworkTerms, parse_part, sign_part
+from comity.nodes.provisioning.new_validator import WILDCARD_HOSTS
 from comity.nodes.provisioning.node_folders import Party, Peer, write_files
 from comity.nodes.provisioning.rehearsal_network import (
     MAX_NODES_PER_AUTHORITY,
     AuthorityKeys,
+    KeyFactory,
     Network,
-    NewKey,
     check_authority,
-    in_a_file,
+    generate_software_key,
     key_files,
     load_network,
     network_authority,
@@ -58,7 +58,7 @@ def make_part(
     validators: Sequence[Address],
     gateways: Sequence[Address],
     listen_host: str | None = None,
-    new_key: NewKey = in_a_file,
+    new_key: KeyFactory = generate_software_key,
 ) -> Path:
     """Create an authority's folder, which must be empty or absent, and return the path of its part file.
 
@@ -98,7 +98,7 @@ def make_part(
     ]
     registrar = keys.role_keys["registrar"]
     ca = certificates.certificate_der(keys.ca.certificate_pem)
-    part = Part(name, country, ca, keys.log_key.public_key, registrar.public.material, tuple(members))
+    part = AuthorityPart(name, country, ca, keys.log_key.public_key, registrar.public.material, tuple(members))
     try:
         signed = sign_part(
             part, [keys.log_key.sign, registrar.sign, *(each.sign for each in keys.cosigner_keys.values())]
@@ -117,7 +117,7 @@ def _consecutive_ports(first: Address, count: int) -> list[Address]:
 def _check_addresses(network: Network) -> None:
     used: dict[Address, str] = {}
     for validator in network.validators:
-        if validator.peer_address.host in EVERYWHERE:
+        if validator.peer_address.host in WILDCARD_HOSTS:
             raise ConfigError(f"{validator.peer_address}: expected an address at which the other side reaches it")
         for address in (validator.peer_address, validator.service_address, validator.http_address):
             _check_unused(used, address, validator.name)
@@ -136,14 +136,14 @@ def _check_unused(used: dict[Address, str], address: Address, name: str) -> None
 
 
 @dataclass(frozen=True, slots=True)
-class Ceremony:
+class FoundingCeremony:
     """The remaining steps of founding a network, for an authority's folder that `make_part` has created."""
 
     network: Network
-    part: Part
+    part: AuthorityPart
 
     @classmethod
-    def load(cls, directory: Path) -> Ceremony:
+    def load(cls, directory: Path) -> FoundingCeremony:
         """Load an authority's folder. Raises ConfigError if it is not one, or if its part does not match its keys."""
         network = load_network(directory)
         if len(network.authorities) != 1:
@@ -165,7 +165,7 @@ class Ceremony:
             raise ConfigError(f"{path}: is not the part of the nodes in {network.directory / 'network.toml'}")
         return cls(network, part)
 
-    def agreement(self, terms: Terms, parts: Iterable[Part], now_ms: int) -> Agreement:
+    def agreement(self, terms: NetworkTerms, parts: Iterable[AuthorityPart], now_ms: int) -> Agreement:
         """Combine the terms, our part and the others' parts into an agreement. Raises Untrue."""
         if terms.time_ms > now_ms + CLOCK_TOLERANCE_MS:
             raise Untrue(

@@ -90,7 +90,7 @@ def _check_layout(header: str, data: bytes, code: str) -> None:
 
 
 @dataclass(frozen=True, slots=True)
-class Part:
+class AuthorityPart:
     """One authority's public description of itself: its CA, keys and validators."""
 
     name: str
@@ -138,8 +138,10 @@ class Part:
         )
 
 
-def sign_part(part: Part, signers: Sequence[Callable[[bytes], bytes]]) -> bytes:
-    """Sign a part and return the file to send. `signers` has one function per `Part.keys`. Raises LedgerError."""
+def sign_part(part: AuthorityPart, signers: Sequence[Callable[[bytes], bytes]]) -> bytes:
+    """Sign a part and return the file to send. `signers` has one function per `AuthorityPart.keys`. Raises
+    LedgerError.
+    """
     text = part.text()
     lines = [
         NoteSignature(key.name, key.key_id, sign(text.encode())) for key, sign in zip(part.keys, signers, strict=True)
@@ -149,7 +151,7 @@ def sign_part(part: Part, signers: Sequence[Callable[[bytes], bytes]]) -> bytes:
     return data
 
 
-def parse_part(data: bytes) -> Part:
+def parse_part(data: bytes) -> AuthorityPart:
     """Parse a part, and verify that every key it names has signed it. Raises Malformed or Untrue."""
     if len(data) > MAX_PART_BYTES:
         raise Malformed("too_large", f"part is too large: expected at most {MAX_PART_BYTES} bytes, got {len(data)}")
@@ -185,7 +187,7 @@ def _names(lines: Iterable[tuple[str, bytes]]) -> str:
     return ", ".join(f"{name[:80]} ({id_.hex()})" for name, id_ in lines)
 
 
-def _parse_part_text(text: str) -> Part:
+def _parse_part_text(text: str) -> AuthorityPart:
     lines = text.removesuffix("\n").split("\n")
     if not 6 <= len(lines) <= 5 + MAX_NODES_PER_AUTHORITY:
         raise _bad_part(f"expected 1 to {MAX_NODES_PER_AUTHORITY} validators, got {max(len(lines) - 5, 0)}")
@@ -210,7 +212,7 @@ def _parse_part_text(text: str) -> Part:
         if member is None or not member.cosigner_key:
             raise _bad_part(f"expected the cosigner key of {items[0]}, got {items[2][:80]!r}")
         validators.append(member)
-    part = Part(name, country, ca, log.public_key, registrar.public_key, tuple(validators))
+    part = AuthorityPart(name, country, ca, log.public_key, registrar.public_key, tuple(validators))
     # This checks the names and types of the keys, and everything not checked above.
     if part.text() != text:
         raise _bad_part(f"part of {name} is not in its canonical form")
@@ -228,7 +230,7 @@ def _field(line: str, name: str, bad: Callable[[str], Malformed]) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class Terms:
+class NetworkTerms:
     """The settings that all founding authorities share. One of them proposes these."""
 
     origin: str
@@ -250,7 +252,7 @@ class Terms:
         return "\n".join(lines) + "\n"
 
 
-def parse_terms(data: bytes) -> Terms:
+def parse_terms(data: bytes) -> NetworkTerms:
     """Parse the terms. Raises Malformed, or Untrue for a contract or parameter that this release does not know."""
     if len(data) > MAX_TERMS_BYTES:
         raise Malformed("too_large", f"terms are too large: expected at most {MAX_TERMS_BYTES} bytes, got {len(data)}")
@@ -278,7 +280,7 @@ def parse_terms(data: bytes) -> Terms:
             parameters[name] = _parameter(name, value)
         else:
             raise _bad_terms(f"expected 'contract NAME VERSION' or 'parameter NAME VALUE', got {line[:80]!r}")
-    terms = Terms(
+    terms = NetworkTerms(
         origin,
         parse_decimal(_field(lines[2], "time", _bad_terms), "time of the terms", MAX_TIME_MS),
         lines[3] == "cosigners majority",
@@ -323,13 +325,13 @@ def _parameter(name: str, value: str) -> int | str:
 class Agreement:
     """The terms and all authorities' parts, sorted by name. Everyone with the same files gets the same agreement."""
 
-    terms: Terms
-    parts: tuple[Part, ...]
+    terms: NetworkTerms
+    parts: tuple[AuthorityPart, ...]
 
     @classmethod
-    def of(cls, terms: Terms, parts: Iterable[Part]) -> Agreement:
+    def of(cls, terms: NetworkTerms, parts: Iterable[AuthorityPart]) -> Agreement:
         """Combine terms and parts. Raises Untrue if they do not form a valid network."""
-        found: dict[str, Part] = {}
+        found: dict[str, AuthorityPart] = {}
         for part in parts:
             if found.setdefault(part.name, part) != part:
                 raise Untrue(
@@ -404,7 +406,7 @@ def _check_reachable(validators: Sequence[Member]) -> None:
         )
 
 
-def _check_independent(one: Part, other: Part) -> None:
+def _check_independent(one: AuthorityPart, other: AuthorityPart) -> None:
     """Check that two authorities share no country, key, CA or address."""
     if one.country == other.country:
         raise Untrue("not_apart", f"{one.name} and {other.name} are both of {one.country}: expected two countries")

@@ -26,25 +26,30 @@ from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSigner, format_vkey
 from comity.ledger.tlog.signed_changes import split_chain, verify_chain
 from comity.nodes.config import Address, AuthorityEntry, ConfigError, ValidatorConfig, parse_address
 from comity.nodes.provisioning.node_folders import (
-    Files,
-    Listen,
+    FileContents,
+    ListenAddresses,
+    NetworkDescription,
     Party,
     Peer,
-    Surroundings,
     ca_files,
     validator_keys,
     validator_settings,
     write_files,
 )
-from comity.nodes.provisioning.rehearsal_network import NEUTRAL_COUNTRY, NewKey, check_node_name, in_a_file
+from comity.nodes.provisioning.rehearsal_network import (
+    NEUTRAL_COUNTRY,
+    KeyFactory,
+    check_node_name,
+    generate_software_key,
+)
 from comity.nodes.transport import certificates
 
-EVERYWHERE = ("0.0.0.0", "::")
+WILDCARD_HOSTS = ("0.0.0.0", "::")
 MEMBER = "member"
 
 
 @dataclass(frozen=True, slots=True)
-class Newcomer:
+class NewValidator:
     """A newly created validator: its configuration, its addresses, and the step that adds it to the membership."""
 
     name: str
@@ -57,7 +62,7 @@ class Newcomer:
 
 
 @dataclass(frozen=True, slots=True)
-class Addresses:
+class ValidatorAddresses:
     """The host and ports at which a validator is reached, and the host on which it listens."""
 
     host: str
@@ -73,20 +78,20 @@ class Addresses:
         return Address(self.listen_host, port)
 
 
-def make_newcomer(
+def make_new_validator(
     directory: Path,
     *,
     name: str,
     like: ValidatorConfig,
     authority_directory: Path,
-    addresses: Addresses,
+    addresses: ValidatorAddresses,
     notes: Sequence[bytes] = (),
     party: str | None = None,
     observer: bool = False,
     gateways: Sequence[str] | None = None,
     like_address: Address | None = None,
-    new_key: NewKey = in_a_file,
-) -> Newcomer:
+    new_key: KeyFactory = generate_software_key,
+) -> NewValidator:
     """Create a new validator's folder. On ConfigError, nothing has been written.
 
     - `like`: the configuration of an existing validator of the network.
@@ -113,7 +118,7 @@ def make_newcomer(
     address = str(addresses.at(addresses.peer_port))
     _check_reachable(name, address, peers)
     log_key = None if neutral or observer else _log_key(authority_directory / "log.key")
-    key = NoteSigner.of((in_a_file if neutral else new_key)(f"{name}-cosigner"))
+    key = NoteSigner.of((generate_software_key if neutral else new_key)(f"{name}-cosigner"))
     if neutral:
         credential = ca_credential(certificates.certificate_der(ca.certificate_pem))
     else:
@@ -135,7 +140,7 @@ def make_newcomer(
     ]
     if neutral:
         parties.append(Party(owner, NEUTRAL_COUNTRY, ca.certificate_pem))
-    around = Surroundings(
+    around = NetworkDescription(
         genesis.origin,
         genesis_raw,
         like.policy.read_bytes(),
@@ -150,12 +155,14 @@ def make_newcomer(
         name,
         owner,
         around,
-        listen=Listen(*map(addresses.listening, (addresses.peer_port, addresses.service_port, addresses.http_port))),
+        listen=ListenAddresses(
+            *map(addresses.listening, (addresses.peer_port, addresses.service_port, addresses.http_port))
+        ),
         gateways=() if neutral else like.gateways if gateways is None else gateways,
         signs=() if neutral else ("cosigner",) if observer else ("cosigner", "log"),
     )
     write_files(files, durable=True)
-    return Newcomer(
+    return NewValidator(
         name,
         owner,
         directory / "validator.toml",
@@ -169,7 +176,7 @@ def make_newcomer(
 def _check_place(directory: Path, name: str, like: ValidatorConfig, like_address: Address | None) -> None:
     """Check the name, that the folder is empty or absent, and that the address of `like` is known."""
     check_node_name(name)
-    if like_address is None and like.peer_address.host in EVERYWHERE:
+    if like_address is None and like.peer_address.host in WILDCARD_HOSTS:
         raise ConfigError(
             f"{like.name} listens on {like.peer_address}: expected the address at which others reach it too"
         )
@@ -180,7 +187,7 @@ def _check_place(directory: Path, name: str, like: ValidatorConfig, like_address
 def _check_reachable(name: str, address: str, peers: Sequence[Peer]) -> None:
     """Refuse an address that peers cannot reach: both registrars will sign it, and the name cannot be reused."""
     elsewhere = next((peer for peer in peers if not is_loopback(peer.address)), None)
-    if elsewhere is not None and (is_loopback(address) or parse_address(address, ConfigError).host in EVERYWHERE):
+    if elsewhere is not None and (is_loopback(address) or parse_address(address, ConfigError).host in WILDCARD_HOSTS):
         raise ConfigError(
             f"{name} would be at {address}, where nobody finds it: {elsewhere.name} is at {elsewhere.address}. Say "
             "where the others reach it: --host ADDRESS --base-port PORT"
@@ -234,7 +241,7 @@ def _genesis(like: ValidatorConfig) -> tuple[Genesis, bytes]:
         raise ConfigError(f"{like.genesis}: {error}") from error
 
 
-def _authority(directory: Path, name: str, *, new: bool) -> tuple[certificates.CertificateAuthority, Files]:
+def _authority(directory: Path, name: str, *, new: bool) -> tuple[certificates.CertificateAuthority, FileContents]:
     """Load a CA, or create one for a new neutral party. Return it with any files that must be written."""
     if new and not (directory / "ca.key").exists():
         made = certificates.create_authority(name, NEUTRAL_COUNTRY, datetime.datetime.now(datetime.UTC))

@@ -29,7 +29,7 @@ PRIVATE_DIRECTORY_MODE = 0o700
 PRIVATE_SUFFIX = ".key"
 
 # File contents by path. None stands for a folder that only its owner can access.
-Files: TypeAlias = dict[Path, bytes | str | None]
+FileContents: TypeAlias = dict[Path, bytes | str | None]
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,7 +53,7 @@ class Peer:
 
 
 @dataclass(frozen=True, slots=True)
-class Listen:
+class ListenAddresses:
     """The addresses on which a validator listens for peers, for its authority's gateways, and for monitoring."""
 
     peers: Address
@@ -62,7 +62,7 @@ class Listen:
 
 
 @dataclass(frozen=True, slots=True)
-class Surroundings:
+class NetworkDescription:
     """The description of the network that is written into a validator's folder."""
 
     origin: str
@@ -120,14 +120,14 @@ def toml_text(values: Mapping[str, str | int | list[str]]) -> str:
 # --- folder contents --------------------------------------------------------------------------------------------------
 
 
-def ca_files(directory: Path, ca: certificates.CertificateAuthority) -> Files:
+def ca_files(directory: Path, ca: certificates.CertificateAuthority) -> FileContents:
     """Return the certificate and key files of a CA."""
     return {directory / "ca.pem": ca.certificate_pem, directory / "ca.key": ca.key_pem}
 
 
 def authority_files(
     directory: Path, ca: certificates.CertificateAuthority, log_key: NoteSigner, role_keys: Mapping[str, PrivateKey]
-) -> Files:
+) -> FileContents:
     """Return an authority's own files, which it keeps away from the machines that run nodes."""
     files = ca_files(directory, ca) | {directory / "log.key": file_of_key(log_key)}
     for role, key in role_keys.items():
@@ -141,10 +141,10 @@ def validator_keys(
     ca: certificates.CertificateAuthority,
     cosigner_key: NoteSigner | None = None,
     log_key: NoteSigner | None = None,
-) -> Files:
+) -> FileContents:
     """Return a validator's certificate and key files. A witness has no signing keys, and an observer no log key."""
     certificate, key_pem = certificates.issue(ca, name, datetime.datetime.now(datetime.UTC))
-    files: Files = {directory / "certificate.pem": certificate, directory / "certificate.key": key_pem}
+    files: FileContents = {directory / "certificate.pem": certificate, directory / "certificate.key": key_pem}
     signing = {"cosigner.key": cosigner_key, "log.key": log_key}
     return files | {directory / name: file_of_key(key) for name, key in signing.items() if key is not None}
 
@@ -153,14 +153,14 @@ def validator_settings(
     directory: Path,
     name: str,
     party: str,
-    around: Surroundings,
+    around: NetworkDescription,
     *,
-    listen: Listen,
+    listen: ListenAddresses,
     gateways: Sequence[str],
     signs: Sequence[str] = ("cosigner", "log"),
-) -> Files:
+) -> FileContents:
     """Return a validator's configuration and network files. `signs` names the signing keys that it has."""
-    files: Files = {directory / "genesis.cbor": around.genesis, directory / "network.policy": around.policy}
+    files: FileContents = {directory / "genesis.cbor": around.genesis, directory / "network.policy": around.policy}
     if around.membership is not None:
         files[directory / MEMBERSHIP] = around.membership
     files |= {directory / "ca" / f"{each.name}.pem": each.ca_certificate for each in around.parties}
@@ -191,7 +191,7 @@ def validator_settings(
     return files | {directory / "validator.toml": "".join(parts)}
 
 
-def gateway_keys(directory: Path, name: str, ca: certificates.CertificateAuthority, host: str) -> Files:
+def gateway_keys(directory: Path, name: str, ca: certificates.CertificateAuthority, host: str) -> FileContents:
     """Return a gateway's certificate and key files. The certificate is also valid for `host`."""
     certificate, key_pem = certificates.issue(ca, name, datetime.datetime.now(datetime.UTC), extra_names=[host])
     return {
@@ -214,7 +214,7 @@ def gateway_settings(
     validators: Iterable[tuple[str, Address]],
     policy: str | bytes | None = None,
     chosen: Mapping[str, Mapping[str, str | int | list[str]]] = MappingProxyType({}),
-) -> Files:
+) -> FileContents:
     """Return a gateway's configuration and policy files.
 
     `validators` are its authority's validators, with their addresses for gateways. `policy` is its authority's policy.
@@ -237,5 +237,5 @@ def gateway_settings(
             parts += [f"\n[{table}]\n", toml_text(values)]
     for validator, address in validators:
         parts += ["\n[[validators]]\n", toml_text({"name": validator, "address": str(address)})]
-    settings: Files = {directory / "gateway.toml": "".join(parts)}
+    settings: FileContents = {directory / "gateway.toml": "".join(parts)}
     return settings if policy is None else settings | {directory / "network.policy": policy}

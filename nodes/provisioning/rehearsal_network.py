@@ -42,11 +42,11 @@ from comity.nodes.config import Address, ConfigError, parse_address
 from comity.nodes.membership.member_policy import policy_of_members
 from comity.nodes.provisioning.document_exchange import COPIER_KEY, copier_id, with_copying, with_envelope_keys
 from comity.nodes.provisioning.node_folders import (
-    Files,
-    Listen,
+    FileContents,
+    ListenAddresses,
+    NetworkDescription,
     Party,
     Peer,
-    Surroundings,
     authority_files,
     ca_files,
     gateway_keys,
@@ -117,10 +117,10 @@ class Network:
 
 
 # Creates an Ed25519 key, given a label for its owner and purpose.
-NewKey = Callable[[str], PrivateKey]
+KeyFactory = Callable[[str], PrivateKey]
 
 
-def in_a_file(_name: str) -> PrivateKey:
+def generate_software_key(_name: str) -> PrivateKey:
     """Generate a software key, to be stored in a file."""
     return PrivateKey.generate(EDDSA)
 
@@ -137,7 +137,9 @@ class AuthorityKeys:
     cosigner_keys: Mapping[str, NoteSigner]  # by validator
 
     @classmethod
-    def generate(cls, name: str, country: str, validators: int, new_key: NewKey = in_a_file) -> AuthorityKeys:
+    def generate(
+        cls, name: str, country: str, validators: int, new_key: KeyFactory = generate_software_key
+    ) -> AuthorityKeys:
         return cls(
             name,
             country,
@@ -235,7 +237,7 @@ def init_network(
         tuple(gateways),
         listen,
     )
-    files: Files = {}
+    files: FileContents = {}
     for authority in made:
         files |= key_files(network, authority)
     if neutral is not None:
@@ -251,7 +253,7 @@ def init_network(
     return network
 
 
-def _with_documents(files: Files, network: Network) -> Files:
+def _with_documents(files: FileContents, network: Network) -> FileContents:
     keys = {each.name: EnvelopePrivateKey.generate() for each in network.authorities}
     for authority in network.authorities:
         key, path = keys[authority.name], authority.key("envelope")
@@ -295,7 +297,7 @@ def network_gateway(root: Path, name: str, authority: str, http: Address, grpc: 
     return NetworkGateway(name, authority, root / "gateways" / name / "gateway.toml", http, grpc)
 
 
-def key_files(network: Network, keys: AuthorityKeys) -> Files:
+def key_files(network: Network, keys: AuthorityKeys) -> FileContents:
     """Return an authority's own files: its folder, and the keys and certificates of its nodes."""
     files = authority_files(network.directory / "authorities" / keys.name, keys.ca, keys.log_key, keys.role_keys)
     for validator in network.validators:
@@ -310,13 +312,13 @@ def key_files(network: Network, keys: AuthorityKeys) -> Files:
 
 def setting_files(
     network: Network, genesis: Genesis, parties: Sequence[Party], peers: Sequence[Peer], *, majority: bool
-) -> Files:
+) -> FileContents:
     """Return the files that follow from the agreement: the genesis record, the policies and the nodes'
     configuration.
     """
     raw = genesis.encode()
     policies = {each.name: policy_text(genesis, each.name, majority=majority) for each in genesis.authorities}
-    files: Files = {network.genesis: raw}
+    files: FileContents = {network.genesis: raw}
     files |= {network.directory / "policy" / f"{name}.policy": text for name, text in policies.items()}
     files |= {
         network.directory / "policy" / f"{name}.trust": TrustFile(genesis, name, majority).encode() for name in policies
@@ -327,7 +329,7 @@ def setting_files(
     }
     for validator in network.validators:
         own = neutral.get(validator.authority)
-        around = Surroundings(
+        around = NetworkDescription(
             network.origin,
             raw,
             policies.get(validator.authority, next(iter(policies.values()))),
@@ -339,7 +341,7 @@ def setting_files(
             validator.name,
             validator.authority,
             around,
-            listen=Listen(
+            listen=ListenAddresses(
                 network.listening(validator.peer_address),
                 network.listening(validator.service_address),
                 network.listening(validator.http_address),

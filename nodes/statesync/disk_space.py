@@ -9,7 +9,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from comity.ledger.store.interface import StoreUnavailable
-from comity.nodes.data_files import Files
+from comity.nodes.data_files import DataFiles
 from comity.nodes.environment import STAGING_RESERVE_BYTES
 
 MIB = 1024 * 1024
@@ -19,7 +19,7 @@ class InsufficientDiskSpace(StoreUnavailable):
     """The disk is not full, but has too little free space for the planned write. Nothing was written."""
 
 
-def folder_bytes(files: Files, folder: Path) -> int:
+def folder_bytes(files: DataFiles, folder: Path) -> int:
     """Return a folder's size on disk, or 0 if it is missing or cannot be measured now."""
     try:
         return files.size_bytes(folder) if files.exists(folder) else 0
@@ -37,7 +37,7 @@ def expected_bytes(whole_bytes: int, size: int, *, have: int = 0, again: bool = 
     return snapshot_bytes + whole_bytes if again else snapshot_bytes
 
 
-def check_free_space(files: Files, folder: Path, needed_bytes: int, what: str) -> None:
+def check_free_space(files: DataFiles, folder: Path, needed_bytes: int, what: str) -> None:
     """Raise InsufficientDiskSpace unless ``folder`` has room for ``needed_bytes`` plus the Raft log's reserve.
 
     Raises a plain StoreUnavailable if even the reserve is not free.

@@ -42,7 +42,7 @@ from comity.ledger.tlog.checkpoint import parse_checkpoint
 from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.policy import Policy
 from comity.ledger.tlog.tiles import entries_path, tile_path
-from comity.nodes.data_files import Files
+from comity.nodes.data_files import DataFiles
 from comity.nodes.proto import peer_pb2
 from comity.nodes.statesync.disk_space import MIB, InsufficientDiskSpace, check_free_space, expected_bytes, folder_bytes
 from comity.nodes.statesync.positions import PositionQuorum
@@ -119,7 +119,7 @@ class SnapshotFetcher:
         decode_membership: Callable[[bytes], Membership],
         executor: Executor,
         writer: Executor,
-        files: Files,
+        files: DataFiles,
         policies: Callable[[], Sequence[Policy]] | None = None,
         recovering: Callable[[], bool] = lambda: False,
         execute_again: Callable[[Chain], None] | None = None,

@@ -38,11 +38,11 @@ from comity.ledger.tlog.policy import Policy, parse_policy, verify_checkpoint
 from comity.ledger.tlog.policy_succession import policy_that_takes
 from comity.ledger.tlog.signed_changes import verify_chain
 from comity.nodes.config import ValidatorConfig
-from comity.nodes.data_files import Files, give_to_owner
+from comity.nodes.data_files import DataFiles, give_to_owner
 from comity.nodes.execution.log_index import LogIndex
 from comity.nodes.execution.record_index import RecordIndex
-from comity.nodes.execution.signature_checks import KnownKeys, SignatureChecks
-from comity.nodes.membership.identity import Identity
+from comity.nodes.execution.signature_checks import PublicKeyCache, SignatureChecker
+from comity.nodes.membership.identity import ValidatorIdentity
 from comity.nodes.membership.member_policy import policy_of_members
 from comity.nodes.metrics import Metrics
 from comity.nodes.statesync.log_key_check import check_log_key_valid
@@ -68,7 +68,7 @@ class RestoreResult:
 def restore(
     archive: Path,
     config: ValidatorConfig,
-    identity: Identity,
+    identity: ValidatorIdentity,
     policy: bytes,
     *,
     open_store: Callable[[Path], Store],
@@ -80,7 +80,7 @@ def restore(
     Raises Misuse if the validator has started before or belongs to another network, Malformed or Untrue if the archive
     is invalid, and StoreUnavailable or OSError for disk errors.
     """
-    files = Files()
+    files = DataFiles()
     if not files.exists(config.data / FIRST_START):
         raise Misuse(
             f"{config.data}: this validator has started before, and may have voted and signed: restore into the folder "
@@ -130,7 +130,7 @@ def _check_network(first: bytes, genesis: Genesis) -> None:
         raise Misuse("the archive is of another network than the validator: their genesis records differ")
 
 
-def _check_known(config: ValidatorConfig, identity: Identity, note: bytes) -> None:
+def _check_known(config: ValidatorConfig, identity: ValidatorIdentity, note: bytes) -> None:
     """Raise Misuse unless the note's cosigners are members known to this folder, as the validator checks at startup."""
     parsed = parse_note(note)
     for register in verify_chain(identity.genesis, identity.notes):
@@ -173,7 +173,7 @@ class _LedgerRebuilder:
         self._store = store
         self._genesis = genesis
         self._chain = Chain.open(store)
-        self._checks = SignatureChecks(KnownKeys(self._chain).find, Metrics(name), pool)
+        self._checks = SignatureChecker(PublicKeyCache(self._chain).find, Metrics(name), pool)
         self._records = RecordIndex(store)
         self._log_index = LogIndex(store, self._chain)
         self._state = StateCache(self._chain.state)

@@ -28,7 +28,7 @@ from comity.ledger.tlog.policy import Policy
 from comity.nodes.config import ValidatorConfig
 from comity.nodes.environment import Environment
 from comity.nodes.execution.record_index import index_keys
-from comity.nodes.membership.identity import Identity
+from comity.nodes.membership.identity import ValidatorIdentity
 from comity.nodes.membership.roster import configuration_of
 from comity.nodes.ordering.log_retention import LogRetention
 from comity.nodes.ordering.raft_store import membership_change_count, membership_from_bytes
@@ -73,7 +73,7 @@ class SnapshotService:
     def __init__(
         self,
         config: ValidatorConfig,
-        identity: Identity,
+        identity: ValidatorIdentity,
         stores: Stores,
         environment: Environment,
         *,

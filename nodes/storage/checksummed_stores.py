@@ -20,7 +20,7 @@ from comity.ledger.chain.layout import MERGE_MARKER
 from comity.ledger.errors import Misuse, UnknownDurableState
 from comity.ledger.store.checksummed import CHECKSUM_BYTES, ChecksummedStore, has_valid_checksum, remove_checksums
 from comity.ledger.store.leveldb import DISK_RESERVE_BYTES, WRITE_BUFFER_BYTES, LevelDBStore
-from comity.nodes.data_files import Files, give_to_owner
+from comity.nodes.data_files import DataFiles, give_to_owner
 from comity.nodes.ordering.raft_store import RaftStore
 from comity.nodes.storage.install_snapshot import ADOPTED, STAGING
 from comity.nodes.storage.record_names import LEDGER, ORDER, describe
@@ -145,7 +145,7 @@ def downgrade_stores(data: Path, on_rewritten: Callable[[int], None] = lambda _:
                 # Remove it first and durably: the earlier release does not number its writes, so after the next upgrade
                 # a stale number would suggest that writes were lost.
                 with contextlib.suppress(FileNotFoundError):
-                    Files().remove(data / part / ACKNOWLEDGED)
+                    DataFiles().remove(data / part / ACKNOWLEDGED)
                 remove_checksums(store, name=f"store {data / part}", on_rewritten=on_rewritten)
             finally:
                 store.close()

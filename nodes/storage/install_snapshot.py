@@ -35,7 +35,7 @@ from comity.ledger.chain.layout import HEAD, NOTE
 from comity.ledger.errors import LedgerError, UnknownDurableState
 from comity.ledger.store.interface import Store, flush
 from comity.ledger.store.overlay import OverlayStore
-from comity.nodes.data_files import Files
+from comity.nodes.data_files import DataFiles
 from comity.nodes.finality.cosigning import INTENT_KEY
 from comity.nodes.small_records import read_small_record
 
@@ -109,7 +109,7 @@ class RaftLogStore(Protocol):
     def install(self, metadata: SnapshotMetadata) -> None: ...
 
 
-def install_staged_snapshot(data: Path, open_store: Callable[[Path], Store], files: Files) -> bool:
+def install_staged_snapshot(data: Path, open_store: Callable[[Path], Store], files: DataFiles) -> bool:
     """Install a completely staged snapshot, resuming after a crash if necessary. Return whether one was installed.
 
     Raises UnknownDurableState if the staged and the current ledger contradict each other.
@@ -148,7 +148,7 @@ def install_staged_snapshot(data: Path, open_store: Callable[[Path], Store], fil
     return True
 
 
-def _adopt_increment(data: Path, open_store: Callable[[Path], Store], files: Files) -> bool:
+def _adopt_increment(data: Path, open_store: Callable[[Path], Store], files: DataFiles) -> bool:
     """Merge a completely staged increment into the ledger, resuming after a crash if necessary."""
     log = structlog.get_logger().bind(part="catch_up")
     staging = data / STAGING / INCREMENT
@@ -239,7 +239,7 @@ def _carry_over(data: Path, new: Store, open_store: Callable[[Path], Store]) -> 
     return True
 
 
-def _swap_folders(data: Path, files: Files) -> None:
+def _swap_folders(data: Path, files: DataFiles) -> None:
     """Move the staged ledger into place. Each step is idempotent, so this can resume after a crash."""
     staging, present, replaced = data / STAGING / LEDGER, data / LEDGER, data / REPLACED
     if files.exists(staging):

@@ -18,12 +18,12 @@ from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import UnknownDurableState
 from comity.ledger.store.interface import Store
 from comity.nodes.config import ValidatorConfig
-from comity.nodes.data_files import Files
+from comity.nodes.data_files import DataFiles
 from comity.nodes.execution.log_index import LogIndex
 from comity.nodes.execution.record_index import RecordIndex
 from comity.nodes.execution.state_lists import StateLists
-from comity.nodes.finality.cosigning import INTENT_KEY, Intent
-from comity.nodes.membership.identity import Identity
+from comity.nodes.finality.cosigning import INTENT_KEY, SigningIntent
+from comity.nodes.membership.identity import ValidatorIdentity
 from comity.nodes.membership.roster import Roster
 from comity.nodes.ordering.raft_store import RaftStore, membership_change_count, membership_from_bytes
 from comity.nodes.storage.install_snapshot import install_raft_log_base, install_staged_snapshot, read_raft_log_base
@@ -35,7 +35,7 @@ class _Disk(Protocol):
     """The part of `nodes.environment.Environment` that opens stores and files."""
 
     @property
-    def files(self) -> Files: ...
+    def files(self) -> DataFiles: ...
 
     def open_store(self, path: Path) -> Store: ...
 
@@ -58,10 +58,10 @@ class Stores:
     state_lists: StateLists
 
     @property
-    def intent(self) -> Intent | None:
+    def intent(self) -> SigningIntent | None:
         """The last persisted signing intent."""
         stored = self.ledger.get(INTENT_KEY)
-        return None if stored is None else Intent.decode(stored)
+        return None if stored is None else SigningIntent.decode(stored)
 
     @property
     def base(self) -> int:
@@ -86,7 +86,7 @@ class Stores:
         self.order.check()
 
 
-def open_stores(config: ValidatorConfig, identity: Identity, environment: _Disk) -> Stores:
+def open_stores(config: ValidatorConfig, identity: ValidatorIdentity, environment: _Disk) -> Stores:
     """Open and cross-check the validator's stores. Raises UnknownDurableState, StoreUnavailable or OSError."""
     open_store, files = environment.open_store, environment.files
     if files.exists(config.data / ROLLBACK_MARKER):
@@ -143,7 +143,7 @@ def _missing_store_error(config: ValidatorConfig, part: str) -> UnknownDurableSt
     )
 
 
-def _initialise_and_check(config: ValidatorConfig, identity: Identity, stores: Stores) -> None:
+def _initialise_and_check(config: ValidatorConfig, identity: ValidatorIdentity, stores: Stores) -> None:
     """Initialise a new ledger, and check that the ledger and the Raft log are consistent."""
     ledger, chain, order = stores.ledger, stores.chain, stores.order
     if not chain.initialised:

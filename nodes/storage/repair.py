@@ -29,8 +29,8 @@ from pathlib import Path
 
 from comity.ledger.errors import LedgerError, Misuse, UnknownDurableState
 from comity.ledger.store.interface import Store, StoreUnavailable
-from comity.nodes.data_files import Files, give_to_owner
-from comity.nodes.finality.cosigning import INTENT_KEY, Intent
+from comity.nodes.data_files import DataFiles, give_to_owner
+from comity.nodes.finality.cosigning import INTENT_KEY, SigningIntent
 from comity.nodes.ordering.raft_store import RaftStore
 from comity.nodes.storage.checksummed_stores import open_checksummed
 from comity.nodes.storage.record_names import LEDGER, ORDER
@@ -77,7 +77,7 @@ class StorageReport:
     first_index: int | None = None
     last_index: int | None = None
     promise: WatermarkRecord | None = None
-    intent: Intent | None = None
+    intent: SigningIntent | None = None
 
     @property
     def verdict(self) -> str:
@@ -206,7 +206,7 @@ def _read_raft_state(report: StorageReport, store: Store) -> None:
 
 def _read_intent(report: StorageReport, store: Store) -> None:
     stored = store.get(INTENT_KEY)
-    report.intent = None if stored is None else Intent.decode(stored)
+    report.intent = None if stored is None else SigningIntent.decode(stored)
 
 
 @dataclass(frozen=True, slots=True)
@@ -254,5 +254,5 @@ def _repair(data: Path, on_progress: Progress) -> tuple[StorageReport, RepairRes
         while (data / f"{LEDGER}.damaged-{number}").exists():
             number += 1
         aside = data / f"{LEDGER}.damaged-{number}"
-        Files().rename(data / LEDGER, aside)
+        DataFiles().rename(data / LEDGER, aside)
     return report, RepairResult(aside, floor, report.first_index == 1)

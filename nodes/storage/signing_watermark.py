@@ -32,7 +32,7 @@ from comity.ledger import cbor
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Malformed, UnknownDurableState
 from comity.ledger.tlog.checkpoint import Checkpoint
-from comity.nodes.finality.cosigning import Intent
+from comity.nodes.finality.cosigning import SigningIntent
 from comity.nodes.ordering.blocks import decode_block
 from comity.nodes.small_records import read_small_record
 
@@ -75,7 +75,7 @@ class WatermarkRecord:
         types = {"ceiling": int, "size": int, "root": bytes, "time_s": int, "floor": int}
         return cls(**read_small_record(data, "record of what may have been signed", MAX_PROMISE_BYTES, **types))
 
-    def knowing(self, intent: Intent | None) -> WatermarkRecord:
+    def knowing(self, intent: SigningIntent | None) -> WatermarkRecord:
         """Return a copy updated with `intent`, or this record if the intent is missing or older."""
         if intent is None or intent.size < self.size:
             return self
@@ -119,10 +119,10 @@ class SigningWatermark:
         self,
         order: WatermarkStore,
         chain: Chain,
-        intent: Intent | None,
+        intent: SigningIntent | None,
         *,
         applied: Callable[[], int] | None = None,
-        latest_intent: Callable[[], Intent | None] | None = None,
+        latest_intent: Callable[[], SigningIntent | None] | None = None,
     ) -> None:
         """Load the watermark. Raises UnknownDurableState if the ledger contradicts an earlier signature."""
         self._order = order
@@ -149,7 +149,7 @@ class SigningWatermark:
         self._pending_growth = 0
         self._signed_root_verified = known.floor == 0 or known.size == 0 or chain.size >= known.size
         self.applied: Callable[[], int] = applied or (lambda: chain.applied)
-        self.intent: Callable[[], Intent | None] = latest_intent or (lambda: intent)
+        self.intent: Callable[[], SigningIntent | None] = latest_intent or (lambda: intent)
 
     @property
     def floor(self) -> int:
@@ -229,7 +229,7 @@ class SigningWatermark:
         return True
 
 
-def _check(known: WatermarkRecord, chain: Chain, intent: Intent | None) -> None:
+def _check(known: WatermarkRecord, chain: Chain, intent: SigningIntent | None) -> None:
     if known.size and chain.size >= known.size and chain.root_at(known.size) != known.root:
         raise UnknownDurableState(
             f"according to the Raft log, size {known.size} was signed with root {known.root.hex()}, but the "

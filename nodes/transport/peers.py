@@ -33,7 +33,7 @@ from comity.api.runtime.proxies import WITHOUT_PROXY
 from comity.nodes.clock import Clock, SystemClock
 from comity.nodes.config import PeerEntry, ValidatorConfig
 from comity.nodes.proto import peer_pb2, peer_pb2_grpc
-from comity.nodes.protocol_versions import Announcement, VersionsDoNotMeet, announcement_of, own_announcement
+from comity.nodes.protocol_versions import IncompatibleVersions, VersionAnnouncement, announcement_of, own_announcement
 from comity.nodes.transport.certificates import PeerAuthenticationFailed, PeerDirectory, certificate_expiry_ms
 from comity.nodes.transport.fetching import FetchRefused, PeerFailed
 
@@ -78,7 +78,7 @@ _STREAM_ENDS = (
     asyncio.InvalidStateError,
     TimeoutError,
     PeerAuthenticationFailed,
-    VersionsDoNotMeet,
+    IncompatibleVersions,
     OSError,
 )
 
@@ -129,8 +129,8 @@ class PeerTransport:
         network: bytes,
         deliver: Callable[[str, peer_pb2.Envelope], None],
         *,
-        announcement: Announcement | None = None,
-        on_announced: Callable[[str, Announcement], None] = lambda *_: None,
+        announcement: VersionAnnouncement | None = None,
+        on_announced: Callable[[str, VersionAnnouncement], None] = lambda *_: None,
         on_connected: Callable[[str], None] = lambda _: None,
         on_unreachable: Callable[[str], None] = lambda _: None,
         serve_fetch: ServeFetch = refuse_fetch,
@@ -392,7 +392,7 @@ class PeerTransport:
     def _failed(self, peer: PeerEntry, error: Exception) -> None:
         """Record that a stream to a peer could not be opened or has broken."""
         # Our own and the peer's messages are shown unchanged; only gRPC's text needs rewording.
-        why = str(error) if isinstance(error, PeerAuthenticationFailed | VersionsDoNotMeet) else ""
+        why = str(error) if isinstance(error, PeerAuthenticationFailed | IncompatibleVersions) else ""
         self._unreachable.failed(peer.name, str(peer.address), detail_of(error), self._clock.monotonic_s(), why)
 
     async def _stream(self, outgoing: _Outgoing, stub: Any) -> None:
@@ -572,7 +572,7 @@ class PeerTransport:
             if not welcomed:
                 try:
                     self._process_announcement(name, batch)
-                except (PeerAuthenticationFailed, VersionsDoNotMeet) as error:
+                except (PeerAuthenticationFailed, IncompatibleVersions) as error:
                     self.refused += 1
                     await context.abort(grpc.StatusCode.FAILED_PRECONDITION, str(error))
                 await context.write(self._welcome(name, batch.membership))

@@ -33,8 +33,8 @@ from comity.nodes.config import load_validator_config
 from comity.nodes.execution.executor import Accepted, Execution
 from comity.nodes.execution.log_index import LogIndex
 from comity.nodes.execution.record_index import RecordIndex
-from comity.nodes.execution.signature_checks import KnownKeys, SignatureChecks
-from comity.nodes.execution.signature_process import CheckingProcess
+from comity.nodes.execution.signature_checks import PublicKeyCache, SignatureChecker
+from comity.nodes.execution.signature_process import SignatureCheckProcess
 from comity.nodes.execution.state_lists import StateLists
 from comity.nodes.finality.cosigning import Cosigner
 from comity.nodes.membership.identity import load_identity
@@ -83,9 +83,9 @@ class BlockExecutor:
             pass
         self.lists = state_lists
         metrics = Metrics(validator.name)
-        self._processes = [CheckingProcess() for _ in range(processes)]
+        self._processes = [SignatureCheckProcess() for _ in range(processes)]
         pool = ThreadPoolExecutor(processes or 1)
-        self.checks = SignatureChecks(KnownKeys(self.chain).find, metrics, pool, self._processes)
+        self.checks = SignatureChecker(PublicKeyCache(self.chain).find, metrics, pool, self._processes)
         self.execution = Execution(
             self.chain,
             self.store,

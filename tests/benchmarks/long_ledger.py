@@ -22,10 +22,10 @@ from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body, log_signa
 from comity.ledger.tlog.cosignature import cosign
 from comity.ledger.tlog.note import Note, NoteSigner, format_note
 from comity.nodes.config import load_validator_config
-from comity.nodes.data_files import Files
+from comity.nodes.data_files import DataFiles
 from comity.nodes.environment import Environment
 from comity.nodes.execution.record_index import RecordIndex
-from comity.nodes.membership.identity import Identity, load_identity
+from comity.nodes.membership.identity import ValidatorIdentity, load_identity
 from comity.nodes.ordering.blocks import encode_block
 from comity.nodes.ordering.raft_store import RaftStore
 from comity.nodes.provisioning.rehearsal_network import Network
@@ -105,7 +105,7 @@ def make_long_ledger(
     make_final(network, chain)
     store.close()
     _make_order(environment, config.data, identity, name, blocks)
-    Files().remove(config.data / FIRST_START)
+    DataFiles().remove(config.data / FIRST_START)
     return config.data
 
 
@@ -137,7 +137,7 @@ def make_final(network: Network, chain: Chain) -> None:
     chain.put_cosigned(chain.size, format_note(Note(checkpoint_body(checkpoint), tuple(lines))))
 
 
-def _make_order(environment: Environment, data: Path, identity: Identity, name: str, blocks: int) -> None:
+def _make_order(environment: Environment, data: Path, identity: ValidatorIdentity, name: str, blocks: int) -> None:
     order = RaftStore(
         environment.open_store(data / "order"), node=name, network=identity.network, membership=identity.membership
     )
@@ -165,4 +165,4 @@ def give_order(network: Network, name: str) -> None:
     blocks = Chain.open(store).applied
     store.close()
     _make_order(environment, config.data, load_identity(config), name, blocks)
-    Files().remove(config.data / FIRST_START)
+    DataFiles().remove(config.data / FIRST_START)

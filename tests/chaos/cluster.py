@@ -27,7 +27,7 @@ from typing import IO, Final
 import httpx
 
 from comity.nodes.demo.processes import NodeProcess, comity_command
-from comity.nodes.provisioning.new_validator import Newcomer
+from comity.nodes.provisioning.new_validator import NewValidator
 from comity.nodes.provisioning.rehearsal_network import Network, NetworkGateway, NetworkValidator, load_network
 from tests.benchmarks.unlimited import UNLIMITED_BUDGETS
 from tests.chaos.disks import Disk
@@ -90,7 +90,7 @@ class Cluster:
         self._switch: subprocess.Popen[str] | None = None
         self._links: dict[str, Link] = {}
         self._clocks: dict[str, Path] = {}
-        self._newcomers: dict[str, Newcomer] = {}
+        self._newcomers: dict[str, NewValidator] = {}
         # By name: the number of its device follows from its place.
         self._machines: list[str] = []
         # Validators that others took the place of, for good.
@@ -204,7 +204,7 @@ class Cluster:
         fewest = min(len(self._unused(authority)) for authority in self.authorities)
         return fewest >= ROUND_MAX_MACHINES and bool(self._unused(NEUTRAL))
 
-    def add_newcomer(self, made: Newcomer, *, to_stay: bool = False) -> None:
+    def add_newcomer(self, made: NewValidator, *, to_stay: bool = False) -> None:
         """A validator that is not in the genesis record: run like the others, but no victim of other faults.
 
         `to_stay`: it is to take another's place; it gets a disk and a clock of its own, which can then fail it.
@@ -337,8 +337,11 @@ class Cluster:
     def config_of(self, name: str) -> Path:
         return self._item(name).config
 
-    def _item(self, name: str) -> NetworkValidator | NetworkGateway | Newcomer:
-        items: list[NetworkValidator | NetworkGateway | Newcomer] = [*self.network.validators, *self.network.gateways]
+    def _item(self, name: str) -> NetworkValidator | NetworkGateway | NewValidator:
+        items: list[NetworkValidator | NetworkGateway | NewValidator] = [
+            *self.network.validators,
+            *self.network.gateways,
+        ]
         items += [*self._newcomers.values(), *self._lost.values()]
         return next(item for item in items if item.name == name)
 

@@ -20,7 +20,7 @@ from comity.ledger.tlog.membership import Register, Step
 from comity.ledger.tlog.signed_changes import sign_change
 from comity.nodes.cli.registrar.membership import PASSING
 from comity.nodes.config import load_validator_config
-from comity.nodes.provisioning.new_validator import Addresses, Newcomer, make_newcomer
+from comity.nodes.provisioning.new_validator import NewValidator, ValidatorAddresses, make_new_validator
 from tests.chaos.cluster import BASE_PORT, TUNING, Cluster
 from tests.nodes.network import Client
 
@@ -46,18 +46,18 @@ class Operators:
         self.register = Register.of_genesis(self._genesis)
         self._notes: list[bytes] = []
 
-    def make(self, name: str, like: str, party: str | None = None, *, to_stay: bool = False) -> Newcomer:
+    def make(self, name: str, like: str, party: str | None = None, *, to_stay: bool = False) -> NewValidator:
         """The folder of a newcomer on its own machine; it can be started from then on. `party`: a neutral one."""
         cluster = self._cluster
         network = cluster.network
         authority = next(item for item in network.authorities if item.name == cluster.authority_of(like))
-        made = make_newcomer(
+        made = make_new_validator(
             network.directory / "validators" / name,
             name=name,
             like=load_validator_config(cluster.config_of(like)),
             authority_directory=authority.directory if party is None else authority.directory.parent / party,
             party=party,
-            addresses=Addresses(name, BASE_PORT, BASE_PORT + 1, BASE_PORT + 2, "0.0.0.0"),
+            addresses=ValidatorAddresses(name, BASE_PORT, BASE_PORT + 1, BASE_PORT + 2, "0.0.0.0"),
             notes=self._notes,
             like_address=next(item.peer_address for item in network.validators if item.name == like),
         )

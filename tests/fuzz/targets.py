@@ -35,7 +35,7 @@ from comity.ledger.statement import parse_statement_sequence
 from comity.ledger.tlog.entry import parse_entry
 from comity.ledger.tlog.note import format_note, parse_note
 from comity.ledger.tlog.signed_changes import split_chain
-from comity.nodes.finality.cosigning import Intent
+from comity.nodes.finality.cosigning import SigningIntent
 from comity.nodes.storage.signing_watermark import WatermarkRecord
 from tests.corpus.formats import FORMATS, Format
 from tests.corpus.mutations import mutations
@@ -171,7 +171,9 @@ TARGETS: tuple[Target, ...] = (
     Target("openings", _with_seed(_OPENINGS), _respelled(parse_openings, encode_openings)),  # type: ignore[arg-type]
     Target("verify", _cbor_seeds, _verify, ()),
     Target("identifiers", _text_seeds, _identifiers, (), 256),
-    Target("intent", _with_seed(Intent(7, bytes(32), 1).encode()), Intent.decode, (UnknownDurableState,), 512),
+    Target(
+        "intent", _with_seed(SigningIntent(7, bytes(32), 1).encode()), SigningIntent.decode, (UnknownDurableState,), 512
+    ),
     Target(
         "promise",
         _with_seed(WatermarkRecord(9, 7, bytes(32), 1).encode()),

@@ -17,8 +17,8 @@ from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.cosignature import MlDsaCosigner
 from comity.ledger.tlog.note import ED25519, NoteSigner, format_vkey, parse_note
 from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
-from comity.nodes.finality.extra_cosignatures import Draft, Further
-from comity.nodes.finality.witness_client import Feed, NoAnswer
+from comity.nodes.finality.extra_cosignatures import CosignatureDraft, ExtraCosignatureCollector
+from comity.nodes.finality.witness_client import WitnessClient, WitnessRequestFailed
 from tests.interop import go
 from tests.interop.witness_support import HERE, SEED, VKEY, signer_key
 from tests.ledger.toy import ORIGIN, World
@@ -50,13 +50,13 @@ def url(program: Path, world: World) -> Iterator[str]:
         process.wait()
 
 
-def further(world: World, url: str) -> Further:
+def further(world: World, url: str) -> ExtraCosignatureCollector:
     lines = f"witness w1 {VKEY} {url}\ngroup everybody all both w1\nquorum everybody\n"
     policy = parse_policy(world.policy().replace(b"quorum both\n", lines.encode()))
-    return Further("kz-kgd-1", world.chain, world.store, policy, None)
+    return ExtraCosignatureCollector("kz-kgd-1", world.chain, world.store, policy, None)
 
 
-def grown(world: World, of: Further, at_s: float) -> Draft:
+def grown(world: World, of: ExtraCosignatureCollector, at_s: float) -> CosignatureDraft:
     world.grow(2)
     world.chain.put_cosigned(world.chain.size, world.note())
     draft = of.begin(at_s, 0, 30)
@@ -66,7 +66,7 @@ def grown(world: World, of: Further, at_s: float) -> Draft:
 
 def test_it_cosigns_a_log_that_grows_and_our_policy_accepts_its_line(world: World, url: str) -> None:
     collected = further(world, url)
-    feed = Feed(url, world.chain)
+    feed = WitnessClient(url, world.chain)
     for number in range(4):
         draft = grown(world, collected, 100.0 * number)
         assert collected.add(draft, feed.ask(draft)), collected.cosigners["w1"].trouble
@@ -79,13 +79,15 @@ def test_it_cosigns_a_log_that_grows_and_our_policy_accepts_its_line(world: Worl
 
 def test_a_feeder_that_lost_its_memory_hears_from_the_witness_where_to_go_on(world: World, url: str) -> None:
     collected = further(world, url)
-    Feed(url, world.chain).ask(grown(world, collected, 0.0))
+    WitnessClient(url, world.chain).ask(grown(world, collected, 0.0))
     draft = grown(world, collected, 100.0)
-    assert collected.add(draft, Feed(url, world.chain).ask(draft))
-    assert collected.add(draft, Feed(url, world.chain).ask(draft)) is False  # the same size again, and nothing new
+    assert collected.add(draft, WitnessClient(url, world.chain).ask(draft))
+    assert (
+        collected.add(draft, WitnessClient(url, world.chain).ask(draft)) is False
+    )  # the same size again, and nothing new
 
 
-def forged(world: World, of: Further) -> Draft:
+def forged(world: World, of: ExtraCosignatureCollector) -> CosignatureDraft:
     """A longer history that both authorities signed, and that is not a continuation of this one."""
     other = World()
     other.grow(9)
@@ -98,9 +100,9 @@ def forged(world: World, of: Further) -> Draft:
 
 def test_it_refuses_what_is_not_consistent_with_what_it_saw(world: World, url: str) -> None:
     collected = further(world, url)
-    feed = Feed(url, world.chain)
+    feed = WitnessClient(url, world.chain)
     feed.ask(grown(world, collected, 0.0))
-    with pytest.raises(NoAnswer, match=r"422|root"):
+    with pytest.raises(WitnessRequestFailed, match=r"422|root"):
         feed.ask(forged(world, collected))
 
 
@@ -109,14 +111,14 @@ def test_it_refuses_a_log_and_a_key_that_it_does_not_know(world: World, url: str
     draft = grown(world, collected, 0.0)
     draft.lines = draft.lines[1:]  # the log line of the other authority is still there
     # The specification says 403; this release of theirs answers 500.
-    with pytest.raises(NoAnswer, match=r"403|500"):
-        Feed(url, world.chain).ask(draft)
+    with pytest.raises(WitnessRequestFailed, match=r"403|500"):
+        WitnessClient(url, world.chain).ask(draft)
     stranger = format_vkey(NoteSigner(bytes(32)).verifier("log.example/other", ED25519))
     process = subprocess.Popen([program, signer_key(), stranger], stdout=subprocess.PIPE, text=True)
     try:
         assert process.stdout is not None
-        with pytest.raises(NoAnswer, match="does not know this log"):
-            Feed(process.stdout.readline().strip(), world.chain).ask(grown(world, collected, 100.0))
+        with pytest.raises(WitnessRequestFailed, match="does not know this log"):
+            WitnessClient(process.stdout.readline().strip(), world.chain).ask(grown(world, collected, 100.0))
     finally:
         process.kill()
         process.wait()
@@ -129,9 +131,9 @@ def test_its_line_counts_beside_those_of_ml_dsa(world: World, url: str) -> None:
         "group everybody all both w1 pq\nquorum everybody\n"
     )
     policy = parse_policy(world.policy().replace(b"quorum both\n", lines.encode()))
-    collected = Further("kz-kgd-1", world.chain, world.store, policy, key)
+    collected = ExtraCosignatureCollector("kz-kgd-1", world.chain, world.store, policy, key)
     draft = grown(world, collected, 0.0)
     assert collected.newest is None
-    assert collected.add(draft, Feed(url, world.chain).ask(draft))
+    assert collected.add(draft, WitnessClient(url, world.chain).ask(draft))
     assert collected.newest is not None
     assert len(collected.newest[1]) > 3000

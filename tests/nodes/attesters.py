@@ -12,8 +12,8 @@ from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body
 from comity.ledger.tlog.membership import Member, Role
 from comity.ledger.tlog.note import Note, format_note
 from comity.ledger.tlog.policy import Policy
-from comity.nodes.finality.attestations import Attesting, Surroundings
-from comity.nodes.finality.final_state import FinalState
+from comity.nodes.finality.attestations import AttesterContext, Attesting
+from comity.nodes.finality.final_state import FinalStateViews
 from comity.nodes.proto import peer_pb2
 from tests.contracts import corridor as c
 from tests.nodes.world import AUTHORITIES, HandClock, World
@@ -34,7 +34,7 @@ class Attester:
         self.changed = asyncio.Event()
         self.clock = HandClock(network.world.time_ms)
         self.halted: str | None = None
-        self.final_state = FinalState(self.store, self.chain, self.clock, lambda: self.final, lambda: self.changed)
+        self.final_state = FinalStateViews(self.store, self.chain, self.clock, lambda: self.final, lambda: self.changed)
         self.attesting = Attesting(
             name,
             network.world.genesis.origin,
@@ -42,7 +42,7 @@ class Attester:
             self.chain,
             self.final_state,
             self.clock,
-            Surroundings(
+            AttesterContext(
                 voters=lambda: network.voters,
                 policy=lambda: network.policy,
                 reachable=lambda peer: peer in network.up,

@@ -13,7 +13,7 @@ from comity.ledger.archive.export import export_archive
 from comity.ledger.statement import Statement, sign_statement
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body
 from comity.ledger.tlog.note import Note, format_note
-from comity.nodes.execution.executor import Accepted, Executed, Rejected
+from comity.nodes.execution.executor import Accepted, ExecutedBlock, Rejected
 from comity.nodes.ordering.blocks import encode_block
 from comity.nodes.provisioning.rehearsal_network import policy_text
 from tests.nodes.world import World
@@ -43,7 +43,7 @@ class Governed:
             payload=payload,
         )
 
-    def block(self, *statements: Statement) -> Executed:
+    def block(self, *statements: Statement) -> ExecutedBlock:
         self.order.append(
             encode_block("cn-gacc-1", self.world.time_ms + len(self.order), [each.raw for each in statements])
         )

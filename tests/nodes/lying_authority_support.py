@@ -11,7 +11,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from comity.ledger.tlog.entry import Genesis
 from comity.ledger.tlog.membership import Member, Register, Role
 from comity.ledger.tlog.policy import Policy, parse_policy
-from comity.nodes.membership.own_role import Participation
+from comity.nodes.membership.own_role import MembershipView
 from comity.nodes.membership.roster import Roster
 from comity.nodes.provisioning.rehearsal_network import policy_text
 from tests.nodes.world import World
@@ -59,10 +59,10 @@ class _Members:
 
 def participation(
     file: Policy, roster: _Members | _Beginning | Roster | None = None, genesis: Genesis = WORLD.genesis
-) -> Participation:
+) -> MembershipView:
     config, identity = (
         SimpleNamespace(name="kz-kgd-9", authority="kz-kgd", peers=()),
         SimpleNamespace(genesis=genesis, policy=file, further_policy=file),
     )
     keys = SimpleNamespace(known_to=lambda policy, authority: policy)
-    return Participation(config, identity, roster or _Members(), keys)  # type: ignore[arg-type]
+    return MembershipView(config, identity, roster or _Members(), keys)  # type: ignore[arg-type]

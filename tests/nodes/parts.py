@@ -8,14 +8,14 @@ from pathlib import Path
 
 from comity.ledger.tlog.membership import Member, Role
 from comity.ledger.tlog.note import NoteSigner, decode_base64
-from comity.nodes.provisioning.founding_documents import Part, Terms, sign_part
+from comity.nodes.provisioning.founding_documents import AuthorityPart, NetworkTerms, sign_part
 from comity.nodes.provisioning.rehearsal_network import AuthorityKeys
 from comity.nodes.transport.certificates import certificate_der, create_authority
 from tests.ledger import corridor
 
 GOLDEN = Path(__file__).with_name("golden.part")
 _CONTRACTS = {"declaration": 1, "escort": 2, "governance": 2, "registry": 2}
-TERMS = Terms(corridor.ORIGIN, corridor.TIME_S * 1000, False, _CONTRACTS, {"offer_lapse_s": 3600})
+TERMS = NetworkTerms(corridor.ORIGIN, corridor.TIME_S * 1000, False, _CONTRACTS, {"offer_lapse_s": 3600})
 COUNTRIES = {"kz-kgd": "KZ", "cn-gacc": "CN", "kg-gts": "KG"}
 
 
@@ -31,7 +31,7 @@ class Side:
             for number, (each, key) in enumerate(keys.cosigner_keys.items())
         ]
         ca = certificate_der(keys.ca.certificate_pem)
-        self.part = Part(name, country, ca, keys.log_key.public_key, registrar.public.material, tuple(members))
+        self.part = AuthorityPart(name, country, ca, keys.log_key.public_key, registrar.public.material, tuple(members))
         self.signers = [keys.log_key.sign, registrar.sign, *(key.sign for key in keys.cosigner_keys.values())]
 
     @property
@@ -60,7 +60,7 @@ def golden() -> bytes:
         Member(name, "kz-kgd", Role.OBSERVER, f"203.0.113.{number}:7000", key.public_key)
         for number, (name, key) in enumerate(cosigners.items(), start=11)
     ]
-    part = Part("kz-kgd", "KZ", ca, log.public_key, registrar.public_key, tuple(members))
+    part = AuthorityPart("kz-kgd", "KZ", ca, log.public_key, registrar.public_key, tuple(members))
     return sign_part(part, [log.sign, registrar.sign, *(key.sign for key in cosigners.values())])
 
 

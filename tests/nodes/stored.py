@@ -10,7 +10,7 @@ from comity.ledger.chain.chain import Chain
 from comity.ledger.store.interface import Store
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body
 from comity.ledger.tlog.note import Note, format_note
-from comity.nodes.finality.cosigning import INTENT_KEY, Intent
+from comity.nodes.finality.cosigning import INTENT_KEY, SigningIntent
 from comity.nodes.ordering.blocks import encode_block
 from comity.nodes.ordering.raft_store import RaftStore
 from comity.nodes.storage.checksummed_stores import open_checksummed
@@ -33,7 +33,7 @@ class Stored:
         self.ledger = open_store(data / "ledger")
         self.node: Node = world.node(NODE, store=self.ledger)
         stored = self.ledger.get(INTENT_KEY)
-        self.promises = SigningWatermark(self.order, self.node.chain, Intent.decode(stored) if stored else None)
+        self.promises = SigningWatermark(self.order, self.node.chain, SigningIntent.decode(stored) if stored else None)
         self.promises.applied = lambda: self.node.execution.applied
         self.promises.intent = lambda: self.node.execution.intent
         self.node.execution._permits = self.promises.permits

@@ -19,10 +19,10 @@ from comity.ledger.errors import Misuse
 from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body
 from comity.ledger.tlog.note import Note, format_note
 from comity.nodes.execution.executor import Accepted
-from comity.nodes.execution.signature_checks import SignatureChecks
-from comity.nodes.intake.pending import Unordered
+from comity.nodes.execution.signature_checks import SignatureChecker
+from comity.nodes.intake.pending import TemporaryRefusal
 from comity.nodes.intake.rejection_limits import REJECTIONS_MAX, RejectionLimits
-from comity.nodes.intake.submissions import Submissions
+from comity.nodes.intake.submissions import SubmissionHandler
 from comity.nodes.ordering.blocks import encode_block
 from comity.nodes.provisioning.rehearsal_network import policy_text
 from tests.contracts.governing import contract, parameter
@@ -75,14 +75,14 @@ class Live:
 
     def submit(self, raw, waiter):
         """The queue of the intake."""
-        waiter(Unordered(False, "ordered", 1))
+        waiter(TemporaryRefusal(False, "ordered", 1))
 
     async def intake(self, statements):
         """Return the set of answers: `ordered`, `duplicate`, or the names of outcomes."""
         metrics = self.node.metrics
         with ThreadPoolExecutor(1) as threads:
-            checks = SignatureChecks(lambda issuer, kid: self.key.public, metrics, threads)
-            intake = Submissions(self.node.chain, checks, self, self.limits, metrics, lambda: (True, "ready"))
+            checks = SignatureChecker(lambda issuer, kid: self.key.public, metrics, threads)
+            intake = SubmissionHandler(self.node.chain, checks, self, self.limits, metrics, lambda: (True, "ready"))
 
             async def requests():
                 items = [{"tag": tag, "statement": each.raw} for tag, each in enumerate(statements)]

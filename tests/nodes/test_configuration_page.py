@@ -13,7 +13,13 @@ import pytest
 from comity.api.gateway.config import AttachmentLimits, RequestLimits
 from comity.api.runtime.tracing import TracingTarget
 from comity.nodes import config as reading
-from comity.nodes.config import ConfigError, FurtherEntry, Tuning, load_gateway_config, load_validator_config
+from comity.nodes.config import (
+    ConfigError,
+    ExtraCosignatureSettings,
+    Tuning,
+    load_gateway_config,
+    load_validator_config,
+)
 from comity.nodes.provisioning.rehearsal_network import init_network
 
 PAGE = (Path(__file__).parents[2] / "docs" / "configuration.md").read_text()
@@ -125,7 +131,7 @@ def test_the_page_has_the_defaults_and_limits_of_tuning() -> None:
 
 def test_the_page_has_the_other_defaults() -> None:
     validator, gateway = rows(VALIDATOR), rows(GATEWAY)
-    assert validator["further.interval_s"][0] == str(FurtherEntry(Path()).interval_s)
+    assert validator["further.interval_s"][0] == str(ExtraCosignatureSettings(Path()).interval_s)
     for part in (validator, gateway):
         assert part["tracing.one_in"][0] == str(TracingTarget("").one_in)
     for each in fields(RequestLimits):

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from comity.nodes.data_files import Files
+from comity.nodes.data_files import DataFiles
 
 
 def test_the_size_of_a_store_can_be_read_while_it_removes_files(
@@ -24,4 +24,4 @@ def test_the_size_of_a_store_can_be_read_while_it_removes_files(
         yield from names
 
     monkeypatch.setattr(Path, "iterdir", iterdir)
-    assert Files().size_bytes(tmp_path) == 75
+    assert DataFiles().size_bytes(tmp_path) == 75

@@ -18,7 +18,7 @@ from comity.contracts.releases import missing_ahead
 from comity.contracts.replay import ContractReplay
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.audit.run import audit_archive
-from comity.nodes.execution.executor import Accepted, Halted, Rejected
+from comity.nodes.execution.executor import Accepted, ExecutionHalted, Rejected
 from comity.nodes.provisioning.rehearsal_network import policy_text
 from tests.nodes.governed_execution_support import KZ, Governed, _archive
 from tests.nodes.world import Node
@@ -65,7 +65,7 @@ def test_a_program_without_the_version_halts_before_the_block_and_goes_on_once_i
             old.execution.execute(index, payload, 0)
         assert [each.release for each in missing_ahead(old.chain.state)] == ["2.0.0"]
         before = old.whole()
-        with pytest.raises(Halted, match=r"registry version 2 is in force.*install release 2\.0\.0"):
+        with pytest.raises(ExecutionHalted, match=r"registry version 2 is in force.*install release 2\.0\.0"):
             old.execution.execute(3, governed.order[2], 0)
         assert old.whole() == before
     again = Node(governed.world, "kz-kgd-2", old.store, old.clock)

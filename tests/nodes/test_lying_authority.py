@@ -26,8 +26,8 @@ from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.membership import Register, Role
 from comity.ledger.tlog.note import Note, format_note, parse_note
 from comity.ledger.tlog.policy import Policy, parse_policy
-from comity.nodes.finality.cosigning import Finality
-from comity.nodes.membership.member_policy import policy_of_members, wants_several
+from comity.nodes.finality.cosigning import FinalityTracker
+from comity.nodes.membership.member_policy import policy_of_members, requires_several_cosigners
 from tests.nodes.lying_authority_support import WORLD, _Beginning, participation, wanting
 from tests.nodes.world import ORIGIN
 
@@ -58,7 +58,7 @@ def tell(node: RawNode, story: bytes, *, sender: str = LIAR, term: int = 1) -> t
 def final_at(validator: str, root: bytes, policy: Policy, *cosigners: str) -> bool:
     """Whether what this validator executed is final once these others have signed it too, and not before the last."""
     checkpoint = Checkpoint(ORIGIN, 5, root)
-    finality = Finality(WORLD.genesis, policy, None)
+    finality = FinalityTracker(WORLD.genesis, policy, None)
     finality.executed(checkpoint)
     finality.signed(checkpoint, WORLD.lines(validator, checkpoint))
     for cosigner in cosigners:
@@ -111,7 +111,7 @@ def test_no_more_cosignatures_of_a_side_are_verified_than_are_wanted_of_it(monke
     )
     checkpoint = Checkpoint(ORIGIN, 5, ROOTS[0])
     for each, wanted in (("any", [LIAR]), ("2", [LIAR, OTHER_LIAR, HONEST[1]])):
-        finality = Finality(WORLD.genesis, wanting(each), None)
+        finality = FinalityTracker(WORLD.genesis, wanting(each), None)
         finality.executed(checkpoint)
         finality.signed(checkpoint, WORLD.lines(HONEST[0], checkpoint))
         for name in (LIAR, OTHER_LIAR, HONEST[1]) * 2:
@@ -148,9 +148,9 @@ def test_a_policy_of_majorities_has_no_two_sets_of_one_side_without_a_validator_
 
 def test_whether_one_of_a_side_is_enough_is_read_from_the_groups_of_validators_alone() -> None:
     # The group of both authorities always wants two: of them.
-    assert not wants_several(wanting("any"))
-    assert wants_several(wanting("2"))
-    assert wants_several(wanting("all"))
+    assert not requires_several_cosigners(wanting("any"))
+    assert requires_several_cosigners(wanting("2"))
+    assert requires_several_cosigners(wanting("all"))
 
 
 def thresholds(policy: Policy) -> dict[str, tuple[int, int]]:
@@ -164,17 +164,17 @@ def test_who_wants_several_of_a_side_still_does_when_the_membership_has_changed(
 
 def test_a_validator_starts_again_with_a_file_that_wants_more_than_made_its_last_note_final() -> None:
     checkpoint = Checkpoint(ORIGIN, 5, ROOTS[0])
-    finality = Finality(WORLD.genesis, wanting("any"), None)
+    finality = FinalityTracker(WORLD.genesis, wanting("any"), None)
     finality.executed(checkpoint)
     finality.signed(checkpoint, WORLD.lines(HONEST[0], checkpoint))
     finality.receive(LIAR, 5, ROOTS[0], WORLD.lines(LIAR, checkpoint), lambda _: ROOTS[0])
     concluded = finality.conclude()
     assert concluded is not None
     part = participation(wanting("2"), _Beginning())
-    assert Finality(WORLD.genesis, part.policy_of_note(concluded[1]), concluded[1]).final_size == 5
+    assert FinalityTracker(WORLD.genesis, part.policy_of_note(concluded[1]), concluded[1]).final_size == 5
     # What is to become final goes by the file; a note that was final by neither is still refused.
     assert thresholds(part.policy())["kz"] == (2, 2)
     alone = parse_note(concluded[1])
     short = format_note(Note(alone.text, tuple(line for line in alone.signatures if line.name != LIAR)))
     with pytest.raises(Untrue):
-        Finality(WORLD.genesis, part.policy_of_note(short), short)
+        FinalityTracker(WORLD.genesis, part.policy_of_note(short), short)

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from comity.ledger.tlog.policy import parse_policy
-from comity.nodes.membership.member_policy import wants_several
+from comity.nodes.membership.member_policy import requires_several_cosigners
 from tests.nodes.network import Client, Signer, accepted, all_final, running, until, wait_ready
 
 pytestmark = [pytest.mark.processes, pytest.mark.soak]
@@ -18,7 +18,7 @@ async def test_with_one_of_three_away_all_goes_on_and_with_two_nothing_is_final_
 ) -> None:
     async with running(tmp_path / "net", validators_per_authority=3, majority=True) as processes:
         network = processes.network
-        assert wants_several(parse_policy(network.authorities[0].policy.read_bytes()))
+        assert requires_several_cosigners(parse_policy(network.authorities[0].policy.read_bytes()))
         signer = Signer(network)
 
         async with Client(network, "kz-kgd-1") as ours, Client(network, "cn-gacc-1") as theirs:

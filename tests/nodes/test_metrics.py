@@ -9,7 +9,7 @@ import pytest
 from prometheus_client import generate_latest
 
 from comity.nodes.docgen.metrics_reference import registries, text
-from comity.nodes.finality.extra_cosignatures import Cosigner, Health
+from comity.nodes.finality.extra_cosignatures import ExtraCosignatureHealth, ExtraCosignerStatus
 from comity.nodes.metrics import Metrics
 
 DOCS = Path(__file__).parents[2] / "docs"
@@ -56,8 +56,8 @@ def test_extra_cosigners_are_reported_by_name_and_only_if_configured() -> None:
     metrics = Metrics("kz-kgd-1")
     metrics.gauges(dict, {})
     assert b"{cosigner=" not in metrics.text()
-    away = Cosigner("w1", size=40, trouble="cannot be reached: refused")
-    metrics.further(lambda: Health(40, 61_500, (Cosigner("kz-kgd-1-ml-dsa", size=55), away)))
+    away = ExtraCosignerStatus("w1", size=40, trouble="cannot be reached: refused")
+    metrics.further(lambda: ExtraCosignatureHealth(40, 61_500, (ExtraCosignerStatus("kz-kgd-1-ml-dsa", size=55), away)))
     for line in (
         "comity_further_size 40.0",
         "comity_further_lag_seconds 61.5",

@@ -28,7 +28,7 @@ from comity.ledger.statement import Statement
 from comity.nodes.config import load_validator_config
 from comity.nodes.membership.identity import load_identity
 from comity.nodes.proto import peer_pb2
-from comity.nodes.protocol_versions import SPOKEN, Feature, VersionRange
+from comity.nodes.protocol_versions import SUPPORTED_VERSIONS, ProtocolFeature, VersionRange
 from comity.nodes.provisioning.rehearsal_network import Network, init_network, load_network
 from comity.nodes.validator import Validator
 from tests.nodes.network import AUTHORITIES, ORIGIN, PATIENCE_S, Client, Processes, Signer, until, wait_ready
@@ -259,14 +259,14 @@ async def upgraded_and_one_put_back(before: Release, directory: Path) -> None:
             await check_gateway(gateways["cn-gacc"], by_http[1])  # a new gateway before old validators
             for name in order:
                 await replace(processes, name, None)
-                highest[name] = SPOKEN.highest
+                highest[name] = SUPPORTED_VERSIONS.highest
                 await speaks(processes, name, min(highest.values()), highest)
             await check_gateway(gateways["kz-kgd"], by_http[2])  # an old gateway before new validators
             await check_gateway(gateways["cn-gacc"], by_http[3])
 
             # The gateway asks any validator of its side; the other one may learn a moment later what all speak now.
             async def told() -> bool:
-                return bool((await gateways["cn-gacc"].status())["protocol_effective"] == SPOKEN.highest)
+                return bool((await gateways["cn-gacc"].status())["protocol_effective"] == SUPPORTED_VERSIONS.highest)
 
             await until(told)
         await replace(processes, order[1], before)
@@ -364,7 +364,7 @@ async def test_one_that_is_held_to_an_older_version_holds_everybody_to_it(tmp_pa
             return made["kz-kgd-1"].versions.said("cn-gacc-1") is not None
 
         await until(announced)
-        assert made["kz-kgd-1"].versions.lacking(Feature.MEMBERSHIP_CHANGES) == ["cn-gacc-1"]
+        assert made["kz-kgd-1"].versions.lacking(ProtocolFeature.MEMBERSHIP_CHANGES) == ["cn-gacc-1"]
         status = made["kz-kgd-1"].report.status()
         assert status.protocol_effective == 1
         assert [(each.validator, each.lowest, each.highest) for each in status.protocols] == [
@@ -375,7 +375,7 @@ async def test_one_that_is_held_to_an_older_version_holds_everybody_to_it(tmp_pa
     async with in_this_process(network, {"kz-kgd-1": new, "cn-gacc-1": new}) as made:
 
         async def all_speak_it() -> bool:
-            return all(validator.versions.speak(Feature.MEMBERSHIP_CHANGES) for validator in made.values())
+            return all(validator.versions.speak(ProtocolFeature.MEMBERSHIP_CHANGES) for validator in made.values())
 
         await until(all_speak_it)
     async with in_this_process(network, {"kz-kgd-1": new}) as made:
@@ -402,7 +402,7 @@ async def test_two_releases_too_far_apart_do_not_take_part_together_and_say_whom
 
 async def test_a_message_of_a_kind_that_only_a_later_release_knows_is_ignored_and_counted(tmp_path: Path) -> None:
     network = init_network(tmp_path / "net", origin=ORIGIN, authorities=AUTHORITIES, validators_per_authority=1)
-    async with in_this_process(network, {"kz-kgd-1": SPOKEN, "cn-gacc-1": SPOKEN}) as made:
+    async with in_this_process(network, {"kz-kgd-1": SUPPORTED_VERSIONS, "cn-gacc-1": SUPPORTED_VERSIONS}) as made:
         sender, receiver = made["cn-gacc-1"], made["kz-kgd-1"]
 
         async def leader() -> bool:

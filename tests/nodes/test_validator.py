@@ -16,7 +16,7 @@ from comity.ledger.errors import UnknownDurableState
 from comity.ledger.evidence.bundle import Claim
 from comity.ledger.store.interface import StoreUnavailable
 from comity.nodes.config import load_validator_config
-from comity.nodes.finality.evidence_store import OWN_WORDS, Kept
+from comity.nodes.finality.evidence_store import SELF_CONTRADICTION, StoredBundle
 from comity.nodes.membership.identity import load_identity
 from comity.nodes.proto import peer_pb2
 from comity.nodes.provisioning.rehearsal_network import init_network
@@ -230,7 +230,7 @@ async def test_evidence_shows_in_the_status_the_metrics_and_to_gateways(tmp_path
     validator = await made(tmp_path / "n")
     assert (list(validator.report.status().evidence), validator.report.gauges()["evidence_bundles"]) == ([], 0)
     bundle = BUNDLES[Claim.TWO_ROOTS]
-    validator.bundles.kept["5-liar-00"] = Kept(bundle.encode(), bundle, "who against whom", OWN_WORDS)
+    validator.bundles.kept["5-liar-00"] = StoredBundle(bundle.encode(), bundle, "who against whom", SELF_CONTRADICTION)
     assert list(validator.report.status().evidence) == ["who against whom"]
     assert validator.report.gauges()["evidence_bundles"] == 1
     (shown,) = validator.report.evidence()

@@ -10,27 +10,29 @@ from comity.ledger import cbor
 from comity.ledger.store.interface import Batch, MemoryStore, StoreUnavailable
 from comity.nodes.protocol_versions import (
     MAX_RELEASE_CHARS,
-    MAX_REMEMBERED_PEERS,
+    MAX_TRACKED_PEERS,
     MAX_UNKNOWN_LOGGED,
-    SPOKEN,
+    SUPPORTED_VERSIONS,
     UNANNOUNCED,
     VERSIONS_KEY,
-    Announcement,
-    Feature,
-    NotSpokenByAll,
+    FeatureNotSupported,
+    IncompatibleVersions,
+    ProtocolFeature,
+    ProtocolVersions,
+    VersionAnnouncement,
     VersionRange,
-    Versions,
-    VersionsDoNotMeet,
     announcement_of,
-    check_meeting,
+    check_compatible,
 )
 
 MEMBERS = ["cn-gacc-1", "cn-gacc-2", "kz-kgd-1", "kz-kgd-2"]
-TWO = Announcement(VersionRange(1, 2), "0.1.0")
+TWO = VersionAnnouncement(VersionRange(1, 2), "0.1.0")
 
 
-def versions_of(store: MemoryStore | None = None, members: list[str] = MEMBERS) -> Versions:
-    return Versions("kz-kgd-1", lambda: members, MemoryStore() if store is None else store, spoken=VersionRange(1, 2))
+def versions_of(store: MemoryStore | None = None, members: list[str] = MEMBERS) -> ProtocolVersions:
+    return ProtocolVersions(
+        "kz-kgd-1", lambda: members, MemoryStore() if store is None else store, spoken=VersionRange(1, 2)
+    )
 
 
 @pytest.mark.parametrize(("lowest", "highest"), [(0, 2), (2, 1), (1, 65_536), (0, 1), (5, 0)])
@@ -45,12 +47,12 @@ def test_a_release_name_is_sanitised_and_truncated() -> None:
 
 
 def test_a_peer_without_an_announcement_supports_only_version_1() -> None:
-    assert announcement_of(0, 0, "ignored") == Announcement(UNANNOUNCED, "")
+    assert announcement_of(0, 0, "ignored") == VersionAnnouncement(UNANNOUNCED, "")
 
 
 def test_the_validator_with_only_older_versions_must_upgrade_first() -> None:
-    versions = Versions("kz-kgd-1", lambda: MEMBERS, MemoryStore(), spoken=VersionRange(3, 4))
-    with pytest.raises(VersionsDoNotMeet) as error:
+    versions = ProtocolVersions("kz-kgd-1", lambda: MEMBERS, MemoryStore(), spoken=VersionRange(3, 4))
+    with pytest.raises(IncompatibleVersions) as error:
         versions.hear("cn-gacc-1", TWO)
     assert str(error.value) == (
         "kz-kgd-1 speaks protocol version 3 to 4, cn-gacc-1 speaks 1 to 2: upgrade cn-gacc-1 first, "
@@ -58,7 +60,7 @@ def test_the_validator_with_only_older_versions_must_upgrade_first() -> None:
     )
     assert versions.refusals == {"cn-gacc-1": str(error.value)}
     assert versions.said("cn-gacc-1") is None
-    versions.hear("cn-gacc-1", Announcement(VersionRange(2, 3)))
+    versions.hear("cn-gacc-1", VersionAnnouncement(VersionRange(2, 3)))
     assert versions.refusals == {}
 
 
@@ -67,8 +69,8 @@ def test_two_incompatible_validators_name_the_same_one_to_upgrade() -> None:
         ("a", VersionRange(1, 2), "b", VersionRange(3, 3)),
         ("b", VersionRange(3, 3), "a", VersionRange(1, 2)),
     ):
-        with pytest.raises(VersionsDoNotMeet, match="upgrade a first"):
-            check_meeting(own, spoken, peer, theirs)
+        with pytest.raises(IncompatibleVersions, match="upgrade a first"):
+            check_compatible(own, spoken, peer, theirs)
 
 
 ranges = st.tuples(st.integers(1, 6), st.integers(0, 5)).map(lambda pair: VersionRange(pair[0], pair[0] + pair[1]))
@@ -78,8 +80,8 @@ ranges = st.tuples(st.integers(1, 6), st.integers(0, 5)).map(lambda pair: Versio
 def test_two_ranges_are_compatible_exactly_when_they_share_a_version(one: VersionRange, other: VersionRange) -> None:
     common = set(range(one.lowest, one.highest + 1)) & set(range(other.lowest, other.highest + 1))
     try:
-        check_meeting("a", one, "b", other)
-    except VersionsDoNotMeet:
+        check_compatible("a", one, "b", other)
+    except IncompatibleVersions:
         assert not common
     else:
         assert common
@@ -89,28 +91,30 @@ def test_a_feature_is_used_once_the_last_member_supports_it() -> None:
     versions = versions_of()
     assert versions.effective == 1
     for number, member in enumerate(("cn-gacc-1", "cn-gacc-2", "kz-kgd-2")):
-        assert not versions.speak(Feature.MEMBERSHIP_CHANGES)
-        with pytest.raises(NotSpokenByAll, match=r"membership changes need protocol version 2: upgrade .*kz-kgd-2 fir"):
-            versions.require(Feature.MEMBERSHIP_CHANGES)
-        assert len(versions.lacking(Feature.MEMBERSHIP_CHANGES)) == 3 - number
+        assert not versions.speak(ProtocolFeature.MEMBERSHIP_CHANGES)
+        with pytest.raises(
+            FeatureNotSupported, match=r"membership changes need protocol version 2: upgrade .*kz-kgd-2 fir"
+        ):
+            versions.require(ProtocolFeature.MEMBERSHIP_CHANGES)
+        assert len(versions.lacking(ProtocolFeature.MEMBERSHIP_CHANGES)) == 3 - number
         versions.hear(member, TWO)
     assert versions.effective == 2
-    versions.require(Feature.MEMBERSHIP_CHANGES)
+    versions.require(ProtocolFeature.MEMBERSHIP_CHANGES)
 
 
 def test_downgrading_a_member_disables_the_feature() -> None:
     versions = versions_of(members=["kz-kgd-1", "cn-gacc-1"])
     versions.hear("cn-gacc-1", TWO)
-    assert versions.speak(Feature.LINEARIZABLE_READS)
-    versions.hear("cn-gacc-1", Announcement(UNANNOUNCED))
-    assert versions.lacking(Feature.LINEARIZABLE_READS) == ["cn-gacc-1"]
+    assert versions.speak(ProtocolFeature.LINEARIZABLE_READS)
+    versions.hear("cn-gacc-1", VersionAnnouncement(UNANNOUNCED))
+    assert versions.lacking(ProtocolFeature.LINEARIZABLE_READS) == ["cn-gacc-1"]
 
 
 def test_non_members_and_leaving_members_do_not_block_a_feature() -> None:
     versions = versions_of(members=["kz-kgd-1", "cn-gacc-1"])
-    versions.hear("stranger", Announcement(UNANNOUNCED))
-    assert versions.lacking(Feature.MEMBERSHIP_CHANGES) == ["cn-gacc-1"]
-    versions.require(Feature.MEMBERSHIP_CHANGES, leaving={"cn-gacc-1"})
+    versions.hear("stranger", VersionAnnouncement(UNANNOUNCED))
+    assert versions.lacking(ProtocolFeature.MEMBERSHIP_CHANGES) == ["cn-gacc-1"]
+    versions.require(ProtocolFeature.MEMBERSHIP_CHANGES, leaving={"cn-gacc-1"})
 
 
 def test_a_new_member_counts_as_soon_as_it_joins() -> None:
@@ -127,17 +131,17 @@ def test_a_new_member_counts_as_soon_as_it_joins() -> None:
 def test_an_abandoned_observer_that_never_connected_blocks_no_feature() -> None:
     given_up: set[str] = set()
     members = ["kz-kgd-1", "cn-gacc-1", "cn-gacc-9"]
-    versions = Versions(
+    versions = ProtocolVersions(
         "kz-kgd-1", lambda: members, MemoryStore(), spoken=VersionRange(1, 2), given_up=given_up.__contains__
     )
     versions.hear("cn-gacc-1", TWO)
-    assert versions.lacking(Feature.SNAPSHOTS) == ["cn-gacc-9"]
+    assert versions.lacking(ProtocolFeature.SNAPSHOTS) == ["cn-gacc-9"]
     given_up.add("cn-gacc-9")
-    assert versions.speak(Feature.SNAPSHOTS)
+    assert versions.speak(ProtocolFeature.SNAPSHOTS)
     assert versions.effective == 2
     # Once it is there it counts like any other, whatever it speaks.
-    versions.hear("cn-gacc-9", Announcement(UNANNOUNCED))
-    assert versions.lacking(Feature.SNAPSHOTS) == ["cn-gacc-9"]
+    versions.hear("cn-gacc-9", VersionAnnouncement(UNANNOUNCED))
+    assert versions.lacking(ProtocolFeature.SNAPSHOTS) == ["cn-gacc-9"]
 
 
 def test_the_announcement_of_an_offline_member_is_kept() -> None:
@@ -185,7 +189,7 @@ def test_unknown_messages_are_counted_and_logged_once() -> None:
 def test_non_members_do_not_evict_members_from_the_cache() -> None:
     versions = versions_of(members=["kz-kgd-1", "cn-gacc-1"])
     versions.hear("cn-gacc-1", TWO)
-    for number in range(MAX_REMEMBERED_PEERS + 5):
+    for number in range(MAX_TRACKED_PEERS + 5):
         versions._announced[f"stranger-{number}"] = TWO
     versions.hear("last", TWO)
     assert versions.said("cn-gacc-1") == TWO
@@ -194,4 +198,4 @@ def test_non_members_do_not_evict_members_from_the_cache() -> None:
 
 def test_this_release_still_supports_the_previous_version() -> None:
     """Two consecutive releases run together: raising the lowest version is a release of its own."""
-    assert SPOKEN.highest - SPOKEN.lowest >= 1
+    assert SUPPORTED_VERSIONS.highest - SUPPORTED_VERSIONS.lowest >= 1

@@ -21,8 +21,8 @@ from comity.ledger.tlog.policy import Policy, parse_policy
 from comity.nodes.execution.executor import Execution
 from comity.nodes.execution.log_index import LogIndex
 from comity.nodes.execution.record_index import RecordIndex
-from comity.nodes.execution.signature_checks import SignatureChecks
-from comity.nodes.finality.cosigning import INTENT_KEY, Cosigner, Finality, Intent
+from comity.nodes.execution.signature_checks import SignatureChecker
+from comity.nodes.finality.cosigning import INTENT_KEY, Cosigner, FinalityTracker, SigningIntent
 from comity.nodes.metrics import Metrics
 from comity.nodes.provisioning.rehearsal_network import newest_contracts, policy_text
 
@@ -76,10 +76,10 @@ class World:
     def policy(self, authority: str = "kz-kgd") -> Policy:
         return parse_policy(policy_text(self.genesis, authority).encode())
 
-    def finality(self, note: bytes | None = None) -> Finality:
-        return Finality(self.genesis, self.policy(), note)
+    def finality(self, note: bytes | None = None) -> FinalityTracker:
+        return FinalityTracker(self.genesis, self.policy(), note)
 
-    def cosigner(self, name: str, last: Intent | None = None) -> Cosigner:
+    def cosigner(self, name: str, last: SigningIntent | None = None) -> Cosigner:
         return Cosigner(name, self.cosigners[name], [self.log_keys[name.rpartition("-")[0]]], last)
 
     def lines(self, name: str, checkpoint: Checkpoint, time_s: int = 1_800_000_000) -> tuple[NoteSignature, ...]:
@@ -122,9 +122,9 @@ class Node:
             self.chain.initialise(world.genesis, state)
             self.log_index.begun()
         self.metrics = Metrics(name)
-        self.checks = SignatureChecks(lambda issuer, kid: None, self.metrics, ThreadPoolExecutor(1))
+        self.checks = SignatureChecker(lambda issuer, kid: None, self.metrics, ThreadPoolExecutor(1))
         stored = store.get(INTENT_KEY)
-        self.cosigner = world.cosigner(name, Intent.decode(stored) if stored else None)
+        self.cosigner = world.cosigner(name, SigningIntent.decode(stored) if stored else None)
         validators = set(world.cosigners)
         self.execution = Execution(
             self.chain,

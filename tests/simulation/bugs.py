@@ -27,14 +27,14 @@ from comity.ledger.store.overlay import OverlayStore
 from comity.ledger.tlog.membership import Member
 from comity.ledger.tlog.signed_changes import Signatures
 from comity.nodes.execution.executor import Accepted, Execution
-from comity.nodes.execution.signature_checks import SignatureChecks
-from comity.nodes.finality.cosigning import Cosigner, Finality, Intent
-from comity.nodes.finality.divergence import Divergences
-from comity.nodes.intake.pending import Proposals
+from comity.nodes.execution.signature_checks import SignatureChecker
+from comity.nodes.finality.cosigning import Cosigner, FinalityTracker, SigningIntent
+from comity.nodes.finality.divergence import DivergenceMonitor
+from comity.nodes.intake.pending import StatementQueue
 from comity.nodes.membership.roster import Roster
 from comity.nodes.ordering.raft_ordering import RaftOrdering
 from comity.nodes.ordering.raft_store import RaftStore
-from comity.nodes.peer_messages import PeerMessages
+from comity.nodes.peer_messages import PeerMessageRouter
 from tests.simulation.simulation import simulate
 from tests.simulation.world import S, Violation
 
@@ -446,7 +446,7 @@ def who_is_left_ignores_that_it_knows_more() -> list[Patch]:
 def executes_without_a_look_at_signatures() -> list[Patch]:
     """A forged statement is executed."""
 
-    return [(SignatureChecks, "check", lambda self, statement, key: None)]
+    return [(SignatureChecker, "check", lambda self, statement, key: None)]
 
 
 @_bug(20, "nothing twice")
@@ -516,16 +516,16 @@ def applies_twice_after_a_restart() -> list[Patch]:
 def acknowledges_what_is_only_proposed() -> list[Patch]:
     """Acknowledged when only proposed."""
 
-    propose = Proposals._propose
+    propose = StatementQueue._propose
 
-    def wrong(self: Proposals, taken: Any) -> None:
+    def wrong(self: StatementQueue, taken: Any) -> None:
         propose(self, taken)
         for pending in taken:
             waiters, pending.waiters = pending.waiters, []
             for waiter in waiters:
                 waiter(Accepted(10**6, 0, 0, False))
 
-    return [(Proposals, "_propose", wrong)]
+    return [(StatementQueue, "_propose", wrong)]
 
 
 # A validator that finds half of a batch after a crash refuses to start: its side may be missed before it is looked at.
@@ -568,7 +568,7 @@ def forgets_what_it_signed() -> list[Patch]:
 
     init = Cosigner.__init__
 
-    def wrong(self: Cosigner, name: str, key: Any, log_key: Any, last: Intent | None, **_: Any) -> None:
+    def wrong(self: Cosigner, name: str, key: Any, log_key: Any, last: SigningIntent | None, **_: Any) -> None:
         init(self, name, key, log_key, None)
 
     return [(Cosigner, "__init__", wrong)]
@@ -578,9 +578,9 @@ def forgets_what_it_signed() -> list[Patch]:
 def final_with_one_authority() -> list[Patch]:
     """Final with one authority."""
 
-    conclude = Finality.conclude
+    conclude = FinalityTracker.conclude
 
-    def wrong(self: Finality) -> Any:
+    def wrong(self: FinalityTracker) -> Any:
         authorities, policy = self._authorities, self._policy
         self._authorities = authorities[:1]
         self._policy = _Any()  # type: ignore[assignment]
@@ -589,7 +589,7 @@ def final_with_one_authority() -> list[Patch]:
         finally:
             self._authorities, self._policy = authorities, policy
 
-    return [(Finality, "conclude", wrong)]
+    return [(FinalityTracker, "conclude", wrong)]
 
 
 class _Any:
@@ -601,23 +601,23 @@ class _Any:
 def never_asks_again_for_cosignatures() -> list[Patch]:
     """Cosignatures that were lost are never asked for again."""
 
-    return [(PeerMessages, "exchange", lambda self: None)]
+    return [(PeerMessageRouter, "exchange", lambda self: None)]
 
 
 @_bug(20, "evidence is kept", liar="two_cosignatures", shape=PAIR)
 def ignores_divergence() -> list[Patch]:
     """A divergence is ignored."""
 
-    receive = Finality.receive
+    receive = FinalityTracker.receive
 
-    def wrong(self: Finality, *arguments: Any) -> None:
+    def wrong(self: FinalityTracker, *arguments: Any) -> None:
         receive(self, *arguments)
 
-    return [(Finality, "receive", wrong)]
+    return [(FinalityTracker, "receive", wrong)]
 
 
 @_bug(20, "evidence is kept", liar="two_cosignatures", shape=PAIR)
 def keeps_no_evidence() -> list[Patch]:
     """Evidence is not kept."""
 
-    return [(Divergences, "_save", lambda self, divergence: self._directory)]
+    return [(DivergenceMonitor, "_save", lambda self, divergence: self._directory)]

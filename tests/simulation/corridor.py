@@ -29,7 +29,7 @@ from comity.ledger.tlog.membership import Step, ca_credential, newcomer
 from comity.ledger.tlog.note import COSIGNATURE_V1, ED25519, NoteSigner, VerifierKey, format_vkey
 from comity.ledger.tlog.policy import Policy, parse_policy
 from comity.nodes.config import Address, AuthorityEntry, PeerEntry, Tuning, ValidatorConfig
-from comity.nodes.membership.identity import Identity, load_identity
+from comity.nodes.membership.identity import ValidatorIdentity, load_identity
 from comity.nodes.provisioning.rehearsal_network import newest_contracts, policy_text
 from comity.nodes.transport.certificates import certificate_der, certificate_sha256
 
@@ -93,7 +93,7 @@ class Corridor:
     newcomers: dict[str, Step]
     genesis: Genesis
     configs: dict[str, ValidatorConfig]
-    identities: dict[str, Identity]
+    identities: dict[str, ValidatorIdentity]
     registrars: dict[str, PrivateKey]
     gateway_pems: dict[str, bytes]
     cosigners: dict[str, NoteSigner]

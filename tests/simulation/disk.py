@@ -21,7 +21,7 @@ from typing import Any, Protocol
 
 from comity.ledger.errors import Misuse, UnknownDurableState
 from comity.ledger.store.interface import Batch, MemoryStore, Store, StoreUnavailable, check_batch
-from comity.nodes.data_files import Files
+from comity.nodes.data_files import DataFiles
 from tests.simulation.world import Crash
 
 _MISSING: Any = object()
@@ -317,7 +317,7 @@ class _View(MemoryStore):
         raise Misuse("a view of a store cannot be written")
 
 
-class SimulatedFiles(Files):
+class SimulatedFiles(DataFiles):
     """The files of a node's data folder in memory; what its configuration names is read as it is."""
 
     def __init__(self, disk: Disk, data: Path, alive: Callable[[], bool], crash: Callable[[], None]) -> None:

@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from comity.ledger.errors import LedgerError, UnknownDurableState
 from comity.nodes.config import PeerEntry, ValidatorConfig
 from comity.nodes.proto import peer_pb2
-from comity.nodes.protocol_versions import Announcement, VersionsDoNotMeet
+from comity.nodes.protocol_versions import IncompatibleVersions, VersionAnnouncement
 from comity.nodes.transport.fetching import FetchRefused, PeerFailed
 from comity.nodes.transport.peers import FETCH_IDLE_S, SILENCE_S, MembershipExchange, ServeFetch
 from tests.simulation.world import MS, NodeLoop, S, World
@@ -235,8 +235,8 @@ class SimulatedTransport:
         network: bytes,
         deliver: Callable[[str, peer_pb2.Envelope], None],
         *,
-        announcement: Announcement,
-        on_announced: Callable[[str, Announcement], None],
+        announcement: VersionAnnouncement,
+        on_announced: Callable[[str, VersionAnnouncement], None],
         on_connected: Callable[[str], None],
         on_unreachable: Callable[[str], None],
         serve_fetch: ServeFetch,
@@ -333,13 +333,13 @@ class SimulatedTransport:
 
     # --- from the links ---------------------------------------------------------------------------------------------
 
-    def connected_to(self, name: str, announcement: Announcement, notes: Sequence[bytes]) -> None:
+    def connected_to(self, name: str, announcement: VersionAnnouncement, notes: Sequence[bytes]) -> None:
         if self._meets(name, announcement) and (self.name, name) in self.links.streams:
             if notes:
                 self.membership.learn(name, notes)
             self._on_connected(name)
 
-    def turned_away(self, name: str, announcement: Announcement, notes: Sequence[bytes]) -> None:
+    def turned_away(self, name: str, announcement: VersionAnnouncement, notes: Sequence[bytes]) -> None:
         if self._meets(name, announcement) and notes:
             self.membership.learn(name, notes)
 
@@ -347,16 +347,16 @@ class SimulatedTransport:
         if notes:
             self.membership.introduce(name, party, notes)
 
-    def heard_from(self, name: str, announcement: Announcement) -> None:
+    def heard_from(self, name: str, announcement: VersionAnnouncement) -> None:
         if self._meets(name, announcement):
             self._heard[name] = self.loop.time()
             # It is there again, so there is nothing to wait for.
             self.links._later(self, name, 1 * MS)
 
-    def _meets(self, name: str, announcement: Announcement) -> bool:
+    def _meets(self, name: str, announcement: VersionAnnouncement) -> bool:
         try:
             self._on_announced(name, announcement)
-        except (VersionsDoNotMeet, UnknownDurableState):
+        except (IncompatibleVersions, UnknownDurableState):
             self.refused += 1
             return False
         return True

@@ -19,7 +19,7 @@ from comity.ledger.statement import Statement
 from comity.ledger.store.checksummed import CHECKSUM_BYTES
 from comity.ledger.tlog.note import parse_note
 from comity.nodes.execution.executor import Accepted
-from comity.nodes.finality.cosigning import INTENT_KEY, Intent
+from comity.nodes.finality.cosigning import INTENT_KEY, SigningIntent
 from comity.nodes.proto import peer_pb2
 from comity.nodes.validator import Validator
 from tests.simulation.corridor import Corridor
@@ -405,7 +405,7 @@ class Oracle:
             if self._signed.setdefault((name, size), fact) != fact:
                 self.fail("one signature a size", f"{name} signed size {size} twice")
             data = _durable(node, INTENT_KEY)
-            if data is None or Intent.decode(data).size < size:
+            if data is None or SigningIntent.decode(data).size < size:
                 self.fail("persist, then sign", f"{name} signed size {size}, which is not on its disk")
 
     # --- execution --------------------------------------------------------------------------------------------------

@@ -26,7 +26,7 @@ from comity.ledger.tlog.signed_changes import verify_chain
 from comity.ledger.tlog.trust import TrustFile, TrustPolicy
 from comity.nodes.cli._following import authority_of, present_trust
 from comity.nodes.config import ConfigError
-from comity.nodes.membership.member_policy import further_witnesses, policy_of_members, wants_several
+from comity.nodes.membership.member_policy import extra_cosigners, policy_of_members, requires_several_cosigners
 
 PROOF_WAIT_S = 10.0
 
@@ -63,7 +63,7 @@ def policy_of_decisions(
         raise PolicyRefused(f"expected the log key {present.hex()} as decided, the gateway shows {held[-1]['value']}")
     try:
         # What those who verify wanted of each side they want with the new key too.
-        majority = wants_several(parse_policy(known_policy))
+        majority = requires_several_cosigners(parse_policy(known_policy))
         text = policy_of_members(genesis, authority, register.of(Role.VOTER), present, majority=majority)
         if further:
             agreed = parse_agreed(_agreed(client, genesis, known_policy))
@@ -84,7 +84,9 @@ def _policy_of_history(client: Any, genesis: Genesis, known: bytes, authority: s
         raise PolicyRefused("the old policy names no log key that this network ever had")
     log_key = TrustPolicy(found).logs[0].key.public_key
     voters = found.registers[-1].of(Role.VOTER)
-    text = policy_of_members(genesis, authority, voters, log_key, majority=wants_several(parse_policy(known)))
+    text = policy_of_members(
+        genesis, authority, voters, log_key, majority=requires_several_cosigners(parse_policy(known))
+    )
     if not further:
         return text
     agreed = found.history.about(TOPIC)
@@ -155,7 +157,7 @@ def _change(client: Any, genesis: Genesis, policy: bytes, proposal_id: str, topi
 def _proved(client: Any, policy: bytes, statement_id: str, proposal_id: str) -> Statement:
     """A statement about the proposal, on the log by the policy."""
     raw = client.statement(statement_id).raw
-    further = bool(further_witnesses(parse_policy(policy)))
+    further = bool(extra_cosigners(parse_policy(policy)))
     report = check_proof(policy, client.proof(statement_id, wait_s=PROOF_WAIT_S, further=further), raw)
     if not report.holds:
         why = next(each.detail for each in report.checks if each.verdict is Verdict.FAILS)

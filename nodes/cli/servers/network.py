@@ -23,7 +23,7 @@ from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE
 from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
-    from comity.nodes.provisioning.founding_documents import Agreement, Part, Terms
+    from comity.nodes.provisioning.founding_documents import Agreement, AuthorityPart, NetworkTerms
     from comity.nodes.provisioning.rehearsal_network import Network
 
 _AUTHORITIES = ("kz-kgd:KZ", "cn-gacc:CN")
@@ -271,7 +271,7 @@ def network_part(
     """
     from comity.nodes.config import ConfigError, parse_address
     from comity.nodes.provisioning.founding import make_part
-    from comity.nodes.provisioning.rehearsal_network import in_a_file
+    from comity.nodes.provisioning.rehearsal_network import generate_software_key
 
     name, country = _authority(authority)
     try:
@@ -282,7 +282,7 @@ def network_part(
             validators=[parse_address(text, ConfigError) for text in validators],
             gateways=[parse_address(text, ConfigError) for text in gateways],
             listen_host=listen_host,
-            new_key=new_key or in_a_file,
+            new_key=new_key or generate_software_key,
         )
     except (ConfigError, LedgerError) as error:
         _misuse(str(error))
@@ -312,12 +312,12 @@ def network_terms(
     from comity.ledger.errors import LedgerError
     from comity.nodes.cli.keys import write_new
     from comity.nodes.config import ConfigError
-    from comity.nodes.provisioning.founding_documents import Terms, parse_terms
+    from comity.nodes.provisioning.founding_documents import NetworkTerms, parse_terms
     from comity.nodes.provisioning.rehearsal_network import contracts_of
 
     try:
         now_ms = time.time_ns() // 1_000_000
-        terms = Terms(origin, now_ms, majority, contracts_of(contracts), _parameters(parameters))
+        terms = NetworkTerms(origin, now_ms, majority, contracts_of(contracts), _parameters(parameters))
         data = terms.text().encode()
         parse_terms(data)
     except (ConfigError, LedgerError, UnicodeEncodeError) as error:
@@ -358,12 +358,12 @@ def network_agree(
     from comity.ledger.errors import Malformed, Untrue
     from comity.nodes.config import ConfigError
     from comity.nodes.provisioning.document_exchange import parse_sources
-    from comity.nodes.provisioning.founding import Ceremony
+    from comity.nodes.provisioning.founding import FoundingCeremony
 
     made = None
     try:
         sources = parse_sources(copy_from)
-        ceremony = Ceremony.load(directory)
+        ceremony = FoundingCeremony.load(directory)
         terms, parts = _exchanged(files)
         agreement = ceremony.agreement(terms, parts, time.time_ns() // 1_000_000)
         if heard:
@@ -389,7 +389,7 @@ def network_agree(
         click.echo(f"and with what they read to you:\n  {repeated} --fingerprint DIGITS")
 
 
-def _exchanged(files: tuple[Path, ...]) -> tuple[Terms, list[Part]]:
+def _exchanged(files: tuple[Path, ...]) -> tuple[NetworkTerms, list[AuthorityPart]]:
     """The terms and the parts among the files: each says by its first line what it is."""
     from comity.ledger.errors import Malformed, Untrue
     from comity.nodes.cli.offline import read_small_file

@@ -84,24 +84,24 @@ def validator_init(
     from comity.ledger.tlog.trust import signed_changes_of
     from comity.nodes.cli.offline import read_small_file
     from comity.nodes.config import ConfigError, load_validator_config, parse_address
-    from comity.nodes.provisioning.new_validator import Addresses, known_notes, make_newcomer
-    from comity.nodes.provisioning.rehearsal_network import free_ports, in_a_file
+    from comity.nodes.provisioning.new_validator import ValidatorAddresses, known_notes, make_new_validator
+    from comity.nodes.provisioning.rehearsal_network import free_ports, generate_software_key
 
     try:
         other = load_validator_config(like)
         listen = listen_host or host
         ports = free_ports(base_port, listen)
-        made = make_newcomer(
+        made = make_new_validator(
             directory,
             name=name,
             like=other,
             authority_directory=ca_directory,
-            addresses=Addresses(host, next(ports), next(ports), next(ports), listen),
+            addresses=ValidatorAddresses(host, next(ports), next(ports), next(ports), listen),
             notes=known_notes(other) if changes is None else signed_changes_of(read_small_file(changes)),
             party=party,
             observer=observer,
             like_address=parse_address(like_address, ConfigError) if like_address else None,
-            new_key=new_key or in_a_file,
+            new_key=new_key or generate_software_key,
         )
     except (ConfigError, LedgerError) as error:
         _misuse(str(error))

@@ -16,7 +16,7 @@ import pytest
 from comity.ledger.tlog.proof import format_proof
 from comity.nodes.cli import main
 from comity.nodes.exit_status import EXIT_UNAVAILABLE
-from comity.nodes.terminal import PlainStream, plain_streams, unfiltered
+from comity.nodes.terminal import EscapingStream, escaping_streams, unfiltered
 from tests.browser.cases import POLICY, spoilt
 from tests.contracts.crossings import crossed
 from tests.ledger import corridor
@@ -77,7 +77,7 @@ def test_errors_are_plain_too(tmp_path: Path, policy: Path) -> None:
 
 def test_bytes_are_handed_out_as_they_are_and_text_is_not() -> None:
     raw = io.BytesIO()
-    stream = PlainStream(io.TextIOWrapper(raw, "utf-8", write_through=True))
+    stream = EscapingStream(io.TextIOWrapper(raw, "utf-8", write_through=True))
     stream.write("a\x1b\u202e\n")
     stream.writelines(["b\r", "c\n"])
     stream.buffer.write(b"\x1b")
@@ -87,7 +87,7 @@ def test_bytes_are_handed_out_as_they_are_and_text_is_not() -> None:
 
 
 def test_streams_are_given_back(capsysbinary: pytest.CaptureFixture[bytes]) -> None:
-    with plain_streams():
+    with escaping_streams():
         click.echo("one\x1b")
         click.echo(b"two\x1b")
     click.echo("three\x07")
@@ -97,15 +97,15 @@ def test_streams_are_given_back(capsysbinary: pytest.CaptureFixture[bytes]) -> N
 def test_a_stream_of_ascii_is_not_written_past(monkeypatch: pytest.MonkeyPatch) -> None:
     raw = io.BytesIO()
     monkeypatch.setattr("sys.stdout", io.TextIOWrapper(raw, "ascii", write_through=True))
-    with plain_streams():
+    with escaping_streams():
         click.echo("Бахты \u202e\x9b")
     assert raw.getvalue().decode() == "Бахты \\u202e\\u009b\n"
 
 
 def test_what_is_plain_already_is_not_wrapped_again(capsys: pytest.CaptureFixture[str]) -> None:
-    with plain_streams():
+    with escaping_streams():
         outer = sys.stdout
-        with plain_streams():
+        with escaping_streams():
             assert sys.stdout is outer
         click.echo("\u202e")
     assert capsys.readouterr().out == "\\u202e\n"
@@ -197,7 +197,7 @@ def test_a_result_that_a_full_disk_did_not_take_is_not_said_to_be_there() -> Non
 
 def test_bytes_that_a_full_disk_did_not_take_are_missed_too(tmp_path: Path) -> None:
     with open("/dev/full", "w") as full, pytest.raises(SystemExit) as ended:
-        PlainStream(full).buffer.write(bytes(100_000))
+        EscapingStream(full).buffer.write(bytes(100_000))
     assert ended.value.code == EXIT_UNAVAILABLE
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from comity.ledger.statement import Statement
-from comity.nodes.execution.executor import Executed
+from comity.nodes.execution.executor import ExecutedBlock
 from comity.nodes.ordering.blocks import encode_block
 from tests.nodes.world import Node, World
 
@@ -15,6 +15,6 @@ def block(*statements: Statement | bytes, proposer: str = "cn-gacc-1", after_ms:
     return encode_block(proposer, WORLD.time_ms + after_ms, raws)
 
 
-def run(node: Node, *payloads: bytes) -> list[Executed]:
+def run(node: Node, *payloads: bytes) -> list[ExecutedBlock]:
     first = node.execution.applied + 1
     return [node.execution.execute(first + number, payload, 0) for number, payload in enumerate(payloads)]

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from comity.ledger.store.interface import StoreUnavailable
-from comity.nodes.execution.apply_loop import Applying
+from comity.nodes.execution.apply_loop import ApplyLoop
 
 
 async def test_disk_trouble_clears_when_a_delayed_signature_is_written() -> None:
@@ -30,7 +30,7 @@ async def test_disk_trouble_clears_when_a_delayed_signature_is_written() -> None
     ordering: Any = SimpleNamespace(take=take)
     execution: Any = SimpleNamespace(sign_now=sign_now, applied=0)
     with ThreadPoolExecutor(1) as thread:
-        applying = Applying(
+        applying = ApplyLoop(
             ordering,
             execution,
             nothing,
@@ -69,7 +69,7 @@ async def test_waiting_blocks_have_priority_over_an_index_unless_halted(what, ha
     unused = dict.fromkeys(("clock", "quick_max_bytes", "absorb", "halt", "hand_over"))
     with ThreadPoolExecutor(1) as thread:
         ordering = SimpleNamespace(waiting=waiting)
-        applying = Applying(ordering, execution, None, index, thread=thread, halted=lambda: halted, **unused)
+        applying = ApplyLoop(ordering, execution, None, index, thread=thread, halted=lambda: halted, **unused)
         task = asyncio.create_task(applying.keep_index() if what == "index" else applying.keep_lists(index))
         assert await asyncio.wait_for(made_after, 30) == (0 if halted else 25)
         task.cancel()
@@ -88,8 +88,8 @@ async def test_no_block_is_executed_during_listing_even_if_the_requester_disconn
 
     unused = dict.fromkeys(("clock", "quick_max_bytes", "absorb", "halt", "halted", "hand_over"))
     with ThreadPoolExecutor(1) as thread:
-        applying = Applying(None, None, None, None, thread=thread, **unused)
-        listing = asyncio.create_task(applying.list_when_asked(SimpleNamespace(list_waiting=list_waiting)))
+        applying = ApplyLoop(None, None, None, None, thread=thread, **unused)
+        listing = asyncio.create_task(applying.list_deferred_records(SimpleNamespace(list_waiting=list_waiting)))
         impatient, patient = (asyncio.create_task(applying.list_waiting()) for _ in range(2))
         await asyncio.to_thread(begun.wait, 30)
         impatient.cancel()

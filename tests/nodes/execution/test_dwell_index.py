@@ -20,7 +20,7 @@ from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body
 from comity.ledger.tlog.note import Note, format_note
 from comity.nodes.cli import comity
 from comity.nodes.execution import dwell_index as dwell_rows
-from comity.nodes.execution.dwell_index import TooMany, measured_in, whole_blocks
+from comity.nodes.execution.dwell_index import TooManyIntervals, complete_blocks, measured_in
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 from comity.nodes.provisioning.rehearsal_network import policy_text
 from tests.nodes.execution.log_index_support import MRNS, WORLD, Ledger, plan
@@ -55,7 +55,7 @@ EVENTS = st.one_of(
 
 def kept(ledger: Ledger, size: int, post: str = "", offset_min: int = 0) -> bytes:
     """As a validator answers."""
-    size, time_ms = whole_blocks(ledger.chain, size)
+    size, time_ms = complete_blocks(ledger.chain, size)
     first, last = dwell.days_before(time_ms, offset_min)
     found = dwell.figures(ledger.index.measured(post, first, last, size, offset_min), offset_min)
     return dwell.encoded(dwell.document("o", size, first, last, post, found, offset_min))
@@ -132,7 +132,7 @@ def test_a_reverted_unloading_counts_until_its_reversal_and_the_correct_one_afte
 
     def unloadings(size: int) -> list[tuple[int, int]]:
         first, last = dwell.days_before(WORLD.time_ms + 60_000)
-        found = ledger.index.passages("", dwell_rows.Span(first, last, size))
+        found = ledger.index.passages("", dwell_rows.DwellRange(first, last, size))
         return [(each.took_ms, entry) for each, entry in found if each.interval == "unloading"]
 
     other, again = (wrong // 2 - 1, ledger.chain.size - 2)
@@ -158,9 +158,9 @@ def test_the_passages_of_a_figure_are_those_it_counts_with_their_entries() -> No
     ledger = Ledger()
     for mrn in MRNS:
         pass_over(ledger, mrn)
-    size, time_ms = whole_blocks(ledger.chain, ledger.chain.size)
+    size, time_ms = complete_blocks(ledger.chain, ledger.chain.size)
     first, last = dwell.days_before(time_ms)
-    found = ledger.index.passages("", dwell_rows.Span(first, last, size))
+    found = ledger.index.passages("", dwell_rows.DwellRange(first, last, size))
     for figure in dwell.figures(each for each, _ in found):
         counted = [
             each
@@ -193,7 +193,7 @@ def test_a_query_with_too_many_intervals_is_refused() -> None:
     pass_over(ledger)
     first, last = dwell.days_before(WORLD.time_ms + 60_000)
     assert len(list(measured_in(ledger.store, "", first, last, ledger.chain.size, 7))) == 7
-    with pytest.raises(TooMany, match="ask for one post, or for fewer days"):
+    with pytest.raises(TooManyIntervals, match="ask for one post, or for fewer days"):
         list(measured_in(ledger.store, "", first, last, ledger.chain.size, 6))
 
 
@@ -279,4 +279,4 @@ def test_the_metrics_have_each_interval_when_it_ends() -> None:
         dwell_rows.INTERVAL + b"gone": None,
         dwell_rows.INTERVAL + b"taken back": b"answer destination 61000 7",
     }
-    assert list(dwell_rows.ended_in(writes)) == [("answer", "destination", 61_000)]
+    assert list(dwell_rows.completed_intervals(writes)) == [("answer", "destination", 61_000)]

@@ -21,8 +21,8 @@ from comity.ledger.store.leveldb import LevelDBStore
 from comity.ledger.tlog.note import NoteSigner
 from comity.nodes.execution import executor
 from comity.nodes.execution.dwell_index import INTERVAL
-from comity.nodes.execution.executor import MAX_AHEAD_MS, Accepted, Halted, Rejected, Unparsable
-from comity.nodes.finality.cosigning import INTENT_KEY, Intent
+from comity.nodes.execution.executor import MAX_AHEAD_MS, Accepted, ExecutionHalted, Rejected, UnparsableStatement
+from comity.nodes.finality.cosigning import INTENT_KEY, SigningIntent
 from comity.nodes.ordering.blocks import MAX_BLOCK_BYTES, encode_block
 from tests.nodes.execution.executor_support import WORLD, block, run
 from tests.nodes.world import HandClock, World
@@ -37,7 +37,7 @@ def test_an_accepted_statement_is_on_the_log_and_signed() -> None:
     assert executed.signed.checkpoint.size == node.chain.size == 3
     stored = node.store.get(INTENT_KEY)
     assert stored is not None
-    assert Intent.decode(stored) == Intent(3, node.chain.root, node.clock.now_ms() // 1000)
+    assert SigningIntent.decode(stored) == SigningIntent(3, node.chain.root, node.clock.now_ms() // 1000)
 
 
 def lies() -> dict[str, Callable[[Statement], bytes]]:
@@ -72,7 +72,7 @@ def test_a_statement_that_does_not_parse_is_skipped_and_the_others_are_not() -> 
     node, good = WORLD.node(), WORLD.enrol()
     (executed,) = run(node, block(b"garbage", good, good.raw[:-1]))
     kinds = [type(result) for _, result in executed.results]
-    assert kinds == [Unparsable, Accepted, Unparsable]
+    assert kinds == [UnparsableStatement, Accepted, UnparsableStatement]
     assert node.chain.size == 3
 
 
@@ -83,7 +83,7 @@ def test_a_forged_statement_in_a_block_changes_no_byte() -> None:
         forged = bytearray(statement.raw)
         forged[position] ^= 1
         (executed,) = run(node, block(bytes(forged)))
-        assert isinstance(executed.results[0][1], Rejected | Unparsable)
+        assert isinstance(executed.results[0][1], Rejected | UnparsableStatement)
     assert node.whole() == before
 
 
@@ -248,7 +248,7 @@ def test_an_exception_in_a_contract_halts_before_anything_is_written(monkeypatch
         raise ZeroDivisionError("a bug")
 
     monkeypatch.setattr(BlockExecution, "execute", broken)
-    with pytest.raises(Halted, match="ZeroDivisionError: a bug"):
+    with pytest.raises(ExecutionHalted, match="ZeroDivisionError: a bug"):
         run(node, block(WORLD.enrol()))
     assert node.whole() == before
     assert node.execution.applied == 0
@@ -385,7 +385,7 @@ def test_a_ledger_with_another_root_than_was_signed_is_not_used() -> None:
     run(node, block(WORLD.enrol()))
     stored = node.store.get(INTENT_KEY)
     assert stored is not None
-    node.store.write({INTENT_KEY: dataclasses.replace(Intent.decode(stored), root=bytes(32)).encode()})
+    node.store.write({INTENT_KEY: dataclasses.replace(SigningIntent.decode(stored), root=bytes(32)).encode()})
     with pytest.raises(UnknownDurableState, match="not the one that was signed"):
         WORLD.node(store=node.store).execution.open_signature()
 
@@ -428,7 +428,7 @@ def test_nothing_is_signed_after_a_table_file_was_deleted(tmp_path: Path) -> Non
         node.execution.execute(2, block(statement), 0)
     assert first.signed is not None
     assert node.chain.size == first.signed.checkpoint.size
-    assert node.cosigner.intent == Intent.decode(node.store.get(INTENT_KEY) or b"")
+    assert node.cosigner.intent == SigningIntent.decode(node.store.get(INTENT_KEY) or b"")
     store.close()
 
 

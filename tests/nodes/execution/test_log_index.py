@@ -15,7 +15,7 @@ from comity.ledger.statement import Statement
 from comity.ledger.store.interface import Batch, MemoryStore, StoreUnavailable
 from comity.ledger.tlog.entry import BlockRecord, parse_entry
 from comity.nodes.execution import log_index
-from comity.nodes.execution.log_index import AT, MENTION, PREFIX, Incomplete, LogIndex, keep_up
+from comity.nodes.execution.log_index import AT, MENTION, PREFIX, IndexIncomplete, LogIndex, build_index
 from comity.nodes.ordering.blocks import encode_block
 from tests.nodes.execution.log_index_support import MRNS, OTHER_UCR, UCR, WORLD, Ledger, plan
 
@@ -187,7 +187,7 @@ def test_a_missing_index_answers_nothing_and_is_rebuilt_in_slices(monkeypatch: p
     live = ledger.rows()
     ledger.store.write({AT: b"of another version"})
     again = ledger.reopened()
-    with pytest.raises(Incomplete, match="the look-up index is being made: 0 of"):
+    with pytest.raises(IndexIncomplete, match="the look-up index is being made: 0 of"):
         again.find("ucr", UCR)
     slices = 1
     while again.index.catch_up():
@@ -322,7 +322,7 @@ async def test_a_running_validator_builds_its_index_between_blocks_and_then_exec
         store.full = slices == 3  # a disk that is full for a moment only puts it off
         return loop.run_in_executor(None, catch_up)
 
-    task = asyncio.create_task(keep_up(index, executing, in_thread))
+    task = asyncio.create_task(build_index(index, executing, in_thread))
     async with asyncio.timeout(10):
         while not index.complete:  # noqa: ASYNC110
             await asyncio.sleep(0.005)

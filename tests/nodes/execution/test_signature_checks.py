@@ -9,7 +9,7 @@ import pytest
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.errors import Malformed, Untrue
 from comity.ledger.store.interface import StoreUnavailable
-from comity.nodes.execution.signature_checks import REMEMBERED_MAX_STATEMENTS, SignatureChecks
+from comity.nodes.execution.signature_checks import CACHE_MAX_STATEMENTS, SignatureChecker
 from comity.nodes.metrics import Metrics
 from tests.nodes.world import World
 
@@ -17,11 +17,11 @@ WORLD = World()
 KEY = WORLD.registrars["kz-kgd"].public
 
 
-def checks(key: PublicKey | None = KEY) -> SignatureChecks:
-    return SignatureChecks(lambda issuer, kid: key, Metrics("kz-kgd-1"), ThreadPoolExecutor(1))
+def checks(key: PublicKey | None = KEY) -> SignatureChecker:
+    return SignatureChecker(lambda issuer, kid: key, Metrics("kz-kgd-1"), ThreadPoolExecutor(1))
 
 
-def counted(made: SignatureChecks, when: str) -> float:
+def counted(made: SignatureChecker, when: str) -> float:
     return float(made._metrics.signature_checks.labels(when)._value.get())
 
 
@@ -86,7 +86,7 @@ def test_a_statement_that_a_failed_thread_left_unchecked_is_checked_when_resubmi
             raise StoreUnavailable("no file descriptor is left")
         return KEY
 
-    made = SignatureChecks(find_key, Metrics("kz-kgd-1"), ThreadPoolExecutor(1))
+    made = SignatureChecker(find_key, Metrics("kz-kgd-1"), ThreadPoolExecutor(1))
     # They go through one thread together: the first takes the others along.
     raws = [WORLD.enrol().raw for _ in range(3)]
     wait([checked.future for checked in made.expect(raws) if checked.future is not None])
@@ -100,7 +100,7 @@ def test_a_statement_that_a_failed_thread_left_unchecked_is_checked_when_resubmi
 
 def test_the_cache_is_bounded() -> None:
     made = checks()
-    for start in range(0, REMEMBERED_MAX_STATEMENTS + 5000, 5000):
+    for start in range(0, CACHE_MAX_STATEMENTS + 5000, 5000):
         made.expect([b"%d" % number for number in range(start, start + 5000)])
-    assert len(made) == REMEMBERED_MAX_STATEMENTS
+    assert len(made) == CACHE_MAX_STATEMENTS
     made.close()

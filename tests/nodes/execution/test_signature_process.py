@@ -18,16 +18,16 @@ from hypothesis import strategies as st
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.statement import Statement
 from comity.nodes.execution import signature_process as checking_process
-from comity.nodes.execution.signature_checks import Checked, SignatureChecks
+from comity.nodes.execution.signature_checks import CheckedStatement, SignatureChecker
 from comity.nodes.execution.signature_process import (
     KEY_UNKNOWN,
     MALFORMED,
     MAX_STARTS,
     UNTRUE,
     VERIFIED,
-    CheckingProcess,
-    answer_all,
-    look,
+    SignatureCheckProcess,
+    check_statement,
+    serve_requests,
 )
 from comity.nodes.metrics import Metrics
 from tests.nodes.world import World
@@ -42,18 +42,20 @@ def find_key(issuer: str, kid: bytes) -> PublicKey | None:
     return KEY if kid == KEY.kid else None
 
 
-def checks(*processes: CheckingProcess, find: checking_process.FindKey = find_key) -> SignatureChecks:
-    return SignatureChecks(find, Metrics("kz-kgd-1"), ThreadPoolExecutor(1), processes)
+def checks(*processes: SignatureCheckProcess, find: checking_process.FindKey = find_key) -> SignatureChecker:
+    return SignatureChecker(find, Metrics("kz-kgd-1"), ThreadPoolExecutor(1), processes)
 
 
-def done(checked: Checked) -> Checked:
-    """When it has been looked at, however busy the machine: `Checked.wait` gives up, for whoever would rather look."""
+def done(checked: CheckedStatement) -> CheckedStatement:
+    """When it has been looked at, however busy the machine: `CheckedStatement.wait` gives up, for whoever would rather
+    look.
+    """
     if checked.future is not None:
         checked.future.result(120)
     return checked
 
 
-def known(checked: Checked) -> tuple[object, ...]:
+def known(checked: CheckedStatement) -> tuple[object, ...]:
     """All that is known of a statement, to be compared."""
     statement = checked.statement
     said = None if statement is None else {name: getattr(statement, name) for name in Statement.__slots__}
@@ -64,8 +66,8 @@ def known(checked: Checked) -> tuple[object, ...]:
 
 
 @pytest.fixture(scope="module")
-def process() -> Iterator[CheckingProcess]:
-    made = CheckingProcess()
+def process() -> Iterator[SignatureCheckProcess]:
+    made = SignatureCheckProcess()
     yield made
     made.close()
 
@@ -85,7 +87,9 @@ anything = st.sampled_from([each.raw for each in (*GOOD, WORLD.enrol("cn-gacc"))
 
 @settings(max_examples=40)
 @given(st.lists(anything, max_size=6, unique=True))
-def test_the_helper_process_gives_the_same_results_as_local_checks(process: CheckingProcess, raws: list[bytes]) -> None:
+def test_the_helper_process_gives_the_same_results_as_local_checks(
+    process: SignatureCheckProcess, raws: list[bytes]
+) -> None:
     here, there = checks(), checks(process)
     for one, other in zip(here.expect(raws), there.expect(raws), strict=True):
         assert known(done(one)) == known(done(other))
@@ -107,7 +111,7 @@ def test_the_helper_process_gives_the_same_results_as_local_checks(process: Chec
     ids=["good", "no key", "another key", "forged", "key under a false name", "no statement"],
 )
 def test_the_result_for_each_kind_of_statement(raw: bytes, keys: dict[bytes, PublicKey], expected: int) -> None:
-    assert look(raw, keys)[0] == expected
+    assert check_statement(raw, keys)[0] == expected
 
 
 def frame(value: Any) -> bytes:
@@ -117,7 +121,7 @@ def frame(value: Any) -> bytes:
 
 def answers_to(*requests: tuple[Sequence[bytes], Sequence[bytes]]) -> list[list[int]]:
     output = io.BytesIO()
-    answer_all(io.BytesIO(b"".join(frame((list(raws), list(keys))) for raws, keys in requests)), output)
+    serve_requests(io.BytesIO(b"".join(frame((list(raws), list(keys))) for raws, keys in requests)), output)
     data, found = output.getvalue(), []
     while data:
         end = 4 + int.from_bytes(data[:4], "big")
@@ -143,7 +147,7 @@ def test_keys_beyond_the_cache_size_are_sent_again(monkeypatch: pytest.MonkeyPat
 
 
 def test_a_killed_helper_is_replaced_and_its_chunk_is_checked_locally() -> None:
-    process = CheckingProcess()
+    process = SignatureCheckProcess()
     made = checks(process)
     for number in range(MAX_STARTS):
         (checked,) = made.expect([WORLD.enrol().raw])
@@ -186,7 +190,7 @@ def test_a_misbehaving_helper_is_killed_and_its_results_are_discarded(
 ) -> None:
     if "sleep" in program:
         monkeypatch.setattr(checking_process, "FIRST_ANSWER_TIMEOUT_S", 0.05)
-    process = CheckingProcess((sys.executable, "-S", "-c", program))
+    process = SignatureCheckProcess((sys.executable, "-S", "-c", program))
     made = checks(process)
     (checked,) = made.expect([GOOD[0].raw])
     done(checked)
@@ -194,7 +198,7 @@ def test_a_misbehaving_helper_is_killed_and_its_results_are_discarded(
     made.close()
 
 
-def test_the_helper_exits_when_its_input_ends(process: CheckingProcess) -> None:
+def test_the_helper_exits_when_its_input_ends(process: SignatureCheckProcess) -> None:
     process.check([GOOD[0].raw], find_key)
     other = process._process
     assert other is not None
@@ -204,7 +208,7 @@ def test_the_helper_exits_when_its_input_ends(process: CheckingProcess) -> None:
 
 
 def test_a_stopped_helper_is_not_restarted() -> None:
-    process = CheckingProcess()
+    process = SignatureCheckProcess()
     made = checks(process)
     (checked,) = made.expect([GOOD[0].raw])
     done(checked)

@@ -24,8 +24,8 @@ from comity.contracts.queries.lists import (
 from comity.ledger.errors import Misuse
 from comity.ledger.store.interface import StoreUnavailable
 from comity.nodes.execution import state_lists
-from comity.nodes.execution.log_index import Incomplete
-from comity.nodes.execution.state_lists import WAITING, RecordsWait, StateLists
+from comity.nodes.execution.log_index import IndexIncomplete
+from comity.nodes.execution.state_lists import WAITING, RecordsDeferred, StateLists
 from tests.contracts import corridor as c
 from tests.contracts.crossings import CROSSED, DECLARED
 from tests.nodes.execution.state_lists_support import Book, Facets, lodging
@@ -78,7 +78,7 @@ def trade_by_hand(book: Book) -> dict[tuple[str, str], list[int]]:
 
 def test_after_every_block_every_list_equals_a_scan_of_all_records() -> None:
     book = Book()
-    with pytest.raises(Incomplete):
+    with pytest.raises(IndexIncomplete):
         book.lists.page(MOVEMENTS, ((ALL,), ()), limit=1)
     book.whole()
     seen = set()
@@ -202,11 +202,11 @@ def test_no_page_is_returned_while_records_are_deferred_and_the_result_is_the_sa
     more = True
     while more:
         lists = late.reopen() if restarted else late.lists
-        with pytest.raises(RecordsWait):
+        with pytest.raises(RecordsDeferred):
             lists.page(MOVEMENTS, ((ALL,), ()), limit=1)
-        with pytest.raises(RecordsWait):
+        with pytest.raises(RecordsDeferred):
             lists.count(MOVEMENTS, ((ALL,), ()), 1)
-        with pytest.raises(RecordsWait):
+        with pytest.raises(RecordsDeferred):
             lists.trade("2020-01", "2099-12")
         more = lists.list_waiting()
     assert late.rows() == at_once.rows()
@@ -228,7 +228,7 @@ def test_no_record_is_deferred_after_a_read_and_small_blocks_list_deferred_ones(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(state_lists, "LARGE_BLOCK_RECORDS", 2)
-    monkeypatch.setattr(state_lists, "ASKED_LATELY_BLOCKS", 2)
+    monkeypatch.setattr(state_lists, "RECENT_READ_BLOCKS", 2)
     book, numbers = Book(), iter(range(700, 800))
     book.whole().count(DUE, ((),), 1)
     counts = []
@@ -247,7 +247,7 @@ def test_no_stale_page_is_returned_between_a_block_write_and_the_memory_update(
     book = Book()
     monkeypatch.setattr(book.whole(), "added", lambda: None)
     book.send(lodging(700))
-    with pytest.raises(RecordsWait):
+    with pytest.raises(RecordsDeferred):
         book.lists.count(DUE, ((),), 1)
 
 
@@ -263,7 +263,7 @@ def test_records_stay_deferred_if_writing_their_rows_fails(monkeypatch: pytest.M
         disk.setattr(late.store, "write", full)
         with pytest.raises(StoreUnavailable):
             late.lists.list_waiting()
-    with pytest.raises(RecordsWait):
+    with pytest.raises(RecordsDeferred):
         late.lists.count(DUE, ((),), 1)
     assert not late.lists.list_waiting()
     assert (late.rows(), synced) == (at_once.rows(), [True])

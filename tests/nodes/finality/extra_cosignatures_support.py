@@ -16,7 +16,7 @@ from comity.ledger.tlog.note import (
     format_vkey,
     parse_note,
 )
-from comity.nodes.finality.witness_client import Answer
+from comity.nodes.finality.witness_client import WitnessResponse
 from tests.ledger.toy import World
 
 NOW_S = 1_795_400_000
@@ -40,9 +40,9 @@ class HonestWitness:
     size: int = 0
     root: bytes = b""
     requests: int = 0
-    fails: Answer | None = None
+    fails: WitnessResponse | None = None
 
-    def __call__(self, url: str, body: bytes) -> Answer:
+    def __call__(self, url: str, body: bytes) -> WitnessResponse:
         assert url == URL + "/add-checkpoint"
         self.requests += 1
         if self.fails is not None:
@@ -52,15 +52,15 @@ class HonestWitness:
         checkpoint = parse_checkpoint(parse_note(note).text)
         old_size = int(old.removeprefix("old "))
         if old_size > checkpoint.size:
-            return Answer(400, "text/plain", b"")
+            return WitnessResponse(400, "text/plain", b"")
         if old_size != self.size or (old_size == checkpoint.size and checkpoint.root != self.root):
-            return Answer(409, "text/x.tlog.size", b"%d\n" % self.size)
+            return WitnessResponse(409, "text/x.tlog.size", b"%d\n" % self.size)
         if old_size:
             hashes = [decode_base64(line, "hash") for line in proof]
             verify_consistency(old_size, self.root, checkpoint.size, checkpoint.root, hashes)
         self.size, self.root = checkpoint.size, checkpoint.root
         line = cosign(THIRD, "witness.example/w1", checkpoint, NOW_S)
-        return Answer(200, "text/plain", format_signature(line).encode())
+        return WitnessResponse(200, "text/plain", format_signature(line).encode())
 
 
 def finalise(world: World) -> int:

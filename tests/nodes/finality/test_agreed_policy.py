@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 from comity.ledger.errors import Misuse
 from comity.ledger.tlog.policy import parse_policy
-from comity.nodes.finality.agreed_policy import AgreedPolicy
+from comity.nodes.finality.agreed_policy import AgreedPolicyReader
 from tests.contracts.governance.extra_cosigners_support import further, in_force
 from tests.contracts.governing import Governed, contract
 from tests.ledger.tlog.agreed_cosigners_support import DEMANDED
@@ -27,7 +27,7 @@ def test_a_partly_written_block_causes_no_error() -> None:
             raise Misuse(f"no such block: expected 1 to {height - 1}, got {asked_for}")
         return SimpleNamespace(first=70)
 
-    asked = AgreedPolicy(SimpleNamespace(state=ledger.state, block=block), lambda: members)  # type: ignore[arg-type]
+    asked = AgreedPolicyReader(SimpleNamespace(state=ledger.state, block=block), lambda: members)  # type: ignore[arg-type]
     assert asked() == members
     there.append(height)
     assert asked() != members
@@ -40,7 +40,7 @@ def test_the_policy_changes_at_the_agreed_height() -> None:
     in_force(ledger, "kz/versions")
     members = parse_policy(World().policy())
     chain = SimpleNamespace(state=ledger.state, block=lambda height: SimpleNamespace(first=height * 10))
-    asked = AgreedPolicy(chain, lambda: members)  # type: ignore[arg-type]
+    asked = AgreedPolicyReader(chain, lambda: members)  # type: ignore[arg-type]
     assert asked() == members
 
     ledger.agree("kz/further", further(DEMANDED))

@@ -15,7 +15,7 @@ from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.policy import parse_policy
 from comity.ledger.tlog.receipt import format_transparent, parse_transparent, verify_receipt, verify_transparent
 from comity.nodes.finality import attestations as attesting
-from comity.nodes.finality.attestations import MAX_APART_S, NotEnough, Refused
+from comity.nodes.finality.attestations import MAX_APART_S, AttestationRefused, NotEnoughSigners
 from comity.nodes.proto import peer_pb2
 from comity.nodes.provisioning.rehearsal_network import policy_text
 from tests.contracts import corridor as c
@@ -111,7 +111,7 @@ async def test_another_validator_of_the_authority_signs_while_our_key_is_unavail
 async def test_an_unreachable_authority_is_named_and_no_receipt_is_issued() -> None:
     network, checkpoint, _ = final_network()
     network.up = {"kz-kgd-1", "kz-kgd-2"}
-    with pytest.raises(NotEnough) as raised:
+    with pytest.raises(NotEnoughSigners) as raised:
         await network.nodes["kz-kgd-1"].attesting.receipts(1, checkpoint)
     assert raised.value.missing == ("cn-gacc",)
 
@@ -225,14 +225,14 @@ async def test_a_pass_is_signed_by_both_sides_as_of_now_and_both_policies_accept
 @pytest.mark.parametrize("movement", ["planned", "sealed", "arrived", "discharged"])
 async def test_there_is_no_pass_for_a_movement_that_is_not_under_way(movement: str) -> None:
     network, _, _ = final_network(movement)
-    with pytest.raises(Refused, match=rf"movement .* is {movement}"):
+    with pytest.raises(AttestationRefused, match=rf"movement .* is {movement}"):
         await network.nodes["kz-kgd-1"].attesting.crossing_pass(c.MRN)
     assert network.questions() == []
 
 
 async def test_there_is_no_pass_for_an_unknown_movement() -> None:
     network, _, _ = final_network()
-    with pytest.raises(Refused) as raised:
+    with pytest.raises(AttestationRefused) as raised:
         await network.nodes["kz-kgd-1"].attesting.crossing_pass(c.make_mrn(77))
     assert raised.value.code == "not_found"
 
@@ -250,7 +250,7 @@ async def test_a_suspension_known_only_to_the_other_side_prevents_the_pass() -> 
     network, _, _ = final_network()
     for name in ("cn-gacc-1", "cn-gacc-2"):
         network.nodes[name].finalise(network.nodes[name].append(network.world.enrol(), changes=suspension()))
-    with pytest.raises(Refused) as raised:
+    with pytest.raises(AttestationRefused) as raised:
         await network.nodes["kz-kgd-1"].attesting.crossing_pass(c.MRN)
     assert raised.value.code == "other_facts"
 
@@ -259,7 +259,7 @@ async def test_a_peer_that_knows_of_a_suspension_is_not_bypassed_for_one_that_do
     network, _, _ = final_network()
     ahead = network.nodes["cn-gacc-1"]
     ahead.finalise(ahead.append(network.world.enrol(), changes=suspension()))
-    with pytest.raises(Refused) as raised:
+    with pytest.raises(AttestationRefused) as raised:
         await network.nodes["kz-kgd-1"].attesting.crossing_pass(c.MRN)
     assert raised.value.code == "other_facts"
     assert ("kz-kgd-1", "cn-gacc-2") not in network.questions()
@@ -268,7 +268,7 @@ async def test_a_peer_that_knows_of_a_suspension_is_not_bypassed_for_one_that_do
 async def test_after_a_suspension_there_is_no_pass() -> None:
     network, _, _ = final_network()
     network.finalise(network.append(network.world.enrol(), changes=suspension()))
-    with pytest.raises(Refused, match="is suspended"):
+    with pytest.raises(AttestationRefused, match="is suspended"):
         await network.nodes["kz-kgd-1"].attesting.crossing_pass(c.MRN)
 
 
@@ -280,7 +280,7 @@ async def test_a_suspension_that_is_executed_and_not_final_yet_stops_passes(exec
         await each.final_state.latest()
     for name in executing:
         network.nodes[name].append(network.world.enrol(), changes=suspension())
-    with pytest.raises(Refused, match=r"not final yet: .*is suspended") as raised:
+    with pytest.raises(AttestationRefused, match=r"not final yet: .*is suspended") as raised:
         await network.nodes["kz-kgd-1"].attesting.crossing_pass(c.MRN)
     assert raised.value.code == "may_not_pass"
 
@@ -290,7 +290,7 @@ async def test_a_movement_removed_by_an_executed_block_has_no_pass() -> None:
     node = network.nodes["kz-kgd-1"]
     await node.final_state.latest()
     node.append(network.world.enrol(), changes={movement_key(c.MRN): None})
-    with pytest.raises(Refused, match="not final yet: the movement is gone"):
+    with pytest.raises(AttestationRefused, match="not final yet: the movement is gone"):
         await node.attesting.crossing_pass(c.MRN)
 
 
@@ -308,7 +308,7 @@ async def test_a_pass_with_a_time_far_from_now_is_not_signed(apart_s: int) -> No
     network, _, _ = final_network()
     for name in ("cn-gacc-1", "cn-gacc-2"):
         network.nodes[name].clock.time_ms += apart_s * 1000
-    with pytest.raises(Refused) as raised:
+    with pytest.raises(AttestationRefused) as raised:
         await network.nodes["kz-kgd-1"].attesting.crossing_pass(c.MRN)
     assert raised.value.code == "clocks_apart"
 

@@ -11,9 +11,9 @@ import pytest
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.membership import Register, Role
 from comity.ledger.tlog.policy import parse_policy
-from comity.nodes.finality.cosignature_broadcast import Publishing
-from comity.nodes.finality.cosigning import Finality, Signed
-from comity.nodes.membership.own_role import Participation
+from comity.nodes.finality.cosignature_broadcast import CosignatureBroadcaster
+from comity.nodes.finality.cosigning import FinalityTracker, SignedCheckpoint
+from comity.nodes.membership.own_role import MembershipView
 from comity.nodes.provisioning.rehearsal_network import policy_text
 from comity.nodes.storage.rollback_detector import RollbackDetector
 from tests.nodes.world import ORIGIN, World
@@ -45,22 +45,22 @@ class Sent:
         return True
 
 
-def publishing(*, majority: bool, leader: str | None, sent: Sent) -> Publishing:
+def publishing(*, majority: bool, leader: str | None, sent: Sent) -> CosignatureBroadcaster:
     policy = parse_policy(policy_text(WORLD.genesis, "kz-kgd", majority=majority).encode())
-    finality = Finality(WORLD.genesis, policy, None)
+    finality = FinalityTracker(WORLD.genesis, policy, None)
     finality.executed(CHECKPOINT)
     config = SimpleNamespace(name=OURS, authority="kz-kgd", peers=())
     roster = SimpleNamespace(members=lambda: VOTERS)
-    participation = Participation(config, SimpleNamespace(further_policy=None), roster, SimpleNamespace())  # type: ignore[arg-type]
+    participation = MembershipView(config, SimpleNamespace(further_policy=None), roster, SimpleNamespace())  # type: ignore[arg-type]
     ordering: Any = SimpleNamespace(leader=leader)
     recollection = RollbackDetector(OURS, ORIGIN, WORLD.cosigners[OURS], 0)
-    return Publishing(OURS, "kz-kgd", finality, participation, ordering, sent, recollection)  # type: ignore[arg-type]
+    return CosignatureBroadcaster(OURS, "kz-kgd", finality, participation, ordering, sent, recollection)  # type: ignore[arg-type]
 
 
 def publish(*, majority: bool, leader: str | None, sent: Sent, wait_s: float = 0.0) -> list[str]:
     async def run() -> list[str]:
         publishing(majority=majority, leader=leader, sent=sent).publish(
-            Signed(CHECKPOINT, WORLD.lines(OURS, CHECKPOINT))
+            SignedCheckpoint(CHECKPOINT, WORLD.lines(OURS, CHECKPOINT))
         )
         await asyncio.sleep(wait_s)
         return sorted(sent.to)

@@ -12,7 +12,13 @@ from comity.ledger.tlog.cosignature import cosign
 from comity.ledger.tlog.membership import Member, Register, Role
 from comity.ledger.tlog.note import NoteSignature, NoteSigner, parse_note
 from comity.ledger.tlog.policy import parse_policy
-from comity.nodes.finality.cosigning import EARLY_MAX_SIZES, Contradiction, Cosigner, Finality, Intent
+from comity.nodes.finality.cosigning import (
+    EARLY_MAX_SIZES,
+    ConflictingSignature,
+    Cosigner,
+    FinalityTracker,
+    SigningIntent,
+)
 from comity.nodes.provisioning.rehearsal_network import policy_text
 from tests.nodes.world import ORIGIN, World
 
@@ -28,7 +34,7 @@ def no_root(size: int) -> bytes:
     return bytes(32)
 
 
-def executed(*sizes: int, signed_by: str | None = "kz-kgd-1") -> Finality:
+def executed(*sizes: int, signed_by: str | None = "kz-kgd-1") -> FinalityTracker:
     finality = WORLD.finality()
     for size in sizes:
         finality.executed(checkpoint(size))
@@ -44,35 +50,35 @@ def test_a_size_is_never_signed_with_another_root() -> None:
     cosigner = WORLD.cosigner("kz-kgd-1")
     intent = cosigner.intend(checkpoint(5), 100)
     cosigner.sign(checkpoint(5), intent)
-    with pytest.raises(Contradiction, match="size 5 cannot be signed"):
+    with pytest.raises(ConflictingSignature, match="size 5 cannot be signed"):
         cosigner.intend(checkpoint(5, bytes(32)), 100)
-    with pytest.raises(Contradiction, match="intent is to sign size 5"):
+    with pytest.raises(ConflictingSignature, match="intent is to sign size 5"):
         cosigner.sign(checkpoint(5, bytes(32)), intent)
-    with pytest.raises(Contradiction, match="contradicts"):
-        cosigner.sign(checkpoint(5, bytes(32)), Intent(5, bytes(32), 100))
+    with pytest.raises(ConflictingSignature, match="contradicts"):
+        cosigner.sign(checkpoint(5, bytes(32)), SigningIntent(5, bytes(32), 100))
 
 
 def test_a_size_is_never_signed_at_another_time() -> None:
     cosigner = WORLD.cosigner("kz-kgd-1")
     intent = cosigner.intend(checkpoint(5), 100)
     cosigner.sign(checkpoint(5), intent)
-    with pytest.raises(Contradiction, match="contradicts"):
+    with pytest.raises(ConflictingSignature, match="contradicts"):
         cosigner.sign(checkpoint(5), dataclasses.replace(intent, time_s=101))
 
 
 def test_nothing_below_what_was_signed_is_ever_signed() -> None:
-    cosigner = WORLD.cosigner("kz-kgd-1", Intent(9, ROOT, 100))
-    with pytest.raises(Contradiction):
+    cosigner = WORLD.cosigner("kz-kgd-1", SigningIntent(9, ROOT, 100))
+    with pytest.raises(ConflictingSignature):
         cosigner.intend(checkpoint(8), 200)
-    with pytest.raises(Contradiction):
-        cosigner.sign(checkpoint(8), Intent(8, ROOT, 200))
+    with pytest.raises(ConflictingSignature):
+        cosigner.sign(checkpoint(8), SigningIntent(8, ROOT, 200))
 
 
 def test_signing_again_after_a_crash_gives_the_same_bytes() -> None:
     first = WORLD.cosigner("kz-kgd-1")
     intent = first.intend(checkpoint(5), 100)
     lines = first.sign(checkpoint(5), intent)
-    stored = Intent.decode(intent.encode())
+    stored = SigningIntent.decode(intent.encode())
     assert WORLD.cosigner("kz-kgd-1", stored).sign(checkpoint(5), stored) == lines
 
 
@@ -89,10 +95,10 @@ def test_the_time_of_a_cosignature_does_not_go_back_with_the_clock() -> None:
     assert cosigner.intend(checkpoint(6), 400).time_s == 1000
 
 
-@pytest.mark.parametrize("data", [b"", b"\xa0", b"\x80", Intent(5, ROOT, 100).encode()[:-1]])
+@pytest.mark.parametrize("data", [b"", b"\xa0", b"\x80", SigningIntent(5, ROOT, 100).encode()[:-1]])
 def test_an_intent_that_cannot_be_read_stops_the_validator(data: bytes) -> None:
     with pytest.raises(UnknownDurableState):
-        Intent.decode(data)
+        SigningIntent.decode(data)
 
 
 # --- collecting ------------------------------------------------------------------------------------------------------
@@ -272,7 +278,7 @@ def test_a_demoted_validator_that_repeats_its_signature_after_a_crash_still_trac
     key = NoteSigner.generate()
     genesis = Register.of_genesis(WORLD.genesis)
     former = Member("kz-kgd-3", "kz-kgd", Role.OBSERVER, "", key.public_key)
-    finality = Finality(WORLD.genesis, WORLD.policy(), None, [former])
+    finality = FinalityTracker(WORLD.genesis, WORLD.policy(), None, [former])
     finality.set_voters(genesis.of(Role.VOTER), WORLD.policy())
     finality.executed(checkpoint(5))
     own = cosign(key, former.name, checkpoint(5), 1)
@@ -367,7 +373,7 @@ def test_with_a_majority_policy_the_missing_validators_are_named(
 ) -> None:
     world = World()
     policy = parse_policy(policy_text(world.genesis, "kz-kgd", majority=True).encode())
-    finality = Finality(world.genesis, policy, None)
+    finality = FinalityTracker(world.genesis, policy, None)
     assert finality.lacking() == {}
     checkpoint = Checkpoint(ORIGIN, 5, bytes(32))
     finality.executed(checkpoint)

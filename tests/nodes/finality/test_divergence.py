@@ -9,9 +9,9 @@ import pytest
 
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.note import parse_note
-from comity.nodes.data_files import Files
+from comity.nodes.data_files import DataFiles
 from comity.nodes.finality.cosigning import Divergence
-from comity.nodes.finality.divergence import LIES_MAX, PATIENCE_S, PAUSE_LAST_S, Divergences
+from comity.nodes.finality.divergence import LIES_MAX, PATIENCE_S, PAUSE_LAST_S, DivergenceMonitor
 from comity.nodes.metrics import Metrics
 from tests.nodes.world import ORIGIN, World
 
@@ -28,8 +28,8 @@ def divergence(signer: str, size: int = 5, root: bytes = THEIRS) -> Divergence:
     return found
 
 
-def kept(directory: Path) -> Divergences:
-    return Divergences(WORLD.policy(), directory / "evidence", Metrics("kz-kgd-1"), Files())
+def kept(directory: Path) -> DivergenceMonitor:
+    return DivergenceMonitor(WORLD.policy(), directory / "evidence", Metrics("kz-kgd-1"), DataFiles())
 
 
 def test_the_evidence_is_a_note_that_anybody_can_check(tmp_path: Path) -> None:
@@ -41,7 +41,7 @@ def test_the_evidence_is_a_note_that_anybody_can_check(tmp_path: Path) -> None:
 
 
 def test_evidence_is_saved_once_a_full_disk_has_space_again(tmp_path: Path) -> None:
-    class SmallDisk(Files):
+    class SmallDisk(DataFiles):
         full = True
 
         def keep(self, path: Path, data: bytes) -> None:
@@ -50,7 +50,7 @@ def test_evidence_is_saved_once_a_full_disk_has_space_again(tmp_path: Path) -> N
             super().keep(path, data)
 
     files = SmallDisk()
-    divergences = Divergences(WORLD.policy(), tmp_path / "evidence", Metrics("kz-kgd-1"), files)
+    divergences = DivergenceMonitor(WORLD.policy(), tmp_path / "evidence", Metrics("kz-kgd-1"), files)
     told = divergence("cn-gacc-1")
     divergences.add(told, 0.0)
     divergences.retry()
@@ -138,7 +138,7 @@ def test_a_liar_that_has_lied_often_does_not_hide_what_both_authorities_signed(t
     assert any((b"\x01" * 32).hex() in file.name for file in (tmp_path / "evidence").iterdir())
 
 
-def halted_in_doubt(directory: Path) -> Divergences:
+def halted_in_doubt(directory: Path) -> DivergenceMonitor:
     divergences = kept(directory)
     divergences.add(divergence("cn-gacc-1"), 0.0)
     reasons = [divergences.verdict(final_size=4, now_s=float(second)) for second in range(int(PATIENCE_S) + 2)]
@@ -146,8 +146,8 @@ def halted_in_doubt(directory: Path) -> Divergences:
     return divergences
 
 
-def when_it_goes_on(divergences: Divergences, heard: set[str], start_s: int) -> int | None:
-    return next((second for second in range(start_s, start_s + 2000) if divergences.may_go_on(heard, second)), None)
+def when_it_goes_on(divergences: DivergenceMonitor, heard: set[str], start_s: int) -> int | None:
+    return next((second for second in range(start_s, start_s + 2000) if divergences.may_resume(heard, second)), None)
 
 
 def test_a_halt_in_doubt_ends_once_a_peer_that_can_resolve_it_is_reachable(tmp_path: Path) -> None:

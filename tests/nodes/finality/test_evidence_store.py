@@ -11,11 +11,11 @@ from comity.ledger.evidence.bundle import Claim, decode_evidence
 from comity.ledger.evidence.check import EvidenceReport, check_evidence
 from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.tlog.checkpoint import Checkpoint
-from comity.nodes.data_files import Files
-from comity.nodes.execution.executor import Executed
-from comity.nodes.finality.cosigning import Finality
-from comity.nodes.finality.divergence import Divergences
-from comity.nodes.finality.evidence_store import FINAL, OWN_WORDS, SIGNED, Bundles
+from comity.nodes.data_files import DataFiles
+from comity.nodes.execution.executor import ExecutedBlock
+from comity.nodes.finality.cosigning import FinalityTracker
+from comity.nodes.finality.divergence import DivergenceMonitor
+from comity.nodes.finality.evidence_store import FINAL, SELF_CONTRADICTION, SIGNED, EvidenceStore
 from comity.nodes.metrics import Metrics
 from comity.nodes.provisioning.rehearsal_network import policy_text
 from tests.nodes.execution.executor_support import block, run
@@ -29,17 +29,19 @@ LIAR = "cn-gacc-1"
 class Validator:
     """The part of a validator that hears lies: execution, finality, divergences and bundles."""
 
-    def __init__(self, folder: Path, files: Files | None = None, node: Node | None = None) -> None:
+    def __init__(self, folder: Path, files: DataFiles | None = None, node: Node | None = None) -> None:
         self.folder = folder
         self.node = node or WORLD.node("kz-kgd-1")
-        self.finality: Finality = WORLD.finality()
-        self.bundles = Bundles(
-            WORLD.genesis, folder, files or Files(), self.node.chain, self.finality, lambda: WORLD.policy()
+        self.finality: FinalityTracker = WORLD.finality()
+        self.bundles = EvidenceStore(
+            WORLD.genesis, folder, files or DataFiles(), self.node.chain, self.finality, lambda: WORLD.policy()
         )
-        self.divergences = Divergences(WORLD.policy(), folder, Metrics("kz-kgd-1"), files or Files(), self.bundles)
+        self.divergences = DivergenceMonitor(
+            WORLD.policy(), folder, Metrics("kz-kgd-1"), files or DataFiles(), self.bundles
+        )
 
     def grow(self) -> Checkpoint:
-        executed: Executed
+        executed: ExecutedBlock
         (executed,) = run(self.node, block(WORLD.enrol()))
         assert executed.checkpoint is not None
         assert executed.signed is not None
@@ -104,7 +106,7 @@ def test_a_liar_that_signs_the_truth_later_is_accused_by_its_own_two_signatures(
     validator.bundles.improve()
     report, strength = validator.bundle()
     assert report.holds
-    assert strength == OWN_WORDS
+    assert strength == SELF_CONTRADICTION
     assert LIAR in report.accused
     (kept,) = validator.bundles.kept.values()
     assert kept.evidence.claim is Claim.INCONSISTENT_TREES
@@ -162,7 +164,7 @@ def final_note(checkpoint: Checkpoint) -> bytes:
 def test_a_write_to_a_full_disk_is_retried_without_stopping_the_validator(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    class Full(Files):
+    class Full(DataFiles):
         full = True
 
         def keep(self, path: Path, data: bytes) -> None:
@@ -239,7 +241,9 @@ def test_a_liar_that_was_removed_since_is_accused_after_a_restart_too(validator:
             replace(group, members=tuple(each for each in group.members if each != LIAR)) for group in policy.groups
         ),
     )
-    again = Bundles(WORLD.genesis, validator.folder, Files(), validator.node.chain, validator.finality, lambda: without)
+    again = EvidenceStore(
+        WORLD.genesis, validator.folder, DataFiles(), validator.node.chain, validator.finality, lambda: without
+    )
     assert again.words() == said
 
 

@@ -21,8 +21,19 @@ from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
 from comity.ledger.tlog.policy_succession import policies_over
 from comity.ledger.tlog.signed_changes import verify_chain
 from comity.ledger.tlog.witness_protocol import add_checkpoint_request, parse_witness_lines, parse_witness_size
-from comity.nodes.finality.extra_cosignatures import MAX_DRAFTS, MIN_ANSWER_S, Draft, Further
-from comity.nodes.finality.witness_client import FIRST_BACKOFF_S, MAX_BACKOFF_S, Answer, Feed, NoAnswer
+from comity.nodes.finality.extra_cosignatures import (
+    MAX_DRAFTS,
+    MIN_ANSWER_S,
+    CosignatureDraft,
+    ExtraCosignatureCollector,
+)
+from comity.nodes.finality.witness_client import (
+    FIRST_BACKOFF_S,
+    MAX_BACKOFF_S,
+    WitnessClient,
+    WitnessRequestFailed,
+    WitnessResponse,
+)
 from tests.ledger.exchanged import Exchanged
 from tests.ledger.toy import ORIGIN, World
 from tests.nodes.finality.extra_cosignatures_support import (
@@ -45,17 +56,19 @@ def world() -> World:
     return made
 
 
-def further(world: World, name: str = "kz-kgd-1", quorum: str = "all") -> Further:
-    return Further(name, world.chain, world.store, parse_policy(further_policy(world, quorum)), keys_of(name))
+def further(world: World, name: str = "kz-kgd-1", quorum: str = "all") -> ExtraCosignatureCollector:
+    return ExtraCosignatureCollector(
+        name, world.chain, world.store, parse_policy(further_policy(world, quorum)), keys_of(name)
+    )
 
 
-def begun(of: Further, at_s: float = 0.0) -> Draft:
+def begun(of: ExtraCosignatureCollector, at_s: float = 0.0) -> CosignatureDraft:
     draft = of.begin(at_s, NOW_S, 30)
     assert draft is not None
     return draft
 
 
-def tell(draft: Draft, to: Further, at_s: float = 100.0) -> Draft | None:
+def tell(draft: CosignatureDraft, to: ExtraCosignatureCollector, at_s: float = 100.0) -> CosignatureDraft | None:
     return to.receive(draft.checkpoint.size, draft.checkpoint.root, draft.all_lines(), at_s, NOW_S + 1)
 
 
@@ -67,7 +80,7 @@ def test_a_note_is_stored_once_all_required_cosigners_have_signed(world: World) 
     assert answer is not None
     assert tell(answer, kz) is None
     assert kz.newest is None
-    assert kz.add(draft, Feed(URL, world.chain, HonestWitness()).ask(draft))
+    assert kz.add(draft, WitnessClient(URL, world.chain, HonestWitness()).ask(draft))
     size, note = kz.newest or (0, b"")
     assert size == world.chain.size
     policy = parse_policy(further_policy(world))
@@ -103,17 +116,17 @@ def test_a_witness_still_counts_after_all_validators_were_replaced() -> None:
     world.grow(3)
     world.chain.put_cosigned(world.chain.size, exchanged.note())
     policy = parse_policy(further_policy(world, quorum="any"))
-    collecting = Further("kz-kgd-3", world.chain, world.store, policy, ())
+    collecting = ExtraCosignatureCollector("kz-kgd-3", world.chain, world.store, policy, ())
     draft = begun(collecting)
     witness = HonestWitness()
-    assert collecting.add(draft, Feed(URL, world.chain, witness).ask(draft))
+    assert collecting.add(draft, WitnessClient(URL, world.chain, witness).ask(draft))
     assert collecting.newest is None
     led_on = policies_over(policy, verify_chain(world.genesis, exchanged.changes))[-1]
     collecting.follow(led_on)
     draft = begun(collecting)
     collecting.follow(led_on)
     assert begun(collecting) is draft, "and what is begun goes on"
-    assert collecting.add(draft, Feed(URL, world.chain, witness).ask(draft))
+    assert collecting.add(draft, WitnessClient(URL, world.chain, witness).ask(draft))
     size, note = collecting.newest or (0, b"")
     assert verify_checkpoint(note, led_on).size == size == world.chain.size
 
@@ -160,7 +173,7 @@ def test_no_draft_is_started_before_anything_is_final() -> None:
     assert further(empty).begin(0.0, NOW_S, 30) is None
 
 
-def altered(draft: Draft, **changes: object) -> Sequence[NoteSignature]:
+def altered(draft: CosignatureDraft, **changes: object) -> Sequence[NoteSignature]:
     return [replace(line, **changes) for line in draft.all_lines()]  # type: ignore[arg-type]
 
 
@@ -224,7 +237,7 @@ def test_a_validator_without_a_key_still_collects(world: World) -> None:
 
 def test_a_witness_is_asked_from_the_size_that_it_knows(world: World) -> None:
     witness = HonestWitness()
-    feed = Feed(URL + "/", world.chain, witness)
+    feed = WitnessClient(URL + "/", world.chain, witness)
     kz = further(world)
     for number in range(3):
         draft = begun(kz, 100.0 * number)
@@ -238,11 +251,11 @@ def test_a_witness_is_asked_from_the_size_that_it_knows(world: World) -> None:
 def test_a_witness_corrects_our_assumed_size_and_the_request_is_repeated(world: World) -> None:
     witness = HonestWitness()
     kz = further(world)
-    Feed(URL, world.chain, witness).ask(begun(kz))
+    WitnessClient(URL, world.chain, witness).ask(begun(kz))
     world.grow(1)
     finalise(world)
     draft = begun(kz, 100.0)
-    restarted = Feed(URL, world.chain, witness)  # knows nothing of what it got before
+    restarted = WitnessClient(URL, world.chain, witness)  # knows nothing of what it got before
     assert kz.add(draft, restarted.ask(draft))
     assert (witness.requests, witness.size) == (3, world.chain.size)
     assert restarted.ask(draft)  # the same size again: the witness signs it anew
@@ -251,40 +264,40 @@ def test_a_witness_corrects_our_assumed_size_and_the_request_is_repeated(world: 
 def test_a_witness_that_is_ahead_of_us_is_skipped_until_we_catch_up(world: World) -> None:
     kz = further(world)
     draft = begun(kz)
-    with pytest.raises(NoAnswer, match="already"):
-        Feed(URL, world.chain, HonestWitness(size=draft.checkpoint.size + 5, root=bytes(32))).ask(draft)
+    with pytest.raises(WitnessRequestFailed, match="already"):
+        WitnessClient(URL, world.chain, HonestWitness(size=draft.checkpoint.size + 5, root=bytes(32))).ask(draft)
 
 
 def test_a_witness_with_another_root_at_our_size_is_reported(world: World) -> None:
     draft = begun(further(world))
-    with pytest.raises(NoAnswer, match="a different root"):
-        Feed(URL, world.chain, HonestWitness(size=draft.checkpoint.size, root=bytes(32))).ask(draft)
+    with pytest.raises(WitnessRequestFailed, match="a different root"):
+        WitnessClient(URL, world.chain, HonestWitness(size=draft.checkpoint.size, root=bytes(32))).ask(draft)
 
 
 @pytest.mark.parametrize(
     ("answer", "words"),
     [
-        (Answer(404, "text/plain", b"unknown log"), "does not know this log"),
-        (Answer(403, "text/plain", b""), "does not trust"),
-        (Answer(422, "text/plain", b""), "consistency proof"),
-        (Answer(400, "text/plain", b""), "malformed"),
-        (Answer(500, "text/html", b"\x1b[2J<html>"), "refuses"),
-        (Answer(409, "text/plain", b"5\n"), "expected text/x.tlog.size"),
-        (Answer(409, "text/x.tlog.size", b"five\n"), "expected a size"),
-        (Answer(409, "text/x.tlog.size", b"5"), "expected a size"),
-        (Answer(409, "text/x.tlog.size", b"05\n"), "expected a size"),
-        (Answer(200, "text/plain", b""), "signature lines"),
-        (Answer(200, "text/plain", b"\xff\xfe\n"), "signature lines"),
-        (Answer(200, "text/plain", b"\xe2\x80\x94 w1 AAAA\n"), "signature lines"),
-        (Answer(200, "text/plain", b"text\n\n\xe2\x80\x94 w1 AAAAAAAA\n"), "lines alone"),
-        (Answer(200, "text/plain", bytes(300_000)), "too large"),
+        (WitnessResponse(404, "text/plain", b"unknown log"), "does not know this log"),
+        (WitnessResponse(403, "text/plain", b""), "does not trust"),
+        (WitnessResponse(422, "text/plain", b""), "consistency proof"),
+        (WitnessResponse(400, "text/plain", b""), "malformed"),
+        (WitnessResponse(500, "text/html", b"\x1b[2J<html>"), "refuses"),
+        (WitnessResponse(409, "text/plain", b"5\n"), "expected text/x.tlog.size"),
+        (WitnessResponse(409, "text/x.tlog.size", b"five\n"), "expected a size"),
+        (WitnessResponse(409, "text/x.tlog.size", b"5"), "expected a size"),
+        (WitnessResponse(409, "text/x.tlog.size", b"05\n"), "expected a size"),
+        (WitnessResponse(200, "text/plain", b""), "signature lines"),
+        (WitnessResponse(200, "text/plain", b"\xff\xfe\n"), "signature lines"),
+        (WitnessResponse(200, "text/plain", b"\xe2\x80\x94 w1 AAAA\n"), "signature lines"),
+        (WitnessResponse(200, "text/plain", b"text\n\n\xe2\x80\x94 w1 AAAAAAAA\n"), "lines alone"),
+        (WitnessResponse(200, "text/plain", bytes(300_000)), "too large"),
     ],
     ids=lambda value: None if isinstance(value, str) else f"{value.status}-{len(value.body)}",
 )
-def test_an_invalid_witness_response_is_an_error(world: World, answer: Answer, words: str) -> None:
+def test_an_invalid_witness_response_is_an_error(world: World, answer: WitnessResponse, words: str) -> None:
     draft = begun(further(world))
-    with pytest.raises(NoAnswer, match=words) as caught:
-        Feed(URL, world.chain, HonestWitness(fails=answer)).ask(draft)
+    with pytest.raises(WitnessRequestFailed, match=words) as caught:
+        WitnessClient(URL, world.chain, HonestWitness(fails=answer)).ask(draft)
     assert str(caught.value).isprintable()
 
 
@@ -300,7 +313,7 @@ def test_a_line_that_the_witness_did_not_make_for_this_checkpoint_is_not_stored(
 
 
 def test_an_unresponsive_witness_is_retried_with_backoff(world: World) -> None:
-    feed = Feed(URL, world.chain, HonestWitness())
+    feed = WitnessClient(URL, world.chain, HonestWitness())
     waits, now_s = [], 0.0
     for _ in range(12):
         feed.failed(now_s)
@@ -348,7 +361,7 @@ def test_lag_is_measured_from_the_oldest_final_entry_without_extra_cosignatures(
     answer = tell(draft, cn)
     assert answer is not None
     tell(answer, kz)
-    kz.add(draft, Feed(URL, world.chain, HonestWitness()).ask(draft))
+    kz.add(draft, WitnessClient(URL, world.chain, HonestWitness()).ask(draft))
     covered, height = world.chain.size, world.chain.height
     assert (kz.health(now_ms).size, kz.health(now_ms).lag_ms) == (covered, 0)
     world.grow(2)
@@ -369,12 +382,12 @@ def test_validators_that_want_different_signatures_do_not_reply_to_each_other_fo
             "group further all own shared\ngroup everybody all both further\nquorum everybody\n"
         )
         policy = parse_policy(world.policy().replace(b"quorum both\n", lines.encode()))
-        each = Further(name, world.chain, world.store, policy, keys_of(name))
+        each = ExtraCosignatureCollector(name, world.chain, world.store, policy, keys_of(name))
         draft = begun(each)
         each.add(draft, [shared.cosign("s", draft.checkpoint, 0)])
         assert each.is_complete(draft)
         everybody.append(each)
-    said: Draft | None = draft
+    said: CosignatureDraft | None = draft
     answers = 0
     while said is not None and answers < 20:
         answers += 1

@@ -9,7 +9,7 @@ import pytest
 from comity.ledger.state.status_proof import verify_status_proof
 from comity.ledger.store.interface import StoreUnavailable
 from comity.nodes.finality import final_state
-from comity.nodes.finality.final_state import MAX_VIEWS, FinalState, NotFinal
+from comity.nodes.finality.final_state import MAX_VIEWS, FinalStateUnavailable, FinalStateViews
 from tests.nodes.attesters import Network
 
 KEY = "parameter/test"
@@ -102,11 +102,11 @@ async def test_a_failure_to_take_a_view_does_not_stop_execution(monkeypatch: pyt
 
 async def test_without_a_final_checkpoint_with_retained_state_the_request_fails() -> None:
     node = Network().nodes["kz-kgd-1"]
-    with pytest.raises(NotFinal):
+    with pytest.raises(FinalStateUnavailable):
         await node.final_state.latest()
     checkpoint = node.append(changes=value(1))
     node.finalise(checkpoint)
-    with pytest.raises(NotFinal):
+    with pytest.raises(FinalStateUnavailable):
         await node.final_state.latest(checkpoint.size + 1)
 
 
@@ -116,8 +116,8 @@ async def test_after_a_start_in_the_middle_the_next_final_checkpoint_is_proven()
     node = network.nodes["kz-kgd-1"]
     node.finalise(node.append(changes=value(1)))
     node.append(changes=value(2))
-    restarted = FinalState(node.store, node.chain, node.clock, lambda: node.final, lambda: node.changed)
-    with pytest.raises(NotFinal):
+    restarted = FinalStateViews(node.store, node.chain, node.clock, lambda: node.final, lambda: node.changed)
+    with pytest.raises(FinalStateUnavailable):
         await restarted.latest()
     node.final_state = restarted
     node.finalise(node.append(changes=value(3)))
@@ -135,7 +135,7 @@ async def test_a_view_taken_during_a_block_write_is_not_used(monkeypatch: pytest
         return take()
 
     monkeypatch.setattr(node.store, "view", late)
-    with pytest.raises(NotFinal):
+    with pytest.raises(FinalStateUnavailable):
         await node.final_state.latest()
 
 

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 from typing import Any
 
 from comity.ledger.tlog.checkpoint import Checkpoint
-from comity.nodes.finality.finaliser import Concluding
+from comity.nodes.finality.finaliser import Finaliser
 from tests.nodes.world import ORIGIN, World
 
 WORLD = World()
@@ -19,7 +19,7 @@ def test_an_invalid_cosignature_is_an_offence_of_its_sender() -> None:
     chain: Any = SimpleNamespace(latest_final=None, root_at=lambda _: ROOT)
     nothing: Any = None
     offences: list[str] = []
-    concluding = Concluding(
+    concluding = Finaliser(
         chain,
         finality,
         nothing,

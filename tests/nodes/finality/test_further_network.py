@@ -22,10 +22,10 @@ from comity.ledger.tlog.policy import parse_policy
 from comity.nodes.cli import comity
 from comity.nodes.config import ConfigError, load_validator_config
 from comity.nodes.exit_status import EXIT_MISUSE
-from comity.nodes.finality.extra_cosignature_exchange import FurtherExchange
-from comity.nodes.finality.extra_cosignatures import Draft, Further
-from comity.nodes.finality.witness_client import Answer, Feed, NoAnswer, post
-from comity.nodes.membership.identity import Identity, load_identity
+from comity.nodes.finality.extra_cosignature_exchange import ExtraCosignatureExchange
+from comity.nodes.finality.extra_cosignatures import CosignatureDraft, ExtraCosignatureCollector
+from comity.nodes.finality.witness_client import WitnessClient, WitnessRequestFailed, WitnessResponse, post
+from comity.nodes.membership.identity import ValidatorIdentity, load_identity
 from comity.nodes.proto import peer_pb2
 from comity.nodes.provisioning.rehearsal_network import init_network
 from comity.nodes.transport import codec as wire
@@ -51,7 +51,7 @@ def folder(tmp_path: Path) -> Path:
 
 def prepared(
     folder: Path, policy: Callable[[str], str] = lambda text: text, further: str = "interval_s = 5"
-) -> Identity:
+) -> ValidatorIdentity:
     """Follow what the command says, and start as the validator does."""
     config = folder / "validator.toml"
     made = CliRunner().invoke(comity, ["validator", "ml-dsa-key", str(config), "--json"])
@@ -193,13 +193,13 @@ class Room:
     def __init__(self, world: World, witness: HonestWitness) -> None:
         self.clock = Clock()
         self.messages: list[tuple[str, peer_pb2.Envelope]] = []
-        self.exchanges: dict[str, FurtherExchange] = {}
-        self.furthers: dict[str, Further] = {}
+        self.exchanges: dict[str, ExtraCosignatureExchange] = {}
+        self.furthers: dict[str, ExtraCosignatureCollector] = {}
         policy = parse_policy(further_policy(world))
         for name in NAMES:
-            self.furthers[name] = Further(name, world.chain, world.store, policy, keys_of(name))
-            feeds = {"w1": Feed(URL, world.chain, witness)}
-            self.exchanges[name] = FurtherExchange(
+            self.furthers[name] = ExtraCosignatureCollector(name, world.chain, world.store, policy, keys_of(name))
+            feeds = {"w1": WitnessClient(URL, world.chain, witness)}
+            self.exchanges[name] = ExtraCosignatureExchange(
                 self.furthers[name],
                 feeds,
                 30,
@@ -260,7 +260,7 @@ async def test_cosigners_are_asked_only_after_both_authorities_agree_on_them(wor
     for name in NAMES:
         exchange = room.exchanges[name]
         exchange._policy, exchange._from_size = lambda: present[0], lambda: from_size[0]
-        exchange._new_feed = lambda url: Feed(url, world.chain, witness)
+        exchange._new_feed = lambda url: WitnessClient(url, world.chain, witness)
     await room.round(*NAMES)
     assert [each.asked for each in room.furthers.values()] == [False] * 3
     assert witness.requests == 0
@@ -283,7 +283,7 @@ async def test_cosigners_are_asked_only_after_both_authorities_agree_on_them(wor
 
 
 async def test_an_offline_witness_delays_nothing_and_is_retried_later(world: World) -> None:
-    away = HonestWitness(fails=Answer(503, "text/plain", b"closed"))
+    away = HonestWitness(fails=WitnessResponse(503, "text/plain", b"closed"))
     room = Room(world, away)
     await room.round(*NAMES)
     assert all(further.newest is None for further in room.furthers.values())
@@ -303,7 +303,9 @@ async def test_a_validator_that_missed_a_line_gets_it_although_nothing_new_is_or
 ) -> None:
     room = Room(world, HonestWitness())
     late, further = room.exchanges["cn-gacc-1"], room.furthers["cn-gacc-1"]
-    late._feeds["w1"] = Feed(URL, world.chain, HonestWitness(fails=Answer(503, "text/plain", b"closed")))
+    late._feeds["w1"] = WitnessClient(
+        URL, world.chain, HonestWitness(fails=WitnessResponse(503, "text/plain", b"closed"))
+    )
     with monkeypatch.context() as deaf:
         deaf.setattr(late, "receive", lambda *_: None)
         await room.round(*NAMES, *NAMES)
@@ -325,7 +327,7 @@ async def test_a_witness_line_that_a_peer_delivers_first_counts_as_a_success(wor
     feed = exchange._feeds["w1"]
     ask = feed.ask
 
-    def slowly(draft: Draft) -> tuple[NoteSignature, ...]:
+    def slowly(draft: CosignatureDraft) -> tuple[NoteSignature, ...]:
         lines = ask(draft)
         checkpoint = draft.checkpoint
         exchange.receive("cn-gacc-1", checkpoint.size, checkpoint.root, [*draft.lines, *lines])
@@ -347,7 +349,7 @@ async def test_the_exchange_continues_after_any_error(world: World, monkeypatch:
         raise StoreUnavailable("disk is full")
 
     monkeypatch.setattr(room.furthers["kz-kgd-1"], "_store_if_satisfied", full)
-    monkeypatch.setattr("comity.nodes.finality.extra_cosignature_exchange.LOOK_S", 0.01)
+    monkeypatch.setattr("comity.nodes.finality.extra_cosignature_exchange.POLL_S", 0.01)
     running = asyncio.create_task(exchange.run())
     await asyncio.sleep(0.3)
     assert not running.done()
@@ -362,20 +364,20 @@ async def test_a_witness_that_never_finishes_its_response_delays_no_round_and_is
     ends, asked, begun = threading.Event(), [], []
     three = asyncio.Event()
 
-    def never(draft: Draft) -> tuple[NoteSignature, ...]:
+    def never(draft: CosignatureDraft) -> tuple[NoteSignature, ...]:
         asked.append(draft.checkpoint.size)
         ends.wait(30)
-        raise NoAnswer("ended")
+        raise WitnessRequestFailed("ended")
 
-    def begin(*moment: float) -> Draft | None:
+    def begin(*moment: float) -> CosignatureDraft | None:
         begun.append(moment)
         if len(begun) == 3:
             three.set()
-        return Further.begin(further, moment[0], int(moment[1]), moment[2])
+        return ExtraCosignatureCollector.begin(further, moment[0], int(moment[1]), moment[2])
 
     monkeypatch.setattr(exchange._feeds["w1"], "ask", never)
     monkeypatch.setattr(further, "begin", begin)
-    monkeypatch.setattr("comity.nodes.finality.extra_cosignature_exchange.LOOK_S", 0.01)
+    monkeypatch.setattr("comity.nodes.finality.extra_cosignature_exchange.POLL_S", 0.01)
     running = asyncio.create_task(exchange.run())
     try:
         await asyncio.wait_for(three.wait(), 20)
@@ -407,7 +409,7 @@ def test_a_witness_that_trickles_its_response_times_out(monkeypatch: pytest.Monk
         witness = threading.Thread(target=drip, args=(server,))
         witness.start()
         try:
-            with pytest.raises(NoAnswer, match="did not end within"):
+            with pytest.raises(WitnessRequestFailed, match="did not end within"):
                 post(f"http://127.0.0.1:{server.getsockname()[1]}/add-checkpoint", b"x")
         finally:
             stopped.set()
@@ -430,17 +432,17 @@ def test_a_complete_response_is_read_from_a_witness_that_leaves_the_connection_o
         witness.start()
         try:
             got = post(f"http://127.0.0.1:{server.getsockname()[1]}/add-checkpoint", b"x")
-            assert got == Answer(409, "text/x.tlog.size", b"12\n")
+            assert got == WitnessResponse(409, "text/x.tlog.size", b"12\n")
         finally:
             stopped.set()
             witness.join()
 
 
 def test_an_unreachable_witness_is_an_error(world: World) -> None:
-    draft = Further(
+    draft = ExtraCosignatureCollector(
         "kz-kgd-1", world.chain, world.store, parse_policy(further_policy(world)), keys_of("kz-kgd-1")
     ).begin(0.0, 5, 30)
     assert draft is not None
     for url in ("http://127.0.0.1:1/", "http://", "no url at all"):
-        with pytest.raises(NoAnswer, match="cannot be reached"):
-            Feed(url, world.chain).ask(draft)
+        with pytest.raises(WitnessRequestFailed, match="cannot be reached"):
+            WitnessClient(url, world.chain).ask(draft)

@@ -17,10 +17,10 @@ from comity.ledger.tlog.note import NoteSigner, format_vkey
 from comity.ledger.tlog.signed_changes import split_change
 from comity.ledger.tlog.trust import TrustFile, parse_trust_file
 from comity.ledger.tlog.trust.history import Decision
-from comity.nodes.data_files import Files
+from comity.nodes.data_files import DataFiles
 from comity.nodes.finality._history_draft import HistoryDrafter
 from comity.nodes.finality._history_keeper import FILE_NAME, HistoryKeeper, HistoryPeers
-from comity.nodes.finality.attestations import Refused
+from comity.nodes.finality.attestations import AttestationRefused
 from comity.nodes.membership.roster import Roster, change_of
 from tests.contracts.crossings import RealLedger
 from tests.ledger.periods import CN, KZ, Periods
@@ -58,7 +58,7 @@ class Validators:
         peers = HistoryPeers(name, sign, lambda peer, text: self.keepers[peer].answer(text), self.reachable)
         drafter = HistoryDrafter(self.chain, roster, lambda: self.chain.applied)
         self.keepers[name] = HistoryKeeper(
-            self.genesis, roster, drafter, peers, self.clock, Files(), self.folder / name
+            self.genesis, roster, drafter, peers, self.clock, DataFiles(), self.folder / name
         )
         return self.keepers[name]
 
@@ -176,7 +176,7 @@ def test_a_validator_refuses_to_sign_what_its_own_data_does_not_confirm(validato
     true = validators.ledger.history()
     pin = replace(true.pins[0], size=size, root=chain.root_at(size), time_s=validators.clock.now_ms() // 1000)
     true = replace(true, pins=(pin,))
-    with pytest.raises(Refused, match="has not compared"):
+    with pytest.raises(AttestationRefused, match="has not compared"):
         asyncio.run(honest.answer(true.text().encode()))
     asyncio.run(honest.renew())
     assert asyncio.run(honest.answer(true.text().encode()))
@@ -191,7 +191,7 @@ def test_a_validator_refuses_to_sign_what_its_own_data_does_not_confirm(validato
         replace(true, pins=(replace(pin, time_s=pin.time_s - 3600),)),
         replace(true, digest=bytes(32)),
     ):
-        with pytest.raises(Refused, match="another key history"):
+        with pytest.raises(AttestationRefused, match="another key history"):
             asyncio.run(honest.answer(lie.text().encode()))
 
 

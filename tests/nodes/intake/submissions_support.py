@@ -9,10 +9,10 @@ from typing import Any
 from comity.api.proto import validator_pb2
 from comity.ledger.chain.chain import Chain
 from comity.ledger.statement import Statement
-from comity.nodes.execution.signature_checks import SignatureChecks
-from comity.nodes.intake.pending import Unordered
+from comity.nodes.execution.signature_checks import SignatureChecker
+from comity.nodes.intake.pending import TemporaryRefusal
 from comity.nodes.intake.rejection_limits import RejectionLimits
-from comity.nodes.intake.submissions import Submissions
+from comity.nodes.intake.submissions import SubmissionHandler
 from comity.nodes.metrics import Metrics
 
 
@@ -24,13 +24,13 @@ class Asked:
 
     def submit(self, raw: bytes, waiter: Callable[[object], None]) -> None:
         self.raws.append(raw)
-        waiter(Unordered(False, "test", 1))
+        waiter(TemporaryRefusal(False, "test", 1))
 
 
 async def answers_of(
     statements: list[Statement],
     chain: Chain,
-    checks: SignatureChecks,
+    checks: SignatureChecker,
     limits: RejectionLimits,
     metrics: Metrics,
     readiness: tuple[bool, str] = (True, "ready"),
@@ -38,7 +38,7 @@ async def answers_of(
 ) -> tuple[Any, Asked]:
     asked = Asked()
     queue: Any = asked
-    submissions = Submissions(chain, checks, queue, limits, metrics, lambda: readiness, **more)
+    submissions = SubmissionHandler(chain, checks, queue, limits, metrics, lambda: readiness, **more)
     items = [validator_pb2.SubmitRequest.Item(tag=tag, statement=each.raw) for tag, each in enumerate(statements)]
 
     async def requests() -> AsyncIterator[validator_pb2.SubmitRequest]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from comity.nodes.intake.freshness_check import Confirming
+from comity.nodes.intake.freshness_check import FreshnessCheck
 from comity.nodes.ordering.read_index import ReadNotConfirmed
 
 
@@ -21,7 +21,7 @@ async def test_each_caller_is_answered_by_a_confirmation_started_after_its_reque
         questions.append(asyncio.get_running_loop().create_future())
         await questions[-1]
 
-    confirming = Confirming(confirm)
+    confirming = FreshnessCheck(confirm)
     confirming.ask(lambda why: answers.append(("first", why)))
     await some_turns()
     for name in ("second", "third"):

@@ -10,8 +10,8 @@ import pytest
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.errors import Malformed
 from comity.nodes.config import Tuning
-from comity.nodes.execution.executor import Rejected, Unparsable
-from comity.nodes.intake.pending import Proposals, Unordered
+from comity.nodes.execution.executor import Rejected, UnparsableStatement
+from comity.nodes.intake.pending import StatementQueue, TemporaryRefusal
 from comity.nodes.metrics import Metrics
 from comity.nodes.ordering.blocks import Block, decode_block
 from comity.nodes.ordering.raft_ordering import NotLeading
@@ -51,7 +51,7 @@ class ScriptedOrder:
 
 
 class Desk:
-    """A `Proposals` with everything around it in the hands of the test."""
+    """A `StatementQueue` with everything around it in the hands of the test."""
 
     def __init__(self, leader: str | None = "kz-kgd-1", tuning: Tuning = QUICK) -> None:
         self.order = ScriptedOrder(leader)
@@ -63,7 +63,7 @@ class Desk:
         self.answers: list[object] = []
         self.garbage: list[str] = []
         self.all_final = True
-        self.proposals = Proposals(
+        self.proposals = StatementQueue(
             "kz-kgd-1",
             self.order,
             tuning=tuning,
@@ -87,7 +87,10 @@ class Desk:
 
     async def run(self, seconds: float) -> None:
         """Let it work for a while: in steps, as a machine that is busy may sleep through the whole of it."""
-        tasks = [asyncio.create_task(self.proposals.propose_blocks()), asyncio.create_task(self.proposals.keep_house())]
+        tasks = [
+            asyncio.create_task(self.proposals.propose_blocks()),
+            asyncio.create_task(self.proposals.run_housekeeping()),
+        ]
         for _ in range(round(seconds / 0.002)):
             await asyncio.sleep(0.002)
         for task in tasks:
@@ -188,12 +191,12 @@ async def test_senders_learn_in_time_which_authority_is_missing() -> None:
     desk.submit(b"one")
     await desk.run(0.5)
     (answer,) = desk.answers
-    assert isinstance(answer, Unordered)
+    assert isinstance(answer, TemporaryRefusal)
     assert (answer.overloaded, answer.missing_authorities) == (False, ("cn-gacc",))
     assert "waiting for cn-gacc" in answer.detail
     # From now on nobody has to wait to hear it, and nothing piles up.
     desk.submit(b"two")
-    assert isinstance(desk.answers[1], Unordered)
+    assert isinstance(desk.answers[1], TemporaryRefusal)
     assert len(desk.proposals) == 1
 
 
@@ -212,7 +215,7 @@ async def test_a_full_queue_refuses_immediately() -> None:
     desk = Desk(tuning=dataclasses.replace(QUICK, pending_max_statements=3))
     desk.submit(b"1", b"2", b"3", b"4")
     (answer,) = desk.answers
-    assert isinstance(answer, Unordered)
+    assert isinstance(answer, TemporaryRefusal)
     assert answer.overloaded
     assert answer.retry_after_ms > 0
 
@@ -220,7 +223,7 @@ async def test_a_full_queue_refuses_immediately() -> None:
 async def test_a_queue_of_too_many_bytes_refuses_immediately() -> None:
     desk = Desk(tuning=dataclasses.replace(QUICK, pending_max_bytes=100))
     desk.submit(b"x" * 60, b"y" * 60)
-    assert [isinstance(answer, Unordered) and answer.overloaded for answer in desk.answers] == [True]
+    assert [isinstance(answer, TemporaryRefusal) and answer.overloaded for answer in desk.answers] == [True]
 
 
 async def test_one_peer_cannot_fill_the_leaders_queue() -> None:
@@ -272,7 +275,7 @@ async def test_a_halted_validator_refuses_all_pending_and_new_statements() -> No
     desk.submit(b"one")
     desk.proposals.halt("a bug")
     desk.submit(b"two")
-    details = [answer.detail for answer in desk.answers if isinstance(answer, Unordered)]
+    details = [answer.detail for answer in desk.answers if isinstance(answer, TemporaryRefusal)]
     assert details == ["this validator has halted: a bug"] * 2
     assert len(desk.proposals) == 0
 
@@ -318,8 +321,8 @@ async def test_a_peer_that_forwards_unchecked_statements_is_reported() -> None:
     desk = Desk()
     desk.proposals.forwarded("cn-gacc-1", [b"a", b"b", b"c"], 0)
     desk.submit(b"d")
-    desk.proposals.executed(b"a", Unparsable(Malformed("bad_statement", "not a statement")), 1)
+    desk.proposals.executed(b"a", UnparsableStatement(Malformed("bad_statement", "not a statement")), 1)
     desk.proposals.executed(b"b", Rejected(Outcome.SIGNATURE_INVALID, None), 1)
     desk.proposals.executed(b"c", Rejected(Outcome.DECLARATION_UNKNOWN, None), 1)  # that is for execution to know
-    desk.proposals.executed(b"d", Unparsable(Malformed("bad_statement", "ours")), 1)
+    desk.proposals.executed(b"d", UnparsableStatement(Malformed("bad_statement", "ours")), 1)
     assert desk.garbage == ["cn-gacc-1", "cn-gacc-1"]

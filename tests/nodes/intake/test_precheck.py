@@ -15,8 +15,8 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.ledger import cbor
 from comity.ledger.statement import Statement
 from comity.nodes.execution.executor import Rejected
-from comity.nodes.execution.signature_checks import SignatureChecks
-from comity.nodes.intake.precheck import wrong_in_itself
+from comity.nodes.execution.signature_checks import SignatureChecker
+from comity.nodes.intake.precheck import precheck_payload
 from comity.nodes.intake.rejection_limits import REJECTIONS_MAX, RejectionLimits
 from comity.nodes.metrics import Metrics
 from comity.nodes.ordering.read_index import ReadNotConfirmed
@@ -43,13 +43,13 @@ def lodging(told: s.Story[Any], ucr: str = NEW, **more: Any) -> Statement:
 def test_an_invalid_payload_is_refused_and_everything_else_is_ordered(told: s.Story[Any]) -> None:
     chain = told.book.chain
     heavy = lodging(told, goods=HEAVY)
-    assert wrong_in_itself(chain, heavy) == Rejected(Outcome.GOODS_MASS_EXCEEDS_GROSS_MASS, None)
-    unknown = wrong_in_itself(chain, lodging(told, price="much"))
+    assert precheck_payload(chain, heavy) == Rejected(Outcome.GOODS_MASS_EXCEEDS_GROSS_MASS, None)
+    unknown = precheck_payload(chain, lodging(told, price="much"))
     assert unknown is not None
     assert unknown.outcome is Outcome.PAYLOAD_FIELD_UNKNOWN
     # A correction that shows who the declarant has hidden.
     correction = {"content": c.content(), "reason": "weighed again"}
-    shown = wrong_in_itself(chain, told.book.sign("declaration.correct", "kz-kgd/officer", s.UCR, correction))
+    shown = precheck_payload(chain, told.book.sign("declaration.correct", "kz-kgd/officer", s.UCR, correction))
     assert shown is not None
     assert shown.outcome is Outcome.SEALED_FIELD_OPENED
     # What a statement that is on its way may change: the order decides.
@@ -60,13 +60,13 @@ def test_an_invalid_payload_is_refused_and_everything_else_is_ordered(told: s.St
         told.book.sign("declaration.correct", "kz-kgd/officer", NEW, correction),
         told.book.sign("declaration.release", "kz-kgd/officer", s.UCR, {}),
     ):
-        assert wrong_in_itself(chain, left) is None, left.kind
+        assert precheck_payload(chain, left) is None, left.kind
 
 
 async def test_it_is_answered_as_rejected_and_never_ordered(told: s.Story[Any]) -> None:
     good, bad = lodging(told), lodging(told, goods=HEAVY)
     metrics = Metrics("kz-kgd-1")
-    checks = SignatureChecks(lambda issuer, kid: c.KEYS[issuer], metrics, ThreadPoolExecutor(1))
+    checks = SignatureChecker(lambda issuer, kid: c.KEYS[issuer], metrics, ThreadPoolExecutor(1))
     results, asked = await answers_of([good, bad], told.book.chain, checks, RejectionLimits(HandClock(0)), metrics)
     assert [each.rejected.name for each in results if each.tag == 1] == ["goods_mass_exceeds_gross_mass"]
     assert asked.raws == [good.raw]
@@ -75,7 +75,7 @@ async def test_it_is_answered_as_rejected_and_never_ordered(told: s.Story[Any]) 
 async def test_a_validator_that_is_behind_refuses_nothing_permanently(told: s.Story[Any]) -> None:
     """A newer contract, which it has not executed yet, may well take what this one refuses."""
     metrics = Metrics("kz-kgd-1")
-    checks = SignatureChecks(lambda issuer, kid: c.KEYS[issuer], metrics, ThreadPoolExecutor(1))
+    checks = SignatureChecker(lambda issuer, kid: c.KEYS[issuer], metrics, ThreadPoolExecutor(1))
     behind = (False, "catching up: 900 blocks behind")
     limits = RejectionLimits(HandClock(0))
     (result,), asked = await answers_of([lodging(told, price="much")], told.book.chain, checks, limits, metrics, behind)
@@ -96,7 +96,7 @@ async def test_a_statement_awaiting_confirmation_counts_against_its_sender(
 ) -> None:
     """Or each of thousands at once would be looked at before the first is refused."""
     metrics, clock = Metrics("kz-kgd-1"), HandClock(1_000_000)
-    checks = SignatureChecks(lambda issuer, kid: c.KEYS[issuer], metrics, ThreadPoolExecutor(1))
+    checks = SignatureChecker(lambda issuer, kid: c.KEYS[issuer], metrics, ThreadPoolExecutor(1))
     limits = RejectionLimits(clock)
     limits.rejected(s.FELLOW, clock.time_ms)
     looks: list[Statement] = []
@@ -105,7 +105,7 @@ async def test_a_statement_awaiting_confirmation_counts_against_its_sender(
         looks.append(statement)
         return Rejected(Outcome.PAYLOAD_FIELD_UNKNOWN, None)
 
-    monkeypatch.setattr("comity.nodes.intake.submissions.wrong_in_itself", look)
+    monkeypatch.setattr("comity.nodes.intake.submissions.precheck_payload", look)
     sent = [lodging(told, price="much") for _ in range(REJECTIONS_MAX + 4)]
     all_there = asyncio.Event()
     asyncio.get_running_loop().call_later(0.2, all_there.set)
@@ -118,7 +118,7 @@ async def test_a_statement_awaiting_confirmation_counts_against_its_sender(
 async def test_a_sender_of_many_invalid_payloads_is_rate_limited(told: s.Story[Any]) -> None:
     """To look at one takes time that every other sender waits for."""
     metrics, clock = Metrics("kz-kgd-1"), HandClock(1_000_000)
-    checks = SignatureChecks(lambda issuer, kid: c.KEYS[issuer], metrics, ThreadPoolExecutor(1))
+    checks = SignatureChecker(lambda issuer, kid: c.KEYS[issuer], metrics, ThreadPoolExecutor(1))
     limits = RejectionLimits(clock)
     for _ in range(REJECTIONS_MAX - 1):
         limits.rejected(s.FELLOW, clock.time_ms)
@@ -142,4 +142,4 @@ def test_a_concurrent_block_write_causes_no_error(told: s.Story[Any]) -> None:
         return None if key.startswith(f"{DEADLINES}/") else chain.state.get(key)
 
     torn: Any = SimpleNamespace(state=SimpleNamespace(get=get), last_block=chain.last_block, height=chain.height)
-    assert wrong_in_itself(torn, lodging(told, goods=HEAVY)) is None
+    assert precheck_payload(torn, lodging(told, goods=HEAVY)) is None

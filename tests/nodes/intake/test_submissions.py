@@ -13,9 +13,9 @@ from structlog.testing import capture_logs
 from comity.api.proto import validator_pb2
 from comity.ledger.algorithms import PrivateKey, PublicKey
 from comity.ledger.statement import Statement, sign_statement
-from comity.nodes.execution.signature_checks import SignatureChecks
+from comity.nodes.execution.signature_checks import SignatureChecker
 from comity.nodes.intake.rejection_limits import REJECTIONS_MAX, REJECTIONS_PER_S, RejectionLimits
-from comity.nodes.intake.submissions import Submissions
+from comity.nodes.intake.submissions import SubmissionHandler
 from comity.nodes.ordering.read_index import ReadNotConfirmed
 from tests.nodes.intake.submissions_support import Asked, answers_of
 from tests.nodes.world import HandClock, World
@@ -34,13 +34,13 @@ async def submitted(
     **more: Any,
 ) -> tuple[Any, Asked]:
     node = World().node()
-    checks = SignatureChecks(find_key, node.metrics, ThreadPoolExecutor(1))
+    checks = SignatureChecker(find_key, node.metrics, ThreadPoolExecutor(1))
     limits = limits or RejectionLimits(HandClock(0))
     return await answers_of(statements, node.chain, checks, limits, node.metrics, **more)
 
 
 async def test_a_statement_with_an_unknown_key_is_refused_and_never_ordered(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("comity.nodes.intake.submissions.KEY_LOOK_S", 0.01)
+    monkeypatch.setattr("comity.nodes.intake.submissions.KEY_RETRY_S", 0.01)
     stranger = PrivateKey.generate()
     forged = sign_statement(
         stranger, kind="registry.enrol", iss="kz/nobody", sub="kz/x", iat_s=1, cti=bytes(16), payload={}
@@ -55,7 +55,7 @@ async def test_a_statement_with_an_unknown_key_is_refused_and_never_ordered(monk
 
 async def test_a_stopping_validator_cancels_its_retries(monkeypatch: pytest.MonkeyPatch) -> None:
     """The threads that check are gone by then."""
-    monkeypatch.setattr("comity.nodes.intake.submissions.KEY_LOOK_S", 0.05)
+    monkeypatch.setattr("comity.nodes.intake.submissions.KEY_RETRY_S", 0.05)
     node = World().node()
     looked = asyncio.Event()
     loop = asyncio.get_running_loop()
@@ -63,10 +63,10 @@ async def test_a_stopping_validator_cancels_its_retries(monkeypatch: pytest.Monk
     def find_key(issuer: str, kid: bytes) -> None:
         loop.call_soon_threadsafe(looked.set)
 
-    checks = SignatureChecks(find_key, node.metrics, ThreadPoolExecutor(1))
+    checks = SignatureChecker(find_key, node.metrics, ThreadPoolExecutor(1))
     queue: Any = Asked()
     limits = RejectionLimits(HandClock(0))
-    submissions = Submissions(node.chain, checks, queue, limits, node.metrics, lambda: (True, "ready"))
+    submissions = SubmissionHandler(node.chain, checks, queue, limits, node.metrics, lambda: (True, "ready"))
     statement = sign_statement(
         PrivateKey.generate(), kind="registry.enrol", iss="kz/nobody", sub="kz/x", iat_s=1, cti=bytes(16), payload={}
     )
@@ -94,10 +94,10 @@ async def test_a_stopping_validator_cancels_its_retries(monkeypatch: pytest.Monk
 )
 async def test_only_an_internal_fault_is_logged_as_an_error(request_: Any, said: tuple[str, str]) -> None:
     node = World().node()
-    checks = SignatureChecks(lambda issuer, kid: None, node.metrics, ThreadPoolExecutor(1))
+    checks = SignatureChecker(lambda issuer, kid: None, node.metrics, ThreadPoolExecutor(1))
     queue: Any = Asked()
     with capture_logs() as events:
-        submissions = Submissions(
+        submissions = SubmissionHandler(
             node.chain, checks, queue, RejectionLimits(HandClock(0)), node.metrics, lambda: (True, "ready")
         )
 
@@ -114,7 +114,7 @@ async def test_only_an_internal_fault_is_logged_as_an_error(request_: Any, said:
 
 
 async def test_a_statement_whose_key_becomes_known_a_moment_later_is_ordered(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("comity.nodes.intake.submissions.KEY_LOOK_S", 0.01)
+    monkeypatch.setattr("comity.nodes.intake.submissions.KEY_RETRY_S", 0.01)
     key = PrivateKey.generate()
     statement = position(key)
     looks: list[bytes] = []
@@ -129,7 +129,7 @@ async def test_a_statement_whose_key_becomes_known_a_moment_later_is_ordered(mon
 
 async def test_a_key_that_only_peers_know_yet_is_not_refused_as_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
     """Cut off since before the enrolment, a validator is ready as far as it can see."""
-    monkeypatch.setattr("comity.nodes.intake.submissions.KEY_LOOK_S", 0.001)
+    monkeypatch.setattr("comity.nodes.intake.submissions.KEY_RETRY_S", 0.001)
     key = PrivateKey.generate()
     statement = position(key)
     enrolled: list[PublicKey] = []

@@ -12,7 +12,7 @@ from comity.ledger.tlog.entry import Genesis
 from comity.ledger.tlog.membership import Register, Step, Verb
 from comity.ledger.tlog.signed_changes import sign_change
 from comity.nodes.config import load_validator_config
-from comity.nodes.provisioning.new_validator import Addresses, Newcomer, make_newcomer
+from comity.nodes.provisioning.new_validator import NewValidator, ValidatorAddresses, make_new_validator
 from comity.nodes.provisioning.rehearsal_network import NetworkValidator, free_ports
 from tests.nodes.network import PATIENCE_S, Client, Processes, until
 
@@ -36,17 +36,17 @@ class Operators:
         self.register = Register.of_genesis(self.genesis)
         self.notes: list[bytes] = []
 
-    def make(self, name: str, like: str, *, party: str | None = None, observer: bool = False) -> Newcomer:
+    def make(self, name: str, like: str, *, party: str | None = None, observer: bool = False) -> NewValidator:
         """The folder of a newcomer, beside the others; it can be started from then on."""
         network = self.processes.network
         authority = like.rpartition("-")[0]
         home = network.directory / "authorities" / (party or authority)
-        made = make_newcomer(
+        made = make_new_validator(
             network.directory / "validators" / name,
             name=name,
             like=load_validator_config(self.processes.validator(like).config),
             authority_directory=home,
-            addresses=Addresses("127.0.0.1", *three_ports(), "127.0.0.1"),
+            addresses=ValidatorAddresses("127.0.0.1", *three_ports(), "127.0.0.1"),
             notes=self.notes,
             party=party,
             observer=observer,

@@ -17,9 +17,9 @@ from comity.ledger.tlog.key_periods import Tenure
 from comity.ledger.tlog.note import NoteSignature, NoteSigner, parse_note
 from comity.ledger.tlog.policy import Log, Policy
 from comity.nodes.config import AuthorityEntry, ValidatorConfig
-from comity.nodes.finality.cosigning import Cosigner, Finality
-from comity.nodes.membership.active_keys import KeysInForce
-from comity.nodes.membership.identity import Identity
+from comity.nodes.finality.cosigning import Cosigner, FinalityTracker
+from comity.nodes.membership.active_keys import ActiveKeys
+from comity.nodes.membership.identity import ValidatorIdentity
 from comity.nodes.transport import certificates
 from comity.nodes.transport.certificates import PeerAuthenticationFailed, PeerDirectory, certificate_sha256
 from tests.nodes.world import ORIGIN, World
@@ -156,7 +156,7 @@ def test_a_stored_note_of_any_age_is_accepted_at_startup() -> None:
             WORLD.policy(),
             logs=(*WORLD.policy().logs, Log(replace(WORLD.policy().logs[0].key, public_key=NEW.public_key))),
         )
-        assert Finality(WORLD.genesis, policy, note).final_size == 5
+        assert FinalityTracker(WORLD.genesis, policy, note).final_size == 5
 
 
 # --- whose CA counts -------------------------------------------------------------------------------------------------
@@ -188,7 +188,7 @@ class Site:
     certificate: bytes = b""
     authority: str = KZ
 
-    def at(self, keys: AuthorityKeys, height: int, time_ms: int) -> KeysInForce:
+    def at(self, keys: AuthorityKeys, height: int, time_ms: int) -> ActiveKeys:
         entries = (AuthorityEntry(KZ, "KZ", Path("kz.pem"), self.named), AuthorityEntry(CN, "CN", Path("cn.pem")))
         config = cast(
             ValidatorConfig,
@@ -198,8 +198,8 @@ class Site:
             KZ: {HASH[each]: each.certificate_pem for each in self.kz_file},
             CN: {HASH[CHINESE]: CHINESE.certificate_pem},
         }
-        identity = cast(Identity, _Identity(WORLD.genesis, self.policy, self.log_keys, files))
-        return KeysInForce(config, identity, self.certificate, keys, height, time_ms)
+        identity = cast(ValidatorIdentity, _Identity(WORLD.genesis, self.policy, self.log_keys, files))
+        return ActiveKeys(config, identity, self.certificate, keys, height, time_ms)
 
 
 @dataclass

@@ -13,8 +13,8 @@ from comity.ledger.tlog.key_periods import Tenure
 from comity.ledger.tlog.membership import Change, Step, Verb, ca_credential, newcomer
 from comity.ledger.tlog.note import COSIGNATURE_V1, VerifierKey, format_vkey
 from comity.nodes.clock import SystemClock
-from comity.nodes.membership.changes import MAX_WAITING, Changes, State
-from comity.nodes.membership.own_role import Participation
+from comity.nodes.membership.changes import MAX_WAITING, ChangeState, MembershipCoordinator
+from comity.nodes.membership.own_role import MembershipView
 from comity.nodes.membership.roster import Roster, change_of
 from comity.nodes.proto import peer_pb2
 from comity.nodes.transport.misbehaviour import MisbehaviourTracker
@@ -45,13 +45,15 @@ async def test_changes_beyond_the_limit_are_refused_and_earlier_ones_are_answere
         missing_authorities=lambda: ["cn-gacc"],
     )
     participation: Any = SimpleNamespace(of_authorities=dict)
-    changes = Changes(dependencies, Roster(log.genesis, MemoryStore()), participation, on_removed=lambda _: None)
+    changes = MembershipCoordinator(
+        dependencies, Roster(log.genesis, MemoryStore()), participation, on_removed=lambda _: None
+    )
     outcomes = await asyncio.gather(*(changes.submit(note) for _ in range(MAX_WAITING + 3)))
     states = [outcome.state for outcome in outcomes]
-    assert states == [State.PROPOSED] * MAX_WAITING + [State.REFUSED] * 3
+    assert states == [ChangeState.PROPOSED] * MAX_WAITING + [ChangeState.REFUSED] * 3
     assert {outcome.code for outcome in outcomes[-3:]} == {"overloaded"}
     assert "16 changes are in progress: submit it again" in outcomes[-1].detail
-    assert (await changes.submit(note)).state is State.PROPOSED, "and there is room again"
+    assert (await changes.submit(note)).state is ChangeState.PROPOSED, "and there is room again"
 
 
 async def test_reusing_the_key_of_a_removed_validator_is_refused_but_a_stored_change_still_loads() -> None:
@@ -65,9 +67,11 @@ async def test_reusing_the_key_of_a_removed_validator_is_refused_but_a_stored_ch
     transport = SimpleNamespace(send=lambda _, envelope: sent.append(envelope.membership_answer))
     dependencies: Any = SimpleNamespace(apply_membership=lambda: None, ordering=ordering, transport=transport)
     participation: Any = SimpleNamespace(of_authorities=dict)
-    changes = Changes(dependencies, Roster(log.genesis, MemoryStore()), participation, on_removed=lambda _: None)
+    changes = MembershipCoordinator(
+        dependencies, Roster(log.genesis, MemoryStore()), participation, on_removed=lambda _: None
+    )
     outcome = await changes.submit(note)
-    assert (outcome.state, outcome.code) == (State.REFUSED, "key_used")
+    assert (outcome.state, outcome.code) == (ChangeState.REFUSED, "key_used")
     assert "add kz-kgd-3: its key is the cosigner key of kz-kgd-2: make one" in outcome.detail
     # A validator of an earlier release hands it to us, who lead.
     changes.take("cn-gacc-1", peer_pb2.Envelope(membership_change=peer_pb2.MembershipChange(note=note)))
@@ -85,10 +89,12 @@ async def test_a_neutral_party_does_not_get_the_ca_that_an_authority_has_by_a_la
     identity: Any = SimpleNamespace(further_policy=None)
     roster = Roster(log.genesis, MemoryStore())
     dependencies: Any = SimpleNamespace(apply_membership=lambda: None, ordering=Ordering())
-    changes = Changes(dependencies, roster, Participation(config, identity, roster, keys), on_removed=lambda _: None)
+    changes = MembershipCoordinator(
+        dependencies, roster, MembershipView(config, identity, roster, keys), on_removed=lambda _: None
+    )
     change = log.register.change([newcomer("harbour-1", "harbour-trust", "h:1", ca_credential(b"new CA"))])
     outcome = await changes.submit(log.note(change))
-    assert (outcome.state, outcome.code) == (State.REFUSED, "key_used")
+    assert (outcome.state, outcome.code) == (ChangeState.REFUSED, "key_used")
     assert "add harbour-1: its CA is the CA of cn-gacc: make one" in outcome.detail
 
 
@@ -101,9 +107,11 @@ async def test_a_change_that_follows_an_unknown_one_is_not_refused_locally() -> 
         apply_membership=lambda: None, ordering=SimpleNamespace(leading=False, leader=None)
     )
     participation: Any = SimpleNamespace(of_authorities=dict)
-    changes = Changes(dependencies, Roster(log.genesis, MemoryStore()), participation, on_removed=lambda _: None)
+    changes = MembershipCoordinator(
+        dependencies, Roster(log.genesis, MemoryStore()), participation, on_removed=lambda _: None
+    )
     outcome = await changes.submit(second.authorisation)
-    assert (outcome.state, outcome.code) == (State.REFUSED, "no_leader")
+    assert (outcome.state, outcome.code) == (ChangeState.REFUSED, "no_leader")
 
 
 async def test_a_change_that_follows_one_reported_by_peers_is_forwarded() -> None:
@@ -117,9 +125,9 @@ async def test_a_change_that_follows_one_reported_by_peers_is_forwarded() -> Non
         apply_membership=lambda: None, ordering=SimpleNamespace(leading=False, leader=None)
     )
     participation: Any = SimpleNamespace(of_authorities=dict)
-    changes = Changes(dependencies, roster, participation, on_removed=lambda _: None)
+    changes = MembershipCoordinator(dependencies, roster, participation, on_removed=lambda _: None)
     outcome = await changes.submit(second.authorisation)
-    assert (outcome.state, outcome.code) == (State.REFUSED, "no_leader")
+    assert (outcome.state, outcome.code) == (ChangeState.REFUSED, "no_leader")
 
 
 def test_a_change_without_all_signatures_is_an_offence_of_the_peer_that_sends_it() -> None:
@@ -128,6 +136,8 @@ def test_a_change_without_all_signatures_is_an_offence_of_the_peer_that_sends_it
     offences = MisbehaviourTracker(SystemClock())
     dependencies: Any = SimpleNamespace(apply_membership=lambda: None, offences=offences)
     participation: Any = None
-    changes = Changes(dependencies, Roster(log.genesis, MemoryStore()), participation, on_removed=lambda _: None)
+    changes = MembershipCoordinator(
+        dependencies, Roster(log.genesis, MemoryStore()), participation, on_removed=lambda _: None
+    )
     changes.learn("cn-gacc-1", [note[: note.rindex(b"\n", 0, -1) + 1]])
     assert offences.total() == 1

@@ -12,8 +12,8 @@ from comity.ledger.tlog.membership import Register, Role, Step, Verb, newcomer
 from comity.ledger.tlog.note import COSIGNATURE_V1, Note, NoteSigner, VerifierKey, format_note, format_vkey, parse_note
 from comity.ledger.tlog.policy import Policy
 from comity.ledger.tlog.signed_changes import verify_change
-from comity.nodes.finality.cosigning import Finality
-from comity.nodes.membership.own_role import Participation
+from comity.nodes.finality.cosigning import FinalityTracker
+from comity.nodes.membership.own_role import MembershipView
 from comity.nodes.membership.roster import Roster, change_of, configuration_of
 from tests.nodes.lying_authority_support import participation, wanting
 from tests.nodes.membership.roster_support import Log
@@ -58,7 +58,7 @@ class Renewed:
         come = [Step(Verb.PROMOTE, f"{authority}-{number}") for authority in AUTHORITIES]
         return [*come, *(Step(Verb.REMOVE, name) for name in leave)]
 
-    def participation(self, each: str) -> Participation:
+    def participation(self, each: str) -> MembershipView:
         genesis = self.log.genesis
         return participation(wanting(each, genesis), self.roster, genesis)
 
@@ -103,7 +103,7 @@ def test_a_validator_starts_with_a_note_by_members_that_its_raft_log_has_not_rea
     renewed = Renewed()
     part = renewed.participation("any")
     note = renewed.note("kz-kgd-3", "cn-gacc-3")
-    assert Finality(renewed.log.genesis, part.policy_of_note(note), note, part.ever()).final_size == 5
+    assert FinalityTracker(renewed.log.genesis, part.policy_of_note(note), note, part.ever()).final_size == 5
 
 
 def test_a_validator_in_a_joint_configuration_trusts_a_snapshot_by_the_new_voters() -> None:

@@ -12,7 +12,7 @@ from comity.ledger import cbor
 from comity.ledger.errors import Untrue
 from comity.ledger.store.interface import MemoryStore
 from comity.ledger.tlog.membership import Step, Verb, appointed
-from comity.nodes.membership.changes import Changes, State
+from comity.nodes.membership.changes import ChangeState, MembershipCoordinator
 from comity.nodes.membership.roster import Roster, configuration_of
 from comity.nodes.ordering.raft_store import decode_membership, encode_membership, membership_to_bytes
 from tests.nodes.membership.roster_support import Log
@@ -89,10 +89,12 @@ async def hand_in(log: Log, note: bytes, reachable: set[str]) -> tuple[str, list
         reachable=lambda: reachable,
         transport=SimpleNamespace(broadcast=lambda envelope: given.append(envelope), reachable=lambda name: False),
     )
-    changes = Changes(dependencies, roster, SimpleNamespace(role=True, of_authorities=dict), on_removed=lambda _: None)  # type: ignore[arg-type]
+    changes = MembershipCoordinator(
+        dependencies, roster, SimpleNamespace(role=True, of_authorities=dict), on_removed=lambda _: None
+    )  # type: ignore[arg-type]
     changes.take_effect = changes._follow_recovery  # type: ignore[method-assign]
     outcome = await changes.submit(note)
-    assert (outcome.state is State.REFUSED) == (not given)
+    assert (outcome.state is ChangeState.REFUSED) == (not given)
     return outcome.code or outcome.detail, given
 
 

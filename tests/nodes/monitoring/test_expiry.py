@@ -24,9 +24,9 @@ from comity.api.gateway.expiry import (
 from comity.contracts.governance.record import proposal_key
 from comity.contracts.registry.record import REVOKED, Key, Participant, participant_key
 from comity.ledger.cbor import encode
-from comity.nodes.data_files import Files
+from comity.nodes.data_files import DataFiles
 from comity.nodes.execution.record_index import RecordIndex
-from comity.nodes.monitoring.expiry import ASK_EVERY_S, COUNTED_AT_ONCE, MAX_PARTICIPANTS, Expiry, key_endings
+from comity.nodes.monitoring.expiry import COUNTED_AT_ONCE, MAX_PARTICIPANTS, REFRESH_S, ExpiryMonitor, key_expiries
 from comity.nodes.transport import certificates
 from tests.contracts import corridor as c
 from tests.contracts.governing import Governed, contract
@@ -107,9 +107,9 @@ def _with_ends(participant: Participant, *ends_ms: int | None) -> Participant:
 
 def test_a_participant_with_a_key_that_never_expires_is_not_reported() -> None:
     registrar = c.Ledger.of_corridor().participant("kz-kgd/registrar")
-    assert key_endings(registrar, NOW_MS) == []
-    assert key_endings(_with_ends(registrar, NOW_MS, None), NOW_MS) == []
-    assert key_endings(_with_ends(registrar, NOW_MS, NOW_MS + 5), NOW_MS) == [
+    assert key_expiries(registrar, NOW_MS) == []
+    assert key_expiries(_with_ends(registrar, NOW_MS, None), NOW_MS) == []
+    assert key_expiries(_with_ends(registrar, NOW_MS, NOW_MS + 5), NOW_MS) == [
         ExpiryTime("key of kz-kgd/registrar", NOW_MS + 5)
     ]
 
@@ -117,11 +117,13 @@ def test_a_participant_with_a_key_that_never_expires_is_not_reported() -> None:
 def test_a_revoked_key_is_not_reported_and_does_not_hide_an_expiring_one() -> None:
     registrar = _with_ends(c.Ledger.of_corridor().participant("kz-kgd/registrar"), None, NOW_MS)
     keys: tuple[Key, ...] = (replace(registrar.keys[0], state=REVOKED), registrar.keys[1])
-    assert len(key_endings(replace(registrar, keys=keys), NOW_MS)) == 1
-    assert key_endings(replace(registrar, keys=keys[:1]), NOW_MS) == []
+    assert len(key_expiries(replace(registrar, keys=keys), NOW_MS)) == 1
+    assert key_expiries(replace(registrar, keys=keys[:1]), NOW_MS) == []
 
 
-def _expiry(ledger: c.Ledger, directory: Path, clock: MovedClock, names: list[str], *, shown: bool = False) -> Expiry:
+def _expiry(
+    ledger: c.Ledger, directory: Path, clock: MovedClock, names: list[str], *, shown: bool = False
+) -> ExpiryMonitor:
     """`shown`: whether a peer has shown a certificate that ends in six days."""
     ca = directory / "ca.pem"
     ca.write_bytes(certificates.create_authority("kz-kgd", "KZ", NOW).certificate_pem)
@@ -132,7 +134,9 @@ def _expiry(ledger: c.Ledger, directory: Path, clock: MovedClock, names: list[st
         keys=lambda prefix, after: iter([name for name in names if name.startswith(prefix) and name > after])
     )
     peers = {"cn-gacc-1": NOW_MS + 6 * DAY_MS} if shown else {}
-    return Expiry(cast(Any, config), Files(), ledger.state, cast(RecordIndex, records), clock, peers=lambda: peers)
+    return ExpiryMonitor(
+        cast(Any, config), DataFiles(), ledger.state, cast(RecordIndex, records), clock, peers=lambda: peers
+    )
 
 
 def test_a_validator_reports_both_registrars_and_its_own_customs_and_rereads_the_ledger(tmp_path: Path) -> None:
@@ -146,7 +150,7 @@ def test_a_validator_reports_both_registrars_and_its_own_customs_and_rereads_the
     assert len(expiry.endings()) == 2 + 3  # and three certificates that end much later
     ledger.state.records[participant_key("kz-kgd/system")] = ledger.participant("kz-kgd/officer").encode()
     assert len(expiry.nearing()) == 2
-    clock.ms += int(ASK_EVERY_S * 1000)
+    clock.ms += int(REFRESH_S * 1000)
     assert [each.what for each in expiry.nearing()] == ["key of cn-gacc/registrar"]
     clock.ms += 5 * 366 * 4 * DAY_MS
     assert "CA certificate of kz-kgd" in [each.what for each in expiry.nearing()]
@@ -178,7 +182,7 @@ def test_trucks_and_terminals_are_counted_by_band_however_many_there_are(tmp_pat
     expiry = _expiry(ledger, tmp_path, clock, names)
     for _ in range(-(-len(days) // COUNTED_AT_ONCE) + 1):
         counted = expiry.counted()
-        clock.ms += int(ASK_EVERY_S * 1000)
+        clock.ms += int(REFRESH_S * 1000)
     assert counted.participants == len(days)
     # By hand, at the time of the first look: a hundred each; what ended long ago is not told of.
     assert counted.within_days == {0: 100, 7: 300, 30: 500, 90: 700}
@@ -187,7 +191,7 @@ def test_trucks_and_terminals_are_counted_by_band_however_many_there_are(tmp_pat
         ledger.state.records[name] = truck.encode()
     for _ in range(2 * (-(-len(days) // COUNTED_AT_ONCE) + 1)):
         counted = expiry.counted()
-        clock.ms += int(ASK_EVERY_S * 1000)
+        clock.ms += int(REFRESH_S * 1000)
     assert (counted.participants, counted.within_days[90]) == (len(days), 350)
 
 
@@ -200,7 +204,7 @@ def test_no_more_than_a_few_are_counted_at_a_time(tmp_path: Path) -> None:
     for looks in range(1, 4):
         assert expiry.counted().participants == looks * COUNTED_AT_ONCE
         assert expiry.counted().participants == looks * COUNTED_AT_ONCE, "asked again at the same moment"
-        clock.ms += int(ASK_EVERY_S * 1000)
+        clock.ms += int(REFRESH_S * 1000)
 
 
 def test_the_certificates_of_peers_are_reported(tmp_path: Path) -> None:

@@ -14,7 +14,7 @@ from comity.ledger.errors import LedgerError, Untrue
 from comity.ledger.tlog.note import parse_note
 from comity.nodes.config import Address, ConfigError, load_gateway_config, load_validator_config
 from comity.nodes.membership.identity import load_identity
-from comity.nodes.provisioning.founding import Ceremony, make_part
+from comity.nodes.provisioning.founding import FoundingCeremony, make_part
 from comity.nodes.provisioning.founding_documents import Agreement, parse_part
 from comity.nodes.provisioning.rehearsal_network import load_network
 from comity.nodes.transport.certificates import PeerDirectory
@@ -42,10 +42,10 @@ def parts(tmp_path: Path) -> dict[str, Path]:
     return {name: made(tmp_path / name, name) for name in AUTHORITIES}
 
 
-def agreed(parts: dict[str, Path], name: str) -> tuple[Ceremony, Agreement, str]:
+def agreed(parts: dict[str, Path], name: str) -> tuple[FoundingCeremony, Agreement, str]:
     """As one side sees it, and what the other side reads out."""
     (other,) = set(parts) - {name}
-    ceremony = Ceremony.load(parts[name].parent)
+    ceremony = FoundingCeremony.load(parts[name].parent)
     agreement = ceremony.agreement(TERMS, [parse_part(parts[other].read_bytes())], NOW_MS)
     return ceremony, agreement, agreement.codes[other]
 
@@ -144,7 +144,7 @@ def test_an_attacker_between_the_sides_is_noticed_by_both(parts: dict[str, Path]
     forged = {name: made(tmp_path / f"forged-{name}", name) for name in parts}
     seen = {}
     for name, other in (("kz-kgd", "cn-gacc"), ("cn-gacc", "kz-kgd")):
-        ceremony = Ceremony.load(parts[name].parent)
+        ceremony = FoundingCeremony.load(parts[name].parent)
         seen[name] = ceremony, ceremony.agreement(TERMS, [parse_part(forged[other].read_bytes())], NOW_MS)
     for name, other in (("kz-kgd", "cn-gacc"), ("cn-gacc", "kz-kgd")):
         ceremony, agreement = seen[name]
@@ -160,7 +160,7 @@ def test_a_network_is_made_once(parts: dict[str, Path]) -> None:
         mark.unlink()
     before = tree(parts["kz-kgd"].parent)
     with pytest.raises(ConfigError, match="this folder belongs to a network"):
-        Ceremony.load(parts["kz-kgd"].parent).conclude(agreement, [heard])
+        FoundingCeremony.load(parts["kz-kgd"].parent).conclude(agreement, [heard])
     assert tree(parts["kz-kgd"].parent) == before
 
 
@@ -187,21 +187,21 @@ def test_a_replaced_own_part_is_detected(parts: dict[str, Path], tmp_path: Path)
     again = made(tmp_path / "again", "kz-kgd")
     parts["kz-kgd"].write_bytes(again.read_bytes())
     with pytest.raises(ConfigError, match=r"cosigner\.key: is not the key that .*kz-kgd\.part names"):
-        Ceremony.load(parts["kz-kgd"].parent)
+        FoundingCeremony.load(parts["kz-kgd"].parent)
 
 
 def test_a_folder_without_a_part_is_refused(parts: dict[str, Path], tmp_path: Path) -> None:
     with pytest.raises(ConfigError, match="is not a network folder"):
-        Ceremony.load(tmp_path)
+        FoundingCeremony.load(tmp_path)
     part = parts["kz-kgd"]
     kept = part.read_bytes()
     part.write_bytes(kept.replace(b"KZ\n", b"KG\n"))
     with pytest.raises(ConfigError, match=r"kz-kgd\.part: bad_signature"):
-        Ceremony.load(part.parent)
+        FoundingCeremony.load(part.parent)
     part.unlink()
     with pytest.raises(ConfigError, match=r"kz-kgd\.part: cannot be read"):
-        Ceremony.load(part.parent)
+        FoundingCeremony.load(part.parent)
     part.write_bytes(kept)
     (part.parent / "validators" / "kz-kgd-2" / "log.key").write_text("no key")
     with pytest.raises(ConfigError):
-        Ceremony.load(part.parent)
+        FoundingCeremony.load(part.parent)

@@ -16,8 +16,8 @@ from comity.nodes.provisioning.founding_documents import (
     MAX_PART_BYTES,
     MAX_TERMS_BYTES,
     Agreement,
-    Part,
-    Terms,
+    AuthorityPart,
+    NetworkTerms,
     fingerprint,
     parse_part,
     parse_terms,
@@ -104,7 +104,7 @@ def test_other_files_and_oversized_ones_are_not_accepted_as_a_part() -> None:
         lambda part: replace(part, validators=(replace(part.validators[0], name="cn-gacc-1"),)),
     ],
 )
-def test_a_part_has_one_canonical_form(change: Callable[[Part], Part]) -> None:
+def test_a_part_has_one_canonical_form(change: Callable[[AuthorityPart], AuthorityPart]) -> None:
     part = change(KZ.part)
     signers = [NoteSigner.generate().sign] * len(part.keys)
     with pytest.raises(Malformed):
@@ -129,7 +129,7 @@ def test_in_the_genesis_record_an_authority_is_what_a_rehearsal_would_make_of_it
 def test_terms_are_read_as_they_were_written_or_not_at_all(
     time_ms: int, majority: bool, parameters: dict[str, int | str]
 ) -> None:
-    terms = Terms("comity.example/Бахты", time_ms, majority, newest_contracts(), parameters)
+    terms = NetworkTerms("comity.example/Бахты", time_ms, majority, newest_contracts(), parameters)
     try:
         found = parse_terms(terms.text().encode())
     except Malformed:  # a value out of its limits
@@ -213,7 +213,7 @@ def test_parts_that_give_an_invalid_genesis_record_are_refused() -> None:
 
 
 @given(st.permutations([KZ.part, CN.part, KG.part, CN.part]))
-def test_the_files_give_the_same_bytes_in_any_order(parts: list[Part]) -> None:
+def test_the_files_give_the_same_bytes_in_any_order(parts: list[AuthorityPart]) -> None:
     first = Agreement.of(TERMS, [CN.part, KG.part, KZ.part])
     found = Agreement.of(TERMS, parts)
     assert found.genesis.encode() == first.genesis.encode()

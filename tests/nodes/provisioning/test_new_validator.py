@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from comity.nodes.config import Address, ConfigError, load_validator_config
-from comity.nodes.provisioning.new_validator import Addresses, make_newcomer
+from comity.nodes.provisioning.new_validator import ValidatorAddresses, make_new_validator
 from comity.nodes.provisioning.rehearsal_network import Network, init_network
 
 
@@ -22,12 +22,12 @@ def _container_network(directory: Path) -> Network:
 
 
 def _make(network: Network, directory: Path, like_address: Address | None, host: str = "kz-kgd-3") -> Path:
-    made = make_newcomer(
+    made = make_new_validator(
         directory,
         name="kz-kgd-3",
         like=load_validator_config(network.validators[0].config),
         authority_directory=network.authorities[0].directory,
-        addresses=Addresses(host, 7100, 7101, 7102, "0.0.0.0"),
+        addresses=ValidatorAddresses(host, 7100, 7101, 7102, "0.0.0.0"),
         like_address=like_address,
     )
     return made.config

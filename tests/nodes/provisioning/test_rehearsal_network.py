@@ -17,7 +17,7 @@ from comity.ledger.tlog.policy import parse_policy
 from comity.nodes.config import ConfigError, load_gateway_config, load_validator_config
 from comity.nodes.membership.identity import load_identity
 from comity.nodes.membership.member_policy import policy_of_members
-from comity.nodes.provisioning.new_validator import Addresses, make_newcomer
+from comity.nodes.provisioning.new_validator import ValidatorAddresses, make_new_validator
 from comity.nodes.provisioning.rehearsal_network import Network, free_ports, init_network, load_network
 from comity.nodes.transport import certificates
 
@@ -264,12 +264,12 @@ def test_a_newcomer_is_configured_with_the_newest_ca_of_the_existing_validator(f
     pem, digest = new_ca()
     with (fresh.validators[0].config.parent / "ca" / "cn-gacc.pem").open("ab") as file:
         file.write(pem)
-    made = make_newcomer(
+    made = make_new_validator(
         tmp_path / "new",
         name="kz-kgd-3",
         like=like,
         authority_directory=fresh.authorities[0].directory,
-        addresses=Addresses("127.0.0.1", 24_900, 24_901, 24_902, "127.0.0.1"),
+        addresses=ValidatorAddresses("127.0.0.1", 24_900, 24_901, 24_902, "127.0.0.1"),
     )
     entries = {each.name: each.ca_sha256 for each in load_validator_config(made.config).authorities}
     assert entries == {"kz-kgd": None, "cn-gacc": bytes.fromhex(digest)}

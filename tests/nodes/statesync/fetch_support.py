@@ -16,7 +16,7 @@ from comity.ledger.chain.chain import Chain
 from comity.ledger.store.interface import MemoryStore, Store
 from comity.ledger.store.leveldb import LevelDBStore
 from comity.ledger.tlog.policy import Policy
-from comity.nodes.data_files import Files
+from comity.nodes.data_files import DataFiles
 from comity.nodes.ordering.raft_store import membership_from_bytes, membership_to_bytes
 from comity.nodes.proto import peer_pb2
 from comity.nodes.statesync import fetch as catch_up
@@ -121,7 +121,7 @@ def make_catch_up(
         executor=peers.executor,
         writer=ThreadPoolExecutor(1),
         policies=policies,
-        **{"files": Files(), **more},
+        **{"files": DataFiles(), **more},
     )
 
 

@@ -9,7 +9,7 @@ import pytest
 
 from comity.ledger.store.interface import Batch, StoreUnavailable, check_batch
 from comity.ledger.store.leveldb import LevelDBStore
-from comity.nodes.data_files import Files
+from comity.nodes.data_files import DataFiles
 from comity.nodes.environment import STAGING_RESERVE_BYTES
 from comity.nodes.statesync.disk_space import MIB, InsufficientDiskSpace, check_free_space, expected_bytes
 from tests.ledger.toy import World
@@ -21,7 +21,7 @@ __all__ = ["impatient", "world"]
 GIB = 1024 * MIB
 
 
-class Disk(Files):
+class Disk(DataFiles):
     """Has so much free, whatever is written."""
 
     free = 3 * GIB
@@ -117,6 +117,6 @@ async def test_a_validator_reports_its_ledger_size_to_peers_and_lack_of_space_to
     make_network(tmp_path / "n")
     validator = await made(tmp_path / "n")
     ledger = validator.config.data / "ledger"
-    assert validator.snapshots.server._ledger_bytes() == Files().size_bytes(ledger) > 0
+    assert validator.snapshots.server._ledger_bytes() == DataFiles().size_bytes(ledger) > 0
     validator.snapshots.catch_up.disk_trouble = "no room"
     assert validator.report.readiness() == (False, "waiting for the disk: no room")

@@ -15,7 +15,7 @@ from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Untrue
 from comity.ledger.store.interface import Batch, StoreUnavailable
 from comity.ledger.store.leveldb import LevelDBStore
-from comity.nodes.data_files import Files
+from comity.nodes.data_files import DataFiles
 from comity.nodes.proto import peer_pb2
 from comity.nodes.statesync.fetch import SnapshotFetcher
 from comity.nodes.statesync.serve import SnapshotServer
@@ -163,7 +163,7 @@ def test_an_interrupted_re_execution_frees_its_disk_space(world: World, tmp_path
 
     snapshots: Any = SimpleNamespace(
         _environment=SimpleNamespace(
-            files=Files(), open_staging=open_staging, executor=lambda threads, _: ThreadPoolExecutor(threads)
+            files=DataFiles(), open_staging=open_staging, executor=lambda threads, _: ThreadPoolExecutor(threads)
         ),
         _config=SimpleNamespace(data=tmp_path, name="kz-kgd-1", tuning=SimpleNamespace(signature_threads=1)),
         _identity=SimpleNamespace(genesis=world.genesis),

@@ -21,7 +21,7 @@ from comity.ledger.errors import UnknownDurableState
 from comity.ledger.store.interface import Batch, Store, StoreUnavailable
 from comity.ledger.store.leveldb import LevelDBStore
 from comity.ledger.tlog.policy import parse_policy
-from comity.nodes.data_files import Files
+from comity.nodes.data_files import DataFiles
 from comity.nodes.proto import peer_pb2
 from comity.nodes.statesync.fetch import SnapshotFetcher
 from comity.nodes.storage.checksummed_stores import downgrade_stores
@@ -88,7 +88,7 @@ def check_adopted(data: Path, away: Away, ledger: Store, *, increment: bool = Tr
     """By the next start of the validator."""
     ledger.close()
     assert (data / STAGING / (INCREMENT if increment else LEDGER)).exists()
-    assert install_staged_snapshot(data, LevelDBStore, Files())
+    assert install_staged_snapshot(data, LevelDBStore, DataFiles())
     assert sorted(path.name for path in data.iterdir()) == [LEDGER]
     store = LevelDBStore(data / LEDGER)
     chain, expected = Chain.open(store, thorough=True), away.world.chain
@@ -129,7 +129,7 @@ async def test_a_partial_increment_survives_a_restart(away: Away, tmp_path: Path
         await task
     await first.close()
     ledger.close()
-    assert not install_staged_snapshot(tmp_path, LevelDBStore, Files())
+    assert not install_staged_snapshot(tmp_path, LevelDBStore, DataFiles())
     again = LevelDBStore(tmp_path / LEDGER)
     peers.lies, peers.requests = {}, []
     assert await run(catching_up(tmp_path, away, peers, again))
@@ -253,7 +253,7 @@ async def test_an_obsolete_increment_is_discarded(away: Away, tmp_path: Path, le
     Chain.open(store).initialise(away.world.genesis, {})
     store.close()
     for data, size in ((tmp_path, away.size + 1), (begun_anew, 1)):
-        assert not install_staged_snapshot(data, LevelDBStore, Files())
+        assert not install_staged_snapshot(data, LevelDBStore, DataFiles())
         assert not (data / STAGING / INCREMENT).exists()
         store = LevelDBStore(data / LEDGER)
         assert Chain.open(store, thorough=True).size == size
@@ -278,7 +278,7 @@ async def test_an_unfinished_merge_resumes_at_the_next_start(away: Away, tmp_pat
     ledger.close()
     FailingStore.writes_left = 2
     with pytest.raises(StoreUnavailable):
-        install_staged_snapshot(tmp_path, FailingStore, Files())
+        install_staged_snapshot(tmp_path, FailingStore, DataFiles())
     half = LevelDBStore(tmp_path / LEDGER)
     with pytest.raises(UnknownDurableState, match="start the validator"):
         Chain.open(half)
@@ -301,7 +301,7 @@ async def test_received_data_is_flushed_before_it_is_marked_complete(away: Away,
     for name, more in ((INCREMENT, {}), (LEDGER, {"own_store": None})):
         caught = catching_up(tmp_path / name, away, Peers(away.world), ledger, open_store=Watched, **more)
         assert await run(caught)
-        assert Files().size_bytes(tmp_path / name / STAGING / name) > 100_000
+        assert DataFiles().size_bytes(tmp_path / name / STAGING / name) > 100_000
     assert sorted(logs) == [INCREMENT, LEDGER]
     assert max(logs.values()) < 10_000
 
@@ -310,7 +310,7 @@ async def test_an_increment_without_room_for_two_copies_never_replaces_a_working
     away: Away, tmp_path: Path, ledger: Store, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     free = [0, 0, 1 << 40]
-    monkeypatch.setattr(Files, "free_bytes", lambda *_: free.pop(0))
+    monkeypatch.setattr(DataFiles, "free_bytes", lambda *_: free.pop(0))
     caught = catching_up(tmp_path, away, Peers(away.world), ledger)
     assert await run(caught)
     assert not free

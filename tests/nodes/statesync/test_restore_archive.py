@@ -26,15 +26,15 @@ from comity.ledger.tlog.note import COSIGNATURE_V1, Note, NoteSigner, format_not
 from comity.ledger.tlog.policy import Log, format_policy, parse_policy
 from comity.ledger.tlog.signed_changes import sign_change
 from comity.nodes.config import ValidatorConfig, load_validator_config
-from comity.nodes.data_files import Files
+from comity.nodes.data_files import DataFiles
 from comity.nodes.environment import Environment
 from comity.nodes.execution.log_index import LogIndex
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
-from comity.nodes.membership.active_keys import read_keys_in_force
+from comity.nodes.membership.active_keys import read_active_keys
 from comity.nodes.membership.identity import load_identity
 from comity.nodes.membership.member_policy import policy_of_members
-from comity.nodes.membership.own_role import Participation
-from comity.nodes.provisioning.new_validator import Addresses, make_newcomer
+from comity.nodes.membership.own_role import MembershipView
+from comity.nodes.provisioning.new_validator import ValidatorAddresses, make_new_validator
 from comity.nodes.provisioning.rehearsal_network import Network, init_network
 from comity.nodes.statesync.restore_archive import restore
 from comity.nodes.storage.checksummed_stores import open_checksummed
@@ -97,12 +97,12 @@ def corridor(tmp_path_factory: pytest.TempPathFactory) -> Corridor:
 
 
 def newcomer(corridor: Corridor, directory: Path, notes: Sequence[bytes] = ()) -> ValidatorConfig:
-    made = make_newcomer(
+    made = make_new_validator(
         directory,
         name="kz-kgd-3",
         like=load_validator_config(corridor.network.validators[0].config),
         authority_directory=corridor.network.authorities[0].directory,
-        addresses=Addresses("192.0.2.10", 7100, 7101, 7102, "127.0.0.1"),
+        addresses=ValidatorAddresses("192.0.2.10", 7100, 7101, 7102, "127.0.0.1"),
         notes=notes,
     )
     return load_validator_config(made.config)
@@ -334,8 +334,8 @@ def test_an_archive_cosigned_by_new_members_is_restored_if_the_folder_has_their_
     restore_into(config, archive, corridor.policy)
     identity = load_identity(config)
     stores = open_stores(config, identity, Environment())
-    keys_in_force = read_keys_in_force(config, identity, stores.chain, Files())
-    participation = Participation(config, identity, stores.roster, keys_in_force)
+    keys_in_force = read_active_keys(config, identity, stores.chain, DataFiles())
+    participation = MembershipView(config, identity, stores.roster, keys_in_force)
     assert participation.policy_of_note(note).check(parse_note(note)).satisfied
     stores.ledger.close()
     stores.order.store.close()

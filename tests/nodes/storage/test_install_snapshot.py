@@ -17,8 +17,8 @@ from comity.ledger.chain.layout import HEAD
 from comity.ledger.errors import UnknownDurableState
 from comity.ledger.store.interface import MemoryStore, Store
 from comity.ledger.store.leveldb import LevelDBStore
-from comity.nodes.data_files import Files
-from comity.nodes.finality.cosigning import INTENT_KEY, Intent
+from comity.nodes.data_files import DataFiles
+from comity.nodes.finality.cosigning import INTENT_KEY, SigningIntent
 from comity.nodes.ordering.raft_store import RaftStore, membership_from_bytes, membership_to_bytes
 from comity.nodes.storage.install_snapshot import (
     ADOPTED,
@@ -44,7 +44,7 @@ class PowerCut(Exception):
 
 
 @dataclass
-class DyingFiles(Files):
+class DyingFiles(DataFiles):
     """Files whose power is cut before or after the n-th operation."""
 
     dies_at: int = -1
@@ -75,7 +75,7 @@ class DyingFiles(Files):
 
 
 def intent_of(world: World, size: int) -> bytes:
-    return Intent(size, world.chain.root_at(size), 1_800_000_000).encode()
+    return SigningIntent(size, world.chain.root_at(size), 1_800_000_000).encode()
 
 
 def copied(source: Store, target: Store) -> Store:
@@ -123,14 +123,14 @@ def test_the_new_ledger_keeps_the_signing_intent_and_the_notes_of_issued_proofs(
 ) -> None:
     data, world = tmp_path / "data", prepared[1]
     shutil.copytree(prepared[0], data)
-    assert install_staged_snapshot(data, LevelDBStore, Files())
+    assert install_staged_snapshot(data, LevelDBStore, DataFiles())
     assert look(data) == (world.chain.size, intent_of(world, OLD_SIZE), RaftLogBase(world.chain.applied, 7, MEMBERS))
     store = LevelDBStore(data / LEDGER)
     assert Chain.open(store).cosigned_at_or_after(1) is not None
     assert (Chain.open(store).cosigned_at_or_after(1) or (0, b""))[0] == OLD_SIZE
     store.close()
     assert sorted(path.name for path in data.iterdir()) == [LEDGER]
-    assert not install_staged_snapshot(data, LevelDBStore, Files())
+    assert not install_staged_snapshot(data, LevelDBStore, DataFiles())
 
 
 def test_wherever_the_power_is_cut_there_is_the_old_ledger_or_the_new_one(
@@ -153,7 +153,7 @@ def test_wherever_the_power_is_cut_there_is_the_old_ledger_or_the_new_one(
             if begun and number < 4:
                 with pytest.raises(PowerCut):
                     install_staged_snapshot(data, LevelDBStore, DyingFiles(dies_at=0, after=True))
-            install_staged_snapshot(data, LevelDBStore, Files())
+            install_staged_snapshot(data, LevelDBStore, DataFiles())
             assert look(data)[0] == world.chain.size
             assert look(data)[1] == intent_of(world, OLD_SIZE)
             assert not (data / REPLACED).exists()
@@ -167,7 +167,7 @@ def test_an_incomplete_ledger_is_left_for_the_download_to_resume(prepared: tuple
         staging = LevelDBStore(data / STAGING / LEDGER)
         staging.write({missing: None})
         staging.close()
-        assert not install_staged_snapshot(data, LevelDBStore, Files())
+        assert not install_staged_snapshot(data, LevelDBStore, DataFiles())
         assert (data / STAGING / LEDGER).exists()
         assert look(data)[0] == OLD_SIZE
 
@@ -175,10 +175,10 @@ def test_an_incomplete_ledger_is_left_for_the_download_to_resume(prepared: tuple
 def test_a_snapshot_older_than_the_ledger_is_discarded(prepared: tuple[Path, World], tmp_path: Path) -> None:
     data = tmp_path / "data"
     shutil.copytree(prepared[0], data)
-    assert install_staged_snapshot(data, LevelDBStore, Files())
+    assert install_staged_snapshot(data, LevelDBStore, DataFiles())
     shutil.copytree(prepared[0] / STAGING, data / STAGING)
     before = look(data)
-    assert not install_staged_snapshot(data, LevelDBStore, Files())
+    assert not install_staged_snapshot(data, LevelDBStore, DataFiles())
     assert look(data) == before
     assert not (data / STAGING / LEDGER).exists()
 
@@ -188,7 +188,7 @@ def test_nothing_is_installed_without_the_old_ledger_because_its_signatures_are_
 ) -> None:
     data = tmp_path / "data"
     shutil.copytree(prepared[0] / STAGING, data / STAGING)
-    assert not install_staged_snapshot(data, LevelDBStore, Files())
+    assert not install_staged_snapshot(data, LevelDBStore, DataFiles())
     assert not (data / LEDGER).exists()
 
 
@@ -204,7 +204,7 @@ def test_a_cosigned_log_that_is_not_the_one_we_executed_stops_the_validator(
     copied(fork.store, LevelDBStore(data / LEDGER)).close()
     shutil.copytree(prepared[0] / STAGING, data / STAGING)
     with pytest.raises(UnknownDurableState, match="another log"):
-        install_staged_snapshot(data, LevelDBStore, Files())
+        install_staged_snapshot(data, LevelDBStore, DataFiles())
     assert (data / STAGING / LEDGER).exists()
 
 
@@ -216,7 +216,7 @@ def test_a_staging_folder_torn_by_a_power_cut_is_discarded(prepared: tuple[Path,
             path.write_bytes(path.read_bytes()[: path.stat().st_size // 2])
     for path in (data / STAGING / LEDGER).glob("*.ldb"):
         path.write_bytes(b"")
-    assert not install_staged_snapshot(data, LevelDBStore, Files())
+    assert not install_staged_snapshot(data, LevelDBStore, DataFiles())
     assert look(data)[0] == OLD_SIZE
 
 

@@ -187,7 +187,7 @@ def test_a_repair_interrupted_between_its_two_steps_can_be_repeated(
         raise OSError("the machine is gone")
 
     with monkeypatch.context() as patched:
-        patched.setattr("comity.nodes.data_files.Files.rename", dies)
+        patched.setattr("comity.nodes.data_files.DataFiles.rename", dies)
         with pytest.raises(OSError, match="gone"):
             repair(data)
     assert (data / "ledger").exists()

@@ -12,7 +12,7 @@ from comity.consensus import Configuration, Entry, EntryType, HardState, Members
 from comity.ledger.errors import UnknownDurableState
 from comity.ledger.store.interface import Batch, MemoryStore
 from comity.ledger.tlog.checkpoint import Checkpoint
-from comity.nodes.finality.cosigning import INTENT_KEY, Intent
+from comity.nodes.finality.cosigning import INTENT_KEY, SigningIntent
 from comity.nodes.ordering.blocks import encode_block
 from comity.nodes.ordering.raft_store import RaftStore
 from comity.nodes.storage import signing_watermark
@@ -42,7 +42,7 @@ class Part:
         self.order = RaftStore(self.order_disk, node="kz-kgd-1", network=bytes(32), membership=MEMBERSHIP)
         self.node: Node = world.node(store=self.ledger_disk)
         stored = self.ledger_disk.get(INTENT_KEY)
-        self.promises = SigningWatermark(self.order, self.node.chain, Intent.decode(stored) if stored else None)
+        self.promises = SigningWatermark(self.order, self.node.chain, SigningIntent.decode(stored) if stored else None)
         self.promises.applied = lambda: self.node.execution.applied
         self.promises.intent = lambda: self.node.execution.intent
         self.node.execution._permits = self.promises.permits

@@ -23,7 +23,7 @@ from comity.api.proto import validator_pb2
 from comity.ledger.store.interface import MemoryStore
 from comity.nodes.config import load_validator_config
 from comity.nodes.proto import peer_pb2, peer_pb2_grpc
-from comity.nodes.protocol_versions import SPOKEN, UNANNOUNCED, VersionRange, Versions
+from comity.nodes.protocol_versions import SUPPORTED_VERSIONS, UNANNOUNCED, ProtocolVersions, VersionRange
 from comity.nodes.provisioning.rehearsal_network import Network, init_network
 from comity.nodes.transport import certificates
 from comity.nodes.transport.peers import QUEUE_MAX_BYTES, MembershipExchange, PeerTransport
@@ -42,7 +42,7 @@ class Ends:
 
     def __init__(self, network: Network, names: list[str], spoken: dict[str, VersionRange] | None = None) -> None:
         self.spoken = spoken or {}
-        self.versions: dict[str, Versions] = {}
+        self.versions: dict[str, ProtocolVersions] = {}
         self.heard: dict[str, list[tuple[str, peer_pb2.Envelope]]] = {name: [] for name in names}
         self.transports: dict[str, PeerTransport] = {}
         for name in names:
@@ -51,8 +51,8 @@ class Ends:
             def deliver(sender: str, envelope: peer_pb2.Envelope, name: str = name) -> None:
                 self.heard[name].append((sender, envelope))
 
-            versions = self.versions[name] = Versions(
-                name, lambda: names, MemoryStore(), spoken=self.spoken.get(name, SPOKEN)
+            versions = self.versions[name] = ProtocolVersions(
+                name, lambda: names, MemoryStore(), spoken=self.spoken.get(name, SUPPORTED_VERSIONS)
             )
             self.transports[name] = PeerTransport(
                 config, NETWORK_ID, deliver, announcement=versions.own, on_announced=versions.hear

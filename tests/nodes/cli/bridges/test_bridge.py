@@ -13,13 +13,13 @@ from comity.api.bridge import recording
 from comity.nodes.cli.bridges.bridge import _Said
 from comity.nodes.cli.bridges.recordings import write_made_up
 from comity.nodes.exit_status import EXIT_UNAVAILABLE
-from comity.nodes.terminal import plain_streams
+from comity.nodes.terminal import escaping_streams
 
 
 def test_a_log_on_a_full_disk_ends_no_bridge(monkeypatch: pytest.MonkeyPatch) -> None:
     with open("/dev/full", "w") as full:
         monkeypatch.setattr("sys.stdout", full)
-        with plain_streams():
+        with escaping_streams():
             for number in range(2):
                 _Said(as_json=False).result(f"{number} final")
 

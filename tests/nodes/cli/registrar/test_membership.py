@@ -25,7 +25,7 @@ from comity.nodes.cli import comity
 from comity.nodes.cli.registrar import membership as command
 from comity.nodes.config import load_validator_config
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
-from comity.nodes.provisioning.new_validator import Addresses, make_newcomer
+from comity.nodes.provisioning.new_validator import ValidatorAddresses, make_new_validator
 from comity.nodes.provisioning.rehearsal_network import Network, init_network
 
 AUTHORITIES = (("kz-kgd", "KZ"), ("cn-gacc", "CN"))
@@ -46,12 +46,12 @@ class Office:
             for authority in self.network.authorities
         }
         self.register = Register.of_genesis(self.genesis)
-        made = make_newcomer(
+        made = make_new_validator(
             directory / "kz-kgd-3",
             name="kz-kgd-3",
             like=load_validator_config(self.network.validators[0].config),
             authority_directory=self.network.authorities[0].directory,
-            addresses=Addresses("127.0.0.1", 7100, 7101, 7102, "127.0.0.1"),
+            addresses=ValidatorAddresses("127.0.0.1", 7100, 7101, 7102, "127.0.0.1"),
         )
         self.add = made.step
 
