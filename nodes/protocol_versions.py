@@ -48,9 +48,8 @@ class FeatureNotSupported(Exception):
     def __init__(self, feature: ProtocolFeature, members: Collection[str]) -> None:
         self.feature = feature
         self.members = tuple(sorted(members))
-        super().__init__(
-            f"{feature.value} need protocol version {FEATURE_VERSIONS[feature]}: upgrade {', '.join(self.members)} first"
-        )
+        needed = FEATURE_VERSIONS[feature]
+        super().__init__(f"{feature.value} need protocol version {needed}: upgrade {', '.join(self.members)} first")
 
 
 @dataclass(frozen=True, slots=True)

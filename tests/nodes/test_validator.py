@@ -111,7 +111,7 @@ async def test_a_damaged_record_found_when_a_peer_connects_stops_the_validator(
     def damaged() -> None:
         raise UnknownDurableState("record of what was signed cannot be read")
 
-    monkeypatch.setattr(validator.publishing, "remind_of_us", damaged)
+    monkeypatch.setattr(validator.publishing, "broadcast_latest", damaged)
     validator.messages.connected("cn-gacc-1")
     assert await validator.run() == EXIT_DURABLE_STATE
 
