@@ -17,11 +17,11 @@ from comity.ledger.errors import Malformed
 from comity.nodes.config import ValidatorConfig
 from comity.nodes.environment import Environment
 from comity.nodes.execution.apply_loop import ApplyLoop
-from comity.nodes.execution.executor import Accepted, ExecutedBlock, Execution, Rejected
+from comity.nodes.execution.executor import Accepted, BlockProcessor, ExecutedBlock, Rejected
 from comity.nodes.execution.signature_checks import PublicKeyCache, SignatureChecker
 from comity.nodes.finality._history_draft import HistoryDrafter
 from comity.nodes.finality._history_keeper import HistoryKeeper, HistoryPeers
-from comity.nodes.finality.attestations import AttesterContext, Attesting
+from comity.nodes.finality.attestations import AttestationService, AttesterContext
 from comity.nodes.finality.cosignature_broadcast import CosignatureBroadcaster
 from comity.nodes.finality.cosigning import Cosigner, FinalityTracker
 from comity.nodes.finality.divergence import DivergenceMonitor
@@ -202,7 +202,7 @@ class ValidatorComponents(ABC):
         self.final_state = FinalStateViews(
             self._store, self.chain, self.clock, lambda: self.concluding.latest, lambda: self.following.next_change
         )
-        self.execution = Execution(
+        self.execution = BlockProcessor(
             self.chain,
             self._store,
             self.checks,
@@ -218,7 +218,7 @@ class ValidatorComponents(ABC):
             state_lists=self.stores.state_lists,
             on_grown=self.final_state.grown,
         )
-        self.attesting = Attesting(
+        self.attesting = AttestationService(
             config.name,
             config.origin,
             identity.cosigner_key,

@@ -22,7 +22,7 @@ from comity.ledger.tlog.note import NoteSignature
 from comity.nodes.clock import Clock
 from comity.nodes.data_files import DataFiles
 from comity.nodes.execution.signature_checks import SignatureChecker
-from comity.nodes.finality.attestations import Attesting
+from comity.nodes.finality.attestations import AttestationService
 from comity.nodes.finality.cosignature_broadcast import CosignatureBroadcaster
 from comity.nodes.finality.cosigning import FinalityTracker
 from comity.nodes.finality.extra_cosignature_exchange import ExtraCosignatureExchange
@@ -60,7 +60,7 @@ class MessageHandlers:
     concluding: Finaliser
     publishing: CosignatureBroadcaster
     recollection: RollbackDetector
-    attesting: Attesting
+    attesting: AttestationService
     further: ExtraCosignatureExchange | None
     changes: MembershipCoordinator
 

@@ -873,6 +873,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "nodes.execution.executor": {
         "Executed": "ExecutedBlock",
+        "Execution": "BlockProcessor",
         "Halted": "ExecutionHalted",
         "Signed": "SignedCheckpoint",
         "Unparsable": "UnparsableStatement",
@@ -913,6 +914,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "AgreedPolicy": "AgreedPolicyReader",
     },
     "nodes.finality.attestations": {
+        "Attesting": "AttestationService",
         "MAX_REMEMBERED_SIGNATURES": "SIGNATURE_CACHE_SIZE",
         "NotEnough": "NotEnoughSigners",
         "Refused": "AttestationRefused",

@@ -19,7 +19,7 @@ import structlog
 from comity.ledger.errors import LedgerError
 from comity.ledger.store.interface import StoreUnavailable
 from comity.nodes.clock import Clock
-from comity.nodes.execution.executor import CATCHING_UP_BLOCKS, ExecutedBlock, Execution, ExecutionHalted
+from comity.nodes.execution.executor import CATCHING_UP_BLOCKS, BlockProcessor, ExecutedBlock, ExecutionHalted
 from comity.nodes.execution.log_index import DerivedIndex, LogIndex, build_index
 from comity.nodes.execution.signature_checks import SignatureChecker
 from comity.nodes.execution.state_lists import StateLists
@@ -38,7 +38,7 @@ class ApplyLoop:
     def __init__(
         self,
         ordering: RaftOrdering,
-        execution: Execution,
+        execution: BlockProcessor,
         checks: SignatureChecker,
         log_index: LogIndex,
         *,

@@ -100,7 +100,7 @@ class ExecutedBlock:
     keys: AuthorityKeys
 
 
-class Execution:
+class BlockProcessor:
     """Executes blocks and signs checkpoints. Call `open_signature` first, and never two methods concurrently."""
 
     def __init__(

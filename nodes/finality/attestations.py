@@ -94,7 +94,7 @@ class AttesterContext:
     objection: Callable[[], str | None]
 
 
-class Attesting:
+class AttestationService:
     """Signs receipts and crossing passes, and collects the peers' signatures for them. Use on the event loop."""
 
     def __init__(

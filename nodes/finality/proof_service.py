@@ -19,7 +19,7 @@ from comity.ledger.tlog.checkpoint import parse_checkpoint
 from comity.ledger.tlog.note import parse_note
 from comity.ledger.tlog.proof import Proof, format_proof
 from comity.ledger.tlog.receipt import format_transparent
-from comity.nodes.finality.attestations import AttestationRefused, Attesting, NotEnoughSigners
+from comity.nodes.finality.attestations import AttestationRefused, AttestationService, NotEnoughSigners
 from comity.nodes.finality.extra_cosignatures import ExtraCosignatureCollector
 from comity.nodes.finality.final_state import FinalStateUnavailable, FinalStateViews
 
@@ -33,7 +33,7 @@ class ProofService:
         self,
         chain: Chain,
         final_state: FinalStateViews,
-        attesting: Attesting,
+        attesting: AttestationService,
         further: ExtraCosignatureCollector | None = None,
         *,
         is_current: Callable[[bytes], bool] = lambda _: True,

@@ -16,7 +16,7 @@ from comity.ledger.tlog.membership import Role
 from comity.nodes.clock import Clock
 from comity.nodes.config import ValidatorConfig
 from comity.nodes.execution.apply_loop import ApplyLoop
-from comity.nodes.execution.executor import Execution
+from comity.nodes.execution.executor import BlockProcessor
 from comity.nodes.execution.signature_checks import SignatureChecker
 from comity.nodes.finality.cosigning import FinalityTracker
 from comity.nodes.finality.divergence import DivergenceMonitor
@@ -135,7 +135,7 @@ class StatusSources:
     proposals: StatementQueue
     rejections: RejectionLimits
     checks: SignatureChecker
-    execution: Execution
+    execution: BlockProcessor
     applying: ApplyLoop
     finality: FinalityTracker
     concluding: Finaliser

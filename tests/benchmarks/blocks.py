@@ -30,7 +30,7 @@ from comity.ledger.chain.chain import Chain
 from comity.ledger.tlog.entry import Genesis
 from comity.nodes.clock import SystemClock
 from comity.nodes.config import load_validator_config
-from comity.nodes.execution.executor import Accepted, Execution
+from comity.nodes.execution.executor import Accepted, BlockProcessor
 from comity.nodes.execution.log_index import LogIndex
 from comity.nodes.execution.record_index import RecordIndex
 from comity.nodes.execution.signature_checks import PublicKeyCache, SignatureChecker
@@ -86,7 +86,7 @@ class BlockExecutor:
         self._processes = [SignatureCheckProcess() for _ in range(processes)]
         pool = ThreadPoolExecutor(processes or 1)
         self.checks = SignatureChecker(PublicKeyCache(self.chain).find, metrics, pool, self._processes)
-        self.execution = Execution(
+        self.execution = BlockProcessor(
             self.chain,
             self.store,
             self.checks,

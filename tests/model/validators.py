@@ -18,7 +18,7 @@ from unittest.mock import patch
 from comity.consensus.messages import EntryType
 from comity.ledger.tlog.checkpoint import Checkpoint, parse_checkpoint
 from comity.ledger.tlog.note import parse_note
-from comity.nodes.execution.executor import Execution
+from comity.nodes.execution.executor import BlockProcessor
 from tests.simulation.corridor import ORIGIN
 from tests.simulation.membership import InForce, Key
 from tests.simulation.node import Node
@@ -213,16 +213,16 @@ def _record(seed: int, lines: int, prepare: Callable[[Simulation], None], option
         recorders.append(Recorder(simulation, recording, lines))
         prepare(simulation)
 
-    sign_now = Execution.sign_now
+    sign_now = BlockProcessor.sign_now
 
     @wraps(sign_now)
-    def watched(self: Execution) -> Any:
+    def watched(self: BlockProcessor) -> Any:
         done = sign_now(self)
         if done is not None:
             recorders[0].signed(self._cosigner._name, done.checkpoint)
         return done
 
-    with patch.object(Execution, "sign_now", watched):
+    with patch.object(BlockProcessor, "sign_now", watched):
         simulate(seed, prepare=attach, **options)
     recording.leave_out_bystanders()
     return recording

@@ -12,7 +12,7 @@ from comity.ledger.tlog.checkpoint import Checkpoint, checkpoint_body
 from comity.ledger.tlog.membership import Member, Role
 from comity.ledger.tlog.note import Note, format_note
 from comity.ledger.tlog.policy import Policy
-from comity.nodes.finality.attestations import AttesterContext, Attesting
+from comity.nodes.finality.attestations import AttestationService, AttesterContext
 from comity.nodes.finality.final_state import FinalStateViews
 from comity.nodes.proto import peer_pb2
 from tests.contracts import corridor as c
@@ -35,7 +35,7 @@ class Attester:
         self.clock = HandClock(network.world.time_ms)
         self.halted: str | None = None
         self.final_state = FinalStateViews(self.store, self.chain, self.clock, lambda: self.final, lambda: self.changed)
-        self.attesting = Attesting(
+        self.attesting = AttestationService(
             name,
             network.world.genesis.origin,
             network.world.cosigners[name],

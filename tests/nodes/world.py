@@ -18,7 +18,7 @@ from comity.ledger.tlog.cosignature import cosign
 from comity.ledger.tlog.entry import Genesis, GenesisAuthority, GenesisValidator
 from comity.ledger.tlog.note import NoteSignature, NoteSigner
 from comity.ledger.tlog.policy import Policy, parse_policy
-from comity.nodes.execution.executor import Execution
+from comity.nodes.execution.executor import BlockProcessor
 from comity.nodes.execution.log_index import LogIndex
 from comity.nodes.execution.record_index import RecordIndex
 from comity.nodes.execution.signature_checks import SignatureChecker
@@ -126,7 +126,7 @@ class Node:
         stored = store.get(INTENT_KEY)
         self.cosigner = world.cosigner(name, SigningIntent.decode(stored) if stored else None)
         validators = set(world.cosigners)
-        self.execution = Execution(
+        self.execution = BlockProcessor(
             self.chain,
             store,
             self.checks,

@@ -26,7 +26,7 @@ from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.store.overlay import OverlayStore
 from comity.ledger.tlog.membership import Member
 from comity.ledger.tlog.signed_changes import Signatures
-from comity.nodes.execution.executor import Accepted, Execution
+from comity.nodes.execution.executor import Accepted, BlockProcessor
 from comity.nodes.execution.signature_checks import SignatureChecker
 from comity.nodes.finality.cosigning import Cosigner, FinalityTracker, SigningIntent
 from comity.nodes.finality.divergence import DivergenceMonitor
@@ -460,15 +460,15 @@ def takes_a_cti_twice() -> list[Patch]:
 def block_time_goes_back() -> list[Patch]:
     """Block time goes back."""
 
-    execute = Execution._execute
+    execute = BlockProcessor._execute
 
-    def wrong(self: Execution, index: int, block: Any, behind: int, started: float) -> Any:
+    def wrong(self: BlockProcessor, index: int, block: Any, behind: int, started: float) -> Any:
         last = self._chain.last_block
         earlier = last is not None and block.time_ms < last.time_ms
         done = execute(self, index, block, behind, started)
         return dataclasses.replace(done, time_ms=block.time_ms) if earlier and done.checkpoint is not None else done
 
-    return [(Execution, "_execute", wrong)]
+    return [(BlockProcessor, "_execute", wrong)]
 
 
 @_bug(20, "nothing from the future is signed", "progress after healing", liar="wrong_time", shape=PAIR)
@@ -476,7 +476,7 @@ def signs_what_is_dated_ahead() -> list[Patch]:
     """What is dated ahead is signed."""
 
     return [
-        (Execution, "may_sign", lambda self, time_ms: True),
+        (BlockProcessor, "may_sign", lambda self, time_ms: True),
         (RaftOrdering, "_block_violation", lambda self, message: None),
     ]
 
@@ -485,12 +485,12 @@ def signs_what_is_dated_ahead() -> list[Patch]:
 def takes_the_time_from_its_own_clock() -> list[Patch]:
     """Time is taken from the own clock."""
 
-    execute = Execution._execute
+    execute = BlockProcessor._execute
 
-    def wrong(self: Execution, index: int, block: Any, behind: int, started: float) -> Any:
+    def wrong(self: BlockProcessor, index: int, block: Any, behind: int, started: float) -> Any:
         return execute(self, index, dataclasses.replace(block, time_ms=self._clock.now_ms()), behind, started)
 
-    return [(Execution, "_execute", wrong)]
+    return [(BlockProcessor, "_execute", wrong)]
 
 
 @_bug(20, "nothing twice", "one ledger", "executed in order", season="power_cuts")

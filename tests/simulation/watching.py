@@ -13,7 +13,7 @@ from typing import Any
 
 from comity.consensus.messages import SnapshotMetadata
 from comity.ledger.chain.chain import Chain
-from comity.nodes.execution.executor import Execution
+from comity.nodes.execution.executor import BlockProcessor
 from comity.nodes.ordering.raft_ordering import RaftOrdering
 from comity.nodes.ordering.raft_store import RaftStore
 from tests.simulation.disk import SimulatedStore
@@ -31,7 +31,7 @@ def watching(oracle: Oracle) -> Iterator[None]:
             store = store._inner
         return oracle.nodes[store.disk.node] if isinstance(store, SimulatedStore) else None
 
-    write, execute, put_cosigned = RaftStore.write, Execution.execute, Chain.put_cosigned
+    write, execute, put_cosigned = RaftStore.write, BlockProcessor.execute, Chain.put_cosigned
     install, turn = RaftStore.install, RaftOrdering._turn
 
     @wraps(write)
@@ -55,7 +55,7 @@ def watching(oracle: Oracle) -> Iterator[None]:
             oracle.installed(node, metadata.index, metadata.term, self.last_index())
 
     @wraps(execute)
-    def watched_execute(self: Execution, index: int, payload: bytes, behind: int) -> Any:
+    def watched_execute(self: BlockProcessor, index: int, payload: bytes, behind: int) -> Any:
         done = execute(self, index, payload, behind)
         node = of(self)
         if node is not None:
@@ -73,7 +73,7 @@ def watching(oracle: Oracle) -> Iterator[None]:
         (RaftStore, "write", watched_write),
         (RaftStore, "install", watched_install),
         (RaftOrdering, "_turn", watched_turn),
-        (Execution, "execute", watched_execute),
+        (BlockProcessor, "execute", watched_execute),
         (Chain, "put_cosigned", watched_put),
     ]
     before = [(owner, name, getattr(owner, name)) for owner, name, _ in patches]
