@@ -28,7 +28,7 @@ def follow(corridor, tmp_path):
             ["bash", "-euc", script], cwd=tmp_path, env=environment | variables, capture_output=True, text=True
         )
         assert done.returncode == 0, done.stdout + done.stderr
-        return done.stdout
+        return done.stdout + done.stderr
 
     return run
 
@@ -38,7 +38,7 @@ def test_a_carrier_verifies_a_certificate_and_an_integrator_lists_a_movement(cor
     corridor.crossed(trip)
     output = follow("carrier", MRN=trip.mrn)
     assert f"escort/{trip.mrn}" in output
-    assert "trip.crossing: holds" in output
+    assert re.search(r"^trip.crossing: .*: holds$", output, re.MULTILINE)
     assert '"mrn"' in follow("integrator")
 
 
