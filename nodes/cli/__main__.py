@@ -1,4 +1,4 @@
-"""`python -m nodes.cli`: the same as `comity`."""
+"""Runs the `comity` command as `python -m comity.nodes.cli`."""
 
 from comity.nodes.cli import main
 

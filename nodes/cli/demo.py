@@ -1,4 +1,4 @@
-"""`comity demo`."""
+"""The command `comity demo`: runs one scenario on a temporary local network."""
 
 from __future__ import annotations
 
@@ -13,15 +13,15 @@ from comity.nodes.cli import require_extras
 @click.option(
     "--scenario",
     type=click.Path(path_type=Path, dir_okay=False),
-    help="Your own scenario file, or the name of an installed one: bakhty-baketu (the default), border-day, "
-    "or everything, which uses every rule of registry, declaration and escort. docs/demo.md says how to"
-    " write one.",
+    help="Your own scenario file, or the name of an installed one: bakhty-baketu (the default), border-day, or "
+    "everything, which uses every rule of registry, declaration and escort. docs/demo.md explains how to "
+    "write one.",
 )
-@click.option("--out", type=click.Path(path_type=Path, file_okay=False), help="Keep everything in this empty folder.")
+@click.option("--out", type=click.Path(path_type=Path, file_okay=False), help="Keep all files in this empty folder.")
 @click.option("--trucks", type=click.IntRange(1, 2000), help="How many trucks cross.")
 @click.option("--short", is_flag=True, help="Fewer trucks, but every kind of crossing.")
-@click.option("--seed", type=int, help="Number that decides when devices send again; a new one each time if not given.")
-@click.option("--bridge", is_flag=True, help="Driverless trucks speak VDA 5050, and `comity bridge` signs for them.")
+@click.option("--seed", type=int, help="Random seed that decides when devices resend. New for each run if not given.")
+@click.option("--bridge", is_flag=True, help="Driverless trucks use VDA 5050, and `comity bridge` signs for them.")
 @click.option("--verbose", "-v", is_flag=True, help="Print every check, the timeline of each truck, and latencies.")
 @click.option("--json", "as_json", is_flag=True, help="Print only the report, as JSON.")
 def demo(
@@ -34,10 +34,10 @@ def demo(
     as_json: bool,
     verbose: bool = False,
 ) -> None:
-    """Run a whole corridor once: two authorities, trucks that cross, a proof that you can verify offline.
+    """Run a complete corridor once: two authorities, trucks that cross, and a proof that you can verify offline.
 
-    Starts two validators and a gateway for each authority on this machine, runs the scenario, and stops everything.
-    Exit status 0 only if every step succeeded.
+    Starts two validators and a gateway for each authority on this machine, runs the scenario, and stops everything. The
+    exit status is 0 only if every step succeeded.
     """
     require_extras("demo")
     from comity.nodes.demo import DemoOptions, run_demo

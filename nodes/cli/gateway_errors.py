@@ -1,4 +1,4 @@
-"""What an error of the client says: did a gateway answer, or only a proxy before it, or nobody?"""
+"""Classifies client errors by who responded: the gateway, a proxy in front of it, or nobody."""
 
 from __future__ import annotations
 
@@ -8,14 +8,14 @@ REQUEST_TOO_LARGE = 413
 
 
 def is_of_a_proxy(error: Any) -> bool:
-    """What is not in a gateway's words is a proxy's; of what is asked, it says nothing. It may refuse a large body."""
+    """Return whether a proxy, not the gateway, sent the error. Status 413 (too large) counts as a real refusal."""
     from comity.api.client.errors import FOREIGN
 
     return bool(error.code == FOREIGN and error.status != REQUEST_TOO_LARGE)
 
 
 def is_no_answer(error: Exception) -> bool:
-    """Whether no gateway has said anything about what was asked, so that it may be asked again."""
+    """Return whether the gateway did not decide on the request, so that it may be retried."""
     from comity.api.client import http
     from comity.api.client.exchange import may_pass
 
@@ -24,7 +24,7 @@ def is_no_answer(error: Exception) -> bool:
 
 
 def whom_to_believe(error: Exception) -> str:
-    """What to do about a certificate of a CA that this machine does not know."""
+    """Return a hint to append to the error if the gateway's TLS certificate is from an unknown CA, otherwise ""."""
     if "CERTIFICATE_VERIFY_FAILED" not in str(error):
         return ""
     return "; if the gateway has a certificate of the authority's own CA, name that CA: SSL_CERT_FILE=ca.pem comity ..."

@@ -1,8 +1,7 @@
-"""The commands `comity keys`, and how every command takes a key: as a file, or as the URI of a key in hardware.
+"""The commands `comity keys`, and the key options of all commands: a key is a file or the URI of a key in hardware.
 
-Promises: no file is overwritten, and only you can read the file of a new private key.
-
-Does not: take a PIN on the command line, where everybody on the machine could read it.
+No file is overwritten, and only its owner can read a new private key file. A PIN is never accepted on the command line,
+where every user of the machine could read it.
 """
 
 from __future__ import annotations
@@ -35,8 +34,8 @@ from comity.nodes.exit_status import EXIT_MISUSE, EXIT_UNAVAILABLE
 
 _ALGORITHMS = {"eddsa": EDDSA, "es256": ES256}
 _TRIALS = 5
-# Of Ed25519 alone are the keys that the genesis record and changes of the membership name.
-_GOOD_FOR = {
+# The genesis record and membership changes accept Ed25519 keys only.
+_KEY_USES = {
     EDDSA: "log, cosigner, registrar, officer, carrier, device",
     ES256: "officer, carrier, device; log, cosigner and registrar need EdDSA",
 }
@@ -46,7 +45,7 @@ F = TypeVar("F", bound=Callable[..., Any])
 
 
 class _KeyPlaceType(click.ParamType[KeyPlace]):
-    """What `--key` and the like take."""
+    """The parameter type of `--key` and similar options: a file path or a PKCS #11 URI."""
 
     name = "key"
 
@@ -77,7 +76,7 @@ KEY = _KeyPlaceType()
 
 
 def read_pem(path: Path, parse: Callable[[bytes], Key]) -> Key:
-    """The key in a PEM file; ends the command if it is none that `parse` takes."""
+    """Read a key from a PEM file with `parse`. Exit with an error if the file is invalid."""
     try:
         return parse(pem_of(read_small_file(path)))
     except LedgerError as error:
@@ -85,8 +84,9 @@ def read_pem(path: Path, parse: Callable[[bytes], Key]) -> Key:
 
 
 def private_key(place: KeyPlace) -> PrivateKey:
-    """A private key, in a file or in hardware; ends the command if it is none. Raises KeyUnavailable, which does so too
-    where nobody waits for the token.
+    """Load a private key from a file or a hardware token. Exit with an error if it is invalid or the PIN is wrong.
+
+    Raises KeyUnavailable if the token cannot be reached; unless the caller catches it, the command exits with status 3.
     """
     try:
         return read_pem(place, loader.key_of_file) if isinstance(place, Path) else loader.private_key(place)
@@ -95,7 +95,7 @@ def private_key(place: KeyPlace) -> PrivateKey:
 
 
 def read_public_key(path: Path) -> PublicKey:
-    """A .pub file; ends the command if it is none."""
+    """Read a public key from a .pub file. Exit with an error if the file is invalid."""
     if str(path).startswith(SCHEME):
         stop(
             "expected a .pub file, not the URI of a key in a token: `comity keys show URI --out key.pub` writes one",
@@ -108,33 +108,33 @@ def read_public_key(path: Path) -> PublicKey:
 
 
 def write_new(path: Path, data: bytes, mode: int = 0o644) -> None:
-    """A file that is not there yet, whole; ends the command, and leaves nothing, if that cannot be."""
+    """Create a file atomically. Exit with an error, leaving nothing behind, if it exists or cannot be written."""
     try:
         write_new_file(path, data, mode)
     except FileExistsError:
-        stop(f"{path}: is there already; nothing is overwritten", EXIT_MISUSE)
+        stop(f"{path}: already exists; nothing is overwritten", EXIT_MISUSE)
     except OSError as error:
         stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
 
 
 def write_together(*files: tuple[Path, bytes, int]) -> None:
-    """New files that are of no use without each other, each with its mode: all of them, or none as `write_new`."""
+    """Create several files, each given as (path, data, mode): all of them or none. Exits like `write_new`."""
     for path, _, _ in files:
         if os.path.lexists(path):
-            stop(f"{path}: is there already; nothing is overwritten", EXIT_MISUSE)
+            stop(f"{path}: already exists; nothing is overwritten", EXIT_MISUSE)
     written: list[Path] = []
     try:
         for path, data, mode in files:
             write_new(path, data, mode)
             written.append(path)
-    except BaseException:  # an interrupt, too, leaves nothing half-made
+    except BaseException:  # remove the partial set, even after an interrupt
         for path in written:
             path.unlink(missing_ok=True)
         raise
 
 
 def token_option(command: F) -> F:
-    """Lets a command make keys in a token that it would make as files: its parameter makes a key by its name."""
+    """Add `--token`. The command's parameter `new_key` gets a function that creates a named key in the token."""
 
     def maker(
         _ctx: click.Context, _param: click.Parameter, place: KeyPlace | None
@@ -142,10 +142,10 @@ def token_option(command: F) -> F:
         if place is None:
             return None
         if isinstance(place, Path) or place.names_a_key:
-            raise click.BadParameter("expected the URI of a token and of no key in it, as pkcs11:token=TOKEN")
+            raise click.BadParameter("expected the URI of a token, not of a key in it, such as pkcs11:token=TOKEN")
 
         def make(name: str) -> PrivateKey:
-            # Its URI goes into a file that a service reads, for which nobody has named the library.
+            # The URI is saved for a service that lacks this environment, so it must name the library itself.
             library = str(Path(place.module()).absolute())
             return make_token_key(replace(place, object=name, module_path=library), EDDSA)
 
@@ -157,13 +157,14 @@ def token_option(command: F) -> F:
         type=KEY,
         callback=maker,
         metavar="URI",
-        help="Make the keys that sign in this token, as pkcs11:token=TOKEN; the files then hold their URIs.",
+        help="Create the signing keys in this hardware token, such as pkcs11:token=TOKEN. The key files then "
+        "contain their URIs.",
     )(command)
 
 
 @click.group()
 def keys() -> None:
-    """Make, show and check keys, in files and in hardware."""
+    """Create, show and test keys, in files or in hardware."""
 
 
 @keys.command("new")
@@ -171,17 +172,17 @@ def keys() -> None:
 @click.option("--alg", type=click.Choice(list(_ALGORITHMS)), default="eddsa", show_default=True)
 @click.option("--json", "as_json", is_flag=True, help="Print the public key as JSON.")
 def keys_new(place: KeyPlace, alg: str, as_json: bool) -> None:
-    """Make a key: FILE (PKCS #8 PEM, private, readable by you alone) and FILE.pub (COSE_Key, to be enrolled).
+    """Create a key: FILE (PKCS #8 PEM, private, readable only by you) and FILE.pub (COSE_Key, to be enrolled).
 
-    With a PKCS #11 URI, as 'pkcs11:token=TOKEN;object=NAME', the key is made in that token and never leaves it, and
-    NAME.pub is written into this folder.
+    With a PKCS #11 URI, such as 'pkcs11:token=TOKEN;object=NAME', the key is created in that token and never leaves it,
+    and NAME.pub is written to the current folder.
     """
     if isinstance(place, Path):
         public_path = place.with_name(f"{place.name}.pub")
     else:
         public_path = Path(f"{place.object.replace('/', '-') or 'key'}.pub")
     if public_path.exists():
-        stop(f"{public_path}: is there already; nothing is overwritten", EXIT_MISUSE)
+        stop(f"{public_path}: already exists; nothing is overwritten", EXIT_MISUSE)
     if isinstance(place, Path):
         key = PrivateKey.generate(_ALGORITHMS[alg])
         write_together((place, key.to_pem(), PRIVATE_FILE_MODE), (public_path, key.public.cose_key, PUBLIC_FILE_MODE))
@@ -199,7 +200,9 @@ def keys_new(place: KeyPlace, alg: str, as_json: bool) -> None:
 @click.option(
     "--out", type=click.Path(path_type=Path, dir_okay=False), help="Also write the public key to this .pub file."
 )
-@click.option("--log", "origin", metavar="ORIGIN", help="Also print its line in a policy, as the log key of this log.")
+@click.option(
+    "--log", "origin", metavar="ORIGIN", help="Also print the policy line that makes it the log key of this log."
+)
 @click.option("--json", "as_json", is_flag=True, help="Print the public key as JSON.")
 def keys_show(place: KeyPlace, out: Path | None, origin: str | None, as_json: bool) -> None:
     """Show the public part of a private key, in a file or in a token, or of a .pub file."""
@@ -214,12 +217,13 @@ def keys_show(place: KeyPlace, out: Path | None, origin: str | None, as_json: bo
 
 @keys.command("check")
 @click.argument("place", metavar="FILE|URI", type=KEY)
-@click.option("--json", "as_json", is_flag=True, help="Print what was found as JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print the results as JSON.")
 def keys_check(place: KeyPlace, as_json: bool) -> None:
     """Test a key: show what it can be used for, and how long a signature takes.
 
-    For a token, it also shows which one it is and what it can do. A URI without ;object= and ;id= shows only that,
-    and needs no PIN. Exit status: 0 it can be used, 2 there is no such key or the PIN is wrong, 3 the token is missing.
+    For a hardware token, it also shows the model and the supported algorithms. A URI without ;object= and ;id= shows
+    only those, and needs no PIN. Exit status: 0 the key works, 2 there is no such key or the PIN is wrong, 3 the token
+    is missing.
     """
     found: dict[str, Any] = {}
     if isinstance(place, TokenUri):
@@ -236,17 +240,17 @@ def keys_check(place: KeyPlace, as_json: bool) -> None:
         key = private_key(place)
         found["alg"] = name_of(key.public.alg)
         found["kid"] = key.public.kid.hex()
-        found["good_for"] = _GOOD_FOR[key.public.alg]
-        found["signature_ms"] = _try(key)
+        found["good_for"] = _KEY_USES[key.public.alg]
+        found["signature_ms"] = _measure_signing_ms(key)
     if as_json:
         click.echo(json.dumps(found, indent=2))
         return
     for name, value in found.items():
-        click.echo(f"{name}: {', '.join(value) or 'nothing that is of use here' if isinstance(value, list) else value}")
+        click.echo(f"{name}: {', '.join(value) or 'no supported algorithm' if isinstance(value, list) else value}")
 
 
-def _try(key: PrivateKey) -> float:
-    """Milliseconds of a signature, the middle one of a few."""
+def _measure_signing_ms(key: PrivateKey) -> float:
+    """Sign and verify a few messages, and return the median signing time in milliseconds."""
     took_s = []
     for number in range(_TRIALS):
         message = b"comity keys check %d" % number

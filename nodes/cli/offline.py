@@ -1,6 +1,6 @@
-"""What the offline commands share: reading files, policies and archives, showing progress, ending with an exit status.
+"""Shared code of the commands: reading files, policies and archives, showing progress, and exiting with an error.
 
-Does not: use a network or a server. The light install is enough.
+Nothing here uses a network. The light install is enough.
 """
 
 from __future__ import annotations
@@ -22,20 +22,20 @@ from comity.nodes.terminal import unfiltered
 if TYPE_CHECKING:
     from comity.ledger.tlog.checkpoint import Checkpoint
 
-# Read no more than this of a file that should be small: the files are somebody else's.
+# Input files are untrusted, so at most this much is read of one that should be small.
 MAX_SMALL_FILE_BYTES = 4 * 1024 * 1024
 PROGRESS_S = 2.0
 PLAIN_PROGRESS_S = 10.0
 STATEMENT_SUFFIX = ".cose"
 
-# From 2000 to 2100: whoever counts seconds where milliseconds are expected would mean January 1970.
+# Unix times of the years 2000 and 2100, to detect a timestamp given in the wrong unit.
 SECONDS_OF_THIS_CENTURY = (946_684_800, 4_102_444_800)
 
 F = TypeVar("F", bound=Callable[..., Any])
 
 
 class _Date(click.ParamType[datetime.datetime]):
-    """A date in the one form that is not read in two ways; whoever writes it otherwise is told this one."""
+    """A date parameter in ISO 8601 form. Other forms are ambiguous, and get an error with an example."""
 
     def __init__(self, name: str, form: str, example: str) -> None:
         self.name = name
@@ -51,7 +51,7 @@ class _Date(click.ParamType[datetime.datetime]):
         try:
             return datetime.datetime.strptime(value, self._form)
         except ValueError:
-            self.fail(f"expected a {self.name} as {self._example}, got {value[:40]!r}", param, ctx)
+            self.fail(f"expected a {self.name} such as {self._example}, got {value[:40]!r}", param, ctx)
 
 
 DAY = _Date("day", "%Y-%m-%d", "2026-11-22")
@@ -59,10 +59,10 @@ MONTH = _Date("month", "%Y-%m", "2026-11")
 
 
 def read_small_file(path: Path, most_bytes: int = MAX_SMALL_FILE_BYTES) -> bytes:
-    """The bytes of a file that is not allowed to be large; ends the command if it cannot be read."""
+    """Read a file of at most `most_bytes`. Exit with an error if it is larger or cannot be read."""
     try:
-        if not stat.S_ISREG(path.stat().st_mode):  # a pipe would be waited for, perhaps for ever
-            stop(f"{path}: is not a plain file", EXIT_UNAVAILABLE)
+        if not stat.S_ISREG(path.stat().st_mode):  # reading a pipe could block forever
+            stop(f"{path}: is not a regular file", EXIT_UNAVAILABLE)
         with path.open("rb") as file:
             data = file.read(most_bytes + 1)
     except OSError as error:
@@ -73,9 +73,9 @@ def read_small_file(path: Path, most_bytes: int = MAX_SMALL_FILE_BYTES) -> bytes
 
 
 def read_scanned(path: Path) -> bytes:
-    """What may be verified, and may be the text of a code that a scanner has typed; ends the command if it could not.
+    """Read a file to verify, which may be text typed by a QR code scanner.
 
-    A keyboard that is set to another language says nothing about the truck.
+    If the scanner used the wrong keyboard layout, exit with a usage error: that does not make the pass invalid.
     """
     from comity.contracts.documents.pass_code import WrongKeyboard, check_keyboard
 
@@ -88,7 +88,7 @@ def read_scanned(path: Path) -> bytes:
 
 
 def typed(parse: Callable[[str], object], text: str, what: str) -> str:
-    """An identifier as somebody types it to ask or to compare, in its one spelling; ends the command if it is none."""
+    """Return the canonical form of an identifier that a user typed. Exit with an error if it is invalid."""
     from comity.contracts.identify import as_written
     from comity.contracts.kernel.identifiers import IdentifierError
 
@@ -99,7 +99,7 @@ def typed(parse: Callable[[str], object], text: str, what: str) -> str:
 
 
 def other_unit(at_ms: int) -> str:
-    """In what a time of this century would have such a number, if not in milliseconds."""
+    """Return the unit, other than milliseconds, in which the number is a time of this century, or "" if none is."""
     for unit, in_a_second in (("seconds", 1), ("microseconds", 10**6), ("nanoseconds", 10**9)):
         if SECONDS_OF_THIS_CENTURY[0] * in_a_second <= at_ms < SECONDS_OF_THIS_CENTURY[1] * in_a_second:
             return unit
@@ -107,7 +107,7 @@ def other_unit(at_ms: int) -> str:
 
 
 def read_policy(path: Path) -> bytes:
-    """A policy file that is one: with any other, nothing could be concluded, so it is the caller's mistake."""
+    """Read and validate a policy or trust file. An invalid one is a usage error, since nothing can be verified."""
     from comity.ledger.errors import Malformed
     from comity.ledger.tlog.policy import parse_policy
 
@@ -122,8 +122,10 @@ def read_policy(path: Path) -> bytes:
 def read_archive(
     directory: Path, policy_path: Path, size: int | None, take: Callable[[Iterator[bytes], int], None]
 ) -> Checkpoint:
-    """Give `take` all entries of an archive, and how many of them to use; ends the command if they are not those of a
-    checkpoint that both authorities cosigned. Nothing may be concluded before.
+    """Call `take` with an archive's entries and the number of them to use, and return the archive's checkpoint.
+
+    Exit with an error if the entries do not match a checkpoint that both authorities cosigned. The entries are verified
+    only once this function has returned.
     """
     from comity.ledger.archive.entries import read_checkpoint, read_entries
     from comity.ledger.errors import LedgerError
@@ -147,15 +149,15 @@ def read_archive(
         stop(str(error), EXIT_UNAVAILABLE)
     except LedgerError as error:
         with suppress(LedgerError):
-            if read_checkpoint(directory, policy).size > checkpoint.size:  # the partial bundle has another name now
-                advice = "try again, or stop `comity mirror` for as long as this takes"
+            if read_checkpoint(directory, policy).size > checkpoint.size:  # the partial bundle has been replaced
+                advice = "try again, or stop `comity mirror` while this command runs"
                 stop(f"{directory}: has grown while it was read: {advice}", EXIT_UNAVAILABLE)
         stop(f"{directory}: {error}", EXIT_DOES_NOT_HOLD)
     return checkpoint
 
 
 def policy_option(command: F) -> F:
-    """The policy file that a command cannot do without."""
+    """Add the required option `--policy`."""
     return click.option(
         "--policy",
         "policy_path",
@@ -166,7 +168,7 @@ def policy_option(command: F) -> F:
 
 
 def genesis_option(command: F) -> F:
-    """For who follows the log for years with the policy file of its beginning."""
+    """Add `--genesis`, with which an old plain policy file can follow later changes of validators."""
     return click.option(
         "--genesis",
         "genesis_path",
@@ -177,9 +179,9 @@ def genesis_option(command: F) -> F:
 
 
 def led_on(policy: bytes, note: bytes, genesis_path: Path | None, changes: bytes) -> bytes:
-    """The policy, or the one by which the checkpoint is final after an exchange of validators. Raises LedgerError.
+    """Return the policy under which the checkpoint is final, following membership changes. Raises LedgerError.
 
-    Without a genesis record nothing is followed. `changes`: the signed ones, from anybody.
+    Without a genesis record, `policy` is returned unchanged. `changes` are signed, so their source need not be trusted.
     """
     from comity.ledger.tlog.entry import Genesis
     from comity.ledger.tlog.policy_succession import policy_that_takes
@@ -191,18 +193,19 @@ def led_on(policy: bytes, note: bytes, genesis_path: Path | None, changes: bytes
 
 
 def renewal(policy: Path | str) -> str:
-    """What to do where a policy file names validators that have been exchanged since."""
+    """Return advice for a user whose policy file may name validators or log keys that have been replaced."""
     return (
-        f"If validators were replaced, or a log key, {policy} may be of another time. Use a trust file, which "
-        "covers every period: `comity trust create` makes one, and `comity trust update` adds the changes since"
+        f"If validators or a log key were replaced, {policy} may be for a different period. Use a trust file, "
+        "which covers every period: `comity trust create` makes one, and `comity trust update` adds later "
+        "changes"
     )
 
 
 @contextmanager
 def progress_bar(what: str) -> Iterator[Callable[[int, int], None]]:
-    """Something to call with (done, of all): a bar with rate and time left on a terminal, else now and then a line.
+    """Yield a callback (done, total) that shows progress: a bar on a terminal, otherwise an occasional line.
 
-    All of it to standard error: what a command says stays alone on standard output.
+    Progress goes to standard error, so that standard output has only the command's result.
     """
     if not sys.stderr.isatty():
         yield _PlainProgress(what)
@@ -227,7 +230,7 @@ def progress_bar(what: str) -> Iterator[Callable[[int, int], None]]:
 
 
 class _PlainProgress:
-    """A line every ten seconds, for logs."""
+    """Prints a progress line every ten seconds, for log files."""
 
     def __init__(self, what: str) -> None:
         self._what = what
@@ -235,7 +238,7 @@ class _PlainProgress:
         self._first = -1
 
     def __call__(self, done: int, total: int) -> None:
-        # What an earlier audit has done took no time here.
+        # Exclude from the rate the work that an earlier run has done.
         self._first = done if self._first < 0 else self._first
         now_s = time.monotonic()
         if now_s - self._shown_s < PLAIN_PROGRESS_S:
@@ -248,7 +251,7 @@ class _PlainProgress:
 
 @contextmanager
 def progress_count(what: str) -> Iterator[Callable[[int], None]]:
-    """Something to call with how many are done: said on a terminal every two seconds, nowhere else."""
+    """Yield a callback that shows a running count every two seconds, on a terminal only."""
     shown_s = time.monotonic()
 
     def show(done: int) -> None:
@@ -261,7 +264,7 @@ def progress_count(what: str) -> Iterator[Callable[[int], None]]:
 
 
 def stop(message: str, status: int) -> NoReturn:
-    """End the command with an error and an exit status. Where a policy file may be too old, that is said as well."""
+    """Print an error and exit with `status`. Add advice if the error suggests an outdated policy file."""
     if any(code in message for code in ("quorum_not_met", "log_signature_missing")) and "comity trust" not in message:
         message = f"{message}. {renewal('the policy file')}"
     click.echo(f"error: {message}", err=True)

@@ -47,10 +47,10 @@ if TYPE_CHECKING:
     from comity.api.client.http import Client
     from comity.contracts.kernel.schema import PayloadError
 
-# Twice what a gateway takes in one request: a longer file is sent in several.
+# Twice a gateway's limit for one request. Longer files are sent in several requests.
 MAX_STATEMENTS_A_FILE = 100_000
 MAX_SEQUENCE_FILE_BYTES = 512 * 1024 * 1024
-# Of goods written as text: they are then what a statement has no room for.
+# If the goods take more characters than this, they are the likely reason that a statement is too large.
 LARGE = 4_096
 
 F = TypeVar("F", bound=Callable[..., Any])
@@ -66,7 +66,7 @@ def gateway_option(required: bool = True) -> Callable[[F], F]:
 
 
 def signer_options(command: F) -> F:
-    """Who asks: needed where the gateway shows a caller only its own."""
+    """Add `--as` and `--key`, which identify the caller to a gateway."""
     for option in (
         click.option(
             "--as",
@@ -82,11 +82,11 @@ def signer_options(command: F) -> F:
 
 @contextmanager
 def connect(url: str, participant_id: str | None = None, key: KeyPlace | None = None) -> Iterator[Client]:
-    """A client, with a token of its own making if it says who asks. Raises what `api.client.http` raises."""
+    """Yield a gateway client, authenticated if a participant and key are given. Raises the client's errors."""
     from comity.api.client import http
 
     if (participant_id is None) != (key is None):
-        stop("--as and --key go together", EXIT_MISUSE)
+        stop("--as and --key must be given together", EXIT_MISUSE)
     if not url.startswith(("http://", "https://")):
         stop(f"--gateway: expected a URL that begins with http:// or https://, got {url!r}", EXIT_MISUSE)
     retry = http.Retry(attempts=3, total_pause_s=10.0)
@@ -97,7 +97,7 @@ def connect(url: str, participant_id: str | None = None, key: KeyPlace | None = 
             status = plain.status()
         ledger = ledger_at(url, status)
         if private is not None and participant_id is not None:
-            # Gateways of older releases only take tokens that name no authority.
+            # Gateways of older releases accept only tokens that name no authority.
             authority = status["authority"] if "token_audience" in status else None
             signer = http.TokenSigner(
                 private, participant=participant_id, origin=status["origin"], authority=authority, genesis_sha256=ledger
@@ -107,9 +107,9 @@ def connect(url: str, participant_id: str | None = None, key: KeyPlace | None = 
 
 
 def checkpoint_for(client: Client, policy: bytes) -> bytes:
-    """The newest checkpoint that the gateway has for this policy: one with further cosignatures where it demands them.
+    """Fetch the gateway's newest checkpoint for this policy, with extra cosignatures if the policy requires them.
 
-    Raises LedgerError if it is none that the policy can be asked about, and what `api.client.http` raises.
+    Raises LedgerError if the checkpoint is invalid for any reason but a missing quorum, and the client's errors.
     """
     from comity.ledger.errors import Untrue
     from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
@@ -125,7 +125,7 @@ def checkpoint_for(client: Client, policy: bytes) -> bytes:
 
 
 def _further_checkpoint(client: Client, note: bytes) -> bytes:
-    """What stands in for a note that lacks somebody; the note itself where the gateway has no such checkpoint."""
+    """Fetch the newest checkpoint with extra cosignatures, or return `note` if the gateway has none."""
     from comity.api.client import http
 
     try:
@@ -136,7 +136,7 @@ def _further_checkpoint(client: Client, note: bytes) -> bytes:
 
 @contextmanager
 def open_client(url: str, participant_id: str | None = None, key: KeyPlace | None = None) -> Iterator[Client]:
-    """A client whose failures become exit statuses."""
+    """Yield a gateway client like `connect`, but turn its errors into a message and an exit status."""
     from comity.api.client import http
 
     try:
@@ -145,14 +145,14 @@ def open_client(url: str, participant_id: str | None = None, key: KeyPlace | Non
     except (http.Unreachable, http.Unavailable, http.Overloaded) as error:
         stop(f"{url}: {error}{whom_to_believe(error)}", EXIT_UNAVAILABLE)
     except http.NotCopied as error:
-        stop(f"{url}: {error}; ask again later", EXIT_UNAVAILABLE)
+        stop(f"{url}: {error}; try again later", EXIT_UNAVAILABLE)
     except http.NotFinal as error:
-        stop(f"{error}; ask again, or wait with --wait", EXIT_UNAVAILABLE)
+        stop(f"{error}; try again, or wait with --wait", EXIT_UNAVAILABLE)
     except http.ProblemError as error:
         foreign = is_of_a_proxy(error)
         do = _advice(error).get("do")
-        said = error.detail if foreign else f"{error}{'. ' + do if do else ''}"
-        stop(f"{url}: {said}", EXIT_UNAVAILABLE if foreign else EXIT_DOES_NOT_HOLD)
+        text = error.detail if foreign else f"{error}{'. ' + do if do else ''}"
+        stop(f"{url}: {text}", EXIT_UNAVAILABLE if foreign else EXIT_DOES_NOT_HOLD)
     except http.ClientError as error:
         stop(f"{url}: {error}", EXIT_DOES_NOT_HOLD)
 
@@ -177,7 +177,7 @@ def _gateway_status() -> dict[str, Any] | None:
         except ClientError:
             if command_parameter("out") is None:
                 raise
-            return None  # what is signed is also saved for later, so the command works while the gateway is away
+            return None  # the statement is also saved for later, so the command works while the gateway is offline
 
 
 def signed_statement(
@@ -191,7 +191,7 @@ def signed_statement(
 ) -> Statement:
     """Check a payload and sign it, bound to the ledger of the running command (`command_ledger`).
 
-    `source`: the file that the payload comes from, to be named if it is wrong.
+    `source` is the payload's file, which an error message then names.
     """
     from comity.contracts.kernel.schema import PayloadError
     from comity.contracts.payloads import validate_signable
@@ -221,18 +221,18 @@ def _advice_on_payload(error: PayloadError, kind: str, payload: Mapping[Any, Any
 
     if error.outcome is Outcome.KIND_UNKNOWN:
         meant = difflib.get_close_matches(kind, SCHEMAS, 1)
-        return f"did you mean {meant[0]}?" if meant else "docs/contracts.md has all kinds"
+        return f"did you mean {meant[0]}?" if meant else "docs/contracts.md lists all kinds"
     content = payload.get("content")
     if error.path in ("", "content.goods") and isinstance(content, dict) and len(str(content.get("goods"))) > LARGE:
-        return "`comity goods split` takes its goods into a list"
-    return f"docs/contracts.md has the payload of {kind}"
+        return "`comity goods split` moves its goods to a separate list"
+    return f"docs/contracts.md describes the payload of {kind}"
 
 
 @click.command()
 @click.option("--key", required=True, type=KEY, help="Private key.")
 @click.option("--as", "iss", required=True, metavar="ID", help="Participant id of the signer.")
 @click.option("--kind", required=True, help="Kind of statement, such as declaration.lodge.")
-@click.option("--about", "sub", required=True, help="What it is about: UCR, MRN or participant id.")
+@click.option("--about", "sub", required=True, help="Subject of the statement: a UCR, an MRN or a participant id.")
 @click.option(
     "--payload",
     "payload_path",
@@ -265,19 +265,19 @@ def sign(key: KeyPlace, iss: str, kind: str, sub: str, payload_path: Path | None
     "--participant",
     required=True,
     metavar="ID",
-    help="Participant id to enrol. Never erased: name the post or the firm, and no person.",
+    help="Participant id to enrol. It can never be erased: name the post or the firm, not a person.",
 )
 @click.option(
     "--public-key", required=True, type=click.Path(path_type=Path, dir_okay=False), help="The participant's .pub file."
 )
 @click.option("--role", "roles", required=True, multiple=True, help="A role; repeat for each.")
-@click.option("--valid-from-ms", type=int, help="Block time from which the key is valid; at once if not given.")
-@click.option("--valid-until-ms", type=int, help="Block time at which the key ends; never if not given.")
-@click.option("--description", help="The firm or the post. It is never erased: do not name a person.")
+@click.option("--valid-from-ms", type=int, help="Block time from which the key is valid; immediately if not given.")
+@click.option("--valid-until-ms", type=int, help="Block time at which the key expires; never if not given.")
+@click.option("--description", help="The firm or the post. It can never be erased: do not name a person.")
 @click.option(
     "--post",
     metavar="PLACE",
-    help="For a terminal: it may sign only for movements over this post. Needs registry 3 or later.",
+    help="For a terminal: allow it to sign only for movements through this post. Needs registry 3 or later.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the receipt as JSON.")
 def enrol(
@@ -317,11 +317,11 @@ def enrol(
 @click.option("--wait", type=click.Choice(["committed", "final"]), default="final", show_default=True)
 @click.option("--json", "as_json", is_flag=True, help="Print the receipts as JSON, one object.")
 def submit(files: tuple[Path, ...], gateway: str, wait: str, as_json: bool) -> None:
-    """Send signed statements. Each FILE holds one, or a CBOR sequence of many.
+    """Send signed statements. Each FILE contains one, or a CBOR sequence of many.
 
-    Prints a line for each: its id, its state, the number of its entry, and `duplicate` if the ledger had it
-    already. Sending a statement again is safe: the answer is the same and nothing happens twice. Exit status: 0 all
-    are on the log, 1 some were refused or rejected, 3 the gateway or an authority cannot be reached: send them again.
+    Prints a line for each: its id, its state, the number of its entry, and `duplicate` if the ledger had it already.
+    Resending a statement is safe: the response is the same and nothing is executed twice. Exit status: 0 all are on the
+    log, 1 some were refused or rejected, 3 the gateway or an authority cannot be reached: send them again.
     """
     from comity.api.client.exchange import SEQUENCE_MAX_BYTES, SEQUENCE_MAX_STATEMENTS
     from comity.api.client.http import Overloaded, ProblemError, Unavailable
@@ -347,8 +347,8 @@ def submit(files: tuple[Path, ...], gateway: str, wait: str, as_json: bool) -> N
     else:
         for result in shown:
             again = ["duplicate: the ledger had it already"] if result.get("duplicate") else []
-            said = [str(value) for name, value in result.items() if name not in ("do", "duplicate")]
-            click.echo(" ".join([*said, *again]))
+            text = [str(value) for name, value in result.items() if name not in ("do", "duplicate")]
+            click.echo(" ".join([*text, *again]))
             if "do" in result:
                 click.echo(f"  what to do: {result['do']}")
     problems = [result for result in results if isinstance(result, ProblemError)]
@@ -391,7 +391,7 @@ def _batches(statements: list[bytes], most: int, most_bytes: int) -> Iterator[li
 
 
 def _advice(problem: Any) -> dict[str, Any]:
-    """Of a rejection, its outcome and what to do; nothing of one that is newer than this program."""
+    """Return the outcome code and advice for a rejection, or {} if this release does not know the outcome."""
     from comity.contracts.kernel.outcome import Outcome
     from comity.contracts.reference.advice import advice_of
 
@@ -413,7 +413,7 @@ def _result(result: Any, raw: bytes) -> dict[str, Any]:
 
 
 def show_receipt(receipt: Any, as_json: bool) -> None:
-    """What became of a statement that was sent."""
+    """Print the receipt of a submitted statement."""
     shown = {
         "id": receipt.id,
         "state": receipt.state,
@@ -434,7 +434,7 @@ def show_receipt(receipt: Any, as_json: bool) -> None:
 @click.option(
     "--archive",
     metavar="FOLDER_OR_URL",
-    help="Make the proof from an archive instead of asking a gateway; with --policy.",
+    help="Build the proof from an archive instead of fetching it from a gateway. Needs --policy.",
 )
 @click.option(
     "--policy",
@@ -448,7 +448,7 @@ def show_receipt(receipt: Any, as_json: bool) -> None:
     "wait_s",
     type=click.FloatRange(0, 600),
     default=0.0,
-    help="Wait at most so many seconds until it is final; with --further, until those cosigners have signed.",
+    help="Seconds to wait until the statement is final; with --further, until the extra cosigners have signed.",
 )
 @click.option(
     "--format",
@@ -459,9 +459,7 @@ def show_receipt(receipt: Any, as_json: bool) -> None:
     help="tlog: a C2SP tlog-proof, and the statement in a second file. scitt: the statement with COSE receipts in it.",
 )
 @click.option("--authority", default="", help="With --format scitt: only the COSE receipt of this authority.")
-@click.option(
-    "--further", is_flag=True, help="Prove it with a checkpoint that the further cosigners have also cosigned."
-)
+@click.option("--further", is_flag=True, help="Use a checkpoint that the extra cosigners have also cosigned.")
 @click.option(
     "--out",
     required=True,
@@ -485,15 +483,15 @@ def proof(
 
     Name the statement by its id (64 hexadecimal digits) or by its file. `comity verify` checks the proof offline.
 
-    With --archive you need no gateway. The command makes the proof from the files of an archive: a folder, or the
+    With --archive you need no gateway. The command builds the proof from the files of an archive: a folder, or the
     address of a web server that serves such a folder. It verifies the proof under --policy before it writes it.
     """
     if (gateway is None) == (archive is None):
         stop("expected one of --gateway and --archive", EXIT_MISUSE)
     if archive is not None and (participant_id or key or wait_s):
-        stop("with --archive there is no gateway to ask: leave out --as, --key and --wait", EXIT_MISUSE)
+        stop("--archive uses no gateway: omit --as, --key and --wait", EXIT_MISUSE)
     if (policy_path is None) != (archive is None):
-        stop("--archive and --policy go together", EXIT_MISUSE)
+        stop("--archive and --policy must be given together", EXIT_MISUSE)
     if (archive is not None and form != "tlog") or (authority and form != "scitt"):
         stop("--format scitt needs --gateway, and --authority needs --format scitt", EXIT_MISUSE)
     if further and (archive is not None or form != "tlog"):
@@ -504,7 +502,9 @@ def proof(
         stop(f"{statement}: is neither a file nor an id of 64 hexadecimal digits", EXIT_MISUSE)
     beside = out.with_suffix(STATEMENT_SUFFIX)
     if form == "tlog" and beside == out:
-        stop(f"{out}: is the name of the statement: expected another ending, as .tlog-proof", EXIT_MISUSE)
+        stop(
+            f"{out}: the statement is written under this name: use another extension, such as .tlog-proof", EXIT_MISUSE
+        )
     if form == "scitt":
         with open_client(gateway or "", participant_id, key) as client:
             client.proof(statement_id, wait_s=wait_s)
@@ -548,7 +548,7 @@ def _prove_from_archive(archive: str, policy: bytes, statement_id: str) -> tuple
             newer = source.checkpoint()
             if newer == note:
                 raise
-            found, raw = prove(newer)  # a mirror has let it grow, and taken away the partial tiles of before
+            found, raw = prove(newer)  # a mirror has extended the archive and removed the old partial tiles
     except LedgerError as error:
         stop(f"{archive}: {error}", EXIT_DOES_NOT_HOLD)
     except ArchiveUnreachable as error:
@@ -556,15 +556,15 @@ def _prove_from_archive(archive: str, policy: bytes, statement_id: str) -> tuple
     return format_proof(found), raw
 
 
-def _ending_in_words(ending: dict[str, Any]) -> str:
+def _describe_expiry(ending: dict[str, Any]) -> str:
     date = time_text(ending["ends_ms"] // 1000, DAY)
     if not ending["within_days"]:
-        return f"ENDED: {ending['what']}, on {date}"
-    return f"ends within {ending['within_days']} days: {ending['what']}, on {date}"
+        return f"EXPIRED: {ending['what']}, on {date}"
+    return f"expires within {ending['within_days']} days: {ending['what']}, on {date}"
 
 
 def _show_protocols(document: dict[str, Any]) -> None:
-    """The version that all speak, and whoever speaks another one. A gateway of an older release says nothing of it."""
+    """Print the effective protocol version, and the validators that differ. Older gateways do not report it."""
     if not document.get("protocol_effective"):
         return
     click.echo(f"  protocol version {document['protocol_effective']}")
@@ -573,19 +573,19 @@ def _show_protocols(document: dict[str, Any]) -> None:
         if spoken["refusal"]:
             click.echo(f"  {name}: IGNORED: {spoken['refusal']}")
         elif not highest:
-            click.echo(f"  {name}: has not said which protocol version it knows")
+            click.echo(f"  {name}: has not reported its protocol version")
         elif highest != document["protocol_effective"]:
-            click.echo(f"  {name}: knows protocol versions up to {highest}")
+            click.echo(f"  {name}: supports protocol versions up to {highest}")
 
 
 def _show_further(document: dict[str, Any]) -> None:
-    """How much has further cosignatures, and who of those cosigners has not signed all that is final."""
+    """Print how many entries have extra cosignatures, and which extra cosigners are behind."""
     further = document.get("further")
     if further is None:
         return
     final = document["final_size"]
     waiting = f"; the oldest entry without them has waited {further['lag_ms'] // 1000} s" if further["lag_ms"] else ""
-    click.echo(f"  further cosignatures: {further['size']} of {final} final entries{waiting}")
+    click.echo(f"  extra cosignatures: {further['size']} of {final} final entries{waiting}")
     for each in further["cosigners"]:
         if each["size"] < final or each["trouble"]:
             trouble = f": {each['trouble']}" if each["trouble"] else ""
@@ -594,7 +594,7 @@ def _show_further(document: dict[str, Any]) -> None:
 
 @click.command()
 @gateway_option()
-@click.option("--json", "as_json", is_flag=True, help="Print the whole status as JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print the complete status as JSON.")
 def status(gateway: str, as_json: bool) -> None:
     """Show the state of the network. Exit status: 0 ready, 3 not ready."""
     with open_client(gateway) as client:
@@ -609,7 +609,7 @@ def status(gateway: str, as_json: bool) -> None:
             f"  {document['size']} entries, {document['final_size']} of them final, height {document['height']}, "
             f"finality lag {document['final_lag_ms']} ms"
             if document["authorities"]
-            else "  entries, finality lag and authorities: not known, because no validator answers"
+            else "  entries, finality lag and authorities: unknown, because no validator responds"
         )
         for authority in document["authorities"]:
             here = "reachable" if authority["reachable"] else "NOT REACHABLE"
@@ -617,7 +617,7 @@ def status(gateway: str, as_json: bool) -> None:
             click.echo(
                 f"  {authority['name']} ({authority['country']}): {here}{'; missing ' + missing if missing else ''}"
             )
-        # If all are in one state, the first line says it. A gateway of an older release does not name each one's.
+        # If all validators have the same state, the first line shows it. Older gateways omit the individual states.
         states = [validator.get("state", "") for validator in document["validators"]]
         for validator, state in zip(document["validators"], states, strict=True):
             ready = "ready" if validator["ready"] else "not ready"
@@ -630,7 +630,7 @@ def status(gateway: str, as_json: bool) -> None:
         _show_protocols(document)
         _show_further(document)
         for ending in document.get("endings", ()):
-            click.echo(f"  {_ending_in_words(ending)}")
+            click.echo(f"  {_describe_expiry(ending)}")
         for line in document.get("evidence", ()):
             click.echo(f"  EVIDENCE: {line}; comity evidence export --gateway URL fetches it")
         for line in document.get("releases_needed", ()):

@@ -1,4 +1,4 @@
-"""The payload of a statement as a person writes it: JSON or CBOR, told by its content; what is wrong, with its line."""
+"""Reads statement payloads from JSON or CBOR files. The format is detected from the content; errors name the line."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ HEX_FIELD = "hex"
 
 
 def payload_of_file(path: Path) -> dict[str | int, cbor.Value]:
-    """A payload from CBOR or JSON, where {"hex": "00ff"} stands for bytes."""
+    """Read a payload map from a CBOR or JSON file, where {"hex": "00ff"} stands for bytes."""
     value = json_payload(path)
     if not isinstance(value, dict):
         stop(f"{path}: expected a map, got {type(value).__name__}", EXIT_MISUSE)
@@ -23,7 +23,7 @@ def payload_of_file(path: Path) -> dict[str | int, cbor.Value]:
 
 
 def json_payload(path: Path) -> Any:
-    """What a file holds, CBOR or JSON, where {"hex": "00ff"} stands for bytes; ends the command if neither."""
+    """Read any value from a CBOR or JSON file, where {"hex": "00ff"} stands for bytes. Exit if it is neither."""
     data = read_small_file(path)
     try:
         return cbor.decode(data) if is_cbor(data) else payload_from_json(json_of(data))
@@ -32,7 +32,7 @@ def json_payload(path: Path) -> Any:
 
 
 def is_cbor(data: bytes) -> bool:
-    """Whether a file begins with an array or a map of CBOR: no text begins with such a byte, whatever it is called."""
+    """Return whether the data starts with a CBOR array or map. No text starts with such a byte."""
     return 0x80 <= int.from_bytes(data[:1]) < 0xC0
 
 
@@ -43,7 +43,7 @@ def payload_from_json(value: Any, field: str = "") -> Any:
                 return bytes.fromhex(value[HEX_FIELD])
             except ValueError as error:
                 digits = value[HEX_FIELD][:40]
-                raise ValueError(f"{field}: expected two of 0-9 and a-f for each byte, got {digits!r}") from error
+                raise ValueError(f"{field}: expected two hexadecimal digits for each byte, got {digits!r}") from error
         return {name: payload_from_json(member, f"{field}.{name}".lstrip(".")) for name, member in value.items()}
     if isinstance(value, list):
         return [payload_from_json(member, f"{field}[{number}]") for number, member in enumerate(value)]
@@ -53,7 +53,7 @@ def payload_from_json(value: Any, field: str = "") -> Any:
 
 
 def place_in(source: Path | None, field: str) -> str:
-    """Where in the file of a payload a field stands, for who is to put it right."""
+    """Return the prefix for an error about a payload field: the file name and, for JSON, the line."""
     if source is None:
         return ""
     data = read_small_file(source)

@@ -1,4 +1,4 @@
-"""`comity up`."""
+"""The command `comity up`: runs a local network with simulated traffic until it is stopped."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from comity.nodes.cli import require_extras
 @click.option(
     "--keep",
     type=click.Path(path_type=Path, file_okay=False),
-    help="Keep everything in this folder. The next run with it continues where this one stopped.",
+    help="Keep all files in this folder. The next run with the same folder resumes where this one stopped.",
 )
 @click.option(
     "--trucks", type=click.IntRange(1, 10), default=8, show_default=True, help="How many trucks are on the road."
@@ -23,15 +23,15 @@ from comity.nodes.cli import require_extras
     type=click.IntRange(5, 86_400),
     default=300,
     show_default=True,
-    help="Seconds that you have to decide something, before the demonstration's own officers decide it.",
+    help="Seconds that you have for each decision, before the simulated officers make it.",
 )
-@click.option("--bridge", is_flag=True, help="Trucks speak VDA 5050, and `comity bridge` signs for them.")
+@click.option("--bridge", is_flag=True, help="Trucks use VDA 5050, and `comity bridge` signs for them.")
 @click.option("--quiet", is_flag=True, help="Print only the addresses.")
 def up(keep: Path | None, trucks: int, patience: int, bridge: bool, quiet: bool) -> None:
     """Run two authorities with live traffic, and a console for each, until Ctrl-C.
 
-    Prints the addresses of both consoles. There, one click makes a key, and the registrar enrols it at once. Only this
-    demonstration does that; in a real network a registrar decides.
+    Prints the addresses of both consoles. In a console, one click creates a key, which is enrolled automatically. Only
+    this demonstration does that; in a real network a registrar decides.
     """
     require_extras("up")
     from comity.nodes.demo.traffic import Pace

@@ -1,4 +1,4 @@
-"""Renders `docs/commands.md` from the commands themselves, so that the page cannot say what the program does not."""
+"""Generates `docs/commands.md` from the help texts of the commands."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def _pages(command: click.Command, name: str, parent: click.Context | None) -> l
 
 
 def render() -> str:
-    """The whole page, the same on every machine."""
+    """Return the Markdown page. The result does not depend on the terminal's width."""
     os.environ.pop("COLUMNS", None)
     parts = [_PREAMBLE]
     parts += [f"\n## `{path}`\n\n```text\n{text.rstrip()}\n```\n" for path, text in _pages(comity, "comity", None)]

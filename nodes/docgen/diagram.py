@@ -1,12 +1,12 @@
-"""Draws a state machine as an SVG picture, from its table alone.
+"""Draws a state machine as an SVG diagram, from its transition table.
 
-States are boxes with bold names; events that stay in a state are listed inside its box. Other events are written on
-their lines, with the roles that may send them. The coloured dot before the roles shows the side of the sender, and the
-legend explains the sides. Lines to a later state are dark. Lines back to an earlier state are lighter and dashed. Lines
-for time limits are amber. Final states have a double frame. `Machine.states` decides the order from top to bottom.
+States are boxes with bold names; events that stay in a state are listed inside its box. Other events label their edges,
+with the roles that may send them. The coloured dot before the roles shows the side of the sender, and the legend
+explains the sides. Edges to a later state are dark, edges back to an earlier state are lighter and dashed, and edges
+for time limits are amber. Final states have a double frame. `Machine.states` sets the order from top to bottom.
 
-Promises: the same table gives the same bytes. The picture has no script, no link and no font of its own, so every
-program that shows SVG can show it.
+The same table always gives the same bytes. The diagram has no script, link or embedded font, so any SVG viewer can show
+it.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ _STYLE = (
 
 @dataclass(frozen=True, slots=True)
 class _Label:
-    """What stands on a line: an event with its senders, or why a record goes there by itself."""
+    """The label of an edge: an event with its senders, or the reason for an automatic transition."""
 
     name: str
     text: str
@@ -58,7 +58,7 @@ def _words(name: str) -> str:
 
 
 def _senders(who: Sequence[Who]) -> tuple[tuple[str, Side], ...]:
-    """Roles by side, in the order of the row: (`officer, system`, departure)."""
+    """Group the sender roles by side, in table order: (`officer, system`, departure)."""
     by_side: dict[Side, list[str]] = {}
     for each in who:
         by_side.setdefault(each.side, []).append(each.role.removeprefix("customs."))
@@ -66,7 +66,7 @@ def _senders(who: Sequence[Who]) -> tuple[tuple[str, Side], ...]:
 
 
 def _sides(machine: Machine) -> dict[Side, str]:
-    """A colour for each side, in the order in which the table names them."""
+    """Assign a colour to each side, in table order."""
     sides = dict.fromkeys(each.side for row in machine.transitions.values() for each in row.who)
     return {side: SIDE_COLOURS[at % len(SIDE_COLOURS)] for at, side in enumerate(sides)}
 
@@ -76,11 +76,11 @@ def _order(machine: Machine) -> dict[str, int]:
 
 
 def _labels(contract: Contract, machine: Machine) -> list[_Label]:
-    """One for each event and direction; rows of an event that lead alike share one."""
+    """Build one label for each event and direction. Transitions of an event with the same targets share a label."""
     order = _order(machine)
     leads: dict[tuple[str, tuple[str, ...], bool], tuple[Transition, list[str]]] = {}
     for (state, event), row in machine.transitions.items():
-        if event in machine.corrections:  # they lead back along any line
+        if event in machine.corrections:  # corrections can reverse any edge, so they are not drawn
             continue
         for back in (False, True):
             targets = tuple(to for to in row.to if to != state and (order[to] < order[state]) == back)
@@ -100,11 +100,11 @@ def _labels(contract: Contract, machine: Machine) -> list[_Label]:
         _Label(f"\0d{at}", why, (), tuple(sources), (to,), back, alone=True)
         for at, ((to, why, back), sources) in enumerate(passed.items())
     ]
-    return [part for label in labels for part in _apart(label, order)]
+    return [part for label in labels for part in _split_label(label, order)]
 
 
-def _apart(label: _Label, order: dict[str, int]) -> Iterator[_Label]:
-    """A label can stand between its sources and its targets, or it is several."""
+def _split_label(label: _Label, order: dict[str, int]) -> Iterator[_Label]:
+    """Yield the label if it fits between its sources and its targets, otherwise one copy for each source."""
     low, high = (label.targets, label.sources) if label.back else (label.sources, label.targets)
     if max(order[state] for state in low) < min(order[state] for state in high):
         yield label
@@ -116,7 +116,7 @@ def _apart(label: _Label, order: dict[str, int]) -> Iterator[_Label]:
 
 
 def _loops(machine: Machine, state: str) -> list[tuple[str, tuple[Side, ...]]]:
-    """What may happen in a state without leaving it, and on which sides who does it stands."""
+    """List the events that stay in a state, each with the sides that may send it."""
     return [
         (_words(event), tuple(dict.fromkeys(each.side for each in row.who)))
         for (origin, event), row in machine.transitions.items()
@@ -125,7 +125,7 @@ def _loops(machine: Machine, state: str) -> list[tuple[str, tuple[Side, ...]]]:
 
 
 def _boxes(machine: Machine, labels: Sequence[_Label]) -> list[Box]:
-    """In an order in which a label comes after the one end of its lines and before the other."""
+    """Build the boxes of states and labels, ordered so that each label lies between the ends of its edges."""
     order = _order(machine)
     after: dict[str, list[_Label]] = {}
     for label in labels:
@@ -159,7 +159,7 @@ def _number(value: float) -> str:
 
 
 class _Drawing:
-    """One picture in the making."""
+    """Lays out and renders the diagram of one state machine."""
 
     def __init__(self, contract: Contract, machine: Machine) -> None:
         self.contract, self.machine = contract, machine
@@ -170,7 +170,7 @@ class _Drawing:
         self.layout: Layout = lay_out(list(self.boxes.values()), [(tail, head) for tail, head, _, _ in self.edges])
 
     def _edges(self) -> list[tuple[str, str, _Label | None, bool]]:
-        """Tail, head, what it belongs to, and whether it ends in an arrow."""
+        """List the edges as (tail, head, label, whether it has an arrowhead)."""
         edges: list[tuple[str, str, _Label | None, bool]] = [
             (START, state, None, True) for state in self.machine.begins if state != ABSENT
         ]
@@ -180,7 +180,7 @@ class _Drawing:
         return edges
 
     def _ports(self) -> dict[tuple[str, str], tuple[tuple[float, float], tuple[float, float]]]:
-        """Where each edge touches its boxes: side by side, in the order in which they come."""
+        """Compute where each edge touches its two boxes. Edges are spread along the border, from left to right."""
         touching: dict[tuple[str, bool], list[tuple[float, tuple[str, str], bool]]] = {}
         centres = self.layout.centres
         for tail, head, _, _ in self.edges:
@@ -236,7 +236,7 @@ class _Drawing:
             yield "</g>"
         if START in self.layout.centres and START in self.boxes:
             x, y = self.layout.centres[START]
-            title = "<title>not there yet</title>"
+            title = "<title>no record yet</title>"
             yield f'<circle cx="{_number(x)}" cy="{_number(y)}" r="7" fill="{INK}">{title}</circle>'
 
     def _events(self) -> Iterator[str]:
@@ -258,10 +258,10 @@ class _Drawing:
 
     def _legend(self, top: float) -> Iterator[str]:
         for at, (side, colour) in enumerate(self.sides.items()):
-            said = " ".join((side.__doc__ or "").strip().partition("\n\n")[0].split())
+            description = " ".join((side.__doc__ or "").strip().partition("\n\n")[0].split())
             y = top + LEGEND_LINE * at
             yield f'<circle cx="{_number(MARGIN + 5)}" cy="{_number(y - 4)}" r="4.5" fill="{colour}"/>'
-            yield _text(MARGIN + 18, y, "g", f"{_words(side.__name__)}: {said}")
+            yield _text(MARGIN + 18, y, "g", f"{_words(side.__name__)}: {description}")
 
     def svg(self) -> str:
         contract, machine = self.contract, self.machine
@@ -315,5 +315,5 @@ def _text(x: float, y: float, kind: str, text: str) -> str:
 
 
 def diagram(contract: Contract, machine: Machine) -> str:
-    """The picture of one machine of a contract, as SVG."""
+    """Return the SVG diagram of one state machine of a contract."""
     return _Drawing(contract, machine).svg()

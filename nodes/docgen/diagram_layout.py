@@ -1,13 +1,11 @@
-"""Computes the places of the boxes in a diagram: a layered drawing from top to bottom.
+"""Computes the positions of the boxes in a layered, top-to-bottom diagram.
 
-It follows Sugiyama, Tagawa and Toda (1981). First every edge points down, in the order in which the caller gives the
-nodes; an edge to an earlier node is drawn upwards. Each node is one layer below the lowest node that leads to it. An
-edge that crosses several layers gets a place in each of them. The layers are sorted so that few edges cross. Finally,
-each node is placed as near to its neighbours as the boxes beside it allow.
+It follows Sugiyama, Tagawa and Toda (1981). First every edge is directed downwards, by the order in which the caller
+gives the nodes; an edge to an earlier node is drawn upwards. Each node is one layer below its lowest predecessor. An
+edge that spans several layers gets a dummy node in each. The layers are sorted to reduce crossings. Finally, each node
+is placed as near to its neighbours as the boxes beside it allow.
 
-Promises: the same graph always gives the same drawing.
-
-Does not: try to be fast. It is for some hundred nodes.
+The same graph always gives the same layout. The code is meant for a few hundred nodes, and is not optimised.
 """
 
 from __future__ import annotations
@@ -23,13 +21,13 @@ PLACING_SWEEPS = 160
 NODE_GAP = 22.0
 EDGE_GAP = 14.0
 LAYER_GAP = 30.0
-# How strongly an edge wants to be straight: long ones most, as they are what the eye follows.
+# Weights that straighten edges. Long edges weigh most, because the eye follows them.
 _STRAIGHT = {(True, True): 24.0, (True, False): 4.0, (False, True): 4.0, (False, False): 1.0}
 
 
 @dataclass(frozen=True, slots=True)
 class Box:
-    """What the layout is told of a node: its name and its size."""
+    """A node to lay out: its name and size."""
 
     name: str
     width: float
@@ -38,7 +36,7 @@ class Box:
 
 @dataclass(slots=True)
 class Layout:
-    """Centres of the boxes, and the points that each edge passes, from its tail to its head."""
+    """A computed layout: the centres of the boxes, and the waypoints of each edge from tail to head."""
 
     width: float
     height: float
@@ -51,7 +49,7 @@ class _Node:
     key: str
     width: float
     height: float
-    through: bool  # the place of an edge that passes, not a box
+    through: bool  # a dummy node on a long edge, not a box
     layer: int
     up: list[str] = field(default_factory=list)
     down: list[str] = field(default_factory=list)
@@ -59,14 +57,14 @@ class _Node:
 
 
 def lay_out(boxes: Sequence[Box], edges: Sequence[tuple[str, str]]) -> Layout:
-    """Place `boxes`; of an edge from A to B an arrow goes from A to B, upwards if B was given before A."""
+    """Compute the layout of a graph. An edge (A, B) points from A to B, upwards if B comes before A in `boxes`."""
     order = {box.name: position for position, box in enumerate(boxes)}
     down = sorted({(min(edge, key=order.__getitem__), max(edge, key=order.__getitem__)) for edge in edges})
     layers_of = _layers(boxes, down)
     nodes, chains = _nodes(boxes, down, layers_of)
     layers = _sorted_layers(nodes)
     _place(nodes, layers)
-    return _finished(nodes, layers, chains, edges)
+    return _build_layout(nodes, layers, chains, edges)
 
 
 def _layers(boxes: Sequence[Box], down: Sequence[tuple[str, str]]) -> dict[str, int]:
@@ -77,9 +75,9 @@ def _layers(boxes: Sequence[Box], down: Sequence[tuple[str, str]]) -> dict[str, 
             above[lower].append(upper)
             below[upper].append(lower)
     layer: dict[str, int] = {}
-    for box in boxes:  # given in an order in which whatever leads down to a box comes before it
+    for box in boxes:  # the boxes are in topological order
         layer[box.name] = max((layer[upper] + 1 for upper in above[box.name]), default=0)
-    for box in reversed(boxes):  # what nothing leads to stands right above what it leads to
+    for box in reversed(boxes):  # put a node without predecessors just above its successors
         if not above[box.name] and below[box.name]:
             layer[box.name] = min(layer[lower] for lower in below[box.name]) - 1
     return layer
@@ -88,7 +86,7 @@ def _layers(boxes: Sequence[Box], down: Sequence[tuple[str, str]]) -> dict[str, 
 def _nodes(
     boxes: Sequence[Box], down: Sequence[tuple[str, str]], layers_of: Mapping[str, int]
 ) -> tuple[dict[str, _Node], dict[tuple[str, str], list[str]]]:
-    """Boxes and the places of passing edges; for each edge that points down, the nodes it passes, ends included."""
+    """Build the real and dummy nodes, and for each downward edge the chain of its nodes, including both ends."""
     nodes = {box.name: _Node(box.name, box.width, box.height, False, layers_of[box.name]) for box in boxes}
     chains: dict[tuple[str, str], list[str]] = {}
     for upper, lower in down:
@@ -106,7 +104,7 @@ def _nodes(
 
 
 def _sorted_layers(nodes: Mapping[str, _Node]) -> list[list[str]]:
-    """Layers in an order of few crossings: medians of the neighbours above and below in turns; the best is kept."""
+    """Order the layers to reduce crossings: sweep down and up by median neighbour, and keep the best result."""
     count = 1 + max(node.layer for node in nodes.values())
     layers: list[list[str]] = [[] for _ in range(count)]
     seen: set[str] = set()
@@ -140,7 +138,7 @@ def _sort_by_median(
     position: Mapping[str, int],
     neighbours: Callable[[_Node], list[str]],
 ) -> None:
-    """Sort by the median of the neighbours; a node that has none keeps its place."""
+    """Sort a layer by the median position of each node's neighbours. A node without neighbours stays in place."""
     medians = {}
     for key in layer:
         at = sorted(position[other] for other in neighbours(nodes[key]))
@@ -152,19 +150,19 @@ def _sort_by_median(
 
 
 def _swap_neighbours(nodes: Mapping[str, _Node], layers: list[list[str]]) -> None:
-    """Swap two that stand beside each other wherever that saves crossings."""
+    """Swap adjacent nodes wherever that reduces crossings."""
     for index, layer in enumerate(layers):
         above = {key: at for at, key in enumerate(layers[index - 1])} if index else {}
         below = {key: at for at, key in enumerate(layers[index + 1])} if index + 1 < len(layers) else {}
         for at in range(len(layer) - 1):
             one, other = nodes[layer[at]], nodes[layer[at + 1]]
-            now = _pair(one.up, other.up, above) + _pair(one.down, other.down, below)
-            swapped = _pair(other.up, one.up, above) + _pair(other.down, one.down, below)
+            now = _pair_crossings(one.up, other.up, above) + _pair_crossings(one.down, other.down, below)
+            swapped = _pair_crossings(other.up, one.up, above) + _pair_crossings(other.down, one.down, below)
             if swapped < now:
                 layer[at], layer[at + 1] = layer[at + 1], layer[at]
 
 
-def _pair(left: Sequence[str], right: Sequence[str], position: Mapping[str, int]) -> int:
+def _pair_crossings(left: Sequence[str], right: Sequence[str], position: Mapping[str, int]) -> int:
     return sum(position[one] > position[other] for one in left for other in right)
 
 
@@ -196,17 +194,17 @@ def _place(nodes: Mapping[str, _Node], layers: Sequence[Sequence[str]]) -> None:
                 weight = fsum(pull for _, pull in pulls)
                 wanted.append(fsum(x * pull for x, pull in pulls) / weight if weight else node.x)
                 weights.append(max(weight, 0.01))
-            for key, x in zip(layer, _apart([nodes[key] for key in layer], wanted, weights), strict=True):
+            for key, x in zip(layer, _separate([nodes[key] for key in layer], wanted, weights), strict=True):
                 nodes[key].x = x
 
 
-def _apart(layer: Sequence[_Node], wanted: Sequence[float], weights: Sequence[float]) -> list[float]:
-    """The places nearest to those wanted at which nothing overlaps: isotonic regression, by pooling violators."""
+def _separate(layer: Sequence[_Node], wanted: Sequence[float], weights: Sequence[float]) -> list[float]:
+    """Return the non-overlapping positions nearest to `wanted`, by isotonic regression (pool adjacent violators)."""
     offsets = [0.0]
     for one, other in itertools.pairwise(layer):
         gap = EDGE_GAP if one.through or other.through else NODE_GAP
         offsets.append(offsets[-1] + (one.width + other.width) / 2 + gap)
-    pools: list[list[float]] = []  # mean, weight, how many
+    pools: list[list[float]] = []  # mean, weight, count
     for want, weight, offset in zip(wanted, weights, offsets, strict=True):
         pools.append([want - offset, weight, 1])
         while len(pools) > 1 and pools[-2][0] > pools[-1][0]:
@@ -219,7 +217,7 @@ def _apart(layer: Sequence[_Node], wanted: Sequence[float], weights: Sequence[fl
     return [mean + offset for mean, offset in zip(means, offsets, strict=True)]
 
 
-def _finished(
+def _build_layout(
     nodes: Mapping[str, _Node],
     layers: Sequence[Sequence[str]],
     chains: Mapping[tuple[str, str], Sequence[str]],

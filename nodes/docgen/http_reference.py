@@ -1,10 +1,8 @@
-"""Writes `docs/http.md`, the reference of the gateway's HTTP operations.
+"""Generates `docs/http.md`, the reference of the gateway's HTTP operations.
 
-`make generate` writes the page, and `python -m tests.generated` checks it.
-
-Promises: what the page says of an operation comes from the OpenAPI description that the gateway serves: who may use it,
-parameters, bodies, answers with an example, problems. `tests/nodes/docgen/test_http_reference.py` compares the page
-with the routes.
+`make generate` writes the page, and `python -m tests.generated` checks it. Everything about an operation comes from the
+gateway's OpenAPI description: access, parameters, bodies, responses with an example, and problems.
+`tests/nodes/docgen/test_http_reference.py` compares the page with the routes.
 """
 
 from __future__ import annotations
@@ -34,7 +32,7 @@ hand.
 **Names and types.** Times end in `_ms` (Unix milliseconds) or `_s` (Unix seconds), masses in `_g`, positions in
 `_udeg`. Bytes in JSON are lower-case base16, except `statement`, which is base64.
 
-**Too many requests.** If you ask too often, or the gateway is overloaded, the answer is 429 or 503 with `Retry-After`.
+**Too many requests.** Above the rate limit, or under overload, the response is 429 or 503 with `Retry-After`.
 
 **Send many statements at once** as a CBOR sequence (RFC 8742): one COSE_Sign1 after the other, as
 `application/cbor-seq`, to [`POST /v1/statements`](#post-v1statements). By default, one request may have {most}
@@ -45,7 +43,7 @@ the others. There is no `multipart/form-data`. Devices that send all the time us
 
 
 def description() -> dict[str, Any]:
-    """The description of a gateway that talks to nobody."""
+    """Return the OpenAPI description, built from a gateway without validators."""
 
     async def build() -> dict[str, Any]:
         config = GatewayConfig("gateway", "kz-kgd", "comity.example", ())
@@ -55,14 +53,14 @@ def description() -> dict[str, Any]:
 
 
 def operations(document: Mapping[str, Any]) -> Iterator[tuple[str, str, dict[str, Any]]]:
-    """Method, path and what is said of it, in the order of the routes."""
+    """Yield the method, path and OpenAPI object of each operation, in route order."""
     for path, methods in document["paths"].items():
         for method, operation in methods.items():
             yield method.upper(), path, operation
 
 
 def anchor(method: str, path: str) -> str:
-    """What a heading of an operation is called in a link, as renderers of Markdown spell it."""
+    """Return the link anchor that Markdown renderers give to an operation's heading."""
     kept = (c for c in f"{method} {path}".lower() if c.isalnum() or c in " -_")
     return "".join(kept).replace(" ", "-")
 
@@ -71,13 +69,13 @@ def _one_line(text: str) -> str:
     return " ".join(text.split()).replace("|", "\\|")
 
 
-def _form(schema: Mapping[str, Any]) -> str:
-    """What a value looks like, in a few words."""
+def _describe_type(schema: Mapping[str, Any]) -> str:
+    """Describe a JSON Schema type in a few words."""
     if "$ref" in schema:
         return f"`{str(schema['$ref']).removeprefix(_SCHEMA_REF)}`"
     alternatives = schema.get("anyOf") or schema.get("oneOf")
     if alternatives:
-        return " or ".join(dict.fromkeys(_form(each) for each in alternatives if each.get("type") != "null"))
+        return " or ".join(dict.fromkeys(_describe_type(each) for each in alternatives if each.get("type") != "null"))
     if "enum" in schema:
         values = [f"`{value}`" for value in schema["enum"]]
         return ", ".join(values[:MAX_LISTED_VALUES]) + (", …" if len(values) > MAX_LISTED_VALUES else "")
@@ -85,7 +83,7 @@ def _form(schema: Mapping[str, Any]) -> str:
         return f"`{schema['const']}`"
     words = [str(schema.get("type", "anything"))]
     if schema.get("type") == "array":
-        words.append(f"of {_form(schema.get('items', {}))}")
+        words.append(f"of {_describe_type(schema.get('items', {}))}")
     limits = [
         (schema.get("minimum"), "from {}"),
         (schema.get("maximum"), "to {}"),
@@ -99,9 +97,9 @@ def _form(schema: Mapping[str, Any]) -> str:
 
 def _who(operation: Mapping[str, Any]) -> str:
     if {} in operation.get("security", ()):
-        return "Anybody; for some of it a participant, with a token. What is not the participant's to see answers 404."
+        return "Anybody; some data needs a participant's token. Data that the participant may not see gives 404."
     if operation.get("security"):
-        return "A participant, with a token. What is not the participant's to see answers 404."
+        return "A participant, with a token. Data that the participant may not see gives 404."
     return "Anybody, without a token."
 
 
@@ -117,7 +115,7 @@ def _parameters(operation: Mapping[str, Any]) -> Iterator[str]:
         if schema.get("default") is not None:
             needed = f"`{schema['default']}` if not given"
         meaning = each.get("description") or schema.get("description", "")
-        yield f"| `{each['name']}` | {each['in']} | {needed} | {_form(schema)} | {_one_line(meaning)} |"
+        yield f"| `{each['name']}` | {each['in']} | {needed} | {_describe_type(schema)} | {_one_line(meaning)} |"
     yield ""
 
 
@@ -141,20 +139,20 @@ def _examples(content: Mapping[str, Any]) -> list[Any]:
     return [content["example"], *examples] if "example" in content else examples
 
 
-def _shown(value: Any) -> list[str]:
-    """An example as lines of a block of code, cut where it grows long."""
+def _example_lines(value: Any) -> list[str]:
+    """Format an example as the lines of a code block, truncated to `MAX_EXAMPLE_LINES`."""
     text = value if isinstance(value, str) else json.dumps(value, indent=2, ensure_ascii=False)
     lines = text.rstrip("\n").split("\n")
     return lines if len(lines) <= MAX_EXAMPLE_LINES else [*lines[:MAX_EXAMPLE_LINES], "…"]
 
 
-def _answers(operation: Mapping[str, Any]) -> Iterator[str]:
+def _responses(operation: Mapping[str, Any]) -> Iterator[str]:
     good = {
         status: answer
         for status, answer in operation["responses"].items()
         if any(media_type != CONTENT_TYPE for media_type in answer.get("content", {}))
     }
-    yield "| answer | type | meaning |"
+    yield "| response | type | meaning |"
     yield "| --- | --- | --- |"
     for status, answer in good.items():
         types = ", ".join(f"`{name}`" for name in answer["content"] if name != CONTENT_TYPE)
@@ -170,13 +168,13 @@ def _answers(operation: Mapping[str, Any]) -> Iterator[str]:
                 yield f"For example {status}, `{media_type}`:"
                 yield ""
                 yield "```json" if "json" in media_type else "```text"
-                yield from _shown(examples[0])
+                yield from _example_lines(examples[0])
                 yield "```"
                 yield ""
 
 
 def problem_codes(operation: Mapping[str, Any]) -> list[str]:
-    """The problems that an operation says it may answer with, in the order of their status."""
+    """List the problem codes that an operation can return, ordered by HTTP status."""
     codes: list[str] = []
     for _, answer in sorted(operation["responses"].items()):
         codes += answer.get("content", {}).get(CONTENT_TYPE, {}).get("examples", {})
@@ -200,11 +198,11 @@ def _operation(method: str, path: str, operation: Mapping[str, Any]) -> Iterator
     yield ""
     yield f"{_one_line(operation['summary'])}. {_one_line(operation.get('description', ''))}".rstrip()
     yield ""
-    yield f"**Who may.** {_who(operation)} In generated clients: `{operation['operationId']}`."
+    yield f"**Access.** {_who(operation)} In generated clients: `{operation['operationId']}`."
     yield ""
     yield from _parameters(operation)
     yield from _body(operation)
-    yield from _answers(operation)
+    yield from _responses(operation)
     yield from _problems(operation)
 
 
@@ -232,7 +230,7 @@ def lines(document: Mapping[str, Any]) -> Iterator[str]:
     tags: dict[str, list[tuple[str, str, dict[str, Any]]]] = {}
     for method, path, operation in operations(document):
         tags.setdefault(operation["tags"][0], []).append((method, path, operation))
-    yield "| operation | | who may |"
+    yield "| operation | | access |"
     yield "| --- | --- | --- |"
     for method, path, operation in operations(document):
         who = "participant" if operation.get("security") and {} not in operation["security"] else "anybody"
@@ -247,5 +245,5 @@ def lines(document: Mapping[str, Any]) -> Iterator[str]:
 
 
 def text() -> str:
-    """The page."""
+    """Return the Markdown page."""
     return "\n".join(lines(description())).rstrip() + "\n"

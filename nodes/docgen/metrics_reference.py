@@ -1,6 +1,6 @@
-"""`docs/metrics.md`: every metric of a validator and of a gateway, read out of their registries.
+"""Generates `docs/metrics.md` from the metric registries of a validator and a gateway.
 
-`make generate` writes the page, `python -m tests.generated` checks it: a metric that is not on it does not exist.
+`make generate` writes the page, and `python -m tests.generated` checks it, so it lists every metric.
 """
 
 from __future__ import annotations
@@ -17,20 +17,20 @@ from comity.nodes.metrics import Metrics
 from comity.nodes.monitoring.status import GAUGES
 
 PAGE = "docs/metrics.md"
-# Every registry of a process has these; Prometheus says what they mean.
+# Prefixes of the standard metrics that the Prometheus library adds to every process.
 OF_THE_LIBRARY = ("process_", "python_")
 
 _INTRODUCTION = """# Metrics
 
-Written by `make generate` from what validators and gateways register; do not edit by hand. The alarms that
-go by them are in [monitoring.md](monitoring.md). A counter's name ends in `_total`; a histogram has
+Written by `make generate` from what validators and gateways register; do not edit by hand. The alerts
+based on them are in [monitoring.md](monitoring.md). A counter's name ends in `_total`; a histogram has
 `_bucket`, `_sum` and `_count`. A validator also has `process_open_fds`, `process_resident_memory_bytes` and the others
 that Prometheus defines for a process.
 """
 
 
 def registries() -> tuple[CollectorRegistry, CollectorRegistry]:
-    """Of a validator and of a gateway that nobody runs: for their names only."""
+    """Build the metric registries of a validator and a gateway, without running either."""
     validator = Metrics("validator")
     validator.gauges(lambda: dict.fromkeys(GAUGES, 0.0), GAUGES)
     gateway = GatewayMetrics(cast(ValidatorPool, None)).registry
@@ -39,11 +39,11 @@ def registries() -> tuple[CollectorRegistry, CollectorRegistry]:
 
 
 def text() -> str:
-    """The page."""
+    """Return the Markdown page."""
     validator, gateway = registries()
     parts = [_INTRODUCTION]
     for title, registry in (("A validator", validator), ("A gateway", gateway)):
-        parts += [f"\n## {title}\n\n| metric | kind | by | what it is |\n| --- | --- | --- | --- |\n"]
+        parts += [f"\n## {title}\n\n| metric | kind | labels | description |\n| --- | --- | --- | --- |\n"]
         parts += [f"{row}\n" for row in sorted(_rows(registry), key=lambda row: row.split("`")[1])]
     return "".join(parts)
 

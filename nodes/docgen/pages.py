@@ -1,9 +1,9 @@
-"""Writes the reference pages from the contracts: `docs/contracts.md` and `docs/outcomes.md`.
+"""Generates the contract reference: `docs/contracts.md` and `docs/outcomes.md`.
 
-Promises: everything on these pages is read from the declarations, so a new contract is there without extra work.
+Everything on these pages is read from the contract definitions, so a new contract appears automatically.
 
-`python -m contracts.reference.pages` prints the first page, `python -m contracts.reference.pages outcomes` the second;
-`make generate` writes both.
+`python -m comity.nodes.docgen.pages` prints the first page, and with the argument `outcomes` the second; `make
+generate` writes both.
 """
 
 from __future__ import annotations
@@ -31,17 +31,17 @@ has passed by the time of a block, it takes effect before the first statement of
 
 In the tables, the state `-` means that there is no record yet. *Who* is a role, and the authority to which the
 participant must belong. Every payload has a [JSON Schema](schemas). [Outcomes](outcomes.md) says what each outcome
-means and what to do. [Writing a contract](writing-a-contract.md) builds one from nothing.
+means and what to do. [Writing a contract](writing-a-contract.md) builds one step by step.
 """
 
 _OUTCOMES_INTRODUCTION = """# Outcomes
 
-What a contract answers to a statement, and what to do then. The numbers never change. `make generate` writes this page;
+The result that a contract gives a statement, and what to do about it. The numbers never change. `make generate` writes this page;
 do not edit it by hand.
 
 A rejected statement has changed nothing: correct it, sign it again, and send it. Every gateway has the same texts,
-without a token: `GET /v1/outcomes` and `GET /v1/outcomes/307`. An error answer (problem document) names its outcome in
-`outcome` and `outcome_code`, and its `help` is the address of that text. If a statement has several faults, the answer
+without a token: `GET /v1/outcomes` and `GET /v1/outcomes/307`. An error response (problem document) has its outcome in
+`outcome` and `outcome_code`, and its `help` is the address of that text. If a statement has several faults, the response
 names the first, in the order of [the contracts](contracts.md).
 """
 
@@ -50,19 +50,19 @@ def _words(name: str) -> str:
     return name.replace("_", " ")
 
 
-def _said(function: Callable[..., object]) -> str:
-    """The first sentence of a docstring: its first paragraph on one line."""
+def _first_paragraph(function: Callable[..., object]) -> str:
+    """Return the first paragraph of a function's docstring as one line."""
     return " ".join((function.__doc__ or "").strip().partition("\n\n")[0].split())
 
 
 def diagram_name(contract: Contract, machine: Machine) -> str:
-    """The file of a machine's diagram, without its ending; a version that is not the newest has its number in it."""
+    """Return the file name of a state machine's diagram, without extension. Older versions include their number."""
     old = contract.version != newest_versions()[contract.name]
     return f"{contract.name}{f'-v{contract.version}' if old else ''}-{machine.name}"
 
 
 def anchor(outcome: Outcome) -> str:
-    """Where on the page of outcomes one stands."""
+    """Return the link anchor of an outcome in `docs/outcomes.md`."""
     return f"{outcome.value}-{outcome.fact}"
 
 
@@ -87,14 +87,14 @@ def _machine(contract: Contract, machine: Machine) -> Iterator[str]:
         yield f"| {came_from} | `{event}` | {who} | {guards} | {', '.join(f'`{to}`' for to in row.to)} |"
     yield ""
     for (state, to), why in machine.by_itself.items():
-        yield f"By itself `{state}` becomes `{to}`: {why}."
+        yield f"`{state}` automatically becomes `{to}`: {why}."
         yield ""
     yield f"Any other pair of state and event: {_link(machine.not_allowed)}."
     yield ""
 
 
 def _events(contract: Contract) -> Iterator[str]:
-    """Who may do what: a row an event, a column a role, in a cell the side; and in which states."""
+    """Yield the permissions table (a row for each event, a column for each role), and the table of sides."""
     rows = {event: row for machine in contract.machines for (_, event), row in machine.transitions.items()}
     states: dict[str, list[str]] = {}
     for machine in contract.machines:
@@ -112,7 +112,7 @@ def _events(contract: Contract) -> Iterator[str]:
     yield "| side | who is on it |"
     yield "| --- | --- |"
     for side in sides:
-        yield f"| {_words(side.__name__)} | {_said(side)} |"
+        yield f"| {_words(side.__name__)} | {_first_paragraph(side)} |"
     yield ""
 
 
@@ -129,11 +129,11 @@ def _guards(contract: Contract) -> Iterator[str]:
 
 
 def _guard_table(guards: Iterable[Guard]) -> Iterator[str]:
-    yield "| guard | what has to hold | otherwise |"
+    yield "| guard | condition | otherwise |"
     yield "| --- | --- | --- |"
     for guard in guards:
         otherwise = ", ".join(_link(outcome) for outcome in refusals(guard))
-        yield f"| {_words(guard.__name__)} | {_said(guard)} | {otherwise} |"
+        yield f"| {_words(guard.__name__)} | {_first_paragraph(guard)} | {otherwise} |"
     yield ""
 
 
@@ -190,7 +190,7 @@ def _contract(contract: Contract) -> Iterator[str]:
 
 
 def _row(row: Transition | None) -> str:
-    """A row in one line, for comparing."""
+    """Summarise a transition in one line, to compare versions."""
     if row is None:
         return "no row"
     who = "; ".join(f"`{each.role}` ({_words(each.side.__name__)})" for each in row.who)
@@ -199,7 +199,7 @@ def _row(row: Transition | None) -> str:
 
 
 def _older(contract: Contract, newest: Contract) -> Iterator[str]:
-    """A version that another has replaced: only what is different in it."""
+    """Yield the section of an older contract version: only its differences from the newest."""
     yield f"An audit executes old blocks under this version. It differs from version {newest.version} in these rows:"
     yield ""
     for machine in contract.machines:
@@ -229,8 +229,8 @@ def _incidents() -> Iterator[str]:
     yield "| code | meaning | consequence | needs |"
     yield "| --- | --- | --- | --- |"
     for code, incident in INCIDENTS.items():
-        needs = "the seal, and new seals to go on" if incident.breaks_seal else ""
-        needs = "the new vehicle and new seals to go on" if incident.changes_vehicle else needs
+        needs = "the seal, and new seals to continue" if incident.breaks_seal else ""
+        needs = "the new vehicle and new seals to continue" if incident.changes_vehicle else needs
         yield f"| `{code}` | {incident.meaning} | {incident.consequence} | {needs} |"
     yield ""
 

@@ -1,4 +1,4 @@
-"""The tables in docs/wco.md and docs/epcis.md, written from what the program follows."""
+"""Generates the mapping tables in docs/wco.md and docs/epcis.md from the tables that the code uses."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from comity.api.wco.notifications import ROWS as NOTIFICATIONS
 
 
 def elements() -> Iterator[str]:
-    yield "| element or attribute | fate | where it goes, or why nowhere |"
+    yield "| element or attribute | handling | target field, or why it is dropped |"
     yield "| --- | --- | --- |"
     for row in ROWS:
         yield f"| `{row.pattern}` | {row.fate.value} | {row.to} |"
@@ -47,7 +47,7 @@ PAGES: dict[str, dict[str, Callable[[], Iterator[str]]]] = {
 
 
 def fill(page: str, name: str, lines: Iterator[str]) -> str:
-    """The page with what stands between the two marks of a table written anew; ValueError unless each is there once."""
+    """Replace the table between its two markers in a page. Raises ValueError unless each marker occurs once."""
     begin, end = f"<!-- table: {name} -->\n", f"<!-- end of table: {name} -->\n"
     if page.count(begin) != 1 or page.count(end) != 1 or page.index(begin) > page.index(end):
         raise ValueError(f"page: expected the marks of table {name!r} once each")

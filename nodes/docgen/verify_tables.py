@@ -1,4 +1,4 @@
-"""Makes the JavaScript module with which the page that verifies knows the contracts, from their declarations."""
+"""Generates the JavaScript module that gives the browser verifier the contracts' tables."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _HEAD = """\
 
 
 def _rows() -> dict[str, list[str]]:
-    """`state event` to the states it can end in, of all versions of the escort."""
+    """Map each `state event` to its possible target states, across all versions of the escort contract."""
     rows: dict[str, list[str]] = {}
     for (name, _), contract in sorted(CONTRACTS.items()):
         if name == ESCORT:
@@ -28,7 +28,7 @@ def _rows() -> dict[str, list[str]]:
 
 
 def tables_js() -> str:
-    """The module."""
+    """Return the source of the JavaScript module."""
     tables: dict[str, Any] = {
         "ROWS": _rows(),
         "DEADLINES": {state: rule.to for state, rule in DEADLINES.items()},
@@ -44,5 +44,5 @@ def tables_js() -> str:
         "MOVEMENT_PROGRESS": list(progress_names()),
         "EVENTS": EVENTS,
     }
-    spelled = (f"export const {name} = {json.dumps(value, indent=2)};\n" for name, value in tables.items())
-    return _HEAD + "\n" + "\n".join(spelled)
+    exports = (f"export const {name} = {json.dumps(value, indent=2)};\n" for name, value in tables.items())
+    return _HEAD + "\n" + "\n".join(exports)

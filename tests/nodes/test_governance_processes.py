@@ -63,7 +63,7 @@ def test_the_page_can_be_followed_and_the_archive_that_spans_the_changes_holds(
         assert result.exit_code == 0, (arguments, result.output)
         audited = result.stdout
     assert "holds" in audited
-    assert "further cosigners agreed on: kz-kgd-1-gost, cn-gacc-1-sm2 from height" in audited
+    assert "agreed extra cosigners: kz-kgd-1-gost, cn-gacc-1-sm2 from height" in audited
     url = f"http://{gateways[1]}"
     listed = json.loads(comity(["governance", "list", "--gateway", url, "--json"]).stdout)
     versions = {each["name"]: each for each in listed["contracts"]}

@@ -52,7 +52,7 @@ async def lane(file: Path, said: Said, *, dry_run: bool) -> AsyncIterator[str]:
     told = asyncio.Event()
     running = asyncio.create_task(run_lane(config_of(file), told, said, dry_run=dry_run))
     try:
-        yield (await said.about("readings are taken at")).split()[-1].removesuffix("/NAME")
+        yield (await said.about("listening for readings at")).split()[-1].removesuffix("/NAME")
     finally:
         told.set()
         await running
@@ -100,6 +100,6 @@ async def test_two_lanes_do_not_keep_their_vehicles_in_one_folder(
         with pytest.raises(SystemExit) as ended:
             await run_lane(config_of(other), told, Said(), dry_run=False)
     assert ended.value.code == 3
-    assert "give each lane a folder of its own as `data`" in capsys.readouterr().err
+    assert "give each lane its own folder as `data`" in capsys.readouterr().err
     async with lane(other, Said(), dry_run=False):
         pass

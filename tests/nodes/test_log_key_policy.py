@@ -70,7 +70,7 @@ def test_a_file_that_demands_further_cosigners_gets_proofs_that_have_them() -> N
     for known, demands in ((by_law(), True), (policy_text(WORLD.genesis, KZ).encode(), False)):
         with pytest.raises(PolicyRefused, match="not proved by the old policy") as refused:
             policy_of_decisions(shown, WORLD.genesis.encode(), known, KZ)
-        assert ("without further cosigners" in str(refused.value)) is demands
+        assert ("without extra cosigners" in str(refused.value)) is demands
     assert asked == [True, False]
 
 
@@ -79,7 +79,7 @@ def test_further_cosigners_that_do_not_count_yet_are_told_from_none_at_all() -> 
     keys = shown.governance()["keys"]
     approved = {"id": "kz-kgd/1", "topics": ["further_cosigners"], "effect_height": 12}
     before = policy_text(WORLD.genesis, KZ).encode()
-    for waiting, why in (([approved], "count from height 12 on"), ([], "leave out --further")):
+    for waiting, why in (([approved], "take effect at height 12"), ([], "omit --further")):
         shown.governance = lambda: {"keys": keys, "further_cosigners": None, "approved": waiting}  # noqa: B023
         with pytest.raises(PolicyRefused, match=why):
             policy_of_decisions(shown, WORLD.genesis.encode(), before, KZ, further=True)

@@ -1,8 +1,8 @@
-"""Finds identifiers in an archive for `comity find`, with the same look-up that gateways use.
+"""Searches an archive for `comity find`, with the same lookup code that gateways use.
 
-Promises: it answers only after it has compared the entries with the checkpoint that both authorities cosigned. The
-answer is the one that a gateway gives an auditor for the same size. It reads the archive once to execute it, and once
-more for each form of the identifier.
+It returns results only after it has verified the entries against the checkpoint that both authorities cosigned. The
+results equal those that a gateway gives an auditor at the same log size. It reads the archive once to execute it, and
+once more for each form of the identifier.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ _READER = Principal("", "", frozenset(), sees_all=True, kid=b"")
 
 
 class FoundInArchive(NamedTuple):
-    """As `api.gateway.lookup.FoundRecord`; `position` puts records in the order in which they came to be."""
+    """A matching record, like `api.gateway.lookup.FoundRecord`. `position` sorts records in order of creation."""
 
     position: bytes
     key: str
@@ -46,7 +46,7 @@ class PageOfArchive(NamedTuple):
 
 
 class ArchiveLookup:
-    """What the command asks of a gateway's client, from an archive."""
+    """Offers the search methods of a gateway client, but reads an archive."""
 
     def __init__(self, directory: Path, policy_path: Path, state: ArchivedState, first_entries: Held[bytes]) -> None:
         self._directory = directory
@@ -56,19 +56,19 @@ class ArchiveLookup:
         self._mentioning: dict[str, dict[Mention, list[FoundInArchive]]] = {}
 
     def find(self, identifier: str, *, kind: str = "", page_items: int = 100) -> Iterator[dict[str, Any]]:
-        """Every record that an identifier belongs to, newest first; its kind guessed if not said."""
+        """Yield every record that an identifier belongs to, newest first. Without `kind`, the kind is detected."""
         try:
             questions = parse_queries({kind: identifier} if kind else {}, "" if kind else identifier)
         except Problem as problem:
             stop(problem.detail, EXIT_MISUSE)
         at: LookupPosition | None = LookupPosition()
         while at is not None:
-            page = asyncio.run(look_up(_Files(self), _Everything(), _READER, questions, at, page_items))
+            page = asyncio.run(look_up(_ArchiveSource(self), _UnrestrictedAccess(), _READER, questions, at, page_items))
             yield from page.found
             at = page.next
 
     def certificate(self, mrn: str) -> bytes:
-        """The certificate of a crossing, verified."""
+        """Build and verify the crossing certificate of a movement."""
         from comity.api.certificates.builder import certificate_of_archive
 
         return certificate_of_archive(self._directory, read_policy(self._policy_path), mrn)
@@ -89,13 +89,13 @@ class ArchiveLookup:
         return FoundInArchive(first + key.encode(), key, int.from_bytes(first, "big"), last_entry)
 
     def _mentions_of(self, text: str) -> dict[Mention, list[FoundInArchive]]:
-        """By kind of identifier, the records whose statements mention this text, oldest first."""
+        """Return the records whose statements mention this text, by kind of identifier, oldest first."""
         found: dict[Mention, dict[str, int]] = {}
-        spelled = text.encode()  # as it stands in a statement
+        encoded = text.encode()  # the bytes that a statement would contain
 
         def look(entries: Iterable[bytes], size: int) -> None:
             for index, raw in enumerate(entries):
-                if index >= self._state.size or raw[:1] != _STATEMENT_TAG or spelled not in raw:
+                if index >= self._state.size or raw[:1] != _STATEMENT_TAG or encoded not in raw:
                     continue
                 statement = parse_statement(raw)
                 key = f"{statement.kind.partition('.')[0]}/{statement.sub}"
@@ -107,8 +107,8 @@ class ArchiveLookup:
         return {each: sorted(self._row(*row) for row in rows.items()) for each, rows in found.items()}
 
 
-class _Files:
-    """An archive in the place of validators."""
+class _ArchiveSource:
+    """Adapts an archive to the interface through which the lookup queries validators."""
 
     def __init__(self, archive: ArchiveLookup) -> None:
         self._archive = archive
@@ -120,8 +120,8 @@ class _Files:
         return {key: raw for key in keys if (raw := self._archive.record(key)) is not None}
 
 
-class _Everything:
-    """Who has an archive has all that is in it."""
+class _UnrestrictedAccess:
+    """Access rules for an archive: its holder may see every record."""
 
     async def may_see_declaration(self, principal: Principal, ucr: str) -> bool:
         return principal.sees_all
@@ -135,7 +135,7 @@ class _Everything:
 
 @contextmanager
 def open_archive(directory: Path, policy_path: Path) -> Iterator[ArchiveLookup]:
-    """An archive that holds; ends the command if it does not."""
+    """Verify and execute an archive, and yield a lookup over it. Exit with an error if the archive is invalid."""
     scratch = Scratch()
     first_entries: Held[bytes] = Held(scratch, b"f", MAX_HELD_SUBJECTS, bytes, bytes)
 

@@ -1,6 +1,6 @@
-"""The command `comity audit`: checks a whole archive offline, and shows or writes the report.
+"""The command `comity audit`: checks a complete archive offline, and prints or writes the report.
 
-Does not: contain the checks. They are in `ledger.audit`. The light install is enough.
+The checks themselves are in `ledger.audit`. The light install is enough.
 """
 
 from __future__ import annotations
@@ -36,27 +36,33 @@ _folder = click.Path(path_type=Path, file_okay=False)
     "--jobs",
     type=click.IntRange(1, 64),
     default=lambda: os.cpu_count() or 1,
-    show_default="one a core",
-    help="Processes that check signatures and hashes; with --states they execute as well.",
+    show_default="one per core",
+    help="Number of processes that check signatures and hashes; with --states they also execute blocks.",
 )
 @click.option("--dask", "dask", metavar="ADDRESS", help="Check signatures and hashes on this Dask cluster instead.")
 @click.option(
-    "--since", "since_path", type=_file, help="Continue from an earlier audit: the file that it wrote with --save."
+    "--since", "since_path", type=_file, help="Resume an earlier audit from the file that it wrote with --save."
 )
-@click.option("--save", "save_path", type=_file, help="If there is no fault, write this file for the next audit.")
+@click.option(
+    "--save",
+    "save_path",
+    type=_file,
+    help="If no fault is found, write this file so that the next audit can resume from it.",
+)
 @click.option(
     "--states",
     "states_path",
     metavar="FOLDER",
     type=_folder,
-    help="Execute parts of the log in parallel, from the states in this folder. The first audit writes them.",
+    help="Execute parts of the log in parallel, starting from the states saved in this folder. The first audit "
+    "saves them.",
 )
 @click.option("--html", "html_path", type=_file, help="Write the report as an HTML page, to read or print.")
 @click.option(
     "--evidence",
     "evidence_path",
     type=_folder,
-    help="Write a bundle of evidence for each fault that proves something against a signer.",
+    help="Folder in which to write an evidence bundle for each fault that proves a signer's misbehaviour.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the report as JSON.")
 def audit(
@@ -72,12 +78,12 @@ def audit(
     evidence_path: Path | None,
     as_json: bool,
 ) -> None:
-    """Audit a whole archive offline: every hash, signature and block record, and every block executed again.
+    """Audit a complete archive offline: check every hash, signature and block record, and re-execute every block.
 
-    It reports all faults, each with its entry or file. Keep the file that --save writes as safe as the policy file:
-    an audit with --since does not read the earlier entries again, because that file says that they had no fault.
+    The report lists all faults, each with its entry or file. Protect the file that --save writes as you protect the
+    policy file: an audit with --since trusts it, and does not read the earlier entries again.
 
-    Exit status: 0 everything holds, 1 it does not, 2 misuse, 3 a file cannot be read or written.
+    Exit status: 0 the archive is valid, 1 it is invalid, 2 usage error, 3 a file cannot be read or written.
     """
     from comity.contracts.queries.audit_figures import Figures
     from comity.contracts.replay import ContractReplay
@@ -93,18 +99,18 @@ def audit(
         stop(f"{directory}: is not an archive: expected `checkpoint`, `policy` and `tile` in it", EXIT_UNAVAILABLE)
     program = this_program()
     policy, *earlier = _policies(policy, directory, genesis_path)
-    since = None if since_path is None else _since(since_path, program, [policy, *earlier])
+    since = None if since_path is None else _load_saved_audit(since_path, program, [policy, *earlier])
     if since_path is not None and states_path is not None:
-        stop("--since continues an earlier audit, --states executes everything again: give only one", EXIT_MISUSE)
+        stop("--since resumes an earlier audit and --states re-executes everything: give only one", EXIT_MISUSE)
     for path in (save_path, html_path):
-        if path is not None and not path.parent.is_dir():  # known now, not after the hours that it may take
+        if path is not None and not path.parent.is_dir():  # fail now, not after hours of auditing
             stop(f"{path}: there is no folder {path.parent}", EXIT_UNAVAILABLE)
-    kept = None if states_path is None else _kept_states(states_path, directory)
+    kept = None if states_path is None else _open_state_folder(states_path, directory)
     unwritten: list[str] = []
     saved = True
     figures = None if html_path is None else Figures()
     try:
-        with _spread(dask) as spread, progress_bar("entries") as progress:
+        with _dask_cluster(dask) as spread, progress_bar("entries") as progress:
             report = audit_archive(
                 directory,
                 policy,
@@ -125,10 +131,10 @@ def audit(
         report, saved = error.report, False
         unwritten.append(f"{save_path}: {error.strerror}")
     if kept is not None and kept.unwritten is not None:
-        unwritten.append(f"{kept.unwritten.filename or states_path}: {kept.unwritten.strerror}: no states are kept")
+        unwritten.append(f"{kept.unwritten.filename or states_path}: {kept.unwritten.strerror}: no states were saved")
     if kept is not None and kept.written:
-        # Not with the report, which is the same with and without states.
-        click.echo(f"{states_path}: states for the next audit", err=True)
+        # Printed on standard error, so that the report is the same with and without --states.
+        click.echo(f"{states_path}: saved the states for the next audit", err=True)
     bundles = []
     if evidence_path is not None:
         bundles = _write_evidence(evidence_path, directory, policy, report, since, unwritten)
@@ -147,8 +153,10 @@ def audit(
         for line in bundles:
             click.echo(f"evidence: {line}")
         if save_path is not None and saved:
-            said = "what the next audit needs" if report.holds else "nothing was saved, as there are faults"
-            click.echo(f"{save_path}: {said}")
+            outcome = (
+                "saved for the next audit" if report.holds else "nothing was saved, because the audit found faults"
+            )
+            click.echo(f"{save_path}: {outcome}")
     for line in unwritten:
         click.echo(f"error: {line}", err=True)
     held = EXIT_UNAVAILABLE if unwritten else EXIT_HOLDS
@@ -156,10 +164,10 @@ def audit(
 
 
 def _policies(policy: bytes, directory: Path, genesis_path: Path | None) -> list[bytes]:
-    """The one to audit under, then those that an earlier audit may have had.
+    """Return the policy to audit under, followed by those that an earlier audit may have used.
 
-    With a genesis record the first is of who cosigned the archive, by the changes that it brings. Where those lead
-    nowhere, the audit says what does not hold.
+    With a genesis record, the first policy names the validators that cosigned the archive, derived from the archive's
+    membership changes. If those changes are invalid, the given policy is used and the audit reports the faults.
     """
     from comity.ledger.archive.export import CHECKPOINT, MEMBERSHIP
     from comity.ledger.errors import LedgerError
@@ -172,7 +180,7 @@ def _policies(policy: bytes, directory: Path, genesis_path: Path | None) -> list
     try:
         genesis = Genesis.decode(read_small_file(genesis_path))
     except LedgerError as error:
-        stop(f"{genesis_path}: is no genesis record: {error}", EXIT_MISUSE)
+        stop(f"{genesis_path}: is not a genesis record: {error}", EXIT_MISUSE)
     try:
         changes = split_chain(read_small_file(directory / MEMBERSHIP)) if (directory / MEMBERSHIP).exists() else []
         known = succeeding_policies(policy, genesis, changes)
@@ -183,7 +191,7 @@ def _policies(policy: bytes, directory: Path, genesis_path: Path | None) -> list
 
 
 def this_program() -> str:
-    """The release, and what its rules really are: a digest of the modules that read, check and execute."""
+    """Identify this program by its release and a digest of the modules that parse, check and execute entries."""
     from importlib.metadata import version
 
     from comity import contracts, ledger
@@ -196,8 +204,8 @@ def this_program() -> str:
     return f"comity {version('comity')} {digest.hexdigest()[:32]}"
 
 
-def _since(path: Path, program: str, policies: Sequence[bytes]) -> SavedAudit:
-    """What an earlier audit left, under one of these policies."""
+def _load_saved_audit(path: Path, program: str, policies: Sequence[bytes]) -> SavedAudit:
+    """Load the saved result of an earlier audit, which must have used this program and one of these policies."""
     from comity.ledger.audit.saved_audit import SavedAudit
     from comity.ledger.errors import Malformed, Misuse
     from comity.ledger.tlog.policy import policy_digest
@@ -213,12 +221,15 @@ def _since(path: Path, program: str, policies: Sequence[bytes]) -> SavedAudit:
     return since
 
 
-def _kept_states(folder: Path, archive: Path) -> KeptStates:
+def _open_state_folder(folder: Path, archive: Path) -> KeptStates:
     from comity.ledger.audit.saved_states import KeptStates
     from comity.ledger.errors import Misuse
 
     if folder.resolve().is_relative_to(archive.resolve()):
-        stop(f"{folder} is in the archive, where nothing else may be: name a folder beside it", EXIT_MISUSE)
+        stop(
+            f"{folder} is inside the archive, which must contain no other files: choose a folder outside it",
+            EXIT_MISUSE,
+        )
     try:
         return KeptStates(folder, lambda said: click.echo(plain(said), err=True))
     except Misuse as error:
@@ -228,7 +239,7 @@ def _kept_states(folder: Path, archive: Path) -> KeptStates:
 
 
 @contextmanager
-def _spread(address: str | None) -> Iterator[Spread | None]:
+def _dask_cluster(address: str | None) -> Iterator[Spread | None]:
     if address is None:
         yield None
         return
@@ -242,7 +253,7 @@ def _spread(address: str | None) -> Iterator[Spread | None]:
 
 
 def _write(path: Path, data: bytes, unwritten: list[str]) -> bool:
-    """Whether the file was written: the report is told whatever becomes of it."""
+    """Write a file and return whether that succeeded. Errors go to `unwritten`, so the report is still printed."""
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_bytes(data)
@@ -255,7 +266,7 @@ def _write(path: Path, data: bytes, unwritten: list[str]) -> bool:
 def _write_evidence(
     folder: Path, directory: Path, policy: bytes, report: AuditReport, since: SavedAudit | None, unwritten: list[str]
 ) -> list[str]:
-    """The bundles that the faults come to, each to a file named by its id."""
+    """Write an evidence bundle, named by its id, for each provable fault. Return one line of text for each file."""
     from comity.ledger.audit.archive_tree import ArchiveTree
     from comity.ledger.errors import LedgerError
     from comity.ledger.evidence.builder import conflicting_heads, evidence_in_archive
@@ -264,14 +275,14 @@ def _write_evidence(
 
     found = [] if report.holds else list(evidence_in_archive(directory, policy, report))
     if since is not None:
-        # The checkpoint that was audited before, and the one of this archive: both were final.
+        # Compare the checkpoint of the earlier audit with that of this archive: both were final.
         try:
             tree = ArchiveTree(directory)
             conflict = conflicting_heads(SignedHead(since.header.note), SignedHead(tree.note), tree)
             if conflict is not None and check_evidence([policy], conflict.encode()).holds:
                 found.append(conflict)
         except LedgerError:
-            pass  # the archive cannot be read as far as that: the report says why
+            pass  # the archive cannot be read that far; the report gives the reason
     written = []
     for each in found:
         path = folder / f"{each.id}{SUFFIX}"
@@ -296,15 +307,15 @@ def _print(directory: Path, report: Any) -> None:
         click.echo(f"  cosigned by {signed_text(name, at_s)}")
     enough = all(fault.check is not Check.QUORUM for fault in report.faults)
     for name in report.missing:
-        click.echo(f"  not cosigned by {name}{': the policy holds without it' if enough else ''}")
+        click.echo(f"  not cosigned by {name}{': the policy is satisfied without it' if enough else ''}")
     for held in report.log_keys:
         click.echo(f"  log key of {held}")
     if report.further_cosigners is not None:
-        click.echo(f"  further cosigners agreed on: {plain(str(report.further_cosigners))}")
+        click.echo(f"  agreed extra cosigners: {plain(str(report.further_cosigners))}")
     for number in report.membership_undecided:
         steps = ", ".join(report.membership[number - 1])
         click.echo(
-            f"  membership change {number} ({steps}): holds by its signatures; no proposal on the log decided it"
+            f"  membership change {number} ({steps}): its signatures are valid, but no proposal on the log decided it"
         )
     for remark in report.remarks:
         click.echo(f"  remark: {plain(remark)}")
@@ -315,7 +326,7 @@ def _print(directory: Path, report: Any) -> None:
     for fault in report.faults:
         click.echo(f"fault: {plain(str(fault))}")
     if any(fault.check is Check.QUORUM for fault in report.faults):
-        click.echo(f"{renewal('the policy file')}; or give the audit --genesis")
+        click.echo(f"{renewal('the policy file')}; or run the audit with --genesis")
     for check, count in report.uncounted.items():
         click.echo(f"fault: check {int(check)}: {count} more")
     if report.not_comparable_from is not None:

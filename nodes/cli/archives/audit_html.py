@@ -1,9 +1,8 @@
-"""The report of an audit as one page of HTML: for people, to read and to print; no script, no outside request.
+"""Renders an audit report as one HTML page for reading and printing, without scripts or external requests.
 
-Promises: whatever stands in an archive is text here and nothing else: the page is built as a tree, never from strings,
-and its own policy forbids it scripts and requests. The same report gives the same bytes.
-
-Does not: say more than the report does; `comity audit --json` has all of it for programs.
+Text from an archive can never become markup: the page is built as an element tree, and its content security policy
+forbids scripts and requests. The same report always gives the same bytes. Programs should use `comity audit --json`,
+which has the complete report.
 """
 
 from __future__ import annotations
@@ -56,7 +55,7 @@ svg text { font: 11px "Segoe UI", Arial, sans-serif; fill: #5d6d7e; } tr { break
 
 @dataclass(frozen=True, slots=True)
 class Heading:
-    """What the report itself does not say: which archive, whose policy, which program."""
+    """The page's header data that is not in the report: the archive, the policy and the program."""
 
     archive: str
     policy: str
@@ -65,7 +64,7 @@ class Heading:
 
 
 def audit_page(report: AuditReport, figures: Figures, heading: Heading) -> bytes:
-    """The page."""
+    """Render the report and its charts as an HTML document."""
     page = Element("html", lang="en")
     head = SubElement(page, "head")
     SubElement(head, "meta", charset="utf-8")
@@ -82,16 +81,16 @@ def audit_page(report: AuditReport, figures: Figures, heading: Heading) -> bytes
     _volumes(body, figures)
     _dwell(body, figures)
     if report.before:
-        only = "Both are of the entries that this audit read, without those of passages that began before them."
+        only = "Both sections cover only the entries that this audit read, and omit passages that began earlier."
         _text(body, "p", only, kind="soft")
     _faults(body, report)
     _not_checked(body, report)
-    spelled: bytes = tostring(page, encoding="utf-8", method="html", short_empty_elements=False)
-    return b"<!doctype html>\n" + spelled + b"\n"
+    document: bytes = tostring(page, encoding="utf-8", method="html", short_empty_elements=False)
+    return b"<!doctype html>\n" + document + b"\n"
 
 
 def _text(parent: Element, tag: str, text: str, **attributes: str) -> Element:
-    """An element with text, in which nothing is markup. `kind` is its class."""
+    """Add a child element with escaped text. The attribute `kind` becomes its CSS class."""
     if "kind" in attributes:
         attributes["class"] = attributes.pop("kind")
     element = SubElement(parent, tag, attributes)
@@ -100,7 +99,7 @@ def _text(parent: Element, tag: str, text: str, **attributes: str) -> Element:
 
 
 def _table(parent: Element, titles: Sequence[str], rows: Sequence[Sequence[tuple[str, str]]]) -> None:
-    """Rows of (text, class)."""
+    """Add a table. Each cell is a pair of text and CSS class."""
     table = SubElement(parent, "table")
     if titles:
         line = SubElement(SubElement(table, "thead"), "tr")
@@ -137,13 +136,13 @@ def _verdict(body: Element, report: AuditReport, heading: Heading) -> None:
     _text(body, "h1", "Audit of a ledger archive")
     _text(body, "p", f"{report.origin or 'origin unknown'} · {heading.archive}", kind="soft")
     box = SubElement(body, "div", {"class": "verdict" if report.holds else "verdict bad"})
-    _text(box, "strong", "Everything holds." if report.holds else "It does not hold.")
+    _text(box, "strong", "The archive is valid." if report.holds else "The archive is invalid.")
     faults = _count_of_faults(report)
-    found = "No fault was found." if not faults else f"Faults that were found: {_number(faults)}, listed below."
+    found = "No fault was found." if not faults else f"Faults found: {_number(faults)}, listed below."
     size = (
         f"{_number(report.size)} entries: {_number(report.statements)} statements in {_number(report.blocks)} blocks."
     )
-    compared = f"Executed again and compared up to block {_number(report.height_compared)}."
+    compared = f"Re-executed and compared up to block {_number(report.height_compared)}."
     _text(box, "p", f"{found} {size} {compared}")
     if report.not_comparable_from is not None:
         because = f"From entry {_number(report.not_comparable_from)} on, execution could not be compared: "
@@ -171,29 +170,29 @@ def _checks(body: Element, report: AuditReport) -> None:
         rows.append([(str(int(check)), "number"), (f"{sentence}.", ""), verdict])
     _table(body, (), rows)
     if report.remarks:
-        _text(body, "p", "No fault, and for a person to judge:")
+        _text(body, "p", "These findings are not faults, but a person should review them:")
         items = SubElement(body, "ul")
         for remark in report.remarks:
             _text(items, "li", f"{remark}.")
 
 
 def _signers(body: Element, report: AuditReport) -> None:
-    _text(body, "h2", "By whom it was signed")
+    _text(body, "h2", "Signers")
     rows = [
-        [(name, ""), (_time(at_s) if at_s else "it does not say", ""), ("cosigned", "good")]
+        [(name, ""), (_time(at_s) if at_s else "no time given", ""), ("cosigned", "good")]
         for name, at_s in report.signed.items()
     ]
     rows += [[(name, ""), ("", ""), ("did not cosign", "soft")] for name in report.missing]
-    _table(body, ("Validator", "When, by its own clock", ""), rows)
+    _table(body, ("Validator", "Time by its own clock", ""), rows)
     if report.log_keys:
-        _text(body, "p", "Log keys that the log has given its authorities:", kind="soft")
+        _text(body, "p", "Log keys of the authorities, as recorded on the log:", kind="soft")
         _table(body, (), [[(str(each), "code")] for each in report.log_keys])
     if report.further_cosigners is not None:
-        _text(body, "p", f"Both authorities have agreed on further cosigners: {report.further_cosigners}", kind="soft")
+        _text(body, "p", f"Both authorities have agreed on extra cosigners: {report.further_cosigners}", kind="soft")
 
 
 def _membership(body: Element, report: AuditReport) -> None:
-    _text(body, "h2", "Who belonged to it")
+    _text(body, "h2", "Membership")
     if not report.membership and report.verdict(Check.GENESIS) is not Verdict.HOLDS:
         _text(body, "p", f"Not established: see check {int(Check.GENESIS)}.")
         return
@@ -211,9 +210,7 @@ def _membership(body: Element, report: AuditReport) -> None:
     ]
     _table(body, ("No.", "Change"), rows)
     if len(report.membership) > MAX_SHOWN_CHANGES:
-        _text(
-            body, "p", f"{len(report.membership) - MAX_SHOWN_CHANGES} further changes are in the archive.", kind="soft"
-        )
+        _text(body, "p", f"{len(report.membership) - MAX_SHOWN_CHANGES} more changes are in the archive.", kind="soft")
 
 
 def _faults(body: Element, report: AuditReport) -> None:
@@ -230,15 +227,15 @@ def _faults(body: Element, report: AuditReport) -> None:
     _table(body, ("Check", "Entry", "File", "What"), rows)
     more = _count_of_faults(report) - len(rows)
     if more:
-        _text(body, "p", f"{_number(more)} further faults: see the report in JSON.", kind="soft")
+        _text(body, "p", f"{_number(more)} more faults: see the JSON report.", kind="soft")
 
 
 def _not_checked(body: Element, report: AuditReport) -> None:
-    _text(body, "h2", "What no audit of an archive can tell")
+    _text(body, "h2", "What an audit of an archive cannot show")
     items = SubElement(body, "ul")
-    lines = ["whether there is a newer checkpoint", "what never came onto the log"]
+    lines = ["whether there is a newer checkpoint", "whether a statement was kept off the log"]
     if report.before:
-        lines.append("whether the earlier audit was done as its file says: that file is the auditor's own")
+        lines.append("whether the earlier audit really ran as its saved file states: that file is the auditor's own")
     for line in lines:
         _text(items, "li", line)
 
@@ -247,11 +244,11 @@ def _not_checked(body: Element, report: AuditReport) -> None:
 
 
 def _volumes(body: Element, figures: Figures) -> None:
-    _text(body, "h2", "Statements a day")
+    _text(body, "h2", "Statements per day")
     present = sorted(figures.days)
     days = _grouped(present)
     if not days:
-        _text(body, "p", "None in what was read.", kind="soft")
+        _text(body, "p", "The audited entries contain no statements.", kind="soft")
         return
     totals: dict[str, int] = {}
     for counts in figures.days.values():
@@ -275,7 +272,7 @@ def _volumes(body: Element, figures: Figures) -> None:
 def _dwell(body: Element, figures: Figures) -> None:
     _text(body, "h2", "How long passages took")
     if not any(figures.times[name] for name in INTERVALS):
-        _text(body, "p", "No interval of a passage ended in what was read.", kind="soft")
+        _text(body, "p", "No interval of a passage ended in the audited entries.", kind="soft")
         return
     rows = []
     for name in INTERVALS:
@@ -283,11 +280,11 @@ def _dwell(body: Element, figures: Figures) -> None:
         if times.count:
             middle, late = _duration(times.percentile_ms(50)), _duration(times.percentile_ms(95))
             rows.append([(name, ""), (_number(times.count), "number"), (middle, "number"), (late, "number")])
-    _table(body, ("Interval", "How many", "Half within", "95 % within"), rows)
+    _table(body, ("Interval", "Count", "Median", "95th percentile"), rows)
     _text(
         body,
         "p",
-        "To three per cent; comity dwell gives each post exactly. What begins and ends each: dwell-times.md.",
+        "Accurate to three per cent. comity dwell gives exact figures for each post; dwell-times.md defines the intervals.",
         kind="soft",
     )
     for name in INTERVALS:
@@ -297,17 +294,20 @@ def _dwell(body: Element, figures: Figures) -> None:
             points = [(_date(day), days[day].percentile_ms(50), days[day].percentile_ms(95)) for day in shown]
             figure = SubElement(body, "figure")
             _line_chart(figure, points)
-            caption = _text(figure, "figcaption", f"{name}, a day: ")
-            for colour, text in ((COLOURS[0], "half within"), (COLOURS[1], "95 % within")):
+            caption = _text(figure, "figcaption", f"{name}, per day: ")
+            for colour, text in ((COLOURS[0], "median"), (COLOURS[1], "95th percentile")):
                 SubElement(caption, "span", {"class": "key", "style": f"background:{colour}"}).tail = text
     if figures.forgotten:
         _text(
-            body, "p", f"{_number(figures.forgotten)} passages that were under way for long are left out.", kind="soft"
+            body,
+            "p",
+            f"{_number(figures.forgotten)} passages are omitted because they stayed open too long.",
+            kind="soft",
         )
 
 
 def _grouped(days: Sequence[int]) -> list[range]:
-    """At most `MAX_BARS` runs of days, all of one length but the last, from the first day to the last."""
+    """Split the span from the first to the last day into at most `MAX_BARS` ranges. Only the last may be shorter."""
     if not days:
         return []
     end = days[-1] + 1
@@ -340,7 +340,7 @@ def _chart(figure: Element, what: str) -> Element:
 
 
 def _scale(svg: Element, highest: int, labels: Sequence[str], *, duration: bool) -> None:
-    """Grid, numbers to the left, first and last day below."""
+    """Draw the grid, the value labels on the left, and the first and last day below."""
     base = CHART_HEIGHT - BOTTOM
     for part in range(5):
         y = base - (base - TOP) * part // 4
@@ -353,8 +353,8 @@ def _scale(svg: Element, highest: int, labels: Sequence[str], *, duration: bool)
             _text(svg, "text", label, **{"x": str(x), "y": str(CHART_HEIGHT - 8), "text-anchor": anchor})
 
 
-def _nice(highest: int) -> int:
-    """A round number not below, that quarters well."""
+def _axis_maximum(highest: int) -> int:
+    """Round a chart's maximum up to a round number that is divisible by four."""
     step = 4
     while step < highest:
         for factor in (1, 2, 3, 5):
@@ -365,8 +365,8 @@ def _nice(highest: int) -> int:
 
 
 def _bar_chart(figure: Element, bars: Sequence[tuple[str, Sequence[int]]], colours: Sequence[str], what: str) -> None:
-    svg = _chart(figure, f"{what} a day")
-    highest = _nice(max(sum(values) for _, values in bars))
+    svg = _chart(figure, f"{what} per day")
+    highest = _axis_maximum(max(sum(values) for _, values in bars))
     _scale(svg, highest, [label for label, _ in bars], duration=False)
     base, room = CHART_HEIGHT - BOTTOM, CHART_WIDTH - LEFT
     for number, (label, values) in enumerate(bars):
@@ -389,7 +389,7 @@ def _bar_chart(figure: Element, bars: Sequence[tuple[str, Sequence[int]]], colou
 
 
 def _line_chart(figure: Element, points: Sequence[tuple[str, int, int]]) -> None:
-    svg = _chart(figure, "times a day")
+    svg = _chart(figure, "times per day")
     highest = max(1000, *(late for _, _, late in points))
     _scale(svg, highest, [label for label, _, _ in points], duration=True)
     base, room = CHART_HEIGHT - BOTTOM, CHART_WIDTH - LEFT

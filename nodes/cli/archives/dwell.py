@@ -1,4 +1,4 @@
-"""`comity dwell`: dwell and queue times from an archive, offline, the same figures that the gateways give."""
+"""The command `comity dwell`: computes dwell and queue times from an archive, with the same results as a gateway."""
 
 from __future__ import annotations
 
@@ -22,10 +22,13 @@ from comity.nodes.exit_status import EXIT_MISUSE
     "--utc-offset-min",
     type=click.IntRange(-12 * 60, 14 * 60),
     default=0,
-    help="How many minutes days begin before those of UTC: 300 in Kazakhstan, 480 in China. Otherwise: UTC days.",
+    help="Offset of local time from UTC in minutes, which sets when days begin: 300 in Kazakhstan, 480 in China. "
+    "Default: 0.",
 )
-@click.option("--size", type=click.IntRange(1), help="Read only so many entries, to compare with a smaller archive.")
-@click.option("--json", "as_json", is_flag=True, help="Print what a gateway answers for the same size and days.")
+@click.option("--size", type=click.IntRange(1), help="Read only this many entries, to compare with a smaller archive.")
+@click.option(
+    "--json", "as_json", is_flag=True, help="Print the JSON that a gateway returns for the same size and days."
+)
 def dwell_command(
     directory: Path,
     policy_path: Path,
@@ -39,9 +42,9 @@ def dwell_command(
     """Show how long passages took at each post and side, from an archive alone.
 
     Every entry is hashed and compared with the checkpoint that both authorities cosigned; `comity audit` checks the
-    rest. docs/dwell-times.md says what each interval begins and ends with.
+    rest. docs/dwell-times.md defines the intervals.
 
-    Exit status: 0 shown, 1 the archive does not hold, 2 misuse, 3 a file cannot be read.
+    Exit status: 0 success, 1 the archive is invalid, 2 usage error, 3 a file cannot be read.
     """
     from comity.contracts.kernel.identifiers import IdentifierError
     from comity.contracts.queries import dwell
@@ -74,7 +77,7 @@ def _days(
     if first is None and last is None:
         return dwell.days_before(last_time_ms, utc_offset_min)
     if first is None or last is None:
-        stop("--from and --to go together", EXIT_MISUSE)
+        stop("--from and --to must be given together", EXIT_MISUSE)
     days = (last - first).days + 1
     if not 1 <= days <= dwell.MAX_DAYS:
         stop(f"days: expected 1 to {dwell.MAX_DAYS}, got {days}", EXIT_MISUSE)
@@ -93,13 +96,13 @@ def _print(shown: dict[str, Any]) -> None:
     )
     for each in shown["figures"]:
         for day, row in (("all", each["all"]), *((row["day"], row) for row in each["days"])):
-            times = "".join(f"{_shown_time(row[name]):>12}" for name in ("p50_ms", "p95_ms", "max_ms"))
+            times = "".join(f"{_format_duration(row[name]):>12}" for name in ("p50_ms", "p95_ms", "max_ms"))
             head = f"{each['post']:<20} {each['side']:<12} {each['interval']:<10}"
             click.echo(f"{head} {day:<11}{row['count']:>7}{times}")
 
 
-def _shown_time(time_ms: int) -> str:
-    """`2:26:00`, or seconds with their thousandths below a minute."""
+def _format_duration(time_ms: int) -> str:
+    """Format a duration as `2:26:00`, or as seconds with three decimals if it is below a minute."""
     if time_ms < 60_000:
         return f"{time_ms // 1000}.{time_ms % 1000:03} s"
     minutes, seconds = divmod(time_ms // 1000, 60)

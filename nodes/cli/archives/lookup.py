@@ -1,6 +1,6 @@
 """The command `comity find`: finds the declarations and movements that an identifier belongs to.
 
-It asks a gateway, which shows what the participant may see, or reads an archive, which has everything.
+It queries a gateway, which returns only what the participant may see, or reads an archive, which has everything.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from comity.api.client.http import Client
     from comity.nodes.cli.archives.archive_lookup import ArchiveLookup
 
-# As in api.gateway.lookup.INDEX_KINDS, which the light install does not have; tests hold the two against each other.
+# A copy of the gateway's list in api.gateway.lookup, which the light install cannot import. A test compares the two.
 KINDS = ("ucr", "number", "kz_number", "cn_number", "mrn", "container", "seal", "vehicle", "truck", "participant")
 MAX_FOUND = 100_000
 _DAY_MS = 86_400_000
@@ -41,26 +41,26 @@ _DAY_MS = 86_400_000
 @click.option(
     "--archive",
     type=click.Path(path_type=Path, file_okay=False),
-    help="Look in this archive, offline, instead of asking a gateway. Needs --policy.",
+    help="Search this archive offline instead of querying a gateway. Needs --policy.",
 )
 @click.option(
     "--policy",
     "policy_path",
     type=click.Path(path_type=Path, dir_okay=False),
-    help="With --archive: policy file, the keys that you trust.",
+    help="With --archive: the policy file with the keys that you trust.",
 )
-@click.option("--kind", type=click.Choice(KINDS), help="The kind of IDENTIFIER, if the command should not guess it.")
+@click.option("--kind", type=click.Choice(KINDS), help="The kind of IDENTIFIER. Detected if not given.")
 @click.option(
-    "--limit", type=click.IntRange(1, MAX_FOUND), default=100, show_default=True, help="Show at most so many."
+    "--limit", type=click.IntRange(1, MAX_FOUND), default=100, show_default=True, help="Maximum number of results."
 )
-@click.option("--from", "first", type=DAY, help="Leave out what had ended before this day (UTC).")
-@click.option("--to", "last", type=DAY, help="Only what had begun by the end of this day (UTC).")
+@click.option("--from", "first", type=DAY, help="Omit records that ended before this day (UTC).")
+@click.option("--to", "last", type=DAY, help="Omit records that began after this day (UTC).")
 @click.option(
     "--out",
     type=click.Path(path_type=Path, file_okay=False),
-    help="Put the certificate of each movement found into this folder.",
+    help="Write the crossing certificate of each movement found to this folder.",
 )
-@click.option("--json", "as_json", is_flag=True, help="Print what was found as JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print the results as JSON.")
 def find(
     identifier: str,
     gateway: str | None,
@@ -78,14 +78,14 @@ def find(
     """Find the declarations and movements that IDENTIFIER belongs to, newest first.
 
     IDENTIFIER is a UCR, a declaration number of either country, an MRN, a container, a seal, a vehicle (CC/PLATE or
-    fleet/ID) or a participant. Over a gateway the command finds only what that participant (--as) may see. In an
+    fleet/ID) or a participant. Through a gateway, the command finds only what your participant (--as) may see. In an
     archive it finds everything: it first compares every entry with the checkpoint that both authorities cosigned, and
-    executes every block again.
+    re-executes every block.
 
-    Exit status: 0 found, 1 nothing found that you may see, the gateway refused, or the archive does not hold, 2 misuse,
-    3 not available.
+    Exit status: 0 found; 1 nothing that you may see was found, the gateway refused, or the archive is invalid; 2 usage
+    error; 3 the gateway or a file is unavailable.
     """
-    with _opened(gateway, participant_id, key, archive, policy_path) as source:
+    with _open_source(gateway, participant_id, key, archive, policy_path) as source:
         every = source.find(identifier, kind=kind or "", page_items=min(limit, 100))
         found = list(islice(_within(every, first, last), limit + 1))
         more = len(found) > limit
@@ -102,7 +102,7 @@ def find(
         for each in found:
             _print(each)
         if more:
-            click.echo(f"there are more than {limit}: ask for more with --limit")
+            click.echo(f"there are more than {limit} results: raise --limit to see them")
         if not found:
             where = f"that {participant_id} may see" if archive is None else f"in {archive}"
             click.echo(f"nothing {where} mentions {identifier}", err=True)
@@ -110,19 +110,19 @@ def find(
 
 
 @contextmanager
-def _opened(
+def _open_source(
     gateway: str | None,
     participant_id: str | None,
     key: KeyPlace | None,
     archive: Path | None,
     policy_path: Path | None,
 ) -> Iterator[Client | ArchiveLookup]:
-    """Whom to ask: a gateway or an archive."""
+    """Yield the source to search: a gateway client or an archive."""
     if (archive is None) == (gateway is None):
-        stop("expected --gateway or --archive, one of the two", EXIT_MISUSE)
+        stop("expected exactly one of --gateway and --archive", EXIT_MISUSE)
     if archive is not None:
         if participant_id is not None or key is not None:
-            stop("--as and --key go with --gateway: an archive is read offline", EXIT_MISUSE)
+            stop("--as and --key apply only to --gateway: an archive is read offline", EXIT_MISUSE)
         if policy_path is None:
             stop("--archive needs --policy: the keys that you trust", EXIT_MISUSE)
         from comity.nodes.cli.archives.archive_lookup import open_archive
@@ -131,9 +131,11 @@ def _opened(
             yield found
         return
     if policy_path is not None:
-        stop("--policy is only for --archive: the answer of a gateway is not verified", EXIT_MISUSE)
+        stop("--policy is only for --archive: a gateway's response is not verified", EXIT_MISUSE)
     if participant_id is None:
-        stop("say who you are with --as and --key: a gateway shows each participant only what it may see", EXIT_MISUSE)
+        stop(
+            "identify yourself with --as and --key: a gateway shows each participant only what it may see", EXIT_MISUSE
+        )
     with open_client(gateway or "", participant_id, key) as client:
         yield client
 
@@ -141,18 +143,18 @@ def _opened(
 def _within(
     found: Iterator[dict[str, Any]], first: datetime.datetime | None, last: datetime.datetime | None
 ) -> Iterator[dict[str, Any]]:
-    """Those that were under way on one of these days."""
+    """Yield the records that were in progress on any day from `first` to `last`."""
     from_ms = 0 if first is None else _ms(first)
     until_ms = None if last is None else _ms(last) + _DAY_MS
     for each in found:
-        began_ms, since_ms = each["began_ms"], each["since_ms"]  # none where a record says no time
-        over = since_ms is not None and since_ms < from_ms and _is_at_an_end(each)
+        began_ms, since_ms = each["began_ms"], each["since_ms"]  # None if the record has no such time
+        over = since_ms is not None and since_ms < from_ms and _is_in_final_state(each)
         ahead = began_ms is not None and until_ms is not None and began_ms >= until_ms
         if not over and not ahead:
             yield each
 
 
-def _is_at_an_end(each: dict[str, Any]) -> bool:
+def _is_in_final_state(each: dict[str, Any]) -> bool:
     contract = contract_of(each["contract"])
     return contract is not None and any(each["state"] in machine.ends for machine in contract.machines)
 
@@ -162,8 +164,8 @@ def _ms(day: datetime.datetime) -> int:
 
 
 def _times(each: dict[str, Any]) -> str:
-    told = [("from", each["began_ms"]), (f"{each['state']} since", each["since_ms"])]
-    return ", ".join(f"{what} {time_text(at_ms // 1000, SHORT)}" for what, at_ms in told if at_ms)
+    times = [("from", each["began_ms"]), (f"{each['state']} since", each["since_ms"])]
+    return ", ".join(f"{what} {time_text(at_ms // 1000, SHORT)}" for what, at_ms in times if at_ms)
 
 
 def _print(each: dict[str, Any]) -> None:

@@ -1,9 +1,8 @@
 """The command `comity mirror`: keeps an archive up to date from a gateway, and verifies what it adds.
 
-Promises: the archive is whole at every moment, also if the command is interrupted. If the gateway shows another
-history, the command ends, and keeps both checkpoints.
-
-Does not: check the signatures and the execution of statements. `comity audit` does.
+The archive is consistent at every moment, even if the command is interrupted. If the gateway serves a conflicting
+history, the command saves both checkpoints and exits. Signatures and execution of statements are checked by `comity
+audit`, not here.
 """
 
 from __future__ import annotations
@@ -39,7 +38,7 @@ if TYPE_CHECKING:
     from comity.api.client.http import Client
     from comity.ledger.archive.export import ExportReport
 
-# Between two attempts while nobody answers: doubled each time, up to this.
+# While the gateway is unreachable, the pause between retries doubles up to this limit.
 MAX_PAUSE_S = 300.0
 CONTRADICTION = ".contradiction"
 
@@ -58,7 +57,7 @@ CONTRADICTION = ".contradiction"
     show_default=True,
     help="Seconds between two requests.",
 )
-@click.option("--once", is_flag=True, help="Bring the archive up to date once, and end.")
+@click.option("--once", is_flag=True, help="Update the archive once, then exit.")
 @click.option("--json", "as_json", is_flag=True, help="Print a line of JSON for each checkpoint.")
 def mirror(
     directory: Path,
@@ -73,24 +72,24 @@ def mirror(
 ) -> None:
     """Keep the archive in DIRECTORY up to date from a gateway, until you stop it (SIGTERM, SIGINT, SIGHUP).
 
-    It adds a checkpoint only if it is final under the policy and continues the archive, and if every hash and entry
-    belongs to it. You can interrupt it at any time: the archive stays whole. `comity audit DIRECTORY` checks signatures
+    A checkpoint is added only if it is final under the policy, extends the archive, and matches every hash and entry.
+    You can interrupt the command at any time: the archive stays consistent. `comity audit DIRECTORY` checks signatures
     and execution of the statements.
 
-    With a trust file, the mirror follows changes of validators and keys by itself. With a plain policy file it ends
-    with exit status 1 at such a change, unless you have put a new file in its place; with --genesis it follows changes
-    of validators.
+    With a trust file, the mirror follows changes of validators and keys automatically. With a plain policy file it
+    exits with status 1 at such a change, unless you have replaced the file; with --genesis it follows changes of
+    validators.
 
-    If a gateway cannot be reached, the mirror asks again. If a gateway shows another history, the mirror ends with exit
-    status 1. It keeps both checkpoints, and evidence that `comity verify` accepts, in DIRECTORY.contradiction. Show
-    them to the other authority. Existing files are never overwritten.
+    If the gateway cannot be reached, the mirror retries. If the gateway serves a conflicting history, the mirror exits
+    with status 1. It saves both checkpoints, and evidence that `comity verify` accepts, in DIRECTORY.contradiction.
+    Show them to the other authority. Existing files are never overwritten.
 
-    Only authorities and auditors may read all entries: say who you are with --as and --key. Exit status: 0 stopped, or
-    up to date with --once; 1 what the gateway shows does not hold; 2 misuse; 3 not available (with --once, or the
-    disk).
+    Only authorities and auditors may read all entries: identify yourself with --as and --key. Exit status: 0 stopped,
+    or up to date with --once; 1 the gateway's data is invalid; 2 usage error; 3 the disk or, with --once, the gateway
+    is unavailable.
     """
     if participant_id is None:
-        stop("only authorities and auditors may read all entries: say who you are with --as and --key", EXIT_MISUSE)
+        stop("only authorities and auditors may read all entries: identify yourself with --as and --key", EXIT_MISUSE)
     with closing(_StopRequest()) as told:
         _Mirror(directory, gateway, policy_path, genesis_path, participant_id, key, as_json).run(told, every_s, once)
 
@@ -126,7 +125,7 @@ class _StopRequest:
 
 
 class _Stopped(Exception):
-    """Told to stop in the middle of a round."""
+    """A stop signal arrived during an update."""
 
 
 class _Mirror:
@@ -169,7 +168,7 @@ class _Mirror:
                 if once:
                     stop(f"{self._gateway}: {error}{whom_to_believe(error)}", EXIT_UNAVAILABLE)
                 if not failures:
-                    click.echo(f"{self._gateway}: {error}{whom_to_believe(error)}; asking again", err=True)
+                    click.echo(f"{self._gateway}: {error}{whom_to_believe(error)}; retrying", err=True)
                 failures += 1
                 told.wait(min(MAX_PAUSE_S, every_s * 2 ** min(failures - 1, 16)))
             except _Stopped:
@@ -182,7 +181,7 @@ class _Mirror:
         try:
             self._policy = followed(client, self._policy)
             note = self._final_note(client)
-        except http.NotFound as error:  # of a new network nothing may be final yet
+        except http.NotFound as error:  # a new network may have no final checkpoint yet
             raise http.Unavailable(error.code, error.document) from error
         except LedgerError as error:
             stop(f"{self._gateway}: {error}", EXIT_DOES_NOT_HOLD)
@@ -194,7 +193,7 @@ class _Mirror:
             done = self._export(client, note, changes, told)
         except Untrue as error:
             if error.code == "history_differs":
-                self._keep_contradiction(client, note, str(error))
+                self._save_contradiction(client, note, str(error))
             stop(f"{self._gateway}: {error}", EXIT_DOES_NOT_HOLD)
         except Misuse as error:
             stop(str(error), EXIT_MISUSE)
@@ -202,16 +201,16 @@ class _Mirror:
             stop(f"{self._gateway}: {error}", EXIT_DOES_NOT_HOLD)
         except OSError as error:
             stop(f"{self._directory}: {error.strerror or error}", EXIT_UNAVAILABLE)
-        self._say(done, time.monotonic() - began_s)
+        self._print_update(done, time.monotonic() - began_s)
 
     def _final_note(self, client: Client) -> bytes:
-        """Where no log key that we know has signed: is there another policy file since? A log key may be replaced."""
+        """Fetch the newest checkpoint. If no known log key signed it, reload the policy file: the key may be new."""
         try:
             return checkpoint_for(client, self._policy)
         except Untrue as error:
             if error.code != "log_signature_missing":
                 raise
-        if not self._read_again():
+        if not self._reload_policy():
             stop(
                 f"{self._gateway}: no log key in {self._policy_path} has signed the checkpoint. If an authority has "
                 "replaced its log key, write a new file with comity governance policy, and start the mirror again. "
@@ -220,8 +219,8 @@ class _Mirror:
             )
         return checkpoint_for(client, self._policy)
 
-    def _read_again(self) -> bool:
-        """Whether there is another policy file than the one that was read last. We go on with that then."""
+    def _reload_policy(self) -> bool:
+        """Reload the policy file, and return whether it has changed."""
         present = read_policy(self._policy_path)
         if present == self._read:
             return False
@@ -230,7 +229,7 @@ class _Mirror:
         return True
 
     def _follow(self, note: bytes, changes: bytes) -> None:
-        """Where others have cosigned than the policy names: by a new file, or by the changes that led to them."""
+        """Update the policy if the checkpoint lacks its quorum: from a new file, or from the membership changes."""
         from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
 
         try:
@@ -240,7 +239,7 @@ class _Mirror:
             if error.code != "quorum_not_met":
                 raise
             refused = error
-        self._read_again()
+        self._reload_policy()
         try:
             present = led_on(self._policy, note, self._genesis_path, changes)
             verify_checkpoint(note, parse_policy(present))
@@ -252,7 +251,7 @@ class _Mirror:
                 EXIT_DOES_NOT_HOLD,
             )
         if present != self._policy:
-            click.echo("validators were replaced: continuing with those that both authorities signed for", err=True)
+            click.echo("validators were replaced: continuing with those that both authorities approved", err=True)
             self._policy = present
 
     def _export(self, client: Client, note: bytes, changes: bytes, told: _StopRequest) -> ExportReport:
@@ -274,7 +273,7 @@ class _Mirror:
         return done
 
     def _is_behind(self, note: bytes) -> bool:
-        """Whether the gateway knows less than the archive; then what it knows has to be the archive's beginning."""
+        """Return whether the gateway's log is shorter than the archive. Raises Untrue if it is not a prefix of it."""
         from comity.ledger.archive.export import checkpoint_of
         from comity.ledger.archive.proofs import ArchiveFolder, root_of_archive
         from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
@@ -289,31 +288,31 @@ class _Mirror:
         if root_of_archive(folder, present.size, offered.size) != offered.root:
             raise Untrue(
                 "history_differs",
-                f"{self._directory} had another root at {offered.size} entries than the final checkpoint that the "
-                "gateway shows: both authorities cosigned two histories",
+                f"{self._directory} had a different root at {offered.size} entries than the gateway's final "
+                "checkpoint: both authorities cosigned two histories",
             )
         return True
 
-    def _keep_contradiction(self, client: Client, offered: bytes, reason: str) -> NoReturn:
-        """Keep what shows it, each file under a name of what it holds, so that nothing takes the place of another."""
+    def _save_contradiction(self, client: Client, offered: bytes, reason: str) -> NoReturn:
+        """Save both checkpoints and the evidence, then exit. Files are named by hash, so none replaces another."""
         from comity.ledger.errors import Malformed
         from comity.ledger.evidence.bundle import SUFFIX
 
         kept = self._directory.with_name(self._directory.name + CONTRADICTION)
         bundle = None
-        why = "it does not hold by this policy"
+        why = "it is not valid under this policy"
         try:
             present = (self._directory / "checkpoint").read_bytes()
             for note in (present, offered):
-                _keep(kept, note, ".checkpoint")
+                _save_by_hash(kept, note, ".checkpoint")
             bundle = self._evidence(client, present, offered)
-            said = None if bundle is None else _keep(kept, bundle, SUFFIX)
+            said = None if bundle is None else _save_by_hash(kept, bundle, SUFFIX)
         except OSError as error:
-            stop(f"{reason}. It could not be kept: {kept}: {error.strerror or error}", EXIT_DOES_NOT_HOLD)
+            stop(f"{reason}. The evidence could not be saved: {kept}: {error.strerror or error}", EXIT_DOES_NOT_HOLD)
         except (Malformed, Misuse) as error:
             said, why = None, str(error)
         if said is None:
-            shown = f"No evidence could be made of it ({why}). Both checkpoints are in {kept}: keep them"
+            shown = f"No evidence bundle could be built ({why}). Both checkpoints are in {kept}: keep them"
         else:
             shown = f"The evidence is {said}: {command('verify', said, '--policy', 'POLICY')}. Keep it"
         stop(
@@ -323,7 +322,7 @@ class _Mirror:
         )
 
     def _evidence(self, client: Client, present: bytes, offered: bytes) -> bytes | None:
-        """A bundle that a stranger believes; None if he would not. The larger tree is here, or the gateway's."""
+        """Build an evidence bundle that a third party can verify, or return None. Uses the larger of the two trees."""
         from comity.api.client.http import ClientError
         from comity.ledger.audit.archive_tree import ArchiveTree, ServedTree
         from comity.ledger.errors import Malformed
@@ -342,7 +341,7 @@ class _Mirror:
             return None
         return found.encode()
 
-    def _say(self, done: ExportReport, took_s: float) -> None:
+    def _print_update(self, done: ExportReport, took_s: float) -> None:
         checkpoint = done.checkpoint
         if not done.written and self._silent:
             return
@@ -362,8 +361,8 @@ class _Mirror:
             click.echo(f"{checkpoint.size} entries, {done.written} files written, root {checkpoint.root.hex()}")
 
 
-def _keep(folder: Path, data: bytes, suffix: str) -> Path:
-    """Raises OSError. A file of that name is that very file, whole: one that was cut short gets no name."""
+def _save_by_hash(folder: Path, data: bytes, suffix: str) -> Path:
+    """Write data atomically to a file named by its hash, unless it exists, and return the path. Raises OSError."""
     folder.mkdir(exist_ok=True)
     path = folder / f"{sha256(data).hexdigest()[:32]}{suffix}"
     if not path.exists():

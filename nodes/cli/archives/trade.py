@@ -1,8 +1,7 @@
-"""The command `comity trade`: shows what was declared and recognised, from an archive, offline.
+"""The command `comity trade`: computes totals of declared and recognised goods from an archive, offline.
 
-Promises: the sums are those that the gateways give for the same size of the ledger.
-
-Does not: check the signatures of statements. `comity audit` does.
+The totals equal those that a gateway returns at the same log size. Signatures of statements are checked by `comity
+audit`, not here.
 """
 
 from __future__ import annotations
@@ -25,18 +24,19 @@ from comity.nodes.exit_status import EXIT_MISUSE
     "--from", "first", type=MONTH, help="First month (UTC). Without --from and --to: the year of the last block."
 )
 @click.option("--to", "last", type=MONTH, help="Last month (UTC).")
-@click.option("--size", type=click.IntRange(1), help="Read only so many entries, to compare with a smaller archive.")
+@click.option("--size", type=click.IntRange(1), help="Read only this many entries, to compare with a smaller archive.")
 @click.option(
     "--goods",
     "by_goods",
     is_flag=True,
-    help="By full HS code and country instead, with trucks that arrived, and values where these are open.",
+    help="Group by full HS code and country instead, and add the trucks that arrived and the values that are not "
+    "sealed.",
 )
 @click.option(
     "--json",
     "as_json",
     is_flag=True,
-    help="Print JSON: without --goods, what a gateway answers for the same size and months.",
+    help="Print JSON. Without --goods it equals a gateway's response for the same size and months.",
 )
 def trade_command(
     directory: Path,
@@ -49,10 +49,10 @@ def trade_command(
 ) -> None:
     """Show what was declared and recognised by month, HS heading and direction, from an archive alone.
 
-    Every entry is hashed and compared with the checkpoint that both authorities cosigned, and every block is executed
-    again. `comity audit` checks the rest, such as signatures.
+    Every entry is hashed and compared with the checkpoint that both authorities cosigned, and every block is
+    re-executed. `comity audit` checks the rest, such as signatures.
 
-    Exit status: 0 shown, 1 the archive does not hold, 2 misuse, 3 a file cannot be read.
+    Exit status: 0 success, 1 the archive is invalid, 2 usage error, 3 a file cannot be read.
     """
     from comity.contracts.archived_state import ArchivedState
     from comity.contracts.queries import trade
@@ -78,7 +78,7 @@ def _months(first: datetime.datetime | None, last: datetime.datetime | None) -> 
     if first is None and last is None:
         return None
     if first is None or last is None:
-        stop("--from and --to go together", EXIT_MISUSE)
+        stop("--from and --to must be given together", EXIT_MISUSE)
     begins, ends = f"{first:%Y-%m}", f"{last:%Y-%m}"
     months = trade.months_between(begins, ends)
     if not 1 <= months <= trade.MAX_MONTHS:
@@ -93,7 +93,7 @@ def _print(shown: dict[str, Any], print_figures: Callable[[list[dict[str, Any]]]
     if shown["figures"]:
         print_figures(shown["figures"])
     else:
-        click.echo("nothing that was lodged in these months is accepted")
+        click.echo("no declaration lodged in these months has been accepted")
 
 
 def _print_trade(figures: list[dict[str, Any]]) -> None:
@@ -118,7 +118,7 @@ def _print_goods(figures: list[dict[str, Any]]) -> None:
 
 
 def _tonnes(mass_g: int) -> str:
-    """With three decimals: whole kilograms, the rest cut off."""
+    """Format a mass as tonnes with three decimals, rounded down to the kilogram."""
     return f"{mass_g // 1_000_000:,}.{mass_g // 1000 % 1000:03}"
 
 

@@ -1,6 +1,6 @@
-"""The commands `comity bridge`: connect trucks and gates that speak their makers' protocols. One file sets up a bridge.
+"""The commands `comity bridge`: connect trucks and gates that use their manufacturers' protocols.
 
-Does not: contain the protocols or the rules. They are in `api.bridge`.
+One file configures a bridge. The protocols and rules are in `api.bridge`.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from comity.api.client.onboard import OnboardDevice
 
 T = TypeVar("T")
-# What each truck's outbox keeps open, with room for a connection and its batch.
+# File descriptors for each truck: those of its outbox, a connection and a batch.
 FILES_A_TRUCK = 6
 OTHER_FILES = 256
 TOLD_EVERY_S = 60.0
@@ -39,13 +39,13 @@ _file = click.argument("file", type=click.Path(path_type=Path, dir_okay=False))
 
 @click.group()
 def bridge() -> None:
-    """Connect trucks and gates that speak their makers' protocols.
+    """Connect trucks and gates that use their manufacturers' protocols.
 
-    Each bridge is set up by one TOML file. Try it with `check`, then with --dry-run.
+    One TOML file configures each bridge. Test it with `check`, then with --dry-run.
     """
 
 
-def _loaded(load: Callable[[Path], T], file: Path) -> T:
+def _load_config(load: Callable[[Path], T], file: Path) -> T:
     from comity.nodes.config import ConfigError
 
     try:
@@ -59,18 +59,18 @@ def _loaded(load: Callable[[Path], T], file: Path) -> T:
 
 @bridge.command()
 @_file
-@click.option("--json", "as_json", is_flag=True, help="Print what was found as JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print the results as JSON.")
 def check(file: Path, as_json: bool) -> None:
     """Check whether a bridge can run: its FILE, its keys, the gateway and the broker.
 
-    Sends no statement and takes no message. Exit status: 0 it can run, 1 something is wrong, 2 the file is wrong, 3 the
+    Sends no statement and consumes no message. Exit status: 0 it can run, 1 a check failed, 2 FILE is invalid, 3 the
     gateway or the broker cannot be reached.
     """
     from comity.api.bridge.config import LaneConfig
     from comity.nodes.cli.bridges.check import check_fleet, check_lane
     from comity.nodes.lane_config import load_bridge_config
 
-    config = _loaded(load_bridge_config, file)
+    config = _load_config(load_bridge_config, file)
     found = check_lane(config) if isinstance(config, LaneConfig) else check_fleet(config)
     if as_json:
         click.echo(
@@ -96,7 +96,7 @@ def check(file: Path, as_json: bool) -> None:
         raise SystemExit(EXIT_UNAVAILABLE if any(each.unavailable for each in found) else EXIT_DOES_NOT_HOLD)
 
 
-# ---- to try it without a fleet
+# ---- testing without a fleet
 
 
 @bridge.command("made-up")
@@ -125,7 +125,7 @@ def check(file: Path, as_json: bool) -> None:
     help="Seconds between two positions.",
 )
 def made_up(file: Path, recording: Path, movements: tuple[str, ...], minutes: float, every_s: float) -> None:
-    """Write a RECORDING of invented messages: the trucks of FILE drive along its route over the border.
+    """Write a RECORDING of synthetic messages, in which the trucks of FILE follow its route across the border.
 
     The messages are VDA 5050. `comity bridge play` plays the recording.
     """
@@ -134,10 +134,10 @@ def made_up(file: Path, recording: Path, movements: tuple[str, ...], minutes: fl
     from comity.nodes.cli.bridges.recordings import write_made_up
     from comity.nodes.cli.offline import typed
 
-    config = _loaded(load_fleet_config, file)
+    config = _load_config(load_fleet_config, file)
     orders = [typed(parse_mrn, each, "--movement") for each in movements]
     number = write_made_up(config, recording, orders, minutes, every_s)
-    click.echo(f"{recording}: {number} messages of {minutes:g} minutes")
+    click.echo(f"{recording}: {number} messages covering {minutes:g} minutes")
 
 
 @bridge.command()
@@ -151,15 +151,15 @@ def made_up(file: Path, recording: Path, movements: tuple[str, ...], minutes: fl
     help="How many times faster than recorded.",
 )
 def play(file: Path, recording: Path, speed: float) -> None:
-    """Send the messages of a RECORDING to the broker that FILE names.
+    """Send the messages of a RECORDING to the broker configured in FILE.
 
-    With --speed 10, ten minutes of the recording take one minute. The command changes the times in the messages, so
-    that the last one is from now.
+    With --speed 10, ten minutes of the recording take one minute. The timestamps are shifted so that the last message
+    has the current time.
     """
     from comity.nodes.bridge_config import load_fleet_config
     from comity.nodes.cli.bridges.recordings import play_recording
 
-    config = _loaded(load_fleet_config, file)
+    config = _load_config(load_fleet_config, file)
     click.echo(f"{play_recording(config.broker, recording, speed)} messages played")
 
 
@@ -168,29 +168,29 @@ def play(file: Path, recording: Path, speed: float) -> None:
 
 @bridge.command()
 @_file
-@click.option("--dry-run", is_flag=True, help="Sign and keep nothing: print what would be signed, and why.")
-@click.option("--for", "for_s", type=click.FloatRange(min=0.1), metavar="SECONDS", help="Stop after so many seconds.")
+@click.option("--dry-run", is_flag=True, help="Sign and store nothing: print what would be signed, and why.")
+@click.option("--for", "for_s", type=click.FloatRange(min=0.1), metavar="SECONDS", help="Stop after this many seconds.")
 @click.option("--json", "as_json", is_flag=True, help="Print lines of JSON.")
 def fleet(file: Path, dry_run: bool, for_s: float | None, as_json: bool) -> None:
-    """Sign what the trucks of a fleet report, as FILE says. Runs until you stop it (SIGTERM, SIGINT, SIGHUP).
+    """Sign what the trucks of a fleet report, as configured in FILE. Runs until you stop it (SIGTERM, SIGINT, SIGHUP).
 
-    It writes each message to the disk before it confirms it to the broker, and sends each statement until it is final.
-    After a pause, it continues with the messages that the broker has kept, in order.
+    Each message is written to disk before it is acknowledged to the broker, and each statement is resent until it is
+    final. After a restart, the bridge resumes in order with the messages that the broker has queued.
     """
     from comity.nodes.bridge_config import load_fleet_config
 
-    config = _loaded(load_fleet_config, file)
-    say = _Said(as_json)
+    config = _load_config(load_fleet_config, file)
+    output = _BridgeOutput(as_json)
     if dry_run:
-        asyncio.run(_rehearse(config, say, for_s))
+        asyncio.run(_dry_run(config, output, for_s))
         return
-    _allow_files(FILES_A_TRUCK * len(config.trucks) + OTHER_FILES)
+    _raise_file_limit(FILES_A_TRUCK * len(config.trucks) + OTHER_FILES)
     try:
         config.data.mkdir(parents=True, exist_ok=True)
     except OSError as error:
         stop(f"{config.data}: {error.strerror or error}", EXIT_UNAVAILABLE)
     with _devices(config) as devices:
-        asyncio.run(_run(config, devices, say, for_s))
+        asyncio.run(_run(config, devices, output, for_s))
 
 
 # ---- lane
@@ -199,29 +199,29 @@ def fleet(file: Path, dry_run: bool, for_s: float | None, as_json: bool) -> None
 @bridge.command()
 @_file
 @click.option("--dry-run", is_flag=True, help="Sign nothing and open nothing: print what would be signed.")
-@click.option("--for", "for_s", type=click.FloatRange(min=0.1), metavar="SECONDS", help="Stop after so many seconds.")
+@click.option("--for", "for_s", type=click.FloatRange(min=0.1), metavar="SECONDS", help="Stop after this many seconds.")
 @click.option("--json", "as_json", is_flag=True, help="Print lines of JSON.")
 def lane(file: Path, dry_run: bool, for_s: float | None, as_json: bool) -> None:
-    """Sign what one lane of a gate sees, as FILE says, and open its barrier as soon as that is final.
+    """Sign the readings of one gate lane, as configured in FILE, and open its barrier as soon as they are final.
 
-    Without a network, the vehicle's crossing pass decides. If something is missing after the time limit, an officer
-    sees the vehicle on the console. Runs until you stop it (SIGTERM, SIGINT, SIGHUP).
+    Without a network, the vehicle's crossing pass decides. If a reading is still missing at the time limit, the console
+    alerts an officer. Runs until you stop it (SIGTERM, SIGINT, SIGHUP).
     """
     from comity.nodes.cli.bridges.lane import run_lane
     from comity.nodes.lane_config import load_lane_config
 
-    config = _loaded(load_lane_config, file)
+    config = _load_config(load_lane_config, file)
 
     async def run() -> None:
-        await run_lane(config, await _until_told(for_s), _Said(as_json), dry_run=dry_run)
+        await run_lane(config, await _stop_event(for_s), _BridgeOutput(as_json), dry_run=dry_run)
 
     asyncio.run(run())
 
 
-class _Said:
-    """What the bridge tells: troubles to standard error, what is signed to standard output.
+class _BridgeOutput:
+    """Prints a bridge's output: problems to standard error, signed statements to standard output.
 
-    Where these are files on a full disk, that ends nothing: neither the thread that hears the broker, nor a lane.
+    Write errors, such as a full disk, are ignored, so that they stop neither the broker's thread nor a lane.
     """
 
     def __init__(self, as_json: bool) -> None:
@@ -235,24 +235,24 @@ class _Said:
         try:
             click.echo(json.dumps(fields, default=str) if self._as_json else text)
         except BrokenPipeError:
-            raise  # nobody reads it any more
-        except (OSError, SystemExit):  # with the second, `nodes.terminal` would end a command that has no other work
+            raise  # the reader has closed the pipe
+        except (OSError, SystemExit):  # `nodes.terminal` raises SystemExit when a write fails
             pass
 
 
-def _allow_files(number: int) -> None:
+def _raise_file_limit(number: int) -> None:
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     if soft != resource.RLIM_INFINITY and soft < number:
         if hard != resource.RLIM_INFINITY and hard < number:
-            stop(f"{number} open files are needed, and {hard} allowed: raise `ulimit -Hn`", EXIT_UNAVAILABLE)
+            stop(f"{number} open files are needed, but the limit is {hard}: raise `ulimit -Hn`", EXIT_UNAVAILABLE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (number, hard))
 
 
 @contextmanager
 def low_numbers_kept_free() -> Iterator[None]:
-    """What is opened inside stays open under high numbers; what is opened afterwards gets low ones.
+    """Reserve the low file descriptors, so that files opened inside the block get high ones.
 
-    The MQTT library waits with select(), which knows no file above 1023, and each truck has four.
+    The MQTT library uses select(), which cannot wait on descriptors above 1023, and each truck keeps four files open.
     """
     held = [os.open(os.devnull, os.O_RDONLY) for _ in range(OTHER_FILES)]
     try:
@@ -283,19 +283,21 @@ def _devices(config: FleetConfig) -> Iterator[dict[str, OnboardDevice]]:
             device.close()
 
 
-async def _until_told(for_s: float | None) -> asyncio.Event:
+async def _stop_event(for_s: float | None) -> asyncio.Event:
     from comity.api.runtime.stop_signals import stop_signals
 
-    told = asyncio.Event()
+    stopping = asyncio.Event()
     loop = asyncio.get_running_loop()
     for number in stop_signals():
-        loop.add_signal_handler(number, told.set)
+        loop.add_signal_handler(number, stopping.set)
     if for_s is not None:
-        loop.call_later(for_s, told.set)
-    return told
+        loop.call_later(for_s, stopping.set)
+    return stopping
 
 
-async def _run(config: FleetConfig, devices: dict[str, OnboardDevice], said: _Said, for_s: float | None) -> None:
+async def _run(
+    config: FleetConfig, devices: dict[str, OnboardDevice], said: _BridgeOutput, for_s: float | None
+) -> None:
     import sqlite3
 
     from comity.api.bridge.counters import BridgeCounters
@@ -306,7 +308,7 @@ async def _run(config: FleetConfig, devices: dict[str, OnboardDevice], said: _Sa
     from comity.api.client.http import AsyncClient, TokenSigner
     from comity.nodes.cli.bridges.check import learn_ledger
 
-    told = await _until_told(for_s)
+    stopping = await _stop_event(for_s)
     counts = BridgeCounters(said.trouble)
     ledger = config.ledger
     try:
@@ -315,7 +317,7 @@ async def _run(config: FleetConfig, devices: dict[str, OnboardDevice], said: _Sa
         stop(f"{config.data / INBOX}: {error}", EXIT_UNAVAILABLE)
     with closing(inbox):
         async with AsyncClient(ledger.gateway) as client:
-            for device in list(devices.values())[:1]:  # they share a folder, and so what one of them learns
+            for device in list(devices.values())[:1]:  # the devices share a folder, so one request serves all
                 await learn_ledger(device, client)
             links = {
                 name: client.speaking_for(
@@ -334,19 +336,19 @@ async def _run(config: FleetConfig, devices: dict[str, OnboardDevice], said: _Sa
             listener = MqttListener(config.broker, topics, trucks.take, said.trouble, not_now=(OSError, sqlite3.Error))
             sending = OutboxSender(devices, links, counts, trucks.is_over)
             running = Bridge(trucks, InboxSigner(inbox, devices, counts), sending, links, batch_s=config.batch_s)
-            report = _Report(said, counts.numbers, lambda: sending.waiting)
+            report = _CounterReporter(said, counts.numbers, lambda: sending.waiting)
             listener.start()
             try:
-                await running.run(told, report.now_and_then)
+                await running.run(stopping, report.now_and_then)
             finally:
                 await asyncio.to_thread(listener.stop)
                 report.tell()
 
 
-class _Report:
-    """What was done: as soon as something is final, then once a minute, and at the end."""
+class _CounterReporter:
+    """Prints the bridge's counters: at the first final statement, then once a minute, and on exit."""
 
-    def __init__(self, said: _Said, numbers: Mapping[str, int], waiting: Callable[[], int]) -> None:
+    def __init__(self, said: _BridgeOutput, numbers: Mapping[str, int], waiting: Callable[[], int]) -> None:
         self._said = said
         self._numbers = numbers
         self._waiting = waiting
@@ -365,8 +367,8 @@ class _Report:
         self._said.result(", ".join(f"{number} {name}" for name, number in numbers.items()), **numbers)
 
 
-async def _rehearse(config: FleetConfig, said: _Said, for_s: float | None) -> None:
-    """The same up to the signature, over a line that takes nothing from the bridge that may be running."""
+async def _dry_run(config: FleetConfig, said: _BridgeOutput, for_s: float | None) -> None:
+    """Do a dry run: process messages without signing, in a temporary session that leaves a running bridge alone."""
     from comity.api.bridge.counters import BridgeCounters
     from comity.api.bridge.fleet import Fleet
     from comity.api.bridge.inbox import Inbox
@@ -388,15 +390,15 @@ async def _rehearse(config: FleetConfig, said: _Said, for_s: float | None) -> No
             said.result(text, truck=unsigned.truck, kind=unsigned.kind, movement=unsigned.movement, payload=fixes)
         return None
 
-    told = await _until_told(for_s)
+    stopping = await _stop_event(for_s)
     names = {truck.participant for truck in config.trucks}
     with closing(Inbox(None, fix_every_ms=config.fix_every_ms)) as inbox:
         trucks = Fleet(config.trucks, config.sources, config.rules, inbox, BridgeCounters(said.trouble), new_facts)
         topics = [topic for source in config.sources for topic in source.topics]
         listener = MqttListener(config.broker, topics, trucks.take, said.trouble, keep_session=False)
         listener.start()
-        while not told.is_set():
+        while not stopping.is_set():
             with suppress(TimeoutError):
-                await asyncio.wait_for(told.wait(), config.batch_s)
+                await asyncio.wait_for(stopping.wait(), config.batch_s)
             inbox.sign(names, names, track)
         await asyncio.to_thread(listener.stop)

@@ -1,6 +1,6 @@
-"""The checks of `comity bridge check`: keys, gateway, broker and weighbridge, before a truck reports anything.
+"""The checks of `comity bridge check`: keys, gateway, broker and weighbridge.
 
-Does not: send a statement, or open the barrier.
+They send no statement and do not open the barrier.
 """
 
 from __future__ import annotations
@@ -26,19 +26,19 @@ if TYPE_CHECKING:
     from comity.api.client.onboard import OnboardDevice
     from comity.ledger.algorithms import PrivateKey
 
-# Of many that have the same trouble, so many are named.
+# If many keys have the same problem, only this many are listed.
 NAMED = 5
 LEARN_LEDGER_TIMEOUT_S = 3.0
 
 
 @dataclass(frozen=True, slots=True)
 class Found:
-    """`trouble`: "" if it is as it should be; `unavailable`: whoever knows could not be asked."""
+    """The result of one check. `trouble` is empty if it passed; `unavailable` means that a service was unreachable."""
 
     what: str
     trouble: str = ""
     unavailable: bool = False
-    # False if the check could not run; `trouble` then says what it needs.
+    # False if the check could not run; `trouble` then names what it needs.
     reached: bool = True
 
     @property
@@ -49,7 +49,7 @@ class Found:
 
 
 def key_at(place: KeyPlace) -> PrivateKey:
-    """The key that the file of a bridge names; ends the command if there is none."""
+    """Load a private key named in a bridge's configuration, or exit with an error."""
     try:
         return private_key(place)
     except (OSError, KeyUnavailable) as error:
@@ -59,7 +59,7 @@ def key_at(place: KeyPlace) -> PrivateKey:
 
 
 def check_fleet(config: FleetConfig) -> list[Found]:
-    """The keys, the gateway and what it knows of each truck, and the broker."""
+    """Check a fleet bridge: its keys, the gateway, the enrolment of each truck, and the broker."""
     keys = {name: key_at(place) for name, place in config.keys.items()}
     if config.ledger.policy is not None:
         read_policy(config.ledger.policy)
@@ -70,7 +70,7 @@ def check_fleet(config: FleetConfig) -> list[Found]:
 
 
 def check_lane(config: LaneConfig) -> list[Found]:
-    """The key, the gateway and what it knows of the terminal, broker and weighbridge. The barrier stays shut."""
+    """Check a lane bridge: its key, the gateway, the terminal's enrolment, the broker and the weighbridge."""
     from comity.api.bridge.weighbridge import TcpLineSource, try_weighbridge
 
     read_policy(config.policy)
@@ -91,14 +91,14 @@ def configured_ledger(ledger: LedgerConfig) -> bytes | None:
 
 
 async def learn_ledger(device: OnboardDevice, client: AsyncClient) -> None:
-    """Let a device that knows no ledger ask before it signs. If the gateway is away, it asks when it next sends."""
+    """Let a device fetch the genesis hash before it signs. If the gateway is offline, it retries when it next sends."""
     with suppress(TimeoutError):
         async with asyncio.timeout(LEARN_LEDGER_TIMEOUT_S):
             await device.learn_ledger_async(client)
 
 
 def check_ledger(ledger: LedgerConfig, keys: dict[str, PrivateKey]) -> list[Found]:
-    """Whether the gateway is the one that the file means, and knows the keys."""
+    """Check that the gateway serves the configured authority and log, and that the keys are enrolled."""
     from comity.api.client import http
 
     what = f"gateway {ledger.gateway}"
@@ -113,7 +113,7 @@ def check_ledger(ledger: LedgerConfig, keys: dict[str, PrivateKey]) -> list[Foun
         ("log", ledger.log, status["origin"]),
     ):
         if expected != got:
-            return [Found(what, f"the file says {name} {expected!r}, the gateway is of {got!r}"), unchecked]
+            return [Found(what, f"the file has {name} {expected!r}, but the gateway has {got!r}"), unchecked]
     own, served = configured_ledger(ledger), status.get("genesis_sha256")
     if own is not None and served not in (None, own.hex()):
         return [
@@ -124,7 +124,7 @@ def check_ledger(ledger: LedgerConfig, keys: dict[str, PrivateKey]) -> list[Foun
     with progress_bar("keys") as progress:
         for number, (name, key) in enumerate(keys.items()):
             progress(number, len(keys))
-            if trouble := _trouble_of_key(ledger, name, key):
+            if trouble := _enrolment_problem(ledger, name, key):
                 troubles.setdefault(trouble, []).append(name)
     found = [Found(what)]
     for trouble, names in troubles.items():
@@ -133,7 +133,7 @@ def check_ledger(ledger: LedgerConfig, keys: dict[str, PrivateKey]) -> list[Foun
     return found if troubles else [*found, Found(f"enrolled: all {len(keys)} keys")]
 
 
-def _trouble_of_key(ledger: LedgerConfig, name: str, key: PrivateKey) -> str:
+def _enrolment_problem(ledger: LedgerConfig, name: str, key: PrivateKey) -> str:
     from comity.api.client import http
 
     signer = http.TokenSigner(key, participant=name, origin=ledger.log, authority=ledger.authority)

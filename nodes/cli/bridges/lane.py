@@ -1,6 +1,6 @@
-"""Runs `comity bridge lane`: puts the parts of one lane together, and stops them when it is told to.
+"""Runs `comity bridge lane`: assembles the components of one lane and runs them until a stop is requested.
 
-Does not: sign, send or open anything with `--dry-run`.
+With `--dry-run`, nothing is signed, sent or opened.
 """
 
 from __future__ import annotations
@@ -31,25 +31,25 @@ if TYPE_CHECKING:
 
 
 class Said(Protocol):
-    """Where a command says what it has to say."""
+    """The interface through which a bridge prints its problems and results."""
 
     def trouble(self, text: str) -> None: ...
     def result(self, text: str, **fields: Any) -> None: ...
 
 
-class _Rehearsed:
-    """Signs nothing: it says what would be signed, each thing once."""
+class _DryRunSigner:
+    """A signer for dry runs: prints each statement once instead of signing it."""
 
     waiting = 0
 
     def __init__(self, said: Said) -> None:
-        self._said = said
-        self._told: set[tuple[str, str]] = set()
+        self._output = said
+        self._printed: set[tuple[str, str]] = set()
 
     def sign(self, kind: str, subject: str, payload: Mapping[str, Any]) -> None:
-        if (kind, subject) not in self._told:
-            self._told.add((kind, subject))
-            self._said.result(f"{kind} of {subject}: {dict(payload)}", kind=kind, movement=subject, payload=payload)
+        if (kind, subject) not in self._printed:
+            self._printed.add((kind, subject))
+            self._output.result(f"{kind} of {subject}: {dict(payload)}", kind=kind, movement=subject, payload=payload)
 
     def waits(self, kind: str, subject: str) -> bool:
         return False
@@ -57,48 +57,48 @@ class _Rehearsed:
     async def send_async(self, link: AsyncClient) -> Sent:
         from comity.api.client.onboard import Sent
 
-        return Sent()  # nothing was signed, so nothing waits
+        return Sent()  # nothing was signed, so nothing is queued
 
 
-class _StaysShut:
+class _DryRunBarrier:
     def __init__(self, said: Said) -> None:
-        self._said = said
+        self._output = said
 
     async def open(self) -> None:
-        self._said.result("the barrier would open", barrier="open")
+        self._output.result("the barrier would open", barrier="open")
 
 
 async def run_lane(config: LaneConfig, told: asyncio.Event, said: Said, *, dry_run: bool) -> None:
-    """Until told to stop. With `dry_run`, nothing is signed, sent or opened, and nothing is left on the disk."""
+    """Run a lane until the event `told` is set. With `dry_run`, nothing is signed, sent, opened or left on disk."""
     from comity.api.client.onboard import OnboardDevice
     from comity.api.client.outbox import OutboxDamaged, OutboxTaken
 
     if dry_run:
         with TemporaryDirectory() as folder:
-            await _run(config, _Rehearsed(said), _StaysShut(said), Path(folder), told, said)
+            await _run(config, _DryRunSigner(said), _DryRunBarrier(said), Path(folder), told, said)
         return
-    with ExitStack() as held:
+    with ExitStack() as stack:
         try:
-            held.enter_context(_own_folder(config.data))
+            stack.enter_context(_lock_folder(config.data))
             ledger = configured_ledger(config.ledger)
             device = OnboardDevice(
                 config.participant, key_at(config.key), config.data, clock_s=time.time, genesis_sha256=ledger
             )
         except (OSError, OutboxTaken, OutboxDamaged) as error:
             stop(str(error), EXIT_UNAVAILABLE)
-        held.callback(device.close)
+        stack.callback(device.close)
         await _run(config, device, config.barrier, config.data, told, said)
 
 
 @contextmanager
-def _own_folder(folder: Path) -> Iterator[None]:
-    """Where one lane keeps its vehicle: of two, each would open its barrier for that of the other after a restart."""
+def _lock_folder(folder: Path) -> Iterator[None]:
+    """Lock a lane's data folder. Two lanes that shared one would open for each other's vehicles after a restart."""
     folder.mkdir(parents=True, exist_ok=True)
     with (folder / "lane.lock").open("ab") as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            stop(f"{folder}: another lane uses it; give each lane a folder of its own as `data`", EXIT_UNAVAILABLE)
+            stop(f"{folder}: another lane uses it; give each lane its own folder as `data`", EXIT_UNAVAILABLE)
         yield
 
 
@@ -126,13 +126,13 @@ async def _run(
             await learn_ledger(device, client)
 
         async def tell(name: str, row: LaneAlert | None) -> None:
-            if not isinstance(device, _Rehearsed):
+            if not isinstance(device, _DryRunSigner):
                 await client.ask_for_person(name, None if row is None else asdict(row))
 
         lane = Lane(config.rules, device, client, barrier, folder, policy, said.trouble, tell)
 
-        def keep(read: DeviceReading) -> None:  # what a dry run does not keep, the lane does not send
-            lane.take(replace(read, photo=b"") if isinstance(device, _Rehearsed) else read)
+        def keep(read: DeviceReading) -> None:  # drop the photo in a dry run, so that the lane cannot upload it
+            lane.take(replace(read, photo=b"") if isinstance(device, _DryRunSigner) else read)
 
         intake = ReadingReceiver(config.readings, keep, BridgeCounters(said.trouble))
         tasks = [asyncio.create_task(lane.run(told))]
@@ -142,7 +142,7 @@ async def _run(
                 server = ReadingServer(intake.app(), *config.listen)
             except OSError as error:
                 stop(f"{config.listen[0]}:{config.listen[1]}: {error.strerror or error}", EXIT_UNAVAILABLE)
-            said.trouble(f"readings are taken at http://{config.listen[0]}:{server.port}/NAME")
+            said.trouble(f"listening for readings at http://{config.listen[0]}:{server.port}/NAME")
             tasks.append(asyncio.create_task(server.run_until(told)))
         if config.broker is not None and config.topics:
             take = intake.listener(config.topics, asyncio.get_running_loop())

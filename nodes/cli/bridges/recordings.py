@@ -1,4 +1,4 @@
-"""Recordings of a fleet's messages: written from made-up trucks, and played to a broker."""
+"""Writes synthetic recordings of a fleet's messages, and plays recordings to a broker."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ if TYPE_CHECKING:
 
 
 def write_made_up(config: FleetConfig, path: Path, orders: Sequence[str], minutes: float, every_s: float) -> int:
-    """Returns how many messages there are. Ends the command where the file of the bridge says too little."""
+    """Write a synthetic recording and return its number of messages. Exit if the configuration has no map or route."""
     from comity.api.bridge.recording import drive
     from comity.api.bridge.report import Place
     from comity.api.bridge.synthetic import SyntheticVehicle
     from comity.nodes.bridge_config import VDA5050
 
     if not config.maps or not config.rules.route:
-        stop(f"{config.path}: expected a map below vda5050, and a corridor with a route", EXIT_MISUSE)
+        stop(f"{config.path}: expected a map under vda5050, and a corridor with a route", EXIT_MISUSE)
     map_id, local_map = next(iter(config.maps.items()))
     way = [local_map.metres(Place(*position)) for position in config.rules.route]
     vehicles = {}
@@ -40,8 +40,8 @@ def write_made_up(config: FleetConfig, path: Path, orders: Sequence[str], minute
                 file.write(each.line())
                 written += 1
     except FileExistsError:
-        stop(f"{path}: is there already; nothing is overwritten", EXIT_MISUSE)
-    except BaseException as error:  # an interrupt, too, leaves no half of a recording
+        stop(f"{path}: already exists; nothing is overwritten", EXIT_MISUSE)
+    except BaseException as error:  # leave no partial recording, even after an interrupt
         path.unlink(missing_ok=True)
         if isinstance(error, OSError):
             stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
@@ -50,12 +50,12 @@ def write_made_up(config: FleetConfig, path: Path, orders: Sequence[str], minute
 
 
 def play_recording(broker: Broker, path: Path, speed: float) -> int:
-    """Returns how many messages the broker has taken. Ends the command if it takes none."""
+    """Publish a recording and return the number of messages sent. Exit with an error if the broker refuses."""
     from comity.api.bridge.mqtt import BrokerRefused
     from comity.api.bridge.recording import play
 
     number = length_ms = 0
-    for each in _read(path):  # the whole of it first: half a recording is not played
+    for each in _read(path):  # validate the complete file before any of it is played
         number, length_ms = number + 1, max(length_ms, each.after_ms)
     if not number:
         stop(f"{path}: has no messages", EXIT_MISUSE)

@@ -59,7 +59,7 @@ def compare(
     Sealed values are compared if the gateway holds your authority's envelope key, or with --envelope-key. Different
     currencies are shown, not converted.
 
-    Exit status: 0 everything agrees, 1 there is a difference or the gateway refused, 2 misuse, 3 no difference was
+    Exit status: 0 everything agrees, 1 there is a difference or the gateway refused, 2 usage error, 3 no difference was
     found but something could not be compared, or the gateway is not available.
     """
     ucr = typed_ucr(ucr)

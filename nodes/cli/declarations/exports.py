@@ -1,6 +1,6 @@
 """The command `comity export`: fetches an archive, or writes a national draft, an EPCIS or a WCO document.
 
-Does not: check the signatures and the execution of statements. `comity audit` does.
+Signatures and execution of statements are checked by `comity audit`, not here.
 """
 
 from __future__ import annotations
@@ -65,7 +65,8 @@ class _DraftOptions:
     "envelope_keys",
     multiple=True,
     type=_path,
-    help="Drafts: an authority's private envelope key, to open sealed fields here. Without it, the gateway is asked.",
+    help="Drafts: an authority's private envelope key, to open sealed fields locally. Without it, the gateway "
+    "opens them.",
 )
 @click.option(
     "--attachment",
@@ -95,43 +96,43 @@ def export(
     """Export the ledger from a gateway to the archive DIRECTORY, or write a document about one subject.
 
     A national draft is a country's declaration, filled from the ledger. The command lists the fields that the importer
-    must still supply, and never invents a value. Sealed fields that cannot be opened are among them.
+    must still supply, including sealed fields that cannot be opened, and never invents a value.
 
-    An archive has tiles, entries, checkpoint and trust file. Only authorities and auditors may read it: say who you are
-    with --as and --key. Run the command again to fetch what is new. It checks that the checkpoint is final under the
-    policy, that every hash and entry belongs to it, and that it continues the archive that was there. It does not check
-    signatures and execution of the statements: `comity audit DIRECTORY --policy POLICY` does, offline.
+    An archive has tiles, entries, checkpoint and trust file. Only authorities and auditors may fetch it: identify
+    yourself with --as and --key. Run the command again to fetch new entries. It checks that the checkpoint is final
+    under the policy, matches every hash and entry, and extends the existing archive. It does not check signatures and
+    execution of the statements: `comity audit DIRECTORY --policy POLICY` does, offline.
 
-    A document (EPCIS 2.0 JSON-LD of a movement, WCO notifications of a declaration) is made from the archive alone, so
-    everybody who has the archive gets the same bytes. The command checks that the entries belong to the checkpoint, and
+    A document (EPCIS 2.0 JSON-LD of a movement, WCO notifications of a declaration) is built from the archive alone, so
+    everybody who has the archive gets the same bytes. The command checks that the entries match the checkpoint, and
     that it is final under the policy.
     """
     draft = _DraftOptions(**draft_values)
     if document_format in _DRAFT_FORMATS:
         if ucr is None or mrn is not None:
-            stop(f"--format {document_format} goes with --declaration", EXIT_MISUSE)
+            stop(f"--format {document_format} needs --declaration, and takes no --movement", EXIT_MISUSE)
         source = _Source(directory, gateway, policy_path, participant_id, key)
         _export_draft(document_format, _subject(None, ucr), source, draft, out, as_json)
         return
     if any(draft_values.values()):
-        stop("--format-version, --envelope-key, --attachment and --tables go with a national format", EXIT_MISUSE)
+        stop("--format-version, --envelope-key, --attachment and --tables apply only to a national format", EXIT_MISUSE)
     if directory is None or policy_path is None:
         stop(f"--format {document_format} needs DIRECTORY and --policy", EXIT_MISUSE)
     policy = read_policy(policy_path)
     if document_format != "archive":
         if gateway is not None or participant_id is not None or key is not None or as_json:
             stop(
-                f"--format {document_format} reads the archive in DIRECTORY: no --gateway, --as, --key, --json",
+                f"--format {document_format} reads the archive in DIRECTORY: omit --gateway, --as, --key and --json",
                 EXIT_MISUSE,
             )
         _export_document(directory, policy, document_format, mrn, ucr, out)
         return
     if mrn is not None or ucr is not None or out is not None:
-        stop("--movement, --declaration and --out go with --format epcis or wco", EXIT_MISUSE)
+        stop("--movement, --declaration and --out do not apply to --format archive", EXIT_MISUSE)
     if gateway is None:
-        stop("--gateway is missing: where to fetch the archive from", EXIT_MISUSE)
+        stop("--gateway is missing: give the gateway to fetch the archive from", EXIT_MISUSE)
     if participant_id is None:
-        stop("only authorities and auditors may read all entries: say who you are with --as and --key", EXIT_MISUSE)
+        stop("only authorities and auditors may read all entries: identify yourself with --as and --key", EXIT_MISUSE)
     _export_archive(directory, gateway, policy, genesis_path, participant_id, key, as_json)
 
 
@@ -218,11 +219,11 @@ def _export_document(
     from comity.api.wco.notifications import NothingToNotify, notifications_document
 
     if (document_format == "epcis") != (mrn is not None) or (document_format == "wco") != (ucr is not None):
-        stop("--format epcis goes with --movement, --format wco with --declaration", EXIT_MISUSE)
+        stop("--format epcis needs --movement, and --format wco needs --declaration", EXIT_MISUSE)
     subject = _subject(mrn, ucr)
     history = _history(directory, policy, subject)
     if not history.entries:
-        stop(f"{directory}: nothing is about {subject} in {history.size} entries", EXIT_DOES_NOT_HOLD)
+        stop(f"{directory}: no statement about {subject} in {history.size} entries", EXIT_DOES_NOT_HOLD)
     try:
         document = (movement_document if mrn is not None else notifications_document)(subject, history)
     except NothingToNotify as error:

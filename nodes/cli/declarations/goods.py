@@ -1,4 +1,4 @@
-"""`comity goods`: the goods list of a large declaration, whose items a statement has no room for. Works offline."""
+"""The commands `comity goods`: write and read the goods list of a declaration too large for one statement, offline."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def goods() -> None:
 
 @goods.command("split")
 @click.option("--payload", "payload_path", required=True, type=FILE, help="A payload with a `content` and its `goods`.")
-@click.option("--about", "subject", required=True, metavar="UCR", help="The declaration that it is about.")
+@click.option("--about", "subject", required=True, metavar="UCR", help="UCR of the declaration.")
 @click.option("--out", required=True, type=FILE, help="File to write the payload to (CBOR), which you then sign.")
 @click.option(
     "--list",
@@ -39,12 +39,12 @@ def goods() -> None:
     type=FILE,
     help="File to write the goods list to. Upload it before the statement.",
 )
-@click.option("--json", "as_json", is_flag=True, help="Print what was written as JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 def goods_split(payload_path: Path, subject: str, out: Path, list_path: Path, as_json: bool) -> None:
-    """Move the goods items of a payload, up to 999, to a list of their own. The payload keeps only its hash.
+    """Move the goods items of a payload, up to 999, to a separate list. The payload keeps only the list's hash.
 
-    Then: `comity sign --payload OUT`, `comity attachment put LIST --kind goods`, `comity submit`. With private fields
-    `comity envelope seal` does the same by itself.
+    Then run `comity sign --payload OUT`, `comity attachment put LIST --kind goods` and `comity submit`. For a
+    declaration with private fields, `comity envelope seal` does the split automatically.
     """
     from comity.contracts.declaration.goods_list import fold
     from comity.contracts.kernel.identifiers import IdentifierError, parse_ucr
@@ -77,11 +77,11 @@ def goods_split(payload_path: Path, subject: str, out: Path, list_path: Path, as
 @goods.command("show")
 @click.argument("file", type=FILE)
 @click.option("--statement", "statement_path", required=True, type=FILE, help="The statement that names the list.")
-@click.option("--json", "as_json", is_flag=True, help="Print the whole content as JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print the complete content as JSON.")
 def goods_show(file: Path, statement_path: Path, as_json: bool) -> None:
-    """Check that the goods list FILE belongs to the statement and agrees with it, and show its items.
+    """Check that the goods list FILE belongs to the statement and matches it, and show its items.
 
-    Exit status: 0 it does, 1 it belongs to another statement, or differs from it.
+    Exit status: 0 it matches, 1 it belongs to another statement or differs from this one.
     """
     from comity.contracts.declaration.goods_list import unfold
 
@@ -104,7 +104,7 @@ def goods_show(file: Path, statement_path: Path, as_json: bool) -> None:
     committed = {entry["name"] for entry in whole.get("commitments", ())}
     for position, item in enumerate(whole["goods"]):
         hidden = f"goods/{position}/description" in committed
-        words = "(committed to)" if hidden else printable(item["description"])
+        words = "(sealed)" if hidden else printable(item["description"])
         quantities = [f"{each['amount']} {each['unit']}" for each in item.get("quantities", ())]
         amount = f"{item['mass_g']} g" if "mass_g" in item else ", ".join(quantities) or "-"
         click.echo(f"{position + 1:>4}  HS {item['hs']}  {amount:>14}  {words}")

@@ -1,4 +1,6 @@
-"""`comity identify`: what kind of identifier a text is, and which character is wrong. No network, the light install."""
+"""The command `comity identify`: detects the kind of an identifier, or shows which character is wrong. Works
+offline.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +16,7 @@ from comity.contracts.kernel.identifiers import IdentifierError
 from comity.ledger.parsing.text import NotUnderstood, filled_lines, text_of
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
 
-# Of what a text is not, so many kinds are explained, if more than so many characters were right; --kind explains any.
+# Errors are explained for at most MAX_EXPLAINED kinds, preferring those that matched the first NEAR_CHARS characters.
 MAX_EXPLAINED = 3
 NEAR_CHARS = 4
 MAX_LINES = 100_000
@@ -26,16 +28,16 @@ MAX_PIPED_BYTES = MAX_LINES * MAX_TEXT_CHARS
 @click.option("--kind", type=click.Choice(list(KINDS)), help="Check only whether TEXT is of this kind.")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 def identify_command(texts: tuple[str, ...], kind: str | None, as_json: bool) -> None:
-    """Say what kind of identifier TEXT is, show its parts, and name the mistake if it is almost one.
+    """Detect the kind of identifier that TEXT is and show its parts, or show the mistake in it.
 
-    It checks only form and check digits, by the same rules as the contracts. Spaces, separators and lower case are
-    accepted, and the spelling that the ledger uses is shown. With - as TEXT it reads lines from standard input.
+    Only format and check digits are checked, by the same rules as in the contracts. Spaces, separators and lower case
+    are accepted, and the canonical form is shown. With - as TEXT, lines are read from standard input.
 
-    Exit status: 0 every TEXT is an identifier (of the kind asked for), 1 some TEXT is none, 2 misuse.
+    Exit status: 0 every TEXT is a valid identifier (of the requested kind), 1 at least one is not, 2 usage error.
     """
     wanted: list[str] = []
     for text in texts:
-        wanted += _piped() if text == "-" else [text]
+        wanted += _read_stdin_lines() if text == "-" else [text]
     if len(wanted) > MAX_LINES:
         click.echo(f"error: too many: expected at most {MAX_LINES} texts, got {len(wanted)}", err=True)
         raise SystemExit(EXIT_MISUSE)
@@ -63,8 +65,8 @@ def _as_typed(found: Identification) -> Identification:
     return replace(found, readings=readings + found.readings, errors=errors)
 
 
-def _piped() -> list[str]:
-    """The filled lines of standard input, however a list of them was saved."""
+def _read_stdin_lines() -> list[str]:
+    """Read the non-empty lines of standard input, in any common text encoding."""
     data = sys.stdin.buffer.read(MAX_PIPED_BYTES + 1)
     if len(data) > MAX_PIPED_BYTES:
         click.echo(f"error: standard input: too large: expected at most {MAX_PIPED_BYTES} bytes", err=True)
@@ -108,13 +110,13 @@ def _print(found: Identification) -> None:
             click.echo(f"  would be a {kind.title}, written {spelled}")
     for kind, error in _worth_explaining(found):
         pointer = " " * (error.position - 1) + "^"
-        click.echo(f"  is no {kind.title} ({kind.form}):")
+        click.echo(f"  is not a valid {kind.title} ({kind.form}):")
         click.echo(f"    {found.text}")
         click.echo(f"    {pointer} character {error.position}: expected {error.expected}, got {error.got}")
 
 
 def _worth_explaining(found: Identification) -> list[tuple[Kind, IdentifierError]]:
-    """What the text came near to, where it is nothing that its form alone makes sure of."""
+    """Return the errors to explain: those of the kinds that the text nearly matches, unless its kind is certain."""
     if any(reading.kind.certain for reading in found.readings):
         return []
     near = [each for each in found.errors if each[0].certain and each[1].position > NEAR_CHARS]

@@ -51,7 +51,7 @@ _folder = click.Path(path_type=Path, file_okay=False)
 
 
 class Signed(NamedTuple):
-    """A statement, and the goods list that goes before it, if the declaration is a large one."""
+    """A signed statement and, for a large declaration, the goods list to upload before it."""
 
     statement: Statement
     goods: bytes | None = None
@@ -104,7 +104,8 @@ class _Arguments:
 @click.option(
     "--ucr",
     default="",
-    help="UCR to use in place of the file's or the derived one; only with one FILE. Never erased: no name.",
+    help="UCR to use instead of the file's or the derived one; only with one FILE. It can never be erased: do not "
+    "name a person.",
 )
 @click.option(
     "--set",
@@ -168,11 +169,11 @@ class _Arguments:
     help="Seal to an authority's key from a file instead: kz-kgd=PATH.pub. Repeat for each.",
 )
 @click.option(
-    "--open", "in_the_open", is_flag=True, help="Sign commercial fields readably: the ledger keeps them for ever."
+    "--open", "in_the_open", is_flag=True, help="Sign commercial fields unsealed: the ledger keeps them permanently."
 )
 @click.option("--submit", "gateway", metavar="URL", help="Send what was signed to this gateway, and wait until final.")
 @ledger_option
-@click.option("--report", "full", is_flag=True, help="Show what became of every value, not only the numbers.")
+@click.option("--report", "full", is_flag=True, help="Show how every value was imported, not only the totals.")
 @click.option("--json", "as_json", is_flag=True, help="Print all reports as JSON.")
 def import_(**values: Any) -> None:
     """Import declarations: EAEU R.055, China's DecMessage, WCO XML, or goods lists in Excel or CSV.
@@ -181,8 +182,8 @@ def import_(**values: Any) -> None:
     details are sealed for the two authorities, and the original file is attached. A national declaration that is
     already lodged is not sent again. With --submit, its --home and --partner are found from the countries.
 
-    Exit status: 0 every FILE is ready (and, if asked for, signed and final, or already lodged), 1 some FILE is not, 2
-    misuse, 3 a file, gateway or extra is not available.
+    Exit status: 0 every FILE is ready (and, if requested, signed and final, or already lodged), 1 at least one is not,
+    2 usage error, 3 a file, gateway or extra is unavailable.
     """
     arguments = _Arguments(**values)
     _check_usage(arguments)
@@ -213,7 +214,7 @@ def import_(**values: Any) -> None:
         for report in reports:
             show(report, arguments.full)
     if unanswered:
-        _say_what_is_left(arguments.out)
+        _print_resend_advice(arguments.out)
     good = all(
         each["ready"] and each.get("state", "final") in ("committed", "final", ALREADY_LODGED) for each in reports
     )
@@ -221,7 +222,7 @@ def import_(**values: Any) -> None:
 
 
 def _collect_garbage_rarely() -> None:
-    """A large file makes many objects that all stay in use: searching them for garbage took an eighth of the time."""
+    """Make garbage collection rarer. A large file creates many live objects, and scanning them took 1/8 of the time."""
     usual = gc.get_threshold()
     click.get_current_context().call_on_close(lambda: gc.set_threshold(*usual))
     gc.set_threshold(_OBJECTS_BETWEEN_COLLECTIONS)
@@ -360,14 +361,15 @@ def _submit(gateway: Gateway, jobs: list[Job], out: Path | None) -> bool:
     try:
         return bool(batch) and gateway.submit(batch)
     except SystemExit:
-        _say_what_is_left(out)
+        _print_resend_advice(out)
         raise
 
 
-def _say_what_is_left(folder: Path | None) -> None:
-    """Signing again would make another statement, so the user must send the saved one."""
+def _print_resend_advice(folder: Path | None) -> None:
+    """Explain how to send the saved statements later. Signing again would create different statements."""
     click.echo(
-        f"what was signed is in {folder}: send it later with `comity submit`, and before it each file {GOODS_SUFFIX}, "
-        ".envelope or .document with `comity attachment put --kind goods`, `envelope` or `document`",
+        f"the signed statements are in {folder}: first upload each {GOODS_SUFFIX}, .envelope or .document "
+        "file with `comity attachment put --kind goods`, `envelope` or `document`, then send them with "
+        "`comity submit`",
         err=True,
     )

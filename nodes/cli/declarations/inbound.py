@@ -86,7 +86,7 @@ def record(
     The export is named by --ucr, by the UCR that a draft from `comity export` carries, or by the import's number once
     that is on the ledger.
 
-    Exit status: 0 everything is recorded or decides nothing, 1 something was refused or is unknown, 2 misuse or an
+    Exit status: 0 everything is recorded or decides nothing, 1 something was refused or is unknown, 2 usage error or an
     unreadable file (nothing is signed), 3 try again later.
     """
     ucr = typed_ucr(ucr)

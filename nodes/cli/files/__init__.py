@@ -1,1 +1,1 @@
-"""Commands for the files that gateways keep: attachments, documents, envelopes, erasures, holds."""
+"""Commands for the files that gateways store: attachments, documents, envelopes, erasures, legal holds."""

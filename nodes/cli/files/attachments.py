@@ -1,4 +1,4 @@
-"""The commands `comity attachment` and `comity telemetry`: files that statements name by hash, and trucks' tracks."""
+"""The commands `comity attachment` and `comity telemetry`: transfer attachments, and create and verify GPS tracks."""
 
 from __future__ import annotations
 
@@ -27,17 +27,19 @@ from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
 FILE = click.Path(path_type=Path, dir_okay=False)
 MIRROR_INTERVAL_S = 10.0
 MAX_LINE_BYTES = 512
-_NEEDED_OF_A_FIX = {"at_ms", "latitude_udeg", "longitude_udeg"}
+_REQUIRED_FIX_FIELDS = {"at_ms", "latitude_udeg", "longitude_udeg"}
 
 
 @click.group()
 def attachment() -> None:
-    """Upload, fetch and copy files that statements name by hash: telemetry, envelopes, goods lists, documents."""
+    """Upload, fetch and copy attachments, which statements name by hash: telemetry, envelopes, goods lists,
+    documents.
+    """
 
 
-def _signer_needed(participant_id: str | None) -> None:
+def _require_signer(participant_id: str | None) -> None:
     if participant_id is None:
-        stop("attachments are for enrolled participants: say who you are with --as and --key", EXIT_MISUSE)
+        stop("attachments are for enrolled participants: identify yourself with --as and --key", EXIT_MISUSE)
 
 
 @attachment.command("put")
@@ -46,7 +48,7 @@ def _signer_needed(participant_id: str | None) -> None:
     "--kind",
     type=click.Choice(["telemetry", "envelope", "goods", "document"]),
     required=True,
-    help="What kind of file it is. A document must be sealed already: `comity document attach` does all steps.",
+    help="The kind of file. A document must already be sealed: `comity document attach` does all steps.",
 )
 @gateway_option()
 @signer_options
@@ -56,14 +58,14 @@ def attachment_put(
 ) -> None:
     """Upload FILE to a gateway.
 
-    Upload an envelope or a goods list before its statement; telemetry before or after. You may upload a file again.
-    Exit status: 0 the gateway has it, 1 the gateway refused it, 3 the gateway cannot be reached or is full.
+    Upload an envelope or a goods list before its statement; telemetry before or after. Uploading a file again is safe.
+    Exit status: 0 the gateway has stored it, 1 the gateway refused it, 3 the gateway cannot be reached or is full.
     """
     import hashlib
 
     from comity.api.attachments.kinds import KINDS
 
-    _signer_needed(participant_id)
+    _require_signer(participant_id)
     data = read_small_file(file, KINDS[kind].max_bytes)
     try:
         KINDS[kind].check(data)
@@ -73,7 +75,7 @@ def attachment_put(
         new = client.put_attachment(KINDS[kind].media_type, data)
     digest = hashlib.sha256(data).hexdigest()
     shown = {"sha256": digest, "kind": kind, "size_bytes": len(data), "new": new}
-    click.echo(json.dumps(shown, indent=2) if as_json else f"{'kept' if new else 'here already'}: {digest}")
+    click.echo(json.dumps(shown, indent=2) if as_json else f"{'stored' if new else 'already stored'}: {digest}")
 
 
 def _hash_argument(text: str) -> str:
@@ -89,8 +91,8 @@ def _hash_argument(text: str) -> str:
 def attachment_get(
     sha256: str, gateway: str, participant_id: str | None, key: KeyPlace | None, statement_id: str | None, out: Path
 ) -> None:
-    """Fetch the file with this hash. If the gateway sends anything else, the command refuses it."""
-    _signer_needed(participant_id)
+    """Fetch the attachment with this hash, and verify the hash."""
+    _require_signer(participant_id)
     with open_client(gateway, participant_id, key) as client:
         data = client.attachment(_hash_argument(sha256), statement_id=statement_id)
     write_new(out, data, PRIVATE_FILE_MODE)
@@ -102,12 +104,12 @@ def attachment_get(
 @gateway_option()
 @signer_options
 def attachment_delete(sha256: str, gateway: str, participant_id: str | None, key: KeyPlace | None) -> None:
-    """Delete a file from a gateway for ever. Only an officer or registrar of its authority may do this.
+    """Permanently delete a file from a gateway. Only an officer or registrar of its authority may do this.
 
-    A declaration has an envelope for each of its versions: `comity erase` finds all files about it. The ledger and all
-    proofs stay as they are. The other authority's gateway has its own copy; only that authority can delete it.
+    A declaration has an envelope for each of its versions: `comity erase` finds all its files. The ledger and all
+    proofs are unchanged. The other authority's gateway has its own copy, which only that authority can delete.
     """
-    _signer_needed(participant_id)
+    _require_signer(participant_id)
     digits = _hash_argument(sha256)
     with open_client(gateway, participant_id, key) as client:
         client.delete_attachment(digits)
@@ -118,10 +120,10 @@ def attachment_delete(sha256: str, gateway: str, participant_id: str | None, key
 @click.argument("sources", nargs=-1, required=True, metavar="AUTHORITY=URL...")
 @click.option("--config", required=True, type=FILE, help="The gateway.toml of your own gateway.")
 def attachment_copy_from(sources: tuple[str, ...], config: Path) -> None:
-    """Set up your gateway to copy attachments by itself from other gateways, such as cn-gacc=https://gateway.example.
+    """Configure your gateway to copy attachments from other gateways, such as cn-gacc=https://gateway.example.
 
-    This makes a key for the gateway and adds `[attachments.copy]` to its configuration. Restart the gateway; it then
-    asks your registrar to enrol the key. The key can only read.
+    This creates a read-only key for the gateway and adds `[attachments.copy]` to its configuration. Restart the
+    gateway; it then asks your registrar to enrol the key.
     """
     from comity.nodes.config import ConfigError
     from comity.nodes.provisioning.document_exchange import enable_copying, parse_sources
@@ -138,9 +140,9 @@ def attachment_copy_from(sources: tuple[str, ...], config: Path) -> None:
 @click.option("--to", "destination_url", required=True, metavar="URL", help="Your own gateway.")
 @signer_options
 @click.option(
-    "--position", type=FILE, help="File in which to remember how far it came. Without it, it begins at the first entry."
+    "--position", type=FILE, help="File in which to save progress. Without it, copying starts at the first entry."
 )
-@click.option("--follow", is_flag=True, help="Repeat every few seconds until it is stopped.")
+@click.option("--follow", is_flag=True, help="Repeat every few seconds until stopped.")
 @click.option("--json", "as_json", is_flag=True, help="Print what was copied as JSON, one object for each round.")
 def attachment_mirror(
     source_url: str,
@@ -153,16 +155,18 @@ def attachment_mirror(
 ) -> None:
     """Copy the files that final statements name from one gateway to another, as a customs participant.
 
-    This is for a single run, such as after a restore: a gateway copies by itself (`comity attachment copy-from`). Use a
-    participant whose only role is customs.system, which cannot delete. Run it again: it continues where it stopped,
-    and asks again for files that were missing. With --follow it also waits for a gateway, or the token with your key,
-    that cannot be reached. Exit status: 0 everything is copied, except photos that nobody left at the gateway,
-    1 something is missing or was refused, or your gateway is full, 3 a gateway cannot be reached.
+    Use this for a single run, such as after a restore: normally a gateway copies automatically (`comity attachment
+    copy-from`). Use a participant whose only role is customs.system, which cannot delete. Another run resumes where the
+    last one stopped, and retries missing files. With --follow it also waits for an unreachable gateway or hardware
+    token.
+
+    Exit status: 0 everything is copied, except photos that were never uploaded; 1 a file is missing or was refused, or
+    your gateway is full; 3 a gateway cannot be reached.
     """
     from comity.api.client import http
     from comity.api.client.attachment_mirror import mirror
 
-    _signer_needed(participant_id)
+    _require_signer(participant_id)
     first, waiting = _read_position(position)
     while True:
         try:
@@ -176,24 +180,24 @@ def attachment_mirror(
                 stop(str(error), EXIT_DOES_NOT_HOLD)
             if not follow:
                 stop(str(error), EXIT_UNAVAILABLE)
-            click.echo(f"{error}; asking again", err=True)
+            click.echo(f"{error}; retrying", err=True)
             time.sleep(MIRROR_INTERVAL_S)
             continue
         first, waiting = done.next, done.waiting
         if position is not None:
-            _keep_position(position, first, waiting)
+            _save_position(position, first, waiting)
         if as_json:
             click.echo(json.dumps(asdict(done) | {"waiting": len(waiting)}))
         else:
             click.echo(
-                f"{done.copied} copied ({done.copied_bytes} bytes), {done.there} there, {done.missing} missing, "
-                f"{done.unsent} photos not left there, "
-                f"{done.refused} refused, {done.deleted} deleted here; "
-                f"the next round begins at entry {done.next}; {len(waiting)} earlier entries still lack a file"
+                f"{done.copied} copied ({done.copied_bytes} bytes), {done.there} already present, "
+                f"{done.missing} missing, {done.unsent} photos never uploaded, {done.refused} refused, "
+                f"{done.deleted} deleted here; the next round begins at entry {done.next}; {len(waiting)} "
+                "earlier entries still lack a file"
             )
         if done.full:
             click.echo(
-                f"{destination_url}: {done.full}; the next round begins with the file that had no room", err=True
+                f"{destination_url}: {done.full}; the next round begins with the file that did not fit", err=True
             )
         if not follow:
             raise SystemExit(EXIT_HOLDS if done.is_whole else EXIT_DOES_NOT_HOLD)
@@ -201,7 +205,7 @@ def attachment_mirror(
 
 
 def _read_position(path: Path | None) -> tuple[int, list[int]]:
-    """The entry to begin at, and those before it that are waited for."""
+    """Read the position file: the entry to start at, and the earlier entries whose files are still missing."""
     if path is None or not path.exists():
         return 0, []
     try:
@@ -215,7 +219,7 @@ def _read_position(path: Path | None) -> tuple[int, list[int]]:
     return first, waiting
 
 
-def _keep_position(path: Path, first: int, waiting: list[int]) -> None:
+def _save_position(path: Path, first: int, waiting: list[int]) -> None:
     try:
         replace_file(path, "".join(f"{index}\n" for index in (first, *waiting)).encode())
     except OSError as error:
@@ -227,7 +231,7 @@ def _keep_position(path: Path, first: int, waiting: list[int]) -> None:
 
 @click.group()
 def telemetry() -> None:
-    """Make telemetry batches (a truck's track), and verify them against the signed statements."""
+    """Create telemetry batches (a truck's track), and verify them against the signed statements."""
 
 
 @telemetry.command("new")
@@ -242,9 +246,9 @@ def telemetry() -> None:
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the summary as JSON.")
 def telemetry_new(fixes: Path, out: Path, payload_path: Path, as_json: bool) -> None:
-    """Make a batch of FIXES, JSON Lines: {"at_ms": 1, "latitude_udeg": 2, "longitude_udeg": 3, "speed_mm_s": 4}.
+    """Create a batch from FIXES, JSON Lines: {"at_ms": 1, "latitude_udeg": 2, "longitude_udeg": 3, "speed_mm_s": 4}.
 
-    Then: `comity sign --kind escort.position --payload PAYLOAD`, and `comity attachment put OUT --kind telemetry`.
+    Then run `comity sign --kind escort.position --payload PAYLOAD` and `comity attachment put OUT --kind telemetry`.
     """
     from comity.contracts.escort.v1_2.payloads import MAX_BATCH_FIXES
     from comity.contracts.telemetry import Fix, batch_payload, encode_telemetry, parse_telemetry, summary_of
@@ -255,7 +259,7 @@ def telemetry_new(fixes: Path, out: Path, payload_path: Path, as_json: bool) -> 
         for number, value in json_lines_of(read_small_file(fixes, MAX_BATCH_FIXES * MAX_LINE_BYTES)):
             if len(rows) == MAX_BATCH_FIXES:
                 stop(f"{fixes}: expected at most {MAX_BATCH_FIXES} fixes in a batch", EXIT_MISUSE)
-            if not isinstance(value, dict) or not _NEEDED_OF_A_FIX <= set(value) <= set(Fix._fields):
+            if not isinstance(value, dict) or not _REQUIRED_FIX_FIELDS <= set(value) <= set(Fix._fields):
                 got = ", ".join(value)[:120] if isinstance(value, dict) else type(value).__name__
                 stop(f"{fixes}: line {number}: expected {', '.join(Fix._fields)}, got {got or 'nothing'}", EXIT_MISUSE)
             for name, each in value.items():
@@ -306,8 +310,8 @@ def _show_summary(shown: dict[str, Any], as_json: bool) -> None:
     "places",
     multiple=True,
     metavar="CODE=LAT,LON",
-    help="Position of a UN/LOCODE of the plan, in micro-degrees; repeat for each. The codes of local posts "
-    "contain theirs.",
+    help="Position of a UN/LOCODE of the plan, in micro-degrees; repeat for each. Not needed for local posts, "
+    "whose codes contain their position.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the summary as JSON.")
 def telemetry_verify(
@@ -319,25 +323,25 @@ def telemetry_verify(
     places: tuple[str, ...],
     as_json: bool,
 ) -> None:
-    """Verify a telemetry batch offline: its hash, number of positions and times are those that the device signed.
+    """Verify a telemetry batch offline: its hash, number of positions and times must be those that the device signed.
 
     With --proof and --policy it also checks that the statement is on the ledger. With --plan it also checks that every
-    position lies in the corridor of that plan; only an archive shows whether the plan was changed later. Exit status:
-    0 everything is correct, 1 something is not.
+    position lies in the corridor of that plan; only an archive shows whether the plan was changed later. Exit status: 0
+    every check passes, 1 a check fails.
     """
     from comity.contracts.telemetry import check_batch
     from comity.ledger.errors import Untrue
     from comity.ledger.tlog.proof_check import check_proof
 
     if (proof_path is None) != (policy_path is None):
-        stop("--proof and --policy go together", EXIT_MISUSE)
+        stop("--proof and --policy must be given together", EXIT_MISUSE)
     raw_statement = read_small_file(statement_path)
     try:
         statement = parse_statement(raw_statement)
         payload = statement.payload
         signed = payload.get("batch") if isinstance(payload, dict) else None
         if statement.kind != "escort.position" or not isinstance(signed, dict):
-            raise Untrue("no_batch_signed", f"{statement.kind} about {statement.sub} signs no batch")
+            raise Untrue("no_batch_signed", f"{statement.kind} about {statement.sub} refers to no telemetry batch")
         summary = check_batch(read_small_file(batch), {str(name): value for name, value in signed.items()})
     except LedgerError as error:
         stop(f"{batch}: {error}", EXIT_DOES_NOT_HOLD)
@@ -362,7 +366,7 @@ def telemetry_verify(
 
 
 def _corridor(batch: bytes, mrn: str, plan_path: Path, places: tuple[str, ...]) -> dict[str, Any]:
-    """How the fixes of a batch lie to the corridor of the movement's plan."""
+    """Measure how far the positions of a batch deviate from the corridor of the movement's plan."""
     from comity.contracts.escort.v1_2.payloads import SCHEMAS
     from comity.contracts.kernel.schema import PayloadError
     from comity.contracts.queries.route_deviation import deviation, positions_of
@@ -377,12 +381,12 @@ def _corridor(batch: bytes, mrn: str, plan_path: Path, places: tuple[str, ...]) 
                 f"{plan_path}: expected the escort.plan of {mrn}, got {plan.kind} about {plan.sub}", EXIT_DOES_NOT_HOLD
             )
         SCHEMAS["plan"].check("", payload)
-        # A plan without places on the way means the way from one post to the other.
+        # A plan without waypoints means the direct route between the two posts.
         way = payload["route"] or [payload["exit_post"], payload["entry_post"]]
         route = positions_of(way, _positions(places))
         found = deviation(parse_telemetry(batch), route, payload["corridor_m"])
     except Misuse as error:
-        stop(f"{error}: --place CODE=LAT,LON says where a place is", EXIT_MISUSE)
+        stop(f"{error}: give its position with --place CODE=LAT,LON", EXIT_MISUSE)
     except (LedgerError, PayloadError) as error:
         stop(f"{plan_path}: is not a plan: {error}", EXIT_DOES_NOT_HOLD)
     return {

@@ -86,13 +86,14 @@ def document_attach(
     """Seal FILES and add them to a declaration that is lodged, as its declarant or as an officer.
 
     The declaration keeps its version and its recognition. If the gateway opens documents for you, a file that is
-    attached already is skipped. Exit status: 0 attached, 1 refused, 2 misuse, 3 a file or the gateway is unavailable.
+    attached already is skipped. Exit status: 0 attached, 1 refused, 2 usage error, 3 a file or the gateway is
+    unavailable.
     """
     from comity.api.attachments.documents import seal_document
     from comity.api.attachments.kinds import DOCUMENT
 
     if participant_id is None or key is None:
-        stop("say who you are with --as and --key", EXIT_MISUSE)
+        stop("identify yourself with --as and --key", EXIT_MISUSE)
     if len(files) > _MAX_FILES:
         stop(f"expected at most {_MAX_FILES} files at once, got {len(files)}", EXIT_MISUSE)
     plain_hashes = [hashlib.sha256(_read(path, media_type).data).hexdigest() for path in files]  # before any upload
@@ -226,7 +227,7 @@ def document_get(
     """Download the documents of a declaration, opened: those named by file name or hash, or else all current ones.
 
     The gateway opens them and logs that; with --envelope-key they are opened here. No file is overwritten.
-    Exit status: 0 all are written, 1 one is refused, erased or does not open, 2 misuse, 3 one is not copied yet.
+    Exit status: 0 all are written, 1 one is refused, erased or does not open, 2 usage error, 3 one is not copied yet.
     """
     keys, deadline_s = _private_keys(key_paths), time.monotonic() + wait_s
     with open_client(gateway, participant_id, key) as client:

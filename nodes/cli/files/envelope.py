@@ -1,7 +1,7 @@
-"""The commands `comity envelope` and `comity disclosure`: hide private fields, open them, show single ones to others.
+"""The commands `comity envelope` and `comity disclosure`: seal private fields, open them, and disclose chosen ones.
 
-Promises: an opened or disclosed field is the one that the declarant signed, or the command says that it is not.
-Opening, disclosing and verifying need no network, and only the light install.
+Every opened or disclosed field is verified against what the declarant signed. Opening, disclosing and verifying work
+offline, with the light install.
 """
 
 from __future__ import annotations
@@ -45,14 +45,14 @@ _OPEN_HERE = "Open on this machine with this private envelope key, not at the ga
 
 @click.group()
 def envelope() -> None:
-    """Hide private fields so that only the two authorities can read them, and open them as an authority."""
+    """Seal private fields so that only the two authorities can read them, and open them as an authority."""
 
 
 @envelope.command("new-key")
 @click.argument("path", type=FILE)
 @click.option("--json", "as_json", is_flag=True, help="Print the public key as JSON.")
 def envelope_new_key(path: Path, as_json: bool) -> None:
-    """Make an authority's key for envelopes: PATH (X25519, private) and PATH.pub (to be published).
+    """Create an authority's envelope key: PATH (X25519, private) and PATH.pub (to be published).
 
     Keep the private file of every key that was ever published. Nothing else opens the envelopes that were sealed to it.
     """
@@ -60,7 +60,7 @@ def envelope_new_key(path: Path, as_json: bool) -> None:
 
     public_path = path.with_name(path.name + ".pub")
     if public_path.exists():
-        stop(f"{public_path}: is there already; nothing is overwritten", EXIT_MISUSE)
+        stop(f"{public_path}: already exists; nothing is overwritten", EXIT_MISUSE)
     key = EnvelopePrivateKey.generate()
     write_together((path, key.to_pem(), PRIVATE_FILE_MODE), (public_path, key.public_pem(), PUBLIC_FILE_MODE))
     shown = {"kid": key.kid.hex(), "public": key.public.hex()}
@@ -85,7 +85,7 @@ def _private_key(path: Path) -> EnvelopePrivateKey:
 @click.option(
     "--as", "registrar", required=True, metavar="ID", help="Participant id of the registrar, such as kz-kgd/registrar."
 )
-@click.option("--authority", required=True, metavar="NAME", help="The authority, as kz-kgd.")
+@click.option("--authority", required=True, metavar="NAME", help="Name of the authority, such as kz-kgd.")
 @click.option("--public-key", required=True, type=FILE, help="The .pub file that `comity envelope new-key` wrote.")
 @click.option("--json", "as_json", is_flag=True, help="Print the receipt as JSON.")
 def envelope_publish_key(
@@ -106,7 +106,7 @@ def envelope_publish_key(
 def envelope_keys(
     gateway: str, participant_id: str | None, key: KeyPlace | None, policy_path: Path | None, as_json: bool
 ) -> None:
-    """Show the present envelope keys of the authorities. With --policy, verify them."""
+    """Show the current envelope keys of the authorities. With --policy, verify them."""
     from comity.api.attachments.sealing import proven_envelope_keys
 
     with open_client(gateway, participant_id, key) as client:
@@ -121,13 +121,13 @@ def envelope_keys(
         return
     for shown in document["authorities"]:
         current = shown["keys"][-1] if shown["keys"] else None
-        said = f"{current['public']} (statement {current['statement']})" if current else "has published none"
-        click.echo(f"{shown['authority']}: {said}")
+        description = f"{current['public']} (statement {current['statement']})" if current else "has published no key"
+        click.echo(f"{shown['authority']}: {description}")
 
 
 @envelope.command("seal")
 @click.option("--payload", "payload_path", required=True, type=FILE, help="A payload with a readable `content`.")
-@click.option("--about", "subject", required=True, metavar="UCR", help="The declaration that it is about.")
+@click.option("--about", "subject", required=True, metavar="UCR", help="UCR of the declaration.")
 @click.option(
     "--hide",
     "names",
@@ -144,7 +144,7 @@ def envelope_keys(
     "named_keys",
     multiple=True,
     metavar="NAME=FILE",
-    help="An authority's key as a file instead: kz-kgd=PATH.pub.",
+    help="Read an authority's key from a file instead: kz-kgd=PATH.pub. Repeat for each.",
 )
 @click.option("--out", required=True, type=FILE, help="File to write the payload to (CBOR), which you then sign.")
 @click.option(
@@ -159,7 +159,7 @@ def envelope_keys(
     "openings_path",
     required=True,
     type=FILE,
-    help="File to write the openings to. Keep it: you need it to show a field to somebody.",
+    help="File to write the openings to. Keep it: you need it to disclose a field.",
 )
 @click.option(
     "--goods-list",
@@ -168,7 +168,7 @@ def envelope_keys(
     help="File to write the goods list of a large declaration to. Upload it before the statement. If not "
     "given: next to the envelope.",
 )
-@click.option("--json", "as_json", is_flag=True, help="Print what was written as JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 def envelope_seal(
     payload_path: Path,
     subject: str,
@@ -184,12 +184,12 @@ def envelope_seal(
     list_path: Path | None,
     as_json: bool,
 ) -> None:
-    """Hide fields of a declaration. Only the two authorities can open them.
+    """Seal fields of a declaration, so that only the two authorities can open them.
 
-    The payload gets a hash of each field, and the envelope gets the fields, encrypted. Then run `comity sign --payload
+    The payload gets a hash of each field, and the envelope gets the encrypted fields. Then run `comity sign --payload
     OUT`, `comity attachment put ENVELOPE --kind envelope` and `comity submit`. The authorities' keys come from a
-    gateway, and --policy verifies them; or give them as files with --seal-to. If a statement has no room for all goods
-    (up to 999 items), they go to a list: upload it with `comity attachment put LIST --kind goods`.
+    gateway, verified with --policy, or from files given with --seal-to. If the goods (up to 999 items) do not fit in a
+    statement, they go to a list: upload it with `comity attachment put LIST --kind goods`.
     """
     from comity.api.attachments.sealing import seal_content
     from comity.contracts.declaration.commitments import encode_openings
@@ -205,18 +205,21 @@ def envelope_seal(
     keys = keys_to_seal_to(gateway, policy_path, participant_id, key, named_keys)
     try:
         parse_ucr(subject)
-        check_whole(content)  # nobody sees what is sealed before an authority opens it
+        check_whole(content)  # once sealed, the fields cannot be validated until an authority opens them
         chosen = every_private_field(content) if EVERY_FIELD in names else list(names or default_sealed_fields(content))
         sealed = seal_content(subject, content, chosen, keys)
     except IdentifierError as error:
         stop(f"--about: {error}", EXIT_MISUSE)
     except (LedgerError, PayloadError, KeyError, TypeError) as error:
         stop(f"{payload_path}: {error}", EXIT_MISUSE)
-    # A gateway that shows the keys of one side only would leave the other with a hash that nothing opens.
+    # If the gateway listed the key of one side only, the other side could never open the fields.
     for side in ("home", "partner"):
         name = payload.get(side)
         if isinstance(name, str) and name not in keys:
-            stop(f"no key of {name}, {side} of the declaration: got keys of {', '.join(sorted(keys))}", EXIT_MISUSE)
+            stop(
+                f"no key of {name}, the declaration's {side} authority: got keys of {', '.join(sorted(keys))}",
+                EXIT_MISUSE,
+            )
     files = [
         (openings_path, encode_openings(sealed.openings), PRIVATE_FILE_MODE),
         (envelope_path, sealed.envelope.encode(), PUBLIC_FILE_MODE),
@@ -239,7 +242,7 @@ def envelope_seal(
         click.echo(f"{hidden}: sealed to {', '.join(sorted(keys))}")
         click.echo(f"envelope {shown['envelope_sha256']}; send it before the statement, and keep {openings_path}")
         if sealed.goods is not None:
-            click.echo(f"{len(sealed.goods.items)} goods items stand in {list_path}; send it before the statement, too")
+            click.echo(f"{len(sealed.goods.items)} goods items are in {list_path}; send it before the statement, too")
 
 
 def keys_to_seal_to(
@@ -260,11 +263,13 @@ def keys_to_seal_to(
             if not sign or not name:
                 stop(f"--seal-to: expected NAME=FILE, got {text!r}", EXIT_MISUSE)
             if name in keys:
-                stop(f"--seal-to: {name} is given twice: expected its newest key alone", EXIT_MISUSE)
+                stop(f"--seal-to: {name} is given twice: give only its newest key", EXIT_MISUSE)
             keys[name] = _public_key(Path(path))
         return keys
     if gateway is None or policy_path is None or participant_id is None:
-        stop("the keys come from --gateway, with --policy, --as and --key, or from --seal-to", EXIT_MISUSE)
+        stop(
+            "to get the authorities' keys, give --gateway with --policy, --as and --key, or give --seal-to", EXIT_MISUSE
+        )
     with open_client(gateway, participant_id, key) as client:
         try:
             return proven_envelope_keys(client, read_policy(policy_path))
@@ -280,16 +285,17 @@ def keys_to_seal_to(
     "--openings",
     "openings_path",
     type=FILE,
-    help="File to write the openings to. You need it to show a field to somebody.",
+    help="File to write the openings to. You need it to disclose a field.",
 )
-@click.option("--goods-list", "list_path", type=FILE, help="The goods list, where the statement refers to one.")
+@click.option("--goods-list", "list_path", type=FILE, help="The goods list, if the statement refers to one.")
 @click.option("--json", "as_json", is_flag=True, help="Print the fields as JSON.")
 def envelope_open(
     file: Path, key_path: Path, statement_path: Path, openings_path: Path | None, list_path: Path | None, as_json: bool
 ) -> None:
     """Open an envelope, and check that its fields are those that the declarant committed to in the statement.
 
-    Exit status: 0 they are, 1 it belongs to another statement or key, or contains other fields than were signed.
+    Exit status: 0 the fields match, 1 the envelope is for another statement or key, or its fields differ from those
+    signed.
     """
     from comity.api.attachments.envelope import open_envelope, parse_envelope
     from comity.api.attachments.kinds import ENVELOPE, GOODS
@@ -301,8 +307,8 @@ def envelope_open(
     try:
         content = _content_that_refers_to(statement, data)
         closed = parse_envelope(data)
-        if closed.subject != statement.sub:  # somebody else's, whose commitments were copied with it
-            raise Untrue("envelope_of_another", f"expected one about {statement.sub}, got {closed.subject!r}")
+        if closed.subject != statement.sub:  # another declaration's envelope, copied together with its commitments
+            raise Untrue("envelope_of_another", f"expected an envelope about {statement.sub}, got {closed.subject!r}")
         openings = open_envelope(closed, key)
         goods_list = None if list_path is None else read_small_file(list_path, GOODS.max_bytes)
         revealed = unseal_content(statement.sub, content, openings, goods_list)
@@ -314,7 +320,7 @@ def envelope_open(
         shown = {"subject": statement.sub, "fields": _fields_as_json(openings), "content": json_view(revealed)}
         click.echo(json.dumps(shown, indent=2, ensure_ascii=False))
         return
-    click.echo(f"{statement.kind} about {statement.sub}: every commitment opens")
+    click.echo(f"{statement.kind} about {statement.sub}: every field matches its commitment")
     _print_fields(openings)
 
 
@@ -326,22 +332,22 @@ def envelope_open(
 def envelope_show(
     ucr: str, gateway: str, participant_id: str | None, key: KeyPlace | None, key_paths: tuple[Path, ...]
 ) -> None:
-    """Print the present content of a declaration as JSON, with all goods items and its sealed fields opened.
+    """Print the current content of a declaration as JSON, with all goods items and its sealed fields opened.
 
-    The gateway opens them for its own officers and for the declarant, and logs that. Exit status: 0 printed, 1 refused
-    or it does not open, 3 the envelope has not been copied to this gateway yet.
+    The gateway opens them for its own officers and for the declarant, and logs each access. Exit status: 0 success, 1
+    refused or the envelope cannot be opened, 3 the envelope has not been copied to this gateway yet.
     """
     keys = [_private_key(path) for path in key_paths]
     with open_client(gateway, participant_id, key) as client:
         try:
-            shown = _opened_here(client, ucr, keys) if keys else client.open_content(ucr)
+            shown = _open_locally(client, ucr, keys) if keys else client.open_content(ucr)
         except LedgerError as error:
             stop(str(error), EXIT_DOES_NOT_HOLD)
     click.echo(json.dumps(shown, indent=2, ensure_ascii=False))
 
 
-def _opened_here(client: Client, ucr: str, keys: list[EnvelopePrivateKey]) -> dict[str, Any]:
-    """Follow a record to its content's statement, goods list and envelope, and open that with `keys`."""
+def _open_locally(client: Client, ucr: str, keys: list[EnvelopePrivateKey]) -> dict[str, Any]:
+    """Fetch a declaration's content statement, goods list and envelope, and open the envelope locally with `keys`."""
     from comity.api.attachments.envelope import find_box, open_envelope, parse_envelope
     from comity.api.attachments.sealing import unseal_content
 
@@ -355,7 +361,7 @@ def _opened_here(client: Client, ucr: str, keys: list[EnvelopePrivateKey]) -> di
     if "envelope" in data:
         closed = parse_envelope(data["envelope"])
         if closed.subject != ucr:
-            raise Untrue("envelope_of_another", f"expected one about {ucr}, got {closed.subject!r}")
+            raise Untrue("envelope_of_another", f"expected an envelope about {ucr}, got {closed.subject!r}")
         openings = open_envelope(closed, find_box(closed.boxes, keys)[1])
     signed: Any = parse_statement(client.statement(named_in).raw).payload.get("content")
     content = unseal_content(ucr, signed, openings, data.get("goods"))
@@ -370,7 +376,7 @@ def _content_that_refers_to(statement: Statement, data: bytes) -> dict[str, Any]
     got = hashlib.sha256(data).digest()
     if got != content["envelope_sha256"]:
         expected = content["envelope_sha256"].hex()
-        raise Untrue("envelope_of_another", f"expected the envelope of hash {expected}, got {got.hex()}")
+        raise Untrue("envelope_of_another", f"expected the envelope with hash {expected}, got {got.hex()}")
     return content
 
 
@@ -382,7 +388,7 @@ def _statement(path: Path) -> Statement:
 
 
 def json_view(value: Any) -> Any:
-    """Bytes as {"hex": ...}, as `comity sign` reads them."""
+    """Convert a value for JSON output. Bytes become {"hex": ...}, which `comity sign` can read back."""
     if isinstance(value, bytes):
         return {"hex": value.hex()}
     if isinstance(value, dict):
@@ -397,8 +403,9 @@ def _fields_as_json(openings: tuple[Opening, ...]) -> dict[str, Any]:
 
 
 def printable(value: Any) -> str:
-    """A value on a terminal, as JSON: what a stranger wrote may hold anything, control characters too, of which JSON
-    leaves some as they are, and marks that turn the direction of writing.
+    """Format an untrusted value as JSON that is safe to print on a terminal.
+
+    It also escapes the control characters and text-direction marks that JSON leaves unchanged.
     """
     written = json.dumps(value, ensure_ascii=False)
     return "".join(char if char.isprintable() else json.dumps(char)[1:-1] for char in written)
@@ -409,21 +416,21 @@ def _print_fields(openings: tuple[Opening, ...]) -> None:
         click.echo(f"  {name}: {printable(value)}")
 
 
-# ---- to third parties
+# ---- disclosure to third parties
 
 
 @click.group()
 def disclosure() -> None:
-    """Show single private fields to somebody else, who can check them offline."""
+    """Disclose selected private fields to a third party, who can verify them offline."""
 
 
 @disclosure.command("new")
 @click.option("--statement", "statement_path", required=True, type=FILE, help="The statement that hides the fields.")
 @click.option("--proof", "proof_path", required=True, type=FILE, help="Its proof, from `comity proof`.")
 @click.option("--openings", "openings_path", required=True, type=FILE, help="The openings of the fields.")
-@click.option("--goods-list", "list_path", type=FILE, help="The goods list, where the statement refers to one.")
+@click.option("--goods-list", "list_path", type=FILE, help="The goods list, if the statement refers to one.")
 @click.option(
-    "--field", "names", required=True, multiple=True, metavar="FIELD", help="A field to show; repeat for each."
+    "--field", "names", required=True, multiple=True, metavar="FIELD", help="A field to disclose; repeat for each."
 )
 @click.option("--out", required=True, type=FILE, help="File to write the disclosure to.")
 def disclosure_new(
@@ -434,7 +441,7 @@ def disclosure_new(
     names: tuple[str, ...],
     out: Path,
 ) -> None:
-    """Make a file that shows the named fields of a declaration, and no others."""
+    """Create a file that discloses the named fields of a declaration, and no others."""
     from comity.contracts.declaration.commitments import parse_openings
     from comity.contracts.documents.disclosure import disclose
 
@@ -459,7 +466,7 @@ def disclosure_new(
 def disclosure_verify(file: Path, policy_path: Path, as_json: bool) -> None:
     """Verify disclosed fields offline: the statement's proof, and that each field is the one that was signed.
 
-    Exit status: 0 every check holds, 1 some check does not, 2 misuse, 3 a file cannot be read.
+    Exit status: 0 every check passes, 1 a check fails, 2 usage error, 3 a file cannot be read.
     """
     from comity.contracts.documents.disclosure import NOT_CHECKED, check_disclosure
 

@@ -1,9 +1,8 @@
-"""The command `comity erase`: deletes the files that a gateway keeps about a declaration, a movement or a participant.
+"""The command `comity erase`: deletes the files that a gateway stores about a declaration, movement or participant.
 
-These files are envelopes, goods lists, documents, telemetry and photos. The gateway keeps a signed record of it.
-
-Does not: delete anything from the ledger; the command says what remains there. It does not delete the other authority's
-copies either: a signed request asks that authority to do so.
+These files are envelopes, goods lists, documents, telemetry and photos. The gateway keeps a signed record of the
+deletion. Nothing is deleted from the ledger; the command lists what remains there. The other authority deletes its own
+copies, on a signed request.
 """
 
 from __future__ import annotations
@@ -33,16 +32,16 @@ if TYPE_CHECKING:
 
 REMAINS = """\
 What remains, and why:
-- On the ledger, for ever, at both authorities and in every archive: UCR, national numbers and participant ids; tariff
+- On the ledger, permanently, at both authorities and in all archives: UCR, national numbers and participant ids; tariff
   codes, masses, containers, seals, vehicles; fields that were not sealed, texts of reasons and notes, single positions.
   Both authorities signed them as one record: if one part were removed, every later proof would fail.
-- The hash of each deleted file: 32 bytes that no longer lead to anybody.
-- What a declaration that was refused said openly: for a time, in the validators' Raft logs of both authorities.
+- The hash of each deleted file: 32 bytes that no longer identify anybody.
+- The unsealed fields of a rejected declaration: temporarily, in the Raft logs of both authorities' validators.
 - The other authority's copies: only it can delete them, at its own gateway. --ask sends it a signed request.
 - What officers have typed at the console and not signed: in their browsers, until they sign it or press Cancel.
 - The openings that the declarant keeps, and everything that was fetched, disclosed or backed up before: ask those who
   have it.
-This gateway remembers the hashes, and refuses these files if anybody uploads them again."""
+This gateway keeps the hashes, and refuses these files if anybody uploads them again."""
 
 
 @click.command()
@@ -51,10 +50,12 @@ This gateway remembers the hashes, and refuses these files if anybody uploads th
 @signer_options
 @click.option("--yes", is_flag=True, help="Delete without asking.")
 @click.option("--list", "only_list", is_flag=True, help="Show what would be deleted, and delete nothing.")
-@click.option("--ask", metavar="URL", help="Also send a signed request to this gateway, of the other authority.")
-@click.option("--requests", is_flag=True, help="Show what this authority was asked to delete, and what it has deleted.")
-@click.option("--refuse", metavar="REASON", help="Answer the open request about SUBJECT: delete nothing, and say why.")
-@click.option("--json", "as_json", is_flag=True, help="Print what was found, and what became of it, as JSON.")
+@click.option("--ask", metavar="URL", help="Also send a signed erasure request to this gateway of the other authority.")
+@click.option("--requests", is_flag=True, help="List the erasure requests to this authority, and what it has deleted.")
+@click.option(
+    "--refuse", metavar="REASON", help="Refuse the open request about SUBJECT with this reason, and delete nothing."
+)
+@click.option("--json", "as_json", is_flag=True, help="Print the files found and their states as JSON.")
 def erase(
     subject: str | None,
     gateway: str,
@@ -67,41 +68,41 @@ def erase(
     refuse: str | None,
     as_json: bool,
 ) -> None:
-    """Delete the files that a gateway keeps about SUBJECT: a UCR, an MRN or a participant id.
+    """Delete the files that a gateway stores about SUBJECT: a UCR, an MRN or a participant id.
 
-    Only an officer or registrar of the gateway's authority may do this. The command finds envelopes of all
-    versions, goods lists, documents, telemetry and photos, also those that no statement names or that are damaged. It
-    shows them, deletes them for ever, and says what remains. For a participant, it finds the files that it
-    uploaded, and those about the declarations that it lodged and the movements that it drove. The gateway keeps a
-    record of the deletion, signed with your key.
+    Only an officer or registrar of the gateway's authority may do this. The command finds envelopes of all versions,
+    goods lists, documents, telemetry and photos, including damaged files and those that no statement names. It lists
+    them, deletes them permanently, and explains what remains. For a participant, it finds the files that it uploaded,
+    and those about the declarations that it lodged and the movements that it drove. The gateway keeps a record of the
+    deletion, signed with your key.
 
-    Only the other authority can delete its own copies: --ask sends it a request. --requests shows who asked for what,
-    and whether it was done; without SUBJECT, it shows all requests. --refuse answers a request that you may not carry
-    out. Both authorities can read the reason, so write no names there.
+    Only the other authority can delete its own copies: --ask sends it a request. --requests lists the requests about
+    SUBJECT, or all requests, and whether each was carried out. --refuse declines a request that you may not carry out.
+    Both authorities can read the reason, so do not name people in it.
 
     While a legal hold is in force on SUBJECT (`comity hold`), nothing is deleted.
 
-    If it was interrupted, run it again. Exit status: 0 this gateway has no such file any more, or no request is open; 1
-    it still has some, or a request is open; 2 nothing is known about SUBJECT; 3 the gateway cannot be reached.
+    If the command was interrupted, run it again. Exit status: 0 no such file remains at this gateway, or no request is
+    open; 1 files remain, or a request is open; 2 SUBJECT is unknown; 3 the gateway cannot be reached.
     """
     if participant_id is None or key is None:
         stop(
-            "only an officer or registrar of the gateway's authority may do this: say who you are with --as and --key",
+            "only an officer or registrar of the gateway's authority may erase: identify yourself with --as and --key",
             EXIT_MISUSE,
         )
     if requests:
         if ask or yes or only_list or refuse is not None:
-            stop("--requests only shows: leave out --ask, --yes, --list and --refuse", EXIT_MISUSE)
+            stop("--requests only lists: omit --ask, --yes, --list and --refuse", EXIT_MISUSE)
         _show_requests(subject or "", gateway, participant_id, key, as_json)
         return
     if subject is None:
-        stop("name what to erase: a UCR, an MRN or a participant id", EXIT_MISUSE)
+        stop("SUBJECT is missing: give a UCR, an MRN or a participant id", EXIT_MISUSE)
     if ask and only_list:
-        stop("--list only shows: leave out --ask", EXIT_MISUSE)
+        stop("--list only lists: omit --ask", EXIT_MISUSE)
     signer = private_key(key)
     if refuse is not None:
         if ask or yes or only_list:
-            stop("--refuse deletes nothing: leave out --ask, --yes and --list", EXIT_MISUSE)
+            stop("--refuse deletes nothing: omit --ask, --yes and --list", EXIT_MISUSE)
         _refuse(gateway, participant_id, key, signer, subject, refuse, as_json)
         return
     with open_client(gateway, participant_id, key) as client:
@@ -113,27 +114,31 @@ def erase(
             for attachment in client.attachments_about(about):
                 found.setdefault(attachment["sha256"], {"about": about, **attachment})
         if not found and not _is_known(client, subject):
-            stop(f"{_unknown(subject)}; nothing was deleted or recorded", EXIT_MISUSE)
-        # Absent ones too: the other side may have them, and a copy be on its way.
+            stop(f"{_unknown_subject_message(subject)}; nothing was deleted or recorded", EXIT_MISUSE)
+        # Include absent files: the other side may have them, and a copy may be in transit.
         left = [each for each in found.values() if each["state"] != "deleted"]
         if not as_json:
             for each in found.values():
                 click.echo(f"{each['state']:8} {each['kind'] or 'unknown':9} {each['sha256']}  about {each['about']}")
             click.echo(f"{len(found)} found, {len(left)} to delete")
         if left and not only_list:
-            if not yes and (as_json or not click.confirm("Delete them for ever?", default=False, err=True)):
+            if not yes and (as_json or not click.confirm("Delete them permanently?", default=False, err=True)):
                 stop("nothing was deleted; --yes deletes without asking", EXIT_DOES_NOT_HOLD)
             for each in left:
                 client.delete_attachment(each["sha256"], absent=True)
                 each["state"] = "deleted"
             left = []
         signed = [] if only_list else _record(client, signer, participant_id, subject, list(found))
-    asked = None if ask is None else _ask(ask, participant_id, key, signer, subject)
+    asked = None if ask is None else _send_request(ask, participant_id, key, signer, subject)
     if as_json:
         report = {"subject": subject, "attachments": list(found.values()), "signed": signed, "asked": asked}
         click.echo(json.dumps(report, indent=2))
     elif not only_list:
-        record = f"; it keeps a record, signed by {participant_id}" if signed else "; it is too old to keep a record"
+        record = (
+            f"; it keeps a record, signed by {participant_id}"
+            if signed
+            else "; its release is too old to keep a record"
+        )
         click.echo(f"{subject}: this gateway has no file about it any more{record}\n\n{REMAINS}")
         if asked:
             click.echo(
@@ -144,7 +149,7 @@ def erase(
 
 
 def _is_known(client: Client, subject: str) -> bool:
-    """Whether there is such a participant, declaration or movement, or anybody has asked to erase it."""
+    """Return whether the subject is a known participant, declaration or movement, or has an erasure request."""
     from comity.api.client.http import NotFound
     from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn, parse_participant_id, parse_ucr
 
@@ -154,45 +159,45 @@ def _is_known(client: Client, subject: str) -> bool:
             parse(subject)
             ask(subject)
             return True
-    with suppress(NotFound):  # a gateway of before keeps no requests
+    with suppress(NotFound):  # older gateways store no requests
         return any(True for _ in client.erasures(subject))
     return False
 
 
-def _unknown(subject: str) -> str:
-    """A subject that somebody has mistyped has no files, and those that were meant would stay."""
+def _unknown_subject_message(subject: str) -> str:
+    """Return the error for an unknown subject, with a suggestion. After a typo, the intended files would remain."""
     from comity.contracts.identify import KINDS, canonical, in_latin_letters
 
     meant = canonical(KINDS["ucr"], subject) or in_latin_letters(KINDS["ucr"], subject)
-    advice = f"did you mean {meant}?" if meant else "check how it is written"
+    advice = f"did you mean {meant}?" if meant else "check the spelling"
     return f"nothing is known here about {subject!r:.140}: {advice}"
 
 
 def _stop_if_held(client: Client, subjects: list[str]) -> None:
-    """Before anything is deleted. The gateway refuses each held file by itself, too."""
+    """Exit before anything is deleted if a subject is under a legal hold. The gateway also enforces this per file."""
     from comity.api.client.http import NotFound
 
     try:
-        standing = [each for each in client.holds() if each["stands"] and each["subject"] in subjects]
+        active = [each for each in client.holds() if each["stands"] and each["subject"] in subjects]
     except NotFound:
-        return  # a gateway of before
-    for each in standing:
+        return  # older gateways have no legal holds
+    for each in active:
         day = time_text(each["time_ms"] // 1000, DAY)
         stop(
-            f"nothing was deleted: {each['subject']} is held since {day} by {each['by']}: {each['reason']}. "
-            f"`comity hold {each['subject']} --lift` ends this",
+            f"nothing was deleted: {each['subject']} is under a legal hold since {day} by {each['by']}: "
+            f"{each['reason']}. `comity hold {each['subject']} --lift` lifts it",
             EXIT_DOES_NOT_HOLD,
         )
 
 
 def _record(client: Client, key: PrivateKey, who: str, subject: str, erased: list[str]) -> list[str]:
-    """Leave the signed record of what is deleted, unless it is there and nobody has asked since; their ids."""
+    """Store signed records of the deletion and return their ids. Reuse existing ones unless a request is open."""
     from comity.api.client.http import NotFound
 
     try:
         kept = list(client.erasures(subject))
     except NotFound:
-        return []  # a gateway of before: it deletes, and keeps no record
+        return []  # older gateways delete, but keep no record
     known = {sha256 for each in kept for sha256 in each["erased"] or ()}
     done = [each["id"] for each in kept if each["erased"] is not None]
     if done and known >= set(erased) and not any(each["open"] for each in kept):
@@ -213,8 +218,8 @@ def _record(client: Client, key: PrivateKey, who: str, subject: str, erased: lis
     return [statement.id_hex for statement in statements]
 
 
-def _ask(url: str, who: str, key: KeyPlace, signer: PrivateKey, subject: str) -> str:
-    """Leave a request at the other authority's gateway, unless one waits there; whose it is."""
+def _send_request(url: str, who: str, key: KeyPlace, signer: PrivateKey, subject: str) -> str:
+    """Send an erasure request to the other authority's gateway, unless one is open. Return that authority's name."""
     with open_client(url, who, key) as client:
         authority = str(client.status()["authority"])
         if not any(each["open"] for each in client.erasures(subject)):
@@ -252,13 +257,13 @@ def _refuse(
     if as_json:
         click.echo(json.dumps({"subject": subject, "refused": reason, "signed": [answer.id_hex]}, indent=2))
     else:
-        click.echo(f"{subject}: nothing was deleted; who asked can read the reason at this gateway")
+        click.echo(f"{subject}: nothing was deleted; the requester can read the reason at this gateway")
 
 
 def _show_requests(subject: str, gateway: str, who: str, key: KeyPlace, as_json: bool) -> None:
     with open_client(gateway, who, key) as client:
         keys: dict[str, dict[str, str]] = {}
-        rows = [{**each, "holds": _holds(client, each, keys)} for each in client.erasures(subject)]
+        rows = [{**each, "holds": _is_authentic(client, each, keys)} for each in client.erasures(subject)]
     waiting = sum(each["open"] for each in rows)
     if as_json:
         click.echo(json.dumps({"erasures": rows}, indent=2))
@@ -271,27 +276,27 @@ def _show_requests(subject: str, gateway: str, who: str, key: KeyPlace, as_json:
             why = "" if refused is None else f": {refused}"
             doubt = "" if each["holds"] else "; NOT WHAT WAS SIGNED, or signed by an unknown key"
             click.echo(f"{day}  {what:12} {each['subject']}  by {each['by']}{why}{doubt}")
-        todo = "; run `comity erase` with the subject to do them" if waiting else ""
+        todo = "; run `comity erase SUBJECT` to carry them out" if waiting else ""
         click.echo(f"{len(rows)} found, {waiting} open{todo}")
     if waiting or not all(each["holds"] for each in rows):
         raise SystemExit(EXIT_DOES_NOT_HOLD)
 
 
-def _holds(client: Client, shown: dict[str, Any], keys: dict[str, dict[str, str]]) -> bool:
-    """Whether what the gateway says is what was signed, by a key that was enrolled for whoever is named."""
+def _is_authentic(client: Client, shown: dict[str, Any], keys: dict[str, dict[str, str]]) -> bool:
+    """Return whether a listed erasure matches its statement, and a key enrolled for its issuer signed it."""
     try:
         erasure = parse_erasure(base64.b64decode(shown["statement"], validate=True))
     except (LedgerError, ValueError):
         return False
     statement = erasure.statement
     erased = None if erasure.erased is None else [each.hex() for each in erasure.erased]
-    said = statement.id_hex, statement.sub, statement.iss, erased, erasure.refusal
-    same = said == (shown["id"], shown["subject"], shown["by"], shown["erased"], shown.get("refused"))
+    signed_fields = statement.id_hex, statement.sub, statement.iss, erased, erasure.refusal
+    same = signed_fields == (shown["id"], shown["subject"], shown["by"], shown["erased"], shown.get("refused"))
     return same and is_signed(client, statement, keys)
 
 
 def is_signed(client: Client, statement: Statement, keys: dict[str, dict[str, str]]) -> bool:
-    """Whether a key that was enrolled for the issuer signed it; `keys` keeps what was asked for."""
+    """Return whether a key enrolled for the statement's issuer signed it. `keys` caches the keys fetched so far."""
     try:
         if statement.iss not in keys:
             record = client.participant(statement.iss)["record"]
@@ -303,7 +308,7 @@ def is_signed(client: Client, statement: Statement, keys: dict[str, dict[str, st
 
 
 def _subjects(client: Client, subject: str) -> Iterator[str]:
-    """The subject; for a participant, what it lodged and what it drove before that."""
+    """Yield the subjects to erase: a participant's declarations and movements, if any, then the subject itself."""
     for each in client.find(subject, kind="participant") if is_participant_id(subject) else ():
         if each["contract"] == "declaration":
             if client.declaration(each["subject"])["record"]["declarant"] == subject:

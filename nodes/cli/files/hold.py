@@ -1,6 +1,6 @@
-"""The command `comity hold`: places, lifts and shows legal holds on the files that a gateway keeps about a subject.
+"""The command `comity hold`: places, lifts and lists legal holds on the files that a gateway stores about a subject.
 
-Does not: hold files at other gateways. Run it at each gateway.
+A legal hold applies to one gateway only, so the command must be run at each.
 """
 
 from __future__ import annotations
@@ -30,10 +30,14 @@ if TYPE_CHECKING:
 @click.argument("subject", required=False)
 @gateway_option()
 @signer_options
-@click.option("--reason", help="Why, such as the number of a court's order. Auditors read it: write no names.")
-@click.option("--lift", is_flag=True, help="End the holds on SUBJECT: files are deleted by age again.")
+@click.option(
+    "--reason", help="The reason, such as the number of a court order. Auditors can read it: do not name people."
+)
+@click.option("--lift", is_flag=True, help="Lift the legal holds on SUBJECT, so that its files expire normally again.")
 @click.option("--yes", is_flag=True, help="Lift without asking.")
-@click.option("--list", "only_list", is_flag=True, help="Show the holds and what ended them; without SUBJECT, all.")
+@click.option(
+    "--list", "only_list", is_flag=True, help="List the legal holds on SUBJECT, or on all subjects, and their lifts."
+)
 @click.option("--json", "as_json", is_flag=True, help="Print the holds as JSON.")
 def hold(
     subject: str | None,
@@ -46,61 +50,61 @@ def hold(
     only_list: bool,
     as_json: bool,
 ) -> None:
-    """Keep the files that a gateway has about SUBJECT: a UCR, an MRN or a participant id.
+    """Place or lift a legal hold on the files about SUBJECT: a UCR, an MRN or a participant id.
 
-    Only an officer or registrar of the gateway's authority may do this. While the hold is in force, the gateway deletes
-    no envelope, document, telemetry or other file about SUBJECT by its age, and refuses to erase them. Likewise for
-    files that come later. A hold on a participant covers the files that it uploaded, and those about the declarations
-    that it lodged and the movements that it drove. What was deleted before does not come back.
+    Only an officer or registrar of the gateway's authority may do this. While the hold is in force, no envelope,
+    document, telemetry or other file about SUBJECT expires or can be erased, including files that arrive later. A hold
+    on a participant covers the files that it uploaded, and those about the declarations that it lodged and the
+    movements that it drove. Files that were already deleted are not restored.
 
-    The gateway keeps a record of each hold and of its end, signed with your key. Each gateway has its own holds: run
-    the command at each gateway of your authority, and ask the other authority to do the same.
+    The gateway keeps a record of each hold and lift, signed with your key. Each gateway has its own holds: run the
+    command at each gateway of your authority, and ask the other authority to do the same.
 
-    Exit status: 0 done, or all that is shown was signed; 1 refused; 3 the gateway cannot be reached.
+    Exit status: 0 success, 1 refused or a listed record is not validly signed, 3 the gateway cannot be reached.
     """
     if participant_id is None or key is None:
-        stop("say who you are with --as and --key", EXIT_MISUSE)
+        stop("identify yourself with --as and --key", EXIT_MISUSE)
     if only_list:
         if lift or yes or reason is not None:
-            stop("--list only shows: leave out --lift, --yes and --reason", EXIT_MISUSE)
+            stop("--list only lists: omit --lift, --yes and --reason", EXIT_MISUSE)
         with open_client(gateway, participant_id, key) as client:
             _show(client, subject or "", as_json)
         return
     if subject is None:
-        stop("name what to hold: a UCR, an MRN or a participant id; --list shows the holds", EXIT_MISUSE)
+        stop("SUBJECT is missing: give a UCR, an MRN or a participant id, or list the holds with --list", EXIT_MISUSE)
     if reason is None or not 1 <= len(reason.strip()) <= MAX_REASON_CHARS:
-        stop(f"say why with --reason, in at most {MAX_REASON_CHARS} characters", EXIT_MISUSE)
+        stop(f"give a reason with --reason, in at most {MAX_REASON_CHARS} characters", EXIT_MISUSE)
     if yes and not lift:
-        stop("--yes is for --lift", EXIT_MISUSE)
+        stop("--yes applies only to --lift", EXIT_MISUSE)
     signer = private_key(key)
     with open_client(gateway, participant_id, key) as client:
-        said: dict[str, Any] = {"iss": participant_id, "subject": subject, "reason": reason.strip()}
-        said |= {"authority": client.status()["authority"], "now_s": int(time.time())}
-        said["genesis_sha256"] = command_ledger(client)
+        fields: dict[str, Any] = {"iss": participant_id, "subject": subject, "reason": reason.strip()}
+        fields |= {"authority": client.status()["authority"], "now_s": int(time.time())}
+        fields["genesis_sha256"] = command_ledger(client)
         if lift:
-            standing = [each for each in client.holds(subject) if each["stands"]]
-            if not standing:
+            active = [each for each in client.holds(subject) if each["stands"]]
+            if not active:
                 stop(f"no hold is in force on {subject}", EXIT_DOES_NOT_HOLD)
             if not as_json:
-                for each in standing:
+                for each in active:
                     click.echo(_line(each))
-            if not yes and (as_json or not click.confirm(f"Lift {len(standing)}?", default=False, err=True)):
+            if not yes and (as_json or not click.confirm(f"Lift {len(active)}?", default=False, err=True)):
                 stop("nothing was lifted; --yes lifts without asking", EXIT_DOES_NOT_HOLD)
-            statement = sign_lift(signer, lifts=[bytes.fromhex(each["id"]) for each in standing], **said)
+            statement = sign_lift(signer, lifts=[bytes.fromhex(each["id"]) for each in active], **fields)
         else:
-            statement = sign_hold(signer, **said)
+            statement = sign_hold(signer, **fields)
         client.put_hold(statement.raw)
         if as_json:
             _show(client, subject, as_json)
         elif lift:
-            click.echo(f"{subject}: no hold is in force any more; the gateway deletes by age again")
+            click.echo(f"{subject}: no hold is in force any more; its files expire normally again")
         else:
             click.echo(f"{subject}: held; this gateway deletes nothing about it until `comity hold --lift`")
 
 
 def _show(client: Client, subject: str, as_json: bool) -> None:
     keys: dict[str, dict[str, str]] = {}
-    rows = [{**each, "holds": _holds(client, each, keys)} for each in client.holds(subject)]
+    rows = [{**each, "holds": _is_authentic(client, each, keys)} for each in client.holds(subject)]
     if as_json:
         click.echo(json.dumps({"holds": rows}, indent=2))
     else:
@@ -114,18 +118,18 @@ def _show(client: Client, subject: str, as_json: bool) -> None:
 
 def _line(each: dict[str, Any]) -> str:
     day = time_text(each["time_ms"] // 1000, DAY)
-    what = "lifted" if each["lifts"] is not None else "held" if each["stands"] else "held, over"
+    what = "lifted" if each["lifts"] is not None else "held" if each["stands"] else "was held"
     return f"{day}  {what:10} {each['subject']}  by {each['by']}: {each['reason']}"
 
 
-def _holds(client: Client, shown: dict[str, Any], keys: dict[str, dict[str, str]]) -> bool:
-    """Whether what the gateway says is what was signed, by a key that was enrolled for whoever is named."""
+def _is_authentic(client: Client, shown: dict[str, Any], keys: dict[str, dict[str, str]]) -> bool:
+    """Return whether a listed legal hold matches its statement, and a key enrolled for its issuer signed it."""
     try:
         signed = parse_hold(base64.b64decode(shown["statement"], validate=True))
     except (LedgerError, ValueError):
         return False
     statement = signed.statement
     lifts = None if signed.lifts is None else [each.hex() for each in signed.lifts]
-    said = statement.id_hex, statement.sub, statement.iss, signed.reason, lifts
-    same = said == (shown["id"], shown["subject"], shown["by"], shown["reason"], shown["lifts"])
+    fields = statement.id_hex, statement.sub, statement.iss, signed.reason, lifts
+    same = fields == (shown["id"], shown["subject"], shown["by"], shown["reason"], shown["lifts"])
     return same and is_signed(client, statement, keys)

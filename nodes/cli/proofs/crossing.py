@@ -1,7 +1,7 @@
-"""The commands `comity crossing`: make the certificate of a crossing, and print it as a PDF.
+"""The commands `comity crossing`: create a crossing certificate, and print it as a PDF.
 
-Promises: a certificate is written or printed only if it holds by the given policy file. `comity verify` verifies it
-again.
+A certificate is written or printed only if it is valid under the given policy file. `comity verify` can verify it again
+later.
 """
 
 from __future__ import annotations
@@ -20,13 +20,13 @@ from comity.nodes.cli.participant import gateway_option, open_client, signer_opt
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
 
 FILE = click.Path(path_type=Path, dir_okay=False)
-# It names who was where, and when.
+# Private, because a certificate shows who was where, and when.
 FILE_MODE = 0o600
 
 
 @click.group()
 def crossing() -> None:
-    """Make and print the certificate of a crossing: its statements, proofs and times in one file."""
+    """Create and print a crossing certificate: a movement's statements, proofs and times in one file."""
 
 
 @crossing.command("make")
@@ -38,10 +38,10 @@ def crossing() -> None:
 @click.option(
     "--without-declarations",
     is_flag=True,
-    help="Leave out the declarations and the decisions on them, for readers who may not see them.",
+    help="Omit the declarations and the decisions on them, for readers who may not see them.",
 )
 @signer_options
-@click.option("--json", "as_json", is_flag=True, help="Print what was made as JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 def crossing_make(
     archive: Path | None,
     gateway: str | None,
@@ -53,18 +53,19 @@ def crossing_make(
     key: KeyPlace | None,
     as_json: bool,
 ) -> None:
-    """Make the certificate of a movement, from ARCHIVE offline, or from a gateway.
+    """Create the certificate of a movement, offline from ARCHIVE or from a gateway.
 
-    A gateway gives it to those who take part in the movement (--as and --key). It then has what you may see, and
-    the movement's record with its proof. The record shows whether a statement of the movement was left out, but not
-    what became of the declarations. The command verifies the certificate before it writes it.
+    A gateway serves it to the movement's participants (--as and --key). It then contains the statements that you may
+    see, and the movement's record with its proof. The record shows whether a statement of the movement was omitted, but
+    not the current state of the declarations. The command verifies the certificate before it writes it.
 
-    Exit status: 0 made, 1 there is no such movement or something does not hold, 2 misuse, 3 not available.
+    Exit status: 0 success, 1 there is no such movement or verification failed, 2 usage error, 3 the gateway or a file
+    is unavailable.
     """
     if (archive is None) == (gateway is None):
-        stop("expected an ARCHIVE or --gateway, one of the two", EXIT_MISUSE)
+        stop("expected exactly one of ARCHIVE and --gateway", EXIT_MISUSE)
     if archive is not None and (participant_id is not None or key is not None):
-        stop("--as and --key go with --gateway: an archive is read offline", EXIT_MISUSE)
+        stop("--as and --key apply only to --gateway: an archive is read offline", EXIT_MISUSE)
     policy = read_policy(policy_path)
     movement = typed(parse_mrn, mrn, "--movement")
     if archive is not None:
@@ -100,7 +101,7 @@ def _from_gateway(
     except LedgerError as error:
         stop(f"{gateway}: {error}", EXIT_DOES_NOT_HOLD)
     if parse_certificate(raw).mrn != mrn:
-        stop(f"{gateway}: certificate of another movement", EXIT_DOES_NOT_HOLD)
+        stop(f"{gateway}: returned the certificate of another movement", EXIT_DOES_NOT_HOLD)
     return raw
 
 
@@ -146,12 +147,12 @@ def _show(out: Path, policy: bytes, raw: bytes, as_json: bool) -> None:
 def crossing_pdf(
     file: Path, policy_path: Path, out: Path, disclosures: tuple[Path, ...], languages: tuple[str, ...]
 ) -> None:
-    """Print the certificate in FILE for people to read, as a PDF, if it holds.
+    """Verify the crossing certificate in FILE and print it as a PDF.
 
-    What does not hold is not printed. Private fields stay closed unless a disclosure opens them (`comity
+    An invalid certificate is not printed. Private fields stay hidden unless a disclosure reveals them (`comity
     disclosure new`). The same files always give the same PDF. Needs the extra `certificate`.
 
-    Exit status: 0 printed, 1 something does not hold, 2 misuse, 3 not available.
+    Exit status: 0 success, 1 verification failed, 2 usage error, 3 a file or the extra is unavailable.
     """
     if len(languages) > 2:
         raise click.UsageError("--language: expected one or two languages")

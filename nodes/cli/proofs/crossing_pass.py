@@ -24,7 +24,7 @@ QR_SCALE = 6
 
 
 class _Time(click.ParamType[int]):
-    """A time as people write it, with its zone: 2026-11-22T14:05:00Z."""
+    """A time parameter in ISO 8601 form with a time zone, such as 2026-11-22T14:05:00Z."""
 
     name = "TIME"
 
@@ -34,9 +34,9 @@ class _Time(click.ParamType[int]):
         try:
             at = datetime.fromisoformat(value)
         except ValueError:
-            self.fail(f"expected a time as 2026-11-22T14:05:00Z, got {value[:40]!r}", param, ctx)
+            self.fail(f"expected a time such as 2026-11-22T14:05:00Z, got {value[:40]!r}", param, ctx)
         if at.tzinfo is None:
-            self.fail(f"expected a time with its zone, as 2026-11-22T14:05:00Z, got {value[:40]!r}", param, ctx)
+            self.fail(f"expected a time with its zone, such as 2026-11-22T14:05:00Z, got {value[:40]!r}", param, ctx)
         return int(at.astimezone(UTC).timestamp())
 
 
@@ -59,11 +59,14 @@ def crossing_pass() -> None:
 @click.option(
     "--out", required=True, type=click.Path(path_type=Path, dir_okay=False), help="File to write the .pass to."
 )
-@click.option("--qr", type=click.Path(path_type=Path, dir_okay=False), help="Where to put its QR code: .svg or .png.")
+@click.option(
+    "--qr", type=click.Path(path_type=Path, dir_okay=False), help="File to write its QR code to: .svg or .png."
+)
 def fetch(mrn: str, gateway: str, key: KeyPlace | None, participant_id: str | None, out: Path, qr: Path | None) -> None:
-    """Fetch a pass: both authorities confirm that the movement may continue, now and for some minutes.
+    """Fetch a pass, in which both authorities confirm for a few minutes that the movement may continue.
 
-    Exit status: 0 done, 1 there is none, and why, 2 misuse, 3 an authority or the gateway cannot be reached.
+    Exit status: 0 success, 1 no pass was issued (the reason is printed), 2 usage error, 3 an authority or the gateway
+    cannot be reached.
     """
     from comity.contracts.kernel.identifiers import parse_mrn
     from comity.nodes.cli.keys import write_new
@@ -71,7 +74,7 @@ def fetch(mrn: str, gateway: str, key: KeyPlace | None, participant_id: str | No
 
     movement = typed(parse_mrn, mrn, "MRN")
     if qr is not None:
-        _require_drawing(qr)
+        _check_qr_output(qr)
     with open_client(gateway, participant_id, key) as client:
         data = client.crossing_pass(movement)
     write_new(out, data, PRIVATE_FILE_MODE)
@@ -82,12 +85,14 @@ def fetch(mrn: str, gateway: str, key: KeyPlace | None, participant_id: str | No
 
 @crossing_pass.command("show")
 @click.argument("file", type=click.Path(path_type=Path, dir_okay=False))
-@click.option("--qr", type=click.Path(path_type=Path, dir_okay=False), help="Where to put its QR code: .svg or .png.")
-@click.option("--json", "as_json", is_flag=True, help="Print what it says as JSON.")
+@click.option(
+    "--qr", type=click.Path(path_type=Path, dir_okay=False), help="File to write its QR code to: .svg or .png."
+)
+@click.option("--json", "as_json", is_flag=True, help="Print the contents as JSON.")
 def show(file: Path, qr: Path | None, as_json: bool) -> None:
-    """Show what a pass says, without verifying it, and make its QR code.
+    """Show the contents of a pass without verifying it, and optionally write its QR code.
 
-    Nothing is verified: that is `comity pass verify`. Exit status: 0 it is a pass, 1 it is none, 2 misuse.
+    `comity pass verify` verifies a pass. Exit status: 0 FILE is a pass, 1 it is not, 2 usage error.
     """
     from comity.contracts.documents.crossing_pass import parse_pass
     from comity.contracts.documents.pass_code import pass_of
@@ -95,7 +100,7 @@ def show(file: Path, qr: Path | None, as_json: bool) -> None:
     from comity.ledger.errors import Malformed
 
     if qr is not None:
-        _require_drawing(qr)
+        _check_qr_output(qr)
     data = read_scanned(file)
     try:
         data = pass_of(data)
@@ -129,10 +134,10 @@ def show(file: Path, qr: Path | None, as_json: bool) -> None:
 @policy_option
 @click.option("--at", "at_s", type=TIME, help="Check for this time instead of now, such as 2026-11-22T14:05:00Z.")
 @click.option("--vehicle", help="The vehicle that you see: country and plate such as KZ/123ABC02, or fleet/BKT-0001.")
-@click.option("--container", "containers", multiple=True, help="A container on it; repeat for each.")
-@click.option("--seal", "seals", multiple=True, help="An intact seal on it; repeat for each.")
-@click.option("--no-containers", is_flag=True, help="There is no container on it.")
-@click.option("--no-seals", is_flag=True, help="There is no seal on it.")
+@click.option("--container", "containers", multiple=True, help="A container on the vehicle; repeat for each.")
+@click.option("--seal", "seals", multiple=True, help="An intact seal on the vehicle; repeat for each.")
+@click.option("--no-containers", is_flag=True, help="The vehicle carries no container.")
+@click.option("--no-seals", is_flag=True, help="The vehicle has no seal.")
 @click.option("--json", "as_json", is_flag=True, help="Print the checks as JSON.")
 def verify(
     file: Path,
@@ -145,10 +150,10 @@ def verify(
     no_seals: bool,
     as_json: bool,
 ) -> None:
-    """Decide at a gate, offline: may the truck before you pass?
+    """Decide offline whether the truck at a gate may pass.
 
-    Name everything that you see on the truck. The command compares only that, and lists what it did not check. Exit
-    status: 0 it may pass, 1 it may not, with the reason, 2 misuse, 3 a file cannot be read.
+    Give everything that you see on the truck. The command compares only that, and lists what it did not check. Exit
+    status: 0 it may pass, 1 it may not (the reason is printed), 2 usage error, 3 a file cannot be read.
     """
     from comity.contracts.documents.file_verifier import Context
     from comity.contracts.documents.proof_verifiers import check_pass
@@ -156,7 +161,7 @@ def verify(
 
     if (containers and no_containers) or (seals and no_seals):
         stop("--container and --no-containers, --seal and --no-seals exclude each other", EXIT_MISUSE)
-    # A slip of the keyboard, such as a Cyrillic letter that looks like a Latin one, is no other truck.
+    # A typing mistake, such as a Cyrillic letter that looks Latin, must not be reported as a different truck.
     seen = {
         "containers": tuple(typed(parse_container, each, "--container") for each in containers),
         "seals": tuple(typed(parse_seal, each, "--seal") for each in seals),
@@ -171,8 +176,8 @@ def verify(
     report([(file, check_pass(read_scanned(file), context))], as_json)
 
 
-def _require_drawing(path: Path) -> None:
-    """Before anything is asked or written: a pass lasts for minutes, and is not to be fetched in vain."""
+def _check_qr_output(path: Path) -> None:
+    """Check that the QR code can be written. Call this before fetching: a pass expires within minutes."""
     import segno  # noqa: F401
 
     if path.suffix.lower() not in (".svg", ".png"):
@@ -180,7 +185,7 @@ def _require_drawing(path: Path) -> None:
 
 
 def _write_qr(data: bytes, path: Path, *, beside_json: bool = False) -> None:
-    """In one code, as text that every reader hands on. JSON stays alone on standard output."""
+    """Write the pass as one QR code, in text that any scanner passes on. With JSON output, report on standard error."""
     import segno
 
     from comity.contracts.documents.pass_code import MAX_CODE_CHARS, code_of

@@ -1,6 +1,6 @@
-"""The commands `comity evidence`: signatures that contradict each other, as files that a third party can verify.
+"""The commands `comity evidence`: handle bundles of contradictory signatures, which a third party can verify.
 
-Promises: `make` and `join` write a bundle only if it holds by the given policy files.
+`make` and `join` write a bundle only if it is valid under the given policy files.
 """
 
 from __future__ import annotations
@@ -30,20 +30,20 @@ _policies = click.option(
     required=True,
     multiple=True,
     type=_file,
-    help="Policy file: the keys that you trust. Give both authorities' policies to know both log keys.",
+    help="Policy file: the keys that you trust. Give both authorities' policies to cover both log keys.",
 )
 _json = click.option("--json", "as_json", is_flag=True, help="Print as JSON.")
-# Below the folder of a validator's data.
+# The subfolder of a validator's data folder that contains its evidence.
 FOLDER = "evidence"
 MAX_LISTED = 10_000
 
 
 @click.group()
 def evidence() -> None:
-    """List, show, make and verify evidence: signatures that contradict each other, or that no honest log can have.
+    """List, show, create and verify evidence: signatures that contradict each other, or that no honest log can have.
 
-    docs/repair.md says what to do if you have evidence. Exit status: 0 holds or done, 1 does not hold, 2 misuse,
-    3 not available.
+    docs/repair.md explains what to do if you have evidence. Exit status: 0 success or valid, 1 invalid, 2 usage error,
+    3 a file or the gateway is unavailable.
     """
 
 
@@ -107,7 +107,7 @@ def show(file: Path, as_json: bool) -> None:
     for head in bundle.heads:
         click.echo(f"  size {head.checkpoint.size}, root {head.checkpoint.root.hex()}")
         for line in _shown(head)["lines"]:
-            click.echo(f"    a line of {line}")
+            click.echo(f"    signature of {line}")
         for entry in _shown(head)["entries"]:
             click.echo(f"    entry {entry['index']}: {entry['what']}")
     click.echo(f"nothing was verified: {command('evidence', 'verify', '--policy', 'POLICY', file)}")
@@ -120,11 +120,11 @@ def _shown(head: SignedHead) -> dict[str, Any]:
         "size": head.checkpoint.size,
         "root": head.checkpoint.root.hex(),
         "lines": [f"{line.name} ({line.key_id.hex()})" for line in parse_note(head.note).signatures],
-        "entries": [{"index": each.index, "what": _entry_words(each.raw)} for each in head.entries],
+        "entries": [{"index": each.index, "what": _describe_entry(each.raw)} for each in head.entries],
     }
 
 
-def _entry_words(raw: bytes) -> str:
+def _describe_entry(raw: bytes) -> str:
     from comity.ledger.errors import LedgerError
     from comity.ledger.time_format import time_text
     from comity.ledger.tlog.entry import BlockRecord, Genesis, parse_entry
@@ -150,7 +150,8 @@ def _entry_words(raw: bytes) -> str:
 def verify_(files: tuple[Path, ...], policy_paths: tuple[Path, ...], as_json: bool) -> None:
     """Verify bundles. You need only policy files: no ledger, archive or network.
 
-    Exit status: 0 every bundle proves that somebody signed a contradiction or something impossible, 1 one does not.
+    Exit status: 0 every bundle proves that somebody signed a contradiction or something impossible, 1 at least one does
+    not.
     """
     from comity.contracts.documents.evidence_verifier import evidence_verification
     from comity.nodes.cli.proofs.verify import report
@@ -169,11 +170,11 @@ def verify_(files: tuple[Path, ...], policy_paths: tuple[Path, ...], as_json: bo
 )
 @click.option("--out", required=True, type=_file, help="File to write the bundle to; it must not exist yet.")
 def make(files: tuple[Path, Path], policy_paths: tuple[Path, ...], archive: Path | None, out: Path) -> None:
-    """Make a bundle of two checkpoints that cannot both be true, for example if two carriers got different ones.
+    """Create a bundle from two checkpoints that cannot both be true, for example if two carriers got different ones.
 
-    Each FILE is a checkpoint, or has one in it: a tlog-proof, a status proof, a crossing certificate.
+    Each FILE is a checkpoint or contains one: a tlog-proof, a status proof or a crossing certificate.
 
-    Exit status: 0 made, 1 they do not contradict each other, or no key that the policies know has signed them.
+    Exit status: 0 success, 1 they do not contradict each other, or no key in the policies has signed them.
     """
     from comity.ledger.audit.archive_tree import ArchiveTree
     from comity.ledger.errors import LedgerError, Misuse
@@ -194,12 +195,12 @@ def make(files: tuple[Path, Path], policy_paths: tuple[Path, ...], archive: Path
     except LedgerError as error:
         stop(str(error), EXIT_DOES_NOT_HOLD)
     if made is None:
-        stop("the two do not contradict each other", EXIT_DOES_NOT_HOLD)
+        stop("the two checkpoints do not contradict each other", EXIT_DOES_NOT_HOLD)
     _write(made, policies, out)
 
 
 def _checkpoint_in(data: bytes) -> bytes:
-    """The checkpoint note that a proof carries; what is no proof is taken for the note itself."""
+    """Extract the checkpoint note from a proof. Any other data is assumed to be a note itself."""
     from comity.contracts.documents.certificate import parse_certificate
     from comity.contracts.documents.file_verifier import kind_of
     from comity.ledger.state.status_proof import parse_status_proof
@@ -219,7 +220,7 @@ def _checkpoint_in(data: bytes) -> bytes:
 @_policies
 @click.option("--out", required=True, type=_file, help="File to write the bundle to; it must not exist yet.")
 def join(files: tuple[Path, Path], policy_paths: tuple[Path, ...], out: Path) -> None:
-    """Join both sides' bundles about one difference, to show how their last blocks differ."""
+    """Merge both sides' bundles about one divergence, to show how their last blocks differ."""
     from comity.ledger.errors import LedgerError
     from comity.ledger.evidence.builder import joined
     from comity.ledger.evidence.bundle import decode_evidence
@@ -240,14 +241,14 @@ def join(files: tuple[Path, Path], policy_paths: tuple[Path, ...], out: Path) ->
 )
 @_json
 def export(gateway: str, participant_id: str | None, key: KeyPlace | None, out: Path, as_json: bool) -> None:
-    """Fetch the bundles of the validators behind a gateway. Each becomes a file with its id as name.
+    """Fetch the bundles of the validators behind a gateway, each to a file named by its id.
 
-    For customs of either authority, and auditors. Files that exist already are not changed.
+    For customs of either authority, and auditors. Existing files are not changed.
     """
     from comity.ledger.evidence.bundle import SUFFIX
 
     if participant_id is None:
-        stop("only customs and auditors may see evidence: say who you are with --as and --key", EXIT_MISUSE)
+        stop("only customs and auditors may see evidence: identify yourself with --as and --key", EXIT_MISUSE)
     rows = []
     with open_client(gateway, participant_id, key) as client:
         for row in client.evidence():
@@ -255,7 +256,7 @@ def export(gateway: str, participant_id: str | None, key: KeyPlace | None, out: 
             if not path.exists():
                 raw = client.evidence_bundle(row["id"])
                 if sha256(raw).hexdigest() != row["id"]:
-                    stop(f"{row['id']}: the gateway sent other bytes: expected that SHA-256", EXIT_DOES_NOT_HOLD)
+                    stop(f"{row['id']}: the gateway sent a bundle whose SHA-256 is not this id", EXIT_DOES_NOT_HOLD)
                 out.mkdir(parents=True, exist_ok=True)
                 write_new(path, raw)
             rows.append({"file": str(path), **row})
@@ -269,7 +270,7 @@ def export(gateway: str, participant_id: str | None, key: KeyPlace | None, out: 
 
 
 def _write(made: Evidence, policies: list[bytes], out: Path) -> None:
-    """Only what holds is written."""
+    """Verify a bundle and write it. Exit with an error if it is invalid."""
     from comity.ledger.evidence.check import check_evidence
     from comity.ledger.tlog.proof_check import Verdict
 

@@ -1,4 +1,4 @@
-"""`comity status-proof`: a record as it stands, or that there is none, as a file that anybody verifies offline."""
+"""The command `comity status-proof`: fetches a proof of a record's current state or absence, for use offline."""
 
 from __future__ import annotations
 
@@ -29,10 +29,10 @@ PARSERS = {"declaration": parse_ucr, "movement": parse_mrn, "participant": parse
 def status_proof(
     sort: str, name: str, gateway: str, participant_id: str | None, key: KeyPlace | None, out: Path
 ) -> None:
-    """Fetch the proof of a record's present state, or that there is none.
+    """Fetch the proof of a record's current state, or of its absence.
 
-    SORT is declaration, movement or participant. `comity verify` checks the proof offline, and says to which time the
-    record belongs. Only customs and auditors get a proof that there is no record.
+    SORT is declaration, movement or participant. `comity verify` checks the proof offline, and shows the time at which
+    the record had this state. Only customs and auditors get a proof of absence.
     """
     record = typed(PARSERS[sort], name, f"name of a {sort}")
     with open_client(gateway, participant_id, key) as client:

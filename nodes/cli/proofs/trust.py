@@ -36,7 +36,7 @@ def trust() -> None:
 @click.option("--genesis", "genesis_path", required=True, type=_FILE, help="The network's genesis.cbor.")
 @click.option("--authority", required=True, metavar="NAME", help="Your authority: its log key must have signed.")
 @click.option("--majority", is_flag=True, help="Require more than half of each authority's validators, not only one.")
-@click.option("--further", is_flag=True, help="Also require the further cosigners that both authorities agree on.")
+@click.option("--further", is_flag=True, help="Also require the extra cosigners that both authorities agree on.")
 @click.option("--out", required=True, type=_FILE, help="File to write, such as kz-kgd.trust.")
 @_JSON
 def create(genesis_path: Path, authority: str, majority: bool, further: bool, out: Path, as_json: bool) -> None:
@@ -91,7 +91,7 @@ def update(file: Path, location: str, out: Path | None, wait_s: int, as_json: bo
 
     Each step is verified by the step before it. The source's newest checkpoint must be valid under the result. If
     anything fails, FILE stays as it is. Exit status: 0 up to date; 1 the source is older than FILE, is of another
-    network, or shows a forged, forked or incomplete history; 2 misuse; 3 the source is not available.
+    network, or shows a forged, forked or incomplete history; 2 usage error; 3 the source is not available.
     """
     before = read_trust_file(file)
     with reading(location):
@@ -140,7 +140,7 @@ def show(file: Path, plain: bool, as_json: bool) -> None:
     else:
         click.echo(f"{found.genesis.origin}, network {found.network.hex()}")
         quorum = "most validators" if found.majority else "one validator"
-        further = ", and the agreed further cosigners" if found.further else ""
+        further = ", and the agreed extra cosigners" if found.further else ""
         click.echo(f"requires the log key of {found.authority}, {quorum} of each authority{further}")
         for line in _events(found) or ["no changes since the genesis record"]:
             click.echo(f"  {line}")

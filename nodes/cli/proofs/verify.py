@@ -1,4 +1,4 @@
-"""The command `comity verify`: verifies any proof offline. It finds out from the content what a file is.
+"""The command `comity verify`: verifies any proof offline, detecting the kind of file from its content.
 
 The light install is enough.
 """
@@ -40,12 +40,12 @@ if TYPE_CHECKING:
     "--statement",
     "statement_path",
     type=click.Path(path_type=Path, dir_okay=False),
-    help="The statement of a tlog-proof or receipt. If not given: the file with the same name that ends in .cose.",
+    help="The statement of a tlog-proof or receipt. Default: the file with the same name and the extension .cose.",
 )
 @click.option(
     "--against",
     metavar="URL|FOLDER",
-    help="A gateway or an archive. For a FILE that retired keys signed, check that it is of the real ledger.",
+    help="A gateway or an archive. If retired keys signed a FILE, check that it belongs to this ledger's history.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print the checks as JSON.")
 def verify(
@@ -53,16 +53,19 @@ def verify(
 ) -> None:
     """Verify proofs, receipts, passes, crossing certificates and evidence offline.
 
-    The command finds out what each FILE is. It says what it checked, whether it holds, and what such a file cannot
-    prove. Exit status: 0 every check of every FILE holds, 1 some check does not, 2 misuse, 3 a file cannot be read.
+    The kind of each FILE is detected. The command prints each check, its result, and what such a file cannot prove.
+    Exit status: 0 every check of every FILE passes, 1 a check fails, 2 usage error, 3 a file cannot be read.
     """
     from comity.contracts.documents.file_verifier import Context, kind_of, verify_file
 
     if statement_path is not None and len(files) > 1:
-        stop("--statement goes with one FILE", EXIT_MISUSE)
+        stop("--statement can be used with only one FILE", EXIT_MISUSE)
     policy = read_policy(policy_path)
     if against is not None and not is_trust_file(policy):
-        stop("--against needs a trust file as --policy: a plain policy does not say where its keys ended", EXIT_MISUSE)
+        stop(
+            "--against needs a trust file as --policy: a plain policy does not record when its keys were retired",
+            EXIT_MISUSE,
+        )
     at_s = int(time.time())
     is_prefix = None if against is None else partial(_is_prefix, against)
     found: list[tuple[Path, Verification]] = []
@@ -90,7 +93,7 @@ def _is_prefix(location: str, tree: Checkpoint, pin: Pin) -> bool:
 
 
 def report(found: list[tuple[Path, Verification]], as_json: bool) -> None:
-    """Say what was found, and end with the exit status that it comes to."""
+    """Print the verification results, and exit with 0 if all files are valid, otherwise with 1."""
     from comity.contracts.documents.file_verifier import all_not_checked
 
     not_checked = all_not_checked([each for _, each in found])
@@ -104,7 +107,7 @@ def report(found: list[tuple[Path, Verification]], as_json: bool) -> None:
                 click.echo(f"  {check.number} {check.name:<10} {check.verdict.value:<11} {plain(check.detail)}")
             if each.summary:
                 click.echo(f"  {plain(each.summary)}")
-        click.echo("not checked:" if not_checked else "not checked: the file could not be read as anything known")
+        click.echo("not checked:" if not_checked else "not checked: the file is not in any known format")
         for line in not_checked:
             click.echo(f"  {plain(line)}")
         failed = [check for _, each in found for check in each.checks if _lacks_signers(check)]
@@ -121,20 +124,20 @@ def _lacks_signers(check: Check) -> bool:
 
 
 def _statement(file: Path, kind: Kind | None, named: Path | None) -> bytes | None:
-    """The statement that the file is about, where that is a file of its own."""
+    """Read the statement that belongs to a proof, or return None if this kind of proof needs no separate one."""
     if kind is None or not kind.needs_statement:
         if named is not None:
-            stop(f"{file}: --statement goes with a tlog-proof or a single receipt", EXIT_MISUSE)
+            stop(f"{file}: --statement applies only to a tlog-proof or a single receipt", EXIT_MISUSE)
         return None
-    beside = named or _beside(file)
+    beside = named or _sibling_statement(file)
     if named is None and (beside == file or not beside.exists()):
         missing = "statement" if beside == file else beside.name
         stop(f"{file}: no {missing} beside it: name the statement with --statement", EXIT_MISUSE)
     return read_small_file(beside)
 
 
-def _beside(file: Path) -> Path:
-    """The statement of the same name, whether its ending is written in small letters or in capital ones."""
+def _sibling_statement(file: Path) -> Path:
+    """Return the path of the statement with the same name as the proof, ignoring the case of its extension."""
     usual = file.with_suffix(STATEMENT_SUFFIX)
     if usual.exists():
         return usual

@@ -1,10 +1,8 @@
 """The commands `comity governance`: propose, approve, reject or withdraw changes, and show what is in force.
 
-Promises: a registrar approves what was proposed, not what the gateway shows. `approve` fetches the statement that
-proposed, and refuses if the gateway shows other changes. The approval names that statement. A payload that its schema
-refuses is not signed.
-
-Does not: decide. The ledger does, and the command shows its outcome.
+A registrar approves what was proposed, not what the gateway shows: `approve` fetches the proposing statement, refuses
+if the gateway shows different changes, and names that statement in the approval. A payload that fails its schema is not
+signed. The ledger makes the decision; the commands only show the outcome.
 """
 
 from __future__ import annotations
@@ -39,18 +37,18 @@ _KEY = click.option("--key", "key_path", required=True, type=KEY, help="The regi
 _AS = click.option(
     "--as", "registrar", required=True, metavar="ID", help="Participant id of the registrar, such as kz-kgd/registrar."
 )
-_REASON = click.option("--reason", required=True, help="The reason. It is never erased: write no names.")
+_REASON = click.option("--reason", required=True, help="The reason. It can never be erased: do not name people.")
 _READ = click.option(
     "--proposal",
     "statement",
     metavar="HEX",
-    help="Id of the proposing statement that you have read. If not given: the one that the gateway names.",
+    help="Id of the proposing statement that you have reviewed. Default: the one that the gateway names.",
 )
 
 
 @click.group()
 def governance() -> None:
-    """Propose and approve what both authorities decide: parameters, contracts, keys, legal basis, membership."""
+    """Propose and approve joint decisions: parameters, contracts, keys, legal basis, membership."""
 
 
 governance.add_command(require_binding)
@@ -61,7 +59,7 @@ governance.add_command(require_binding)
 @_GATEWAY
 @_KEY
 @_AS
-@click.option("--title", required=True, help="The purpose, in one line. It is never erased: write no names.")
+@click.option("--title", required=True, help="The purpose, in one line. It can never be erased: do not name people.")
 @click.option(
     "--parameter",
     "parameters",
@@ -114,15 +112,15 @@ governance.add_command(require_binding)
 @click.option(
     "--further-cosigners",
     type=_FILE,
-    help="The witness lines of all further cosigners that a checkpoint needs. An empty file: it needs none any more.",
+    help="File with the witness lines of all extra cosigners that a checkpoint needs. An empty file removes them all.",
 )
-@click.option("--membership", type=_FILE, help="A change of the membership, as `comity membership propose` writes it.")
+@click.option("--membership", type=_FILE, help="A membership change, written by `comity membership propose`.")
 @click.option("--changes", type=_FILE, help="JSON file with an array of changes, for changes that have no option here.")
 @click.option(
     "--height", type=click.IntRange(1), help="Block height at which it takes effect; as early as possible if not given."
 )
 @click.option(
-    "--out", type=_FILE, help="Write the signed proposal to this file and do not send it, for `approve-ahead`."
+    "--out", type=_FILE, help="Write the signed proposal to this file instead of sending it, for `approve-ahead`."
 )
 @_JSON
 def propose(
@@ -136,11 +134,10 @@ def propose(
     as_json: bool,
     **asked: Any,
 ) -> None:
-    """Propose changes, and so approve them for your side. PROPOSAL is a new id such as kz-kgd/2026-014.
+    """Propose changes, which also approves them for your side. PROPOSAL is a new id such as kz-kgd/2026-014.
 
-    The command asks the gateway which values are replaced. All changes of a proposal take effect together, at one
-    height, once every authority has approved. Exit status: 0 on the log, 1 refused, 2 misuse, 3 the gateway is not
-    there.
+    The current values are fetched from the gateway. All changes of a proposal take effect together, at one height, once
+    every authority has approved. Exit status: 0 on the log, 1 refused, 2 usage error, 3 the gateway cannot be reached.
     """
     key = private_key(key_path)
     with open_client(gateway) as client:
@@ -171,7 +168,7 @@ def propose(
 @_AS
 @_READ
 @click.option(
-    "--without-release", is_flag=True, help="Approve even if the gateway's program does not have the new contract."
+    "--without-release", is_flag=True, help="Approve even if the gateway's release does not include the new contract."
 )
 @click.option(
     "--signed-by", type=_FILE, help="The .pub file of the registrar who proposed, if you do not trust the gateway."
@@ -189,39 +186,38 @@ def approve(
 ) -> None:
     """Approve PROPOSAL for your side. Read it first: `comity governance show PROPOSAL`.
 
-    The command refuses if the gateway shows something else than the proposer has signed. It also refuses if the
-    gateway's program does not have a contract that the proposal introduces: the validators would stop at that height.
-    Exit status: 0 on the ledger, 1 refused, 2 misuse, 3 not available.
+    The command refuses if the gateway shows anything other than what the proposer signed. It also refuses if the
+    gateway's release lacks a contract that the proposal introduces: the validators would stop at that height. Exit
+    status: 0 on the ledger, 1 refused, 2 usage error, 3 the gateway is unavailable.
     """
     key = private_key(key_path)
     with open_client(gateway, registrar, key_path) as client:
         record = client.proposal(proposal_id)["record"]
-        named = _named(record, statement)
-        _hold_against_statement(client, proposal_id, record, signed_by)
+        named = _proposal_reference(record, statement)
+        _verify_proposal(client, proposal_id, record, signed_by)
         missing = [line for line in client.governance()["missing"] if f"({proposal_id})" in line]
         if missing and not without_release:
             stop(f"{missing[0]}; to approve it anyway, add --without-release", EXIT_DOES_NOT_HOLD)
         payload = named | membership_signature(key, record["changes"])
-        made = signed_statement(key, "governance.approve", registrar, proposal_id, payload, client=client)
-        show_receipt(client.submit(made.raw, wait="final"), as_json)
+        signed = signed_statement(key, "governance.approve", registrar, proposal_id, payload, client=client)
+        show_receipt(client.submit(signed.raw, wait="final"), as_json)
         record = client.proposal(proposal_id)["record"]
     if not as_json:
-        click.echo(_in_one_line(record))
+        click.echo(_summary_line(record))
 
 
-def _named(record: dict[str, Any], statement: str | None) -> dict[str | int, Any]:
-    """The statement that an answer is about: the one that was read, if it is said which."""
+def _proposal_reference(record: dict[str, Any], statement: str | None) -> dict[str | int, Any]:
+    """Return the payload that names the proposing statement. Exit if `statement` is given and is a different one."""
     if statement is not None and statement.lower() != record["proposal"]:
         stop(
-            f"{record['id']} is another proposal than the one that was read: expected {statement}, "
-            f"got {record['proposal']}",
+            f"{record['id']} is not the proposal that you reviewed: expected {statement}, got {record['proposal']}",
             EXIT_DOES_NOT_HOLD,
         )
     return {"proposal": bytes.fromhex(record["proposal"])}
 
 
-def _hold_against_statement(client: Any, proposal_id: str, record: dict[str, Any], signer: Path | None = None) -> None:
-    """End the command unless the statement that the record names says what it shows, and its proposer has signed it."""
+def _verify_proposal(client: Any, proposal_id: str, record: dict[str, Any], signer: Path | None = None) -> None:
+    """Exit with an error unless the proposal's record matches the statement that its proposer signed."""
     from comity.nodes.cli.registrar.proposal_review import NotWhatWasProposed, check_proposal
 
     try:
@@ -243,9 +239,9 @@ def _answer(
 ) -> None:
     key = private_key(key_path)
     with open_client(gateway) as client:
-        payload = _named(client.proposal(proposal_id)["record"], statement) | {"reason": reason}
-        made = signed_statement(key, f"governance.{event}", registrar, proposal_id, payload, client=client)
-        show_receipt(client.submit(made.raw, wait="final"), as_json)
+        payload = _proposal_reference(client.proposal(proposal_id)["record"], statement) | {"reason": reason}
+        signed = signed_statement(key, f"governance.{event}", registrar, proposal_id, payload, client=client)
+        show_receipt(client.submit(signed.raw, wait="final"), as_json)
 
 
 @governance.command("approve-ahead")
@@ -256,11 +252,11 @@ def _answer(
 @click.option("--out", required=True, type=_FILE, help="File to write the signed approval to.")
 @ledger_option
 def approve_ahead(proposed: Path, key_path: KeyPlace, registrar: str, signed_by: Path, out: Path) -> None:
-    """Approve a proposal before it is on the ledger. `comity governance propose --out` has written it to FILE.
+    """Approve a proposal before it is on the ledger. FILE is the output of `comity governance propose --out`.
 
     Use this, for example, to replace a registrar's stolen key. You submit the proposal and the approval together, with
     `comity submit`, so the thief has no time to reject or withdraw the proposal. It needs no gateway. Exit status: 0
-    written, 1 FILE is not a proposal that --signed-by has signed, 2 misuse.
+    success, 1 FILE is not a proposal signed by --signed-by, 2 usage error.
     """
     from comity.nodes.cli.registrar.proposal_review import NotWhatWasProposed, read_proposed
 
@@ -271,11 +267,11 @@ def approve_ahead(proposed: Path, key_path: KeyPlace, registrar: str, signed_by:
         stop(f"{proposed}: {error}", EXIT_DOES_NOT_HOLD)
     ledger = held_ledger()
     if ledger is not None and is_bound_elsewhere(statement.cti, statement.sub, ledger):
-        stop(f"{proposed}: was signed for another ledger than --ledger names", EXIT_DOES_NOT_HOLD)
+        stop(f"{proposed}: was signed for another ledger, not the one given with --ledger", EXIT_DOES_NOT_HOLD)
     payload: dict[str | int, Any] = {"proposal": statement.id}
     payload |= membership_signature(key, changes)
-    made = signed_statement(key, "governance.approve", registrar, statement.sub, payload)
-    write_new(out, made.raw)
+    signed = signed_statement(key, "governance.approve", registrar, statement.sub, payload)
+    write_new(out, signed.raw)
     click.echo(f"{statement.sub}, proposed by {statement.iss}, statement {statement.id.hex()}")
     _echo_changes(changes)
     click.echo(f"written to {out}; submit both together: {command('submit', proposed, out)}")
@@ -290,7 +286,7 @@ def approve_ahead(proposed: Path, key_path: KeyPlace, registrar: str, signed_by:
 @_REASON
 @_JSON
 def reject(proposal_id: str, **options: Any) -> None:
-    """Reject PROPOSAL of the other side. This ends it."""
+    """Reject the other side's PROPOSAL, which closes it."""
     _answer("reject", proposal_id, **options)
 
 
@@ -303,9 +299,9 @@ def reject(proposal_id: str, **options: Any) -> None:
 @_REASON
 @_JSON
 def withdraw(proposal_id: str, **options: Any) -> None:
-    """Withdraw your own open PROPOSAL; or an approved one that is not in force yet, if every authority does the same.
+    """Withdraw your own open PROPOSAL, or an approved one not yet in force if every authority does the same.
 
-    This does not withdraw the signature of a membership change. Only another membership change makes it void.
+    This does not revoke the signature on a membership change. Only another membership change makes it void.
     """
     _answer("withdraw", proposal_id, **options)
 
@@ -316,19 +312,19 @@ def withdraw(proposal_id: str, **options: Any) -> None:
 @signer_options
 @_JSON
 def show(proposal_id: str, gateway: str, participant_id: str | None, key: KeyPlace | None, as_json: bool) -> None:
-    """Show PROPOSAL: what it changes, who has approved it, when it takes effect.
+    """Show PROPOSAL: what it changes, who has approved it, and when it takes effect.
 
-    With --as and --key of a registrar or an auditor, the command compares it with the statement that proposed it. Exit
-    status 1 if the gateway shows anything else.
+    With --as and --key of a registrar or an auditor, the command compares it with the proposing statement, and exits
+    with status 1 if they differ.
     """
     with open_client(gateway, participant_id, key) as client:
         record = client.proposal(proposal_id)["record"]
         if participant_id is not None:
-            _hold_against_statement(client, proposal_id, record)
+            _verify_proposal(client, proposal_id, record)
     if as_json:
         click.echo(json.dumps(record, indent=2))
         return
-    click.echo(_in_one_line(record))
+    click.echo(_summary_line(record))
     click.echo(f"  statement {record['proposal']}")
     _echo_changes(record["changes"])
     for approval in record["approvals"]:
@@ -343,8 +339,8 @@ def _echo_changes(changes: list[dict[str, Any]]) -> None:
             click.echo(f"  {kind}: " + ", ".join(f"{name} {value}" for name, value in fields.items()))
 
 
-def _in_one_line(record: dict[str, Any]) -> str:
-    lapses_ms = record["lapses_ms"]  # of an open one alone
+def _summary_line(record: dict[str, Any]) -> str:
+    lapses_ms = record["lapses_ms"]  # set only for an open proposal
     until = "" if lapses_ms is None else f" until {time_text(lapses_ms // 1000, SHORT)}"
     states = {
         "open": f"open{until}: waits for the other side",
@@ -355,8 +351,8 @@ def _in_one_line(record: dict[str, Any]) -> str:
     return f"{record['id']}: {record['title']}: {states.get(record['state'], record['state'])}{reason}"
 
 
-def _asked(gateway: str, question: Callable[[Client], Any], as_json: bool) -> Any:
-    """What the gateway answers. With --json, this is all that the command prints."""
+def _query(gateway: str, question: Callable[[Client], Any], as_json: bool) -> Any:
+    """Send one query to the gateway and return the response. With `as_json`, print it and exit instead."""
     with open_client(gateway) as client:
         answer = question(client)
     if as_json:
@@ -370,11 +366,11 @@ def _asked(gateway: str, question: Callable[[Client], Any], as_json: bool) -> An
 @_JSON
 def list_proposals(gateway: str, as_json: bool) -> None:
     """Show open proposals, approved ones that are not in force yet, the contracts in force and the legal basis."""
-    document = _asked(gateway, lambda client: client.governance(), as_json)
+    document = _query(gateway, lambda client: client.governance(), as_json)
     if not document["authorities"]:
         click.echo("this network has no governance: its genesis record does not name the contract")
     for record in (*document["open"], *document["approved"]):
-        click.echo(_in_one_line(record))
+        click.echo(_summary_line(record))
     for contract in document["contracts"]:
         since = f", since height {contract['since']['height']}" if contract["since"] else ""
         click.echo(f"contract {contract['name']} version {contract['version']}{since}")
@@ -382,12 +378,12 @@ def list_proposals(gateway: str, as_json: bool) -> None:
         dates = [
             each["effective"] + (f" until {each['until']}" if each["until"] else "") for each in basis.get("dates", ())
         ]
-        held = ", ".join(dates) or basis["effective"] or "taken off"
-        click.echo(f"legal basis {basis['agreement']}, article {basis['article']}: {held}")
+        period = ", ".join(dates) or basis["effective"] or "removed"
+        click.echo(f"legal basis {basis['agreement']}, article {basis['article']}: {period}")
     further = document.get("further_cosigners")
     if further is not None:
         names = ", ".join(further["cosigners"])
-        click.echo(f"further cosigners {names}: since height {further['from_height']} by {further['proposal']}")
+        click.echo(f"extra cosigners {names}: since height {further['from_height']} by {further['proposal']}")
     for line in document["missing"]:
         click.echo(f"warning: {line}", err=True)
 
@@ -396,16 +392,16 @@ def list_proposals(gateway: str, as_json: bool) -> None:
 @_GATEWAY
 @_JSON
 def authority_keys(gateway: str, as_json: bool) -> None:
-    """Show each authority's log key and CA: the present, the earlier and the coming ones."""
-    found = _asked(gateway, lambda client: client.governance()["keys"], as_json)
+    """Show each authority's current, earlier and scheduled log keys and CAs."""
+    found = _query(gateway, lambda client: client.governance()["keys"], as_json)
     for each in found:
-        held = f"since height {each['from_height']}" + (f" by {each['proposal']}" if each["proposal"] else "")
+        period = f"since height {each['from_height']}" + (f" by {each['proposal']}" if each["proposal"] else "")
         if each["waiting"]:
-            held = f"from height {each['from_height']} on, by {each['proposal']}"
+            period = f"from height {each['from_height']} on, by {each['proposal']}"
         elif each["until_height"] is not None:
             counted = time_text(each["until_ms"] // 1000, SHORT)
-            held += f", until height {each['until_height']}; counted until block time {counted}"
-        click.echo(f"{each['authority']:<12} {each['kind']:<8} {each['value']}  {held}")
+            period += f", until height {each['until_height']}; accepted until block time {counted}"
+        click.echo(f"{each['authority']:<12} {each['kind']:<8} {each['value']}  {period}")
 
 
 @governance.command("policy")
@@ -419,7 +415,7 @@ def authority_keys(gateway: str, as_json: bool) -> None:
 )
 @_KEY
 @_AS
-@click.option("--further", is_flag=True, help="Also demand the further cosignatures that both authorities agreed on.")
+@click.option("--further", is_flag=True, help="Also require the extra cosignatures that both authorities agreed on.")
 @click.option("--out", required=True, type=_FILE, help="File to write the new policy to.")
 def policy(
     gateway: str,
@@ -431,10 +427,10 @@ def policy(
     further: bool,
     out: Path,
 ) -> None:
-    """Write a plain policy file with the present validators, log key and, if asked, further cosigners.
+    """Write a plain policy file with the current validators, log key and, on request, extra cosigners.
 
     You need not trust the gateway: every change is verified from the genesis record on. A plain policy covers one
-    period only; a trust file (comity trust) covers all. Exit status: 0 written, 1 something is invalid.
+    period only; a trust file (comity trust) covers all. Exit status: 0 success, 1 verification failed.
     """
     from comity.nodes.cli.registrar.log_key_policy import PolicyRefused, policy_of_decisions
 
@@ -453,7 +449,7 @@ def policy(
 @_JSON
 def parameters(gateway: str, as_json: bool) -> None:
     """Show the parameters in force, the proposals that set them, and approved changes that are not in force yet."""
-    document = _asked(gateway, lambda client: client.parameters(), as_json)
+    document = _query(gateway, lambda client: client.parameters(), as_json)
     for each in document["parameters"]:
         since = (
             f"since height {each['since']['height']} by {each['since']['proposal']}"
@@ -468,7 +464,7 @@ def parameters(gateway: str, as_json: bool) -> None:
 @click.argument("proposal_id", metavar="PROPOSAL")
 @_GATEWAY
 @click.option("--genesis", "genesis_path", required=True, type=_FILE, help="The network's genesis.cbor.")
-@click.option("--out", required=True, type=_FILE, help="Where to write the signed change.")
+@click.option("--out", required=True, type=_FILE, help="File to write the signed change to.")
 def membership(proposal_id: str, gateway: str, genesis_path: Path, out: Path) -> None:
     """Write the signed membership change that the approved PROPOSAL contains.
 
@@ -481,16 +477,16 @@ def membership(proposal_id: str, gateway: str, genesis_path: Path, out: Path) ->
     try:
         genesis = Genesis.decode(read_small_file(genesis_path))
     except LedgerError as error:
-        stop(f"{genesis_path}: is no genesis record: {error}", EXIT_MISUSE)
+        stop(f"{genesis_path}: is not a genesis record: {error}", EXIT_MISUSE)
     with open_client(gateway) as client:
         record = client.proposal(proposal_id)["record"]
         notes = [note.encode() for note in client.membership()["changes"]]
     texts = [change["membership"]["change"] for change in record["changes"] if "membership" in change]
     if not texts:
-        stop(f"{proposal_id} has no change of the membership", EXIT_DOES_NOT_HOLD)
+        stop(f"{proposal_id} contains no membership change", EXIT_DOES_NOT_HOLD)
     if record["state"] not in ("approved", "in_force"):
         stop(
-            f"{proposal_id}: expected a proposal that every authority has approved, got {_in_one_line(record)}",
+            f"{proposal_id}: expected a proposal that every authority has approved, got {_summary_line(record)}",
             EXIT_DOES_NOT_HOLD,
         )
     lines = {each["authority"]: bytes.fromhex(each["membership_signature"]) for each in record["approvals"]}

@@ -1,10 +1,8 @@
-"""Makes the policy file that follows from a decision of both authorities: a new log key, or further cosigners.
+"""Builds the policy file that follows from a governance decision: a new log key, or extra cosigners.
 
-Promises: you need not trust the gateway. The changes come from its trust file, verified from the genesis record on.
-Validators of an earlier release sign no key history. Then the statement that proposes a change, and one of every other
-authority that approves it, are verified with the old policy file.
-
-Does not: notice a newer decision that the gateway hides.
+The gateway need not be trusted. The changes come from its trust file, verified from the genesis record on. Validators
+of an earlier release sign no key history; then the proposing statement and every other authority's approval are
+verified with the old policy file. A newer decision that the gateway hides cannot be detected.
 """
 
 from __future__ import annotations
@@ -32,13 +30,13 @@ PROOF_WAIT_S = 10.0
 
 
 class PolicyRefused(Exception):
-    """The decision does not follow from what the gateway shows; the message says what is missing."""
+    """The gateway's data does not prove the decision. The message names what is missing."""
 
 
 def policy_of_decisions(
     client: Any, genesis_raw: bytes, known_policy: bytes, authority: str, *, further: bool = False
 ) -> str:
-    """The text of the policy file; `further`: with the further cosigners that are agreed on. Raises PolicyRefused."""
+    """Return the text of the current policy file; with `further`, include the extra cosigners. Raises PolicyRefused."""
     try:
         genesis = Genesis.decode(genesis_raw)
         text = _policy_of_history(client, genesis, known_policy, authority, further)
@@ -47,26 +45,30 @@ def policy_of_decisions(
         notes = [note.encode() for note in client.membership()["changes"]]
         register = verify_chain(genesis, notes)[-1]
     except LedgerError as error:
-        raise PolicyRefused(f"genesis record or changes of the membership do not hold: {error}") from error
-    held = [
+        raise PolicyRefused(f"the genesis record or the membership changes are invalid: {error}") from error
+    log_keys = [
         each
         for each in client.governance()["keys"]
         if (each["authority"], each["kind"]) == (authority, "log_key") and not each["waiting"]
     ]
     present = next((each.log_key for each in genesis.authorities if each.name == authority), None)
-    if present is None or not held:
-        raise PolicyRefused(f"{authority} is no authority of the genesis record, or the gateway shows no key of it")
-    for each in held:
+    if present is None or not log_keys:
+        raise PolicyRefused(
+            f"{authority} is not an authority in the genesis record, or the gateway lists no key for it"
+        )
+    for each in log_keys:
         if each["proposal"] is not None:
-            present = _decided(client, genesis, known_policy, authority, each["proposal"], present)
-    if present.hex() != held[-1]["value"]:
-        raise PolicyRefused(f"expected the log key {present.hex()} as decided, the gateway shows {held[-1]['value']}")
+            present = _verified_log_key(client, genesis, known_policy, authority, each["proposal"], present)
+    if present.hex() != log_keys[-1]["value"]:
+        raise PolicyRefused(
+            f"expected the log key {present.hex()} as decided, the gateway shows {log_keys[-1]['value']}"
+        )
     try:
-        # What those who verify wanted of each side they want with the new key too.
+        # Keep the old policy's quorum rule with the new key.
         majority = requires_several_cosigners(parse_policy(known_policy))
         text = policy_of_members(genesis, authority, register.of(Role.VOTER), present, majority=majority)
         if further:
-            agreed = parse_agreed(_agreed(client, genesis, known_policy))
+            agreed = parse_agreed(_verified_cosigners(client, genesis, known_policy))
             text = format_policy(with_agreed(parse_policy(text.encode()), agreed)).decode()
         return text
     except (ConfigError, LedgerError) as error:
@@ -76,7 +78,7 @@ def policy_of_decisions(
 def _policy_of_history(client: Any, genesis: Genesis, known: bytes, authority: str, further: bool) -> str | None:
     """Return the policy by the gateway's key history; None if it has none. Raises PolicyRefused, LedgerError."""
     if all(each.name != authority for each in genesis.authorities):
-        raise PolicyRefused(f"{authority} is no authority of the genesis record")
+        raise PolicyRefused(f"{authority} is not an authority in the genesis record")
     found = present_trust(client, TrustFile(genesis, authority))
     if found is None:
         return None
@@ -99,26 +101,28 @@ def _none_agreed(governed: dict[str, Any]) -> PolicyRefused:
     for each in governed.get("approved", ()):
         if TOPIC in each["topics"]:
             return PolicyRefused(
-                f"{each['id']} is approved, and its further cosigners count from height {each['effect_height']} on:"
-                " repeat the command then"
+                f"{each['id']} is approved, but its extra cosigners take effect at height "
+                f"{each['effect_height']}: repeat the command then"
             )
-    return PolicyRefused("the authorities have agreed on no further cosigners: leave out --further")
+    return PolicyRefused("the authorities have agreed on no extra cosigners: omit --further")
 
 
-def _agreed(client: Any, genesis: Genesis, policy: bytes) -> str:
-    """The further cosigners that both authorities have agreed on, proved."""
+def _verified_cosigners(client: Any, genesis: Genesis, policy: bytes) -> str:
+    """Return the extra cosigners that both authorities agreed on, after verifying the decision."""
     governed = client.governance()
     shown = governed.get("further_cosigners")
     if shown is None:
         raise _none_agreed(governed)
     text = _change(client, genesis, policy, shown["proposal"], TOPIC)["to"]
     if text != shown["text"]:
-        raise PolicyRefused(f"{shown['proposal']}: proposes other further cosigners than the gateway shows")
+        raise PolicyRefused(f"{shown['proposal']}: proposes different extra cosigners than the gateway shows")
     return str(text)
 
 
-def _decided(client: Any, genesis: Genesis, policy: bytes, authority: str, proposal_id: str, before: bytes) -> bytes:
-    """The key that a proposal has put in the place of `before`, proved."""
+def _verified_log_key(
+    client: Any, genesis: Genesis, policy: bytes, authority: str, proposal_id: str, before: bytes
+) -> bytes:
+    """Return the log key with which a proposal replaced `before`, after verifying the decision."""
     fields = _change(client, genesis, policy, proposal_id, f"log_key/{authority}")
     if fields["from"] != before:
         raise PolicyRefused(f"{proposal_id}: replaces {fields['from'].hex()}, expected {before.hex()}")
@@ -127,18 +131,18 @@ def _decided(client: Any, genesis: Genesis, policy: bytes, authority: str, propo
 
 
 def _change(client: Any, genesis: Genesis, policy: bytes, proposal_id: str, topic: str) -> Fields:
-    """What a proposal that is in force changed about a topic. Every authority's statement is proved."""
+    """Return the change to `topic` made by a proposal in force, after verifying every authority's statement."""
     record = client.proposal(proposal_id)["record"]
     if record["state"] != "in_force":
         raise PolicyRefused(f"{proposal_id}: expected a proposal that is in force, got {record['state']}")
-    approvals = [_proved(client, policy, each["statement"], proposal_id) for each in record["approvals"]]
+    approvals = [_verified_statement(client, policy, each["statement"], proposal_id) for each in record["approvals"]]
     if not approvals:
         raise PolicyRefused(f"{proposal_id}: the gateway shows no statement that approves it")
     proposed, *approved = approvals
     if proposed.kind != "governance.propose" or any(
         each.kind != "governance.approve" or each.payload.get("proposal") != proposed.id for each in approved
     ):
-        raise PolicyRefused(f"{proposal_id}: the statements do not propose and approve one and the same proposal")
+        raise PolicyRefused(f"{proposal_id}: the statements do not propose and approve the same proposal")
     sides = {each.iss.partition("/")[0] for each in approvals}
     missing = [each.name for each in genesis.authorities if not sides & {each.name, each.country.lower()}]
     if missing:
@@ -147,24 +151,24 @@ def _change(client: Any, genesis: Genesis, policy: bytes, proposal_id: str, topi
     try:
         SCHEMAS_3["propose"].check("", payload)
     except PayloadError as error:
-        raise PolicyRefused(f"{proposal_id}: the statement proposes nothing that can be read: {error}") from error
+        raise PolicyRefused(f"{proposal_id}: the proposing statement has an invalid payload: {error}") from error
     for change in map(change_of, payload["changes"]):
         if topic_of(change) == topic:
             return fields_of(change)
     raise PolicyRefused(f"{proposal_id}: proposes nothing about {topic}")
 
 
-def _proved(client: Any, policy: bytes, statement_id: str, proposal_id: str) -> Statement:
-    """A statement about the proposal, on the log by the policy."""
+def _verified_statement(client: Any, policy: bytes, statement_id: str, proposal_id: str) -> Statement:
+    """Fetch a statement about the proposal, and verify under the policy that it is on the log."""
     raw = client.statement(statement_id).raw
     further = bool(extra_cosigners(parse_policy(policy)))
     report = check_proof(policy, client.proof(statement_id, wait_s=PROOF_WAIT_S, further=further), raw)
     if not report.holds:
         why = next(each.detail for each in report.checks if each.verdict is Verdict.FAILS)
         if further:
-            why += "; if a further cosigner has left, take the old policy file without further cosigners"
+            why += "; if an extra cosigner has left, use the old policy file without extra cosigners"
         raise PolicyRefused(f"{proposal_id}: statement {statement_id} is not proved by the old policy: {why}")
     statement = parse_statement(raw)
     if statement.sub != proposal_id or statement.id.hex() != statement_id:
-        raise PolicyRefused(f"{proposal_id}: statement {statement_id} is about something else")
+        raise PolicyRefused(f"{proposal_id}: statement {statement_id} is not about this proposal")
     return statement

@@ -1,10 +1,10 @@
-"""The commands `comity membership`: propose, sign, check and submit a change of the membership, and show the members.
+"""The commands `comity membership`: propose, sign, check and submit a membership change, and show the members.
 
-A change is a file that goes from hand to hand. One operator proposes it. Each registrar reads it and signs it, on the
-machine where the registrar's key is. Either side submits it.
+A change is a file that is passed around. One operator proposes it. Each registrar reviews and signs it on the machine
+that has the registrar's key. Either side submits it.
 
-Promises: the present membership is computed from the signed changes, so you need not trust whoever hands them out. Only
-`status` shows what the gateway says.
+The current membership is computed from the signed changes, so their source need not be trusted. Only `status` prints
+the gateway's unverified view.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ if TYPE_CHECKING:
 
 _FILE = click.Path(path_type=Path, dir_okay=False)
 RETRY_PAUSE_S = 1.0
-# Nobody leads for a moment, or the newcomer is not as far yet: the same change may be taken later.
+# Temporary refusals, such as no leader or a new validator that is still catching up. The same change may succeed later.
 PASSING = (
     *("no_leader", "not_leader", "leadership_transfer", "halted"),
     *("not_caught_up", "term_not_open", "change_pending", "overloaded"),
@@ -63,7 +63,7 @@ def _genesis(path: Path) -> Genesis:
         data = read_small_file(path)
         return trust_policy(data).genesis if is_trust_file(data) else Genesis.decode(data)
     except LedgerError as error:
-        _stop(f"{path}: is no genesis record: {error}", EXIT_MISUSE)
+        _stop(f"{path}: is not a genesis record: {error}", EXIT_MISUSE)
 
 
 def _change(path: Path) -> tuple[Change, Any, bytes]:
@@ -75,43 +75,43 @@ def _change(path: Path) -> tuple[Change, Any, bytes]:
 
 
 def _member(path: Path) -> str:
-    """The line of a `member` file. What is signed is the change that it goes into, so its line ends do not matter."""
+    """Read the line of a `member` file. Line endings are dropped: only the resulting change is signed."""
     try:
         return text_of(read_small_file(path)).strip()
     except NotUnderstood as error:
         _stop(f"{path}: {error}", EXIT_MISUSE)
 
 
-def _fetched(gateway: str) -> dict[str, Any]:
+def _fetch_membership(gateway: str) -> dict[str, Any]:
     with open_client(gateway) as client:
         return client.membership()
 
 
 def _register(genesis: Genesis, gateway: str | None, changes: Path | None) -> tuple[Register, list[bytes]]:
-    """The present register: derived from signed changes, whoever hands them out, never just believed."""
+    """Verify the signed changes from a gateway or a file. Return the current membership register and the changes."""
     if (gateway is None) == (changes is None):
         _stop("expected one of --gateway and --changes", EXIT_MISUSE)
     try:
         if gateway is not None:
-            notes = [note.encode() for note in _fetched(gateway)["changes"]]
+            notes = [note.encode() for note in _fetch_membership(gateway)["changes"]]
         else:
             notes = signed_changes_of(read_small_file(changes)) if changes is not None else []
         return verify_chain(genesis, notes)[-1], notes
     except (Malformed, Untrue) as error:
-        _stop(f"{gateway or changes}: changes of the membership do not hold: {error}", EXIT_DOES_NOT_HOLD)
+        _stop(f"{gateway or changes}: the membership changes are invalid: {error}", EXIT_DOES_NOT_HOLD)
 
 
 def _write(path: Path, data: bytes, *, replace: bool = False) -> None:
-    """Whole or not at all. Nothing of somebody else's is overwritten."""
+    """Write a file atomically. An existing file is overwritten only if `replace` is set."""
     try:
         replace_file(path, data) if replace else write_new_file(path, data)
     except FileExistsError:
-        _stop(f"{path}: is there already; nothing is overwritten", EXIT_MISUSE)
+        _stop(f"{path}: already exists; nothing is overwritten", EXIT_MISUSE)
     except OSError as error:
         _stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
 
 
-# An authority, the id of its registrar or deputy, and the .pub file of that one's key.
+# An authority, the id of its registrar or deputy, and that signer's .pub file.
 _SIGNER = click.Tuple([str, str, _FILE])
 _GENESIS = click.option(
     "--genesis", "genesis_path", required=True, type=_FILE, help="The network's genesis.cbor, or a trust file."
@@ -135,20 +135,21 @@ def membership() -> None:
 @click.option(
     "--add", "added", multiple=True, type=_FILE, help="`member` file of a new validator. It begins as an observer."
 )
-@click.option("--promote", multiple=True, metavar="NAME", help="An observer that gets a vote.")
-@click.option("--demote", multiple=True, metavar="NAME", help="A voter that loses its vote and becomes an observer.")
-@click.option("--remove", multiple=True, metavar="NAME", help="A member to remove for ever.")
+@click.option("--promote", multiple=True, metavar="NAME", help="An observer to promote to voter.")
+@click.option("--demote", multiple=True, metavar="NAME", help="A voter to demote to observer.")
+@click.option("--remove", multiple=True, metavar="NAME", help="A member to remove permanently.")
 @click.option(
     "--lost",
     metavar="AUTHORITY",
-    help="An authority that has lost all its validators for good: those of --add take their place and vote at once.",
+    help="An authority that has permanently lost all its validators. Those given with --add replace them and vote "
+    "immediately.",
 )
 @click.option(
     "--trust",
     type=_SIGNER,
     multiple=True,
     metavar="AUTHORITY ID FILE",
-    help="Let this registrar's key (.pub file) sign changes for AUTHORITY too; only together with a change "
+    help="Also allow this registrar's key (.pub file) to sign changes for AUTHORITY. Only together with a change "
     "of a member.",
 )
 @click.option(
@@ -156,7 +157,7 @@ def membership() -> None:
     type=_SIGNER,
     multiple=True,
     metavar="AUTHORITY ID FILE",
-    help="Let this key sign no more changes for AUTHORITY.",
+    help="Revoke this key's right to sign changes for AUTHORITY.",
 )
 @click.option("--out", required=True, type=_FILE, help="File to write the change to.")
 def propose(
@@ -172,7 +173,7 @@ def propose(
     distrust: tuple[tuple[str, str, Path], ...],
     out: Path,
 ) -> None:
-    """Write a change of the present membership, for both registrars to sign."""
+    """Write a change to the current membership, for both registrars to sign."""
     genesis = _genesis(genesis_path)
     register, _ = _register(genesis, gateway, changes)
     try:
@@ -192,12 +193,12 @@ def propose(
         _stop(str(error), EXIT_DOES_NOT_HOLD)
     _write(out, change.text().encode())
     click.echo(change.text(), nl=False)
-    _say_addresses(change)
+    _warn_about_loopback(change)
     click.echo(f"written to {out}; each registrar now signs it: {command('membership', 'sign', out)}", err=True)
 
 
 def _recovery(register: Register, authority: str, added: list[Step]) -> list[Step]:
-    """All members of the authority are lost, and the newcomers are appointed."""
+    """Return the steps that mark all members of the authority as lost and appoint the new validators."""
     if authority not in register.authorities:
         _stop(f"--lost {authority}: expected one of {', '.join(register.authorities)}", EXIT_MISUSE)
     if not added:
@@ -213,7 +214,7 @@ def _recovery(register: Register, authority: str, added: list[Step]) -> list[Ste
 @_GATEWAY
 @_CHANGES
 def sign(file: Path, genesis_path: Path, key_path: KeyPlace, gateway: str | None, changes: Path | None) -> None:
-    """Add a registrar's signature to FILE. First read what FILE says: `comity membership check`.
+    """Add a registrar's signature to FILE. Review FILE first with `comity membership check`.
 
     If earlier changes gave another registrar's key the right to sign, add --gateway or --changes.
     """
@@ -231,12 +232,12 @@ def sign(file: Path, genesis_path: Path, key_path: KeyPlace, gateway: str | None
         _stop(f"{file}: {error}", EXIT_DOES_NOT_HOLD)
     _write(file, signed, replace=True)
     click.echo(change.text(), nl=False)
-    _say_addresses(change)
-    _say_signatures(signatures.signed, signatures.missing)
+    _warn_about_loopback(change)
+    _print_signatures(signatures.signed, signatures.missing)
 
 
-def _say_addresses(change: Change) -> None:
-    """Whoever signs an address that nobody else reaches has spent a name for nothing."""
+def _warn_about_loopback(change: Change) -> None:
+    """Warn about loopback addresses. A validator's name cannot be reused, so a wrong address wastes it."""
     for step in change.steps:
         if step.member is not None and is_loopback(step.member.address):
             click.echo(
@@ -246,7 +247,7 @@ def _say_addresses(change: Change) -> None:
             )
 
 
-def _say_signatures(signed: tuple[str, ...], missing: tuple[str, ...]) -> None:
+def _print_signatures(signed: tuple[str, ...], missing: tuple[str, ...]) -> None:
     click.echo(f"signed by {', '.join(signed) or 'nobody'}" + (f"; missing {', '.join(missing)}" if missing else ""))
 
 
@@ -257,10 +258,10 @@ def _say_signatures(signed: tuple[str, ...], missing: tuple[str, ...]) -> None:
 @_CHANGES
 @_JSON
 def check(file: Path, genesis_path: Path, gateway: str | None, changes: Path | None, as_json: bool) -> None:
-    """Show what FILE would change in which membership, and who has signed it.
+    """Show what FILE would change, the resulting membership, and who has signed it.
 
-    Exit status: 0 you can submit it, 1 it is not valid or signatures are missing, 2 misuse, 3 something is not
-    available.
+    Exit status: 0 you can submit it, 1 it is invalid or signatures are missing, 2 usage error, 3 a file or the gateway
+    is unavailable.
     """
     genesis = _genesis(genesis_path)
     register, _ = _register(genesis, gateway, changes)
@@ -288,8 +289,8 @@ def check(file: Path, genesis_path: Path, gateway: str | None, changes: Path | N
         click.echo(json.dumps(report, indent=2))
     else:
         click.echo(change.text(), nl=False)
-        _say_addresses(change)
-        _say_signatures(signed, missing)
+        _warn_about_loopback(change)
+        _print_signatures(signed, missing)
         for line in members:
             click.echo(f"  after: {line[:100]}")
         click.echo(f"does not hold: {problem}" if problem else "holds: you can submit it")
@@ -299,14 +300,12 @@ def check(file: Path, genesis_path: Path, gateway: str | None, changes: Path | N
 @membership.command("submit")
 @click.argument("file", type=_FILE)
 @gateway_option()
-@click.option(
-    "--wait", default=0, show_default=True, type=click.IntRange(0, 3600), help="Ask again for so many seconds."
-)
+@click.option("--wait", default=0, show_default=True, type=click.IntRange(0, 3600), help="Retry for this many seconds.")
 @_JSON
 def submit(file: Path, gateway: str, wait: int, as_json: bool) -> None:
-    """Submit a change that both registrars have signed. Submit the same FILE again to learn what became of it.
+    """Submit a change that both registrars have signed. Submit the same FILE again to see its state.
 
-    Exit status: 0 committed, 1 refused, 3 proposed and not committed yet, or the gateway cannot be reached.
+    Exit status: 0 committed, 1 refused, 3 proposed but not yet committed, or the gateway cannot be reached.
     """
     from comity.api.client import http
 
@@ -319,7 +318,7 @@ def submit(file: Path, gateway: str, wait: int, as_json: bool) -> None:
             try:
                 reply = client.change_membership(data)
             except (http.Unreachable, http.Unavailable, http.Overloaded):
-                # It may have been taken all the same; handed in again, it happens once.
+                # The change may have been accepted anyway. Resubmitting is safe: it is applied only once.
                 if time.monotonic() >= until_s:
                     raise
             except http.ProblemError as error:
@@ -366,8 +365,8 @@ def show(genesis_path: Path, gateway: str | None, changes: Path | None, save: Pa
 @gateway_option()
 @_JSON
 def status(gateway: str, as_json: bool) -> None:
-    """Show the members, who can be reached, and how far behind each is."""
-    found = _fetched(gateway)
+    """Show the members, whether each is reachable, and how far behind it is."""
+    found = _fetch_membership(gateway)
     if as_json:
         click.echo(json.dumps(found, indent=2))
         return
@@ -383,21 +382,21 @@ def status(gateway: str, as_json: bool) -> None:
         )
 
 
-_WITH_ITS_KEY = "comity governance policy --policy OLD_POLICY"
+_POLICY_COMMAND = "comity governance policy --policy OLD_POLICY"
 
 
 def _refuse_replaced_key(genesis: Genesis, gateway: str, authority: str) -> None:
-    """A policy with a key that signs nothing any more would let every new proof fail."""
+    """Exit if the authority's genesis log key has been replaced: a policy with it would fail every new proof."""
     with open_client(gateway) as client:
-        held = client.governance().get("keys", [])
+        keys = client.governance().get("keys", [])
     first = {each.name: each.log_key.hex() for each in genesis.authorities}
-    for each in held:
+    for each in keys:
         if (each["authority"], each["kind"]) != (authority, "log_key") or each["waiting"]:
             continue
         if each["value"] != first.get(authority):
             _stop(
                 f"proposal {each['proposal']} has replaced the log key of {authority} that the genesis record names:"
-                f" write the policy with `{_WITH_ITS_KEY}`, which verifies that both authorities approved the new "
+                f" write the policy with `{_POLICY_COMMAND}`, which verifies that both authorities approved the new "
                 "key",
                 EXIT_DOES_NOT_HOLD,
             )
@@ -417,7 +416,7 @@ def _key_history(genesis: Genesis, gateway: str | None, changes: Path | None) ->
 
 
 def _with_log_key(text: str, history: TrustFile) -> str:
-    """Return a policy with the authority's log key in force in the place of its earlier ones."""
+    """Return the policy with the authority's earlier log keys replaced by the current one."""
     trusted, policy = TrustPolicy(history), parse_policy(text.encode())
     if any(log.key == trusted.logs[0].key for log in policy.logs):
         return text
@@ -427,7 +426,7 @@ def _with_log_key(text: str, history: TrustFile) -> str:
 
 
 def _authority_of(genesis: Genesis, policy: bytes) -> str | None:
-    """Whose log key of the genesis record a policy names; None where it names a later one."""
+    """Return the authority whose genesis log key the policy names, or None if it names only later keys."""
     named = {log.key.public_key for log in parse_policy(policy).logs}
     return next((each.name for each in genesis.authorities if each.log_key in named), None)
 
@@ -449,17 +448,17 @@ def policy(
     majority: bool,
     out: Path | None,
 ) -> None:
-    """Write the policy file that names the present voters of each authority.
+    """Write the policy file that names the current voters of each authority.
 
     A plain policy covers one period only; a trust file (comity trust) covers all. With --gateway, or with a trust file
-    as --changes, the new file has the log key in force. Otherwise it keeps the old one.
+    as --changes, the new file has the current log key. Otherwise it keeps the old one.
 
-    If you have an old policy file, bring it up to date with --policy. You can take the signed changes from any gateway
-    or archive. The new file keeps the outside witnesses of the old one, and requires as many validators of
-    each side. But get the genesis record from a source that you trust, as you got the policy.
+    To update an old policy file, give it as --policy. The new file keeps its external witnesses, and requires the same
+    number of validators of each side. The signed changes may come from any gateway or archive, but the genesis record
+    must come from a source that you trust.
 
-    With --majority, an authority that lies cannot make two histories final. But if an authority has only two
-    validators, nothing becomes final while one of them is away.
+    With --majority, a dishonest authority cannot make two histories final. But if an authority has only two validators,
+    nothing becomes final while one of them is offline.
     """
     from comity.ledger.tlog.policy_succession import succeeding_policies
     from comity.nodes.config import ConfigError
@@ -482,7 +481,8 @@ def policy(
         authority = _authority_of(genesis, before) if history is None else authority_of(history, before)
     if history is None and gateway is None:
         click.echo(
-            f"# this file keeps the old log key; if the authorities have replaced it, use: {_WITH_ITS_KEY}", err=True
+            f"# this file keeps the old log key; if the authorities have replaced it, use: {_POLICY_COMMAND}",
+            err=True,
         )
     elif history is None and gateway is not None and authority is not None:
         _refuse_replaced_key(genesis, gateway, authority)

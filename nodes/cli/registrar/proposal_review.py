@@ -1,8 +1,8 @@
-"""Shows a registrar what it is about to sign: a proposal, compared with the signed statement that proposed it.
+"""Verifies a proposal before a registrar approves it, against the signed statement that proposed it.
 
-Promises: each field that the gateway shows is compared with the statement, and the signature of the statement is
-verified. The key for this is the one that the gateway names for the proposer. If the registrar gives that key himself
-(`--signed-by`), he need not trust the gateway.
+Each field that the gateway shows is compared with the statement, and the statement's signature is verified. The
+proposer's key comes from the gateway, unless the registrar supplies it (`--signed-by`); then the gateway need not be
+trusted.
 """
 
 from __future__ import annotations
@@ -20,19 +20,22 @@ from comity.ledger.statement import Statement, parse_statement, verify_statement
 
 
 class NotWhatWasProposed(Exception):
-    """Nothing is to be signed; the message says what differs."""
+    """The proposal differs from what its proposer signed, and must not be approved. The message names the
+    difference.
+    """
 
 
 def check_proposal(client: Any, proposal_id: str, record: dict[str, Any], signer: PublicKey | None) -> None:
-    """Raise NotWhatWasProposed unless the statement that the record names says what the record shows, signed by its
-    proposer, whose key is `signer` if it is known.
+    """Raise NotWhatWasProposed unless the record matches its proposing statement and the proposer signed that.
+
+    `signer` is the proposer's key. If it is None, the key is fetched from the gateway.
     """
     try:
         statement = parse_statement(client.statement(record["proposal"]).raw)
         payload: Any = statement.payload
         SCHEMAS_3["propose"].check("", payload)
     except (LedgerError, PayloadError) as error:
-        raise NotWhatWasProposed(f"the gateway shows no statement that proposes it: {error}") from error
+        raise NotWhatWasProposed(f"the gateway has no valid proposing statement: {error}") from error
     for what, expected, got in (
         ("id of the statement", record["proposal"], statement.id.hex()),
         ("kind", "governance.propose", statement.kind),
@@ -42,21 +45,21 @@ def check_proposal(client: Any, proposal_id: str, record: dict[str, Any], signer
         ("changes", [change_view(change_of(entry)) for entry in payload["changes"]], record["changes"]),
         ("proposer", statement.iss, record["approvals"][0]["by"] if record["approvals"] else None),
     ):
-        if _spelled(expected) != _spelled(got):
+        if _canonical_json(expected) != _canonical_json(got):
             raise NotWhatWasProposed(
-                f"the gateway shows another {what} than the statement that proposed it: ask another gateway; "
+                f"the gateway shows a different {what} than the proposing statement: try another gateway; "
                 f"expected {expected}, got {got}"
             )
     _check_signature(statement, signer if signer is not None else _registered_key(client, statement))
 
 
-def _spelled(value: Any) -> str:
-    """As text, in which `true` and 1.0 are not 1."""
+def _canonical_json(value: Any) -> str:
+    """Serialise a value for strict comparison: unlike in Python, `true`, 1.0 and 1 all differ."""
     return json.dumps(value, sort_keys=True)
 
 
 def _registered_key(client: Any, statement: Statement) -> PublicKey:
-    """The key that the statement names, as the registry has it: a thumbprint is of one key alone."""
+    """Fetch from the registry the key whose thumbprint the statement names."""
     shown = client.participant(statement.iss)["record"]["keys"]
     found = next((each for each in shown if each["kid"] == statement.kid.hex()), None)
     if found is None:
@@ -64,7 +67,7 @@ def _registered_key(client: Any, statement: Statement) -> PublicKey:
     try:
         return PublicKey.from_canonical_cose_key(bytes.fromhex(found["cose_key"]))
     except (LedgerError, ValueError) as error:
-        raise NotWhatWasProposed(f"the gateway shows no key of {statement.iss}: {error}") from error
+        raise NotWhatWasProposed(f"the gateway has no valid key for {statement.iss}: {error}") from error
 
 
 def _check_signature(statement: Statement, key: PublicKey) -> None:
@@ -79,7 +82,7 @@ def _check_signature(statement: Statement, key: PublicKey) -> None:
 
 
 def read_proposed(raw: bytes, signer: PublicKey) -> tuple[Statement, list[dict[str, Any]]]:
-    """The statement that proposes, signed by that key, and its changes as the ledger would show them."""
+    """Parse a proposing statement and verify its signature. Return it and its changes, in the gateway's JSON form."""
     try:
         statement = parse_statement(raw)
         payload: Any = statement.payload
@@ -87,6 +90,6 @@ def read_proposed(raw: bytes, signer: PublicKey) -> tuple[Statement, list[dict[s
             raise NotWhatWasProposed(f"expected governance.propose, got {statement.kind}")
         SCHEMAS_3["propose"].check("", payload)
     except (LedgerError, PayloadError) as error:
-        raise NotWhatWasProposed(f"is no statement that proposes: {error}") from error
+        raise NotWhatWasProposed(f"is not a valid proposing statement: {error}") from error
     _check_signature(statement, signer)
     return statement, [change_view(change_of(entry)) for entry in payload["changes"]]

@@ -1,7 +1,7 @@
-"""The changes that the options of `comity governance propose` ask for.
+"""Converts the options of `comity governance propose` into the changes of a proposal.
 
-Promises: each change names the value that it replaces, as the gateway shows it now. The ledger refuses a proposal that
-names another one.
+Each change names the value that it replaces, as the gateway currently reports it. The ledger rejects the proposal if
+that value is wrong.
 """
 
 from __future__ import annotations
@@ -21,12 +21,12 @@ from comity.nodes.exit_status import EXIT_MISUSE
 
 
 def proposed_changes(client: Any, asked: dict[str, Any]) -> list[dict[str, Any]]:
-    """The changes of a proposal. `asked`: the options of the command, by their names."""
+    """Build the changes of a proposal from `asked`, the command's options by name."""
     if asked["ca"] and not asked["overlap"]:
-        # The ledger would take it, and neither side could reach the other any more to agree on a better one.
+        # The ledger would accept this, and the two sides could then no longer connect to agree on a fix.
         stop(
-            "--ca: expected --overlap with it, as 2592000 for 30 days: certificates of the new CA count once it is in "
-            "force, and until each machine has one, those of the old CA have to count as well",
+            "--ca: expected --overlap with it, such as 2592000 for 30 days: certificates of the old CA must "
+            "stay valid until every machine has one from the new CA",
             EXIT_MISUSE,
         )
     changes = _parameter_changes(client, asked["parameters"]) + _contract_changes(
@@ -108,7 +108,7 @@ def _registrar_change(text: str, replaces: str | None, overlap_s: int) -> dict[s
     except ValueError:
         old = b""
     if len(old) != 32:
-        stop("--replaces: expected the thumbprint of the registrar's key that ends, 64 hex digits", EXIT_MISUSE)
+        stop("--replaces: expected the thumbprint of the registrar's old key, 64 hex digits", EXIT_MISUSE)
     key = read_public_key(Path(file))
     return {"registrar_key": {"authority": authority, "from": old, "key": key.cose_key, "overlap_s": overlap_s}}
 
@@ -116,7 +116,7 @@ def _registrar_change(text: str, replaces: str | None, overlap_s: int) -> dict[s
 def _authority_changes(
     client: Any, log_keys: tuple[str, ...], cas: tuple[str, ...], overlap_s: int
 ) -> list[dict[str, Any]]:
-    """What is replaced, is what the gateway says is in force: the ledger refuses what is not."""
+    """Build the changes of log keys and CAs. The old values come from the gateway; the ledger rejects wrong ones."""
     changes = []
     for kind, text in (*(("log_key", text) for text in log_keys), *(("ca", text) for text in cas)):
         authority, file = _pair(text, kind.replace("_", "-"))
@@ -126,7 +126,7 @@ def _authority_changes(
             if (each["authority"], each["kind"]) == (authority, kind) and not each["waiting"]
         ]
         if not present:
-            stop(f"--{kind.replace('_', '-')}: {authority} is no authority of this network", EXIT_MISUSE)
+            stop(f"--{kind.replace('_', '-')}: {authority} is not an authority of this network", EXIT_MISUSE)
         to = _log_key(Path(file)) if kind == "log_key" else _ca_sha256(Path(file))
         old = bytes.fromhex(present[-1])
         changes.append({kind: {"authority": authority, "from": old, "to": to, "overlap_s": overlap_s}})
@@ -146,9 +146,9 @@ def _ca_sha256(path: Path) -> bytes:
     try:
         found = list(certificates_by_sha256(pem_of(read_small_file(path))))
     except ValueError as error:
-        stop(f"{path}: is no certificate: {error}", EXIT_MISUSE)
+        stop(f"{path}: is not a certificate: {error}", EXIT_MISUSE)
     if len(found) != 1:
-        stop(f"{path}: expected the new CA certificate alone, got {len(found)}", EXIT_MISUSE)
+        stop(f"{path}: expected only the new CA certificate, got {len(found)}", EXIT_MISUSE)
     return found[0]
 
 
@@ -175,7 +175,7 @@ def _legal_basis_changes(client: Any, asked: tuple[str, ...]) -> list[dict[str, 
 
 
 def _further_change(client: Any, path: Path) -> dict[str, Any]:
-    """Where the file says nothing else, a checkpoint needs all whom it names."""
+    """Build the change of extra cosigners. Unless the file sets a quorum, a checkpoint needs all of them."""
     from comity.contracts.governance.extra_cosigners import fingerprint
     from comity.ledger.tlog.agreed_cosigners import agreed_lines, parse_agreed
 
@@ -201,7 +201,7 @@ def _further_change(client: Any, path: Path) -> dict[str, Any]:
 
 
 def _not_text(data: bytes) -> str:
-    """What is wrong with lines that are not in UTF-8."""
+    """Return an error message for data that is not UTF-8 text."""
     try:
         text_of(data)
     except NotUnderstood as error:
@@ -210,7 +210,7 @@ def _not_text(data: bytes) -> str:
 
 
 def _validators_by_key(register: str) -> dict[bytes, str]:
-    """Names by cosigner key, from the text of the membership."""
+    """Map cosigner keys to validator names, from the text of the membership register."""
     from comity.ledger.tlog.membership import Role
     from comity.ledger.tlog.note import parse_vkey
 
@@ -230,13 +230,15 @@ def _membership_text(path: Path) -> str:
 
 
 def membership_signature(key: Any, changes: list[dict[str, Any]]) -> dict[str | int, cbor.Value]:
-    """Of a proposal that changes the membership: the registrar's signature under the change itself."""
+    """Return the payload field with the registrar's signature on a proposal's membership change, or {} if it has
+    none.
+    """
     text = next(filter(None, map(_text_in, changes)), None)
     return {} if text is None else {"membership_signature": key.sign(text.encode())}
 
 
 def _text_in(change: Any) -> str | None:
-    """The change of the membership in a change, which may come from a file and be none: its schema refuses that."""
+    """Return the text of a membership change, or None. Malformed changes from a file fail the schema check later."""
     named = change.get("membership") if isinstance(change, dict) else None
     text = named.get("change") if isinstance(named, dict) else None
     return text if isinstance(text, str) else None

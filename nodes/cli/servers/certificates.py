@@ -1,7 +1,8 @@
-"""`comity certificate`: a new CA for an authority, and a new certificate for one of its nodes.
+"""The commands `comity certificate`: create a CA for an authority, or a TLS certificate for one of its nodes.
 
-For what ends or was lost. A CA counts once both authorities have decided so (`comity governance propose --ca`); the
-certificate of a node is that authority's own affair. Nothing is overwritten: what is made is put in place by hand.
+Use them when a certificate expires or a key is lost. A CA is valid once both authorities have approved it (`comity
+governance propose --ca`); node certificates need no approval. Nothing is overwritten: the operator installs the new
+files.
 """
 
 from __future__ import annotations
@@ -18,26 +19,26 @@ from comity.nodes.cli.keys import write_together
 from comity.nodes.exit_status import EXIT_MISUSE
 
 _FOLDER = click.Path(path_type=Path, file_okay=False)
-_JSON = click.option("--json", "as_json", is_flag=True, help="Print what was made as JSON.")
+_JSON = click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 _PRIVATE = 0o600
 
 
-def _misuse(message: str) -> NoReturn:
+def _usage_error(message: str) -> NoReturn:
     click.echo(f"error: {message}", err=True)
     raise SystemExit(EXIT_MISUSE)
 
 
 def _folder(directory: Path, *names: str) -> None:
-    """Make it, unless one of these is there: no pair of files is ever left half."""
+    """Create the folder. Exit if any of the named files exists, so that old and new files are never mixed."""
     for name in names:
         if (directory / name).exists():
-            _misuse(f"{directory / name}: is there already; nothing is overwritten")
+            _usage_error(f"{directory / name}: already exists; nothing is overwritten")
     directory.mkdir(parents=True, exist_ok=True)
 
 
 @click.group()
 def certificate() -> None:
-    """Make a CA for an authority, or a certificate for one of its nodes."""
+    """Create a CA for an authority, or a TLS certificate for one of its nodes."""
 
 
 @certificate.command("ca")
@@ -46,18 +47,18 @@ def certificate() -> None:
 @click.option("--country", required=True, metavar="CODE", help="Its ISO 3166 country, two capital letters.")
 @_JSON
 def certificate_ca(directory: Path, authority: str, country: str, as_json: bool) -> None:
-    """Make a CA in DIRECTORY: ca.pem and ca.key. It is valid once both authorities have approved it.
+    """Create a CA in DIRECTORY: ca.pem and ca.key. It is valid once both authorities have approved it.
 
     Prints the SHA-256 of the certificate, which the operators of both sides read to each other.
     """
     from comity.nodes.transport import certificates
 
     if len(country) != 2 or not country.isascii() or not country.isupper():
-        _misuse(f"--country: expected two capital letters, got {country!r}")
+        _usage_error(f"--country: expected two capital letters, got {country!r}")
     try:
         ca = certificates.create_authority(authority, country, datetime.datetime.now(datetime.UTC))
     except ValueError as error:
-        _misuse(f"--authority: {error}")
+        _usage_error(f"--authority: {error}")
     _folder(directory, "ca.pem", "ca.key")
     write_together(
         (directory / "ca.key", ca.key_pem, _PRIVATE), (directory / "ca.pem", ca.certificate_pem, PUBLIC_FILE_MODE)
@@ -87,9 +88,9 @@ def certificate_ca(directory: Path, authority: str, country: str, as_json: bool)
 )
 @_JSON
 def certificate_node(directory: Path, name: str, ca_directory: Path, addresses: tuple[str, ...], as_json: bool) -> None:
-    """Make a certificate of the CA for the node NAME in DIRECTORY: certificate.pem and certificate.key.
+    """Issue a TLS certificate for the node NAME in DIRECTORY: certificate.pem and certificate.key.
 
-    Replace both files in the node's folder, and start the node again.
+    Replace both files in the node's folder, and restart the node.
     """
     from comity.nodes.cli.offline import read_small_file
     from comity.nodes.config import ConfigError
@@ -105,7 +106,7 @@ def certificate_node(directory: Path, name: str, ca_directory: Path, addresses: 
             read_small_file(ca_directory / "ca.pem"), read_small_file(ca_directory / "ca.key")
         )
     except (ConfigError, ValueError) as error:
-        _misuse(str(error))
+        _usage_error(str(error))
     _folder(directory, "certificate.pem", "certificate.key")
     now = datetime.datetime.now(datetime.UTC)
     made, key = certificates.issue(ca, name, now, extra_names=addresses)
@@ -118,4 +119,4 @@ def certificate_node(directory: Path, name: str, ca_directory: Path, addresses: 
             json.dumps({"certificate": str(directory / "certificate.pem"), "name": name, "ends": ends}, indent=2)
         )
         return
-    click.echo(f"{directory / 'certificate.pem'}: of {name}, ends {ends}")
+    click.echo(f"{directory / 'certificate.pem'}: for {name}, expires {ends}")

@@ -1,7 +1,8 @@
-"""The commands `comity network`: make a network in one place for a rehearsal, or let two real authorities set one up.
+"""The commands `comity network`: create a test network in one place, or a real one between two authorities.
 
-`init` is for the rehearsal. With `part` and `terms`, the authorities make small public files and exchange them. `agree`
-shows what follows from these files, and then makes the network. `nodes.provisioning.founding` explains the steps.
+`init` creates a test network. With `part` and `terms`, the authorities create small public files and exchange them.
+`agree` shows the network that these files describe, and then creates it. `nodes.provisioning.founding` explains the
+steps.
 """
 
 from __future__ import annotations
@@ -39,20 +40,20 @@ _PARAMETER = click.option(
     "parameters",
     multiple=True,
     metavar="NAME=VALUE",
-    help="A governed parameter and its first value; repeat for each.",
+    help="A governed parameter and its initial value; repeat for each.",
 )
 _CONTRACT = click.option(
     "--contract",
     "contracts",
     multiple=True,
     metavar="NAME[:VERSION]",
-    help="An additional contract, such as the example phytosanitary, or another version of a usual one; "
-    "repeat for each.",
+    help="An additional contract, such as the example phytosanitary, or another version of a default one; repeat "
+    "for each.",
 )
-_JSON = click.option("--json", "as_json", is_flag=True, help="Print what was made as JSON.")
+_JSON = click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 
 
-def _misuse(message: str) -> NoReturn:
+def _usage_error(message: str) -> NoReturn:
     click.echo(f"error: {message}", err=True)
     raise SystemExit(EXIT_MISUSE)
 
@@ -87,7 +88,7 @@ def network() -> None:
 )
 @click.option("--listen-host", help="Address at which the nodes listen, if it is not --host.")
 @click.option("--base-port", type=click.IntRange(1024, 65000), help="First port; free ports if not given.")
-@click.option("--witness", metavar="PARTY", help="A neutral party with one validator, which votes and cosigns nothing.")
+@click.option("--witness", metavar="PARTY", help="A neutral party with one validator, which votes but does not cosign.")
 @click.option(
     "--documents",
     is_flag=True,
@@ -113,10 +114,10 @@ def network_init(
     as_json: bool,
     documents: bool = False,
 ) -> None:
-    """Make keys, certificates, genesis, policies and configuration in DIRECTORY.
+    """Create keys, certificates, genesis record, policies and configuration in DIRECTORY.
 
-    Everything is made in one place: for one machine, a demonstration or a rehearsal. Two real authorities each make
-    their own part at home: `comity network part`.
+    Everything is created in one place: for one machine, a demonstration or a rehearsal. Two real authorities each
+    create their own part on their own machines, with `comity network part`.
     """
     from comity.nodes.config import ConfigError
     from comity.nodes.provisioning.additional_gateway import check_host
@@ -140,21 +141,21 @@ def network_init(
             documents=documents,
         )
     except ConfigError as error:
-        _misuse(str(error))
+        _usage_error(str(error))
     if as_json:
-        click.echo(json.dumps(_made(made), indent=2))
+        click.echo(json.dumps(_network_json(made), indent=2))
     else:
-        _show_made(made)
+        _show_network(made)
 
 
 def _authority(text: str) -> tuple[str, str]:
     name, colon, country = text.partition(":")
     if not colon:
-        _misuse(f"--authority: expected NAME:COUNTRY, got {text!r}")
+        _usage_error(f"--authority: expected NAME:COUNTRY, got {text!r}")
     return name, country
 
 
-def _made(made: Network) -> dict[str, Any]:
+def _network_json(made: Network) -> dict[str, Any]:
     return {
         "directory": str(made.directory),
         "origin": made.origin,
@@ -175,7 +176,7 @@ def _made(made: Network) -> dict[str, Any]:
     }
 
 
-def _show_made(made: Network) -> None:
+def _show_network(made: Network) -> None:
     from comity.nodes.provisioning.document_exchange import COPIER_KEY, enrolment_advice
 
     click.echo(f"{made.origin}: {len(made.validators)} validators, {len(made.gateways)} gateways in {made.directory}")
@@ -202,9 +203,9 @@ def _pairs(texts: tuple[str, ...], option: str) -> dict[str, str]:
     for text in texts:
         name, equals, value = text.partition("=")
         if not equals:
-            _misuse(f"--{option}: expected NAME=VALUE, got {text!r}")
+            _usage_error(f"--{option}: expected NAME=VALUE, got {text!r}")
         if name in pairs:
-            _misuse(f"--{option}: {name} is given twice: {pairs[name]} and {value}")
+            _usage_error(f"--{option}: {name} is given twice: {pairs[name]} and {value}")
         pairs[name] = value
     return pairs
 
@@ -219,12 +220,12 @@ def _parameters(texts: tuple[str, ...]) -> dict[str, int | str]:
             values[name] = int(text) if isinstance(PARAMETERS.get(name), IntegerParameter) else text
             check_parameter(name, values[name])
         except ValueError:
-            _misuse(f"--parameter: {name}: expected a whole number, got {text!r}")
+            _usage_error(f"--parameter: {name}: expected a whole number, got {text!r}")
         except Misuse as error:
-            _misuse(f"--parameter: {error}")
+            _usage_error(f"--parameter: {error}")
     wrong = contradiction(lambda name: values.get(name, PARAMETERS[name].default))
     if wrong is not None:
-        _misuse(f"--parameter: {wrong}")
+        _usage_error(f"--parameter: {wrong}")
     return values
 
 
@@ -264,10 +265,10 @@ def network_part(
     new_key: Callable[[str], PrivateKey] | None,
     as_json: bool,
 ) -> None:
-    """Make the keys of your authority, and the part that you send to the other side.
+    """Create the keys of your authority, and the part that you send to the other side.
 
-    Send the other side only DIRECTORY/NAME.part. It contains no secret: public keys, the CA certificate, and the
-    addresses of the validators. Keep everything else in DIRECTORY to yourself.
+    Send the other side only DIRECTORY/NAME.part. It contains no secret: only public keys, the CA certificate, and the
+    addresses of the validators. Keep everything else in DIRECTORY private.
     """
     from comity.nodes.config import ConfigError, parse_address
     from comity.nodes.provisioning.founding import make_part
@@ -285,11 +286,11 @@ def network_part(
             new_key=new_key or generate_software_key,
         )
     except (ConfigError, LedgerError) as error:
-        _misuse(str(error))
+        _usage_error(str(error))
     if as_json:
         click.echo(json.dumps({"part": str(path), "sha256": sha256(path.read_bytes()).hexdigest()}, indent=2))
         return
-    click.echo(f"made {path.parent}: it contains private keys: keep it on this side")
+    click.echo(f"created {path.parent}: it contains private keys: do not share it")
     click.echo(f"send the other side {path}: it is public")
     click.echo(f"then, with the terms and with their part: {command('network', 'agree', directory, 'TERMS', 'PART')}")
 
@@ -321,7 +322,7 @@ def network_terms(
         data = terms.text().encode()
         parse_terms(data)
     except (ConfigError, LedgerError, UnicodeEncodeError) as error:
-        _misuse(str(error))
+        _usage_error(str(error))
     write_new(file, data)
     click.echo(terms.text(), nl=False)
     click.echo(f"written to {file}: send it to the other side; it is public", err=True)
@@ -347,13 +348,14 @@ def network_terms(
 def network_agree(
     directory: Path, files: tuple[Path, ...], heard: tuple[str, ...], as_json: bool, copy_from: tuple[str, ...] = ()
 ) -> None:
-    """Show what the network will be. Make it when both sides have compared their digits.
+    """Show the planned network, and create it once both sides have compared their fingerprints.
 
-    DIRECTORY is the one that `network part` made here; FILES are the terms and the other side's part, in any order. Do
-    this while you telephone. Each side reads its own digits to the other, and runs the command again with the digits
-    that it hears as --fingerprint. They match only if both sides have the same files. Nothing is written before that.
+    DIRECTORY is the one that `network part` created here; FILES are the terms and the other side's part, in any order.
+    Do this during a telephone call. Each side reads its own digits to the other, and runs the command again with the
+    digits that it hears as --fingerprint. They match only if both sides have the same files. Nothing is written before
+    that.
 
-    Exit status: 0 shown or made, 1 something does not hold, 2 misuse, 3 a file is not available.
+    Exit status: 0 success, 1 the files or fingerprints are invalid, 2 usage error, 3 a file is unavailable.
     """
     from comity.ledger.errors import Malformed, Untrue
     from comity.nodes.config import ConfigError
@@ -364,24 +366,24 @@ def network_agree(
     try:
         sources = parse_sources(copy_from)
         ceremony = FoundingCeremony.load(directory)
-        terms, parts = _exchanged(files)
+        terms, parts = _read_exchanged_files(files)
         agreement = ceremony.agreement(terms, parts, time.time_ns() // 1_000_000)
         if heard:
             made = ceremony.conclude(agreement, heard, sources)
     except (ConfigError, Malformed) as error:
-        _misuse(str(error))
+        _usage_error(str(error))
     except Untrue as error:
         click.echo(f"error: {error}", err=True)
         raise SystemExit(EXIT_DOES_NOT_HOLD) from error
     own = ceremony.part.name
     if as_json:
-        document = _agreed(agreement) | {
+        document = _agreement_json(agreement) | {
             "read_out": agreement.codes[own],
-            "made": None if made is None else _made(made),
+            "made": None if made is None else _network_json(made),
         }
         click.echo(json.dumps(document, indent=2))
     elif made is not None:
-        _show_made(made)
+        _show_network(made)
     else:
         _show_agreement(agreement, own)
         repeated = command("network", "agree", directory, *files, *(f"--copy-from={each}" for each in copy_from))
@@ -389,8 +391,8 @@ def network_agree(
         click.echo(f"and with what they read to you:\n  {repeated} --fingerprint DIGITS")
 
 
-def _exchanged(files: tuple[Path, ...]) -> tuple[NetworkTerms, list[AuthorityPart]]:
-    """The terms and the parts among the files: each says by its first line what it is."""
+def _read_exchanged_files(files: tuple[Path, ...]) -> tuple[NetworkTerms, list[AuthorityPart]]:
+    """Parse the exchanged files into terms and parts, telling them apart by their first line."""
     from comity.ledger.errors import Malformed, Untrue
     from comity.nodes.cli.offline import read_small_file
     from comity.nodes.provisioning.founding_documents import TERMS_HEADER, parse_part, parse_terms
@@ -406,14 +408,14 @@ def _exchanged(files: tuple[Path, ...]) -> tuple[NetworkTerms, list[AuthorityPar
         except (Malformed, Untrue) as error:
             raise type(error)(error.code, f"{path}: {error.args[0]}") from error
     if not terms:
-        _misuse("expected the terms among the files: one side makes them with `comity network terms`, for both")
+        _usage_error("expected the terms among the files: one side creates them for both with `comity network terms`")
     if any(each != terms[0] for each in terms):
-        raise Untrue("two_terms", "two different terms: expected one file of them, the same on both sides")
+        raise Untrue("two_terms", "two different terms: expected one terms file, the same on both sides")
     return terms[0], parts
 
 
 def _short(key: bytes) -> str:
-    """Enough of a hash to find out by telephone which line differs."""
+    """Return a short hash of a key, enough to find out by telephone which line differs."""
     digits = sha256(key).hexdigest()
     return " ".join(digits[at : at + 4] for at in range(0, 16, 4))
 
@@ -426,7 +428,7 @@ def _show_agreement(agreement: Agreement, own: str) -> None:
     click.echo(f"  final with {cosigners} of each authority")
     click.echo(f"  contracts  {', '.join(f'{name} {version}' for name, version in sorted(terms.contracts.items()))}")
     changed = ", ".join(f"{name} = {value}" for name, value in sorted(terms.parameters.items()))
-    click.echo(f"  parameters {changed or 'all as usual'}")
+    click.echo(f"  parameters {changed or 'all default'}")
     for part in agreement.parts:
         click.echo(f"\n{part.name}, {part.country}{' (this side)' if part.name == own else ''}")
         rows = [("CA", part.ca_certificate, ""), ("log key", part.log_key, "")]
@@ -436,7 +438,7 @@ def _show_agreement(agreement: Agreement, own: str) -> None:
             click.echo(f"  {what:<18} {_short(key)}  {more}".rstrip())
 
 
-def _agreed(agreement: Agreement) -> dict[str, Any]:
+def _agreement_json(agreement: Agreement) -> dict[str, Any]:
     terms = agreement.terms
     return {
         "origin": terms.origin,

@@ -1,4 +1,4 @@
-"""The commands `comity validator` and `comity gateway`: run a node, or make the folder of a new one."""
+"""The commands `comity validator` and `comity gateway`: run a node, or create the folder of a new one."""
 
 from __future__ import annotations
 
@@ -19,24 +19,24 @@ if TYPE_CHECKING:
     from comity.ledger.tlog.cosignature import SubtreeCosigner
 
 
-def _misuse(message: str) -> NoReturn:
+def _usage_error(message: str) -> NoReturn:
     click.echo(f"error: {message}", err=True)
     raise SystemExit(EXIT_MISUSE)
 
 
 @click.group()
 def validator() -> None:
-    """Run a validator, or set up one that is to join."""
+    """Run a validator, or set up a new one."""
 
 
 @validator.command("init")
 @click.argument("directory", type=click.Path(path_type=Path, file_okay=False))
-@click.option("--name", required=True, help="Its name. It must never have been used before.")
+@click.option("--name", required=True, help="Name of the new validator. It must never have been used before.")
 @click.option(
     "--like",
     required=True,
     type=click.Path(path_type=Path, dir_okay=False),
-    help="validator.toml of a validator that is in the network. The new one gets members and addresses from it.",
+    help="validator.toml of an existing validator. Members and addresses are copied from it.",
 )
 @click.option("--like-address", metavar="HOST:PORT", help="Address of that validator, if it listens at 0.0.0.0.")
 @click.option(
@@ -44,23 +44,23 @@ def validator() -> None:
     "ca_directory",
     required=True,
     type=click.Path(path_type=Path, file_okay=False),
-    help="Folder with the authority's ca.pem, ca.key and log.key. For a neutral party: folder with its CA, "
-    "or for a new one.",
+    help="Folder with the authority's ca.pem, ca.key and log.key. For a neutral party: the folder with its CA, or "
+    "in which to create one.",
 )
 @click.option(
     "--changes",
     type=click.Path(path_type=Path, dir_okay=False),
     help="An updated trust file, or what `comity membership show --save` wrote.",
 )
-@click.option("--party", help="Make a neutral voter of this party. The party gets a new CA if --ca has none.")
+@click.option("--party", help="Create a neutral voter for this party. The party gets a new CA if --ca has none.")
 @click.option(
-    "--observer", is_flag=True, help="Leave out the authority's log key. The validator can then never become a voter."
+    "--observer", is_flag=True, help="Omit the authority's log key. The validator can then never become a voter."
 )
-@click.option("--host", default="127.0.0.1", show_default=True, help="Address at which the others reach it.")
-@click.option("--listen-host", help="Where it listens, if that differs from --host.")
+@click.option("--host", default="127.0.0.1", show_default=True, help="Address at which other nodes reach it.")
+@click.option("--listen-host", help="Address to listen on, if it differs from --host.")
 @click.option("--base-port", type=click.IntRange(1024, 65000), help="First of three ports. Free ports if not given.")
 @token_option
-@click.option("--json", "as_json", is_flag=True, help="Print what was made as JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 def validator_init(
     directory: Path,
     name: str,
@@ -76,9 +76,9 @@ def validator_init(
     new_key: Callable[[str], PrivateKey] | None,
     as_json: bool,
 ) -> None:
-    """Make DIRECTORY for a validator that is to join a running network.
+    """Create DIRECTORY for a new validator that will join a running network.
 
-    Give the file `member` in it to `comity membership propose --add`. You can start the validator before that change.
+    Give its file `member` to `comity membership propose --add`. You can start the validator before that change.
     """
     from comity.ledger.errors import LedgerError
     from comity.ledger.tlog.trust import signed_changes_of
@@ -104,7 +104,7 @@ def validator_init(
             new_key=new_key or generate_software_key,
         )
     except (ConfigError, LedgerError) as error:
-        _misuse(str(error))
+        _usage_error(str(error))
     if as_json:
         document = {
             "name": made.name,
@@ -122,12 +122,12 @@ def validator_init(
 
 @validator.command("ml-dsa-key")
 @click.argument("config", type=click.Path(path_type=Path, dir_okay=False))
-@click.option("--json", "as_json", is_flag=True, help="Print what was made as JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 def validator_ml_dsa_key(config: Path, as_json: bool) -> None:
-    """Make an ML-DSA-44 key for further cosignatures, beside the validator.toml CONFIG.
+    """Create an ML-DSA-44 key for extra cosignatures, next to the validator.toml CONFIG.
 
-    Prints the witness line for the policy of further cosignatures, and says what to write into CONFIG. No entry needs a
-    signature of this key to become final. The same as `further-key --alg ml-dsa`.
+    Prints the key's witness line for a policy, and the settings to add to CONFIG. Entries become final without a
+    signature of this key. The same as `further-key --alg ml-dsa`.
     """
     _make_further_key(config, "ml-dsa", as_json)
 
@@ -143,16 +143,17 @@ def validator_ml_dsa_key(config: Path, as_json: bool) -> None:
 @click.option(
     "--pkcs12",
     type=click.Path(path_type=Path, dir_okay=False),
-    help="Take the key from this .p12 file of Kazakhstan's national CA, instead of making one. Asks for its password.",
+    help="Import the key from this .p12 file of Kazakhstan's national CA, instead of creating one. Asks for its "
+    "password.",
 )
-@click.option("--json", "as_json", is_flag=True, help="Print what was made as JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 def validator_further_key(
     config: Path, alg: str, lines: Path | None, as_json: bool, pkcs12: Path | None = None
 ) -> None:
-    """Make a key for further cosignatures, beside the validator.toml CONFIG: ML-DSA-44, SM2 or GOST R 34.10-2012.
+    """Create a key for extra cosignatures, next to the validator.toml CONFIG: ML-DSA-44, SM2 or GOST R 34.10-2012.
 
-    Prints the witness line for the policy of further cosignatures, and says what to write into CONFIG. No entry needs a
-    signature of this key to become final.
+    Prints the key's witness line for a policy, and the settings to add to CONFIG. Entries become final without a
+    signature of this key.
     """
     _make_further_key(config, alg, as_json, lines, pkcs12)
 
@@ -172,7 +173,7 @@ def _further_key(kind: type[SubtreeCosigner], pkcs12: Path | None) -> SubtreeCos
                 data = read_small_file(pkcs12, MAX_PKCS12_BYTES)
                 key = kind.from_pem(private_key_pem(data, click.prompt("Password", hide_input=True, err=True)))
         except LedgerError as error:
-            _misuse(f"{pkcs12}: {error}" if pkcs12 else str(error))
+            _usage_error(f"{pkcs12}: {error}" if pkcs12 else str(error))
     for each in caught:
         click.echo(f"warning: {each.message}", err=True)
     return key
@@ -190,14 +191,14 @@ def _make_further_key(
     try:
         name = load_validator_config(config).name
     except ConfigError as error:
-        _misuse(str(error))
+        _usage_error(str(error))
     if lines is not None and not lines.parent.is_dir():
-        _misuse(f"{lines.parent}: there is no such folder")
+        _usage_error(f"{lines.parent}: there is no such folder")
     key, path = _further_key(kinds[alg], pkcs12), config.resolve().parent / f"{alg}.key"
     try:
         write_new(path, key.to_pem(), durable=True)
     except FileExistsError:
-        _misuse(
+        _usage_error(
             f"{path} exists already. If nobody has its public key yet, you may move it away and run the command again"
         )
     vkey = format_vkey(key.verifier(name))
@@ -205,7 +206,7 @@ def _make_further_key(
         line = f"witness {name}-{alg} {vkey}"
         try:
             _append(lines, line)
-        except OSError as error:  # the key is made, and is not made again
+        except OSError as error:  # the key now exists, so the command cannot simply be repeated
             click.echo(f"error: {lines}: {error.strerror or error}; add this line to it: {line}", err=True)
             raise SystemExit(EXIT_UNAVAILABLE) from error
     if as_json:
@@ -213,16 +214,16 @@ def _make_further_key(
         return
     click.echo(f"witness {name}-{alg} {vkey}")
     click.echo(
-        f"made {path}\n"
+        f"created {path}\n"
         f'in {config}: under [keys] {alg.replace("-", "_")} = "{alg}.key"; and a table [further].\n'
-        'It may be empty if both authorities agree on the ledger who counts. If not: policy = "further.policy" in it,\n'
-        "the network's policy with the witness lines of all further cosigners and a quorum that names them",
+        'It may be empty if the ledger names the extra cosigners. Otherwise set policy = "further.policy" in it:\n'
+        "the network's policy with the witness lines of all extra cosigners and a quorum that names them",
         err=True,
     )
 
 
 def _append(path: Path, line: str) -> None:
-    """Add a line to a file, whose last one may lack its end. Raises OSError."""
+    """Append a line to a file, even if its last line has no line ending. Raises OSError."""
     present = path.read_bytes() if path.is_file() else b""
     start = "" if not present or present.endswith(b"\n") else "\n"
     with path.open("a", encoding="utf-8") as file:
@@ -232,7 +233,7 @@ def _append(path: Path, line: str) -> None:
 @validator.command("run")
 @click.option("--config", "path", required=True, type=click.Path(path_type=Path, dir_okay=False), help="validator.toml")
 def validator_run(path: Path) -> None:
-    """Run one validator until you stop it (SIGTERM, SIGINT, SIGHUP). Logs: standard error, JSON lines."""
+    """Run one validator until you stop it (SIGTERM, SIGINT, SIGHUP). It logs JSON lines to standard error."""
     from comity.api.runtime.logs import silence_grpc
     from comity.ledger.algorithms.eddsa import require_fit
 
@@ -244,7 +245,7 @@ def validator_run(path: Path) -> None:
     try:
         config = load_validator_config(path)
     except ConfigError as error:
-        _misuse(str(error))
+        _usage_error(str(error))
     raise SystemExit(run_validator(config))
 
 
@@ -255,13 +256,13 @@ def gateway() -> None:
 
 @gateway.command("init")
 @click.argument("directory", type=click.Path(path_type=Path, file_okay=False))
-@click.option("--name", required=True, help="Its name.")
+@click.option("--name", required=True, help="Name of the new gateway.")
 @click.option(
     "--like",
     required=True,
     type=click.Path(path_type=Path, dir_okay=False),
-    help="gateway.toml of another gateway of this authority. The new one gets the log's name, the "
-    "validators, limits and reference tables from it.",
+    help="gateway.toml of another gateway of this authority. The log's name, validators, limits and reference "
+    "tables are copied from it.",
 )
 @click.option(
     "--ca",
@@ -271,9 +272,9 @@ def gateway() -> None:
     help="Folder of the authority with ca.pem and ca.key.",
 )
 @click.option("--host", default="127.0.0.1", show_default=True, help="Address at which people and programs reach it.")
-@click.option("--listen-host", help="Where it listens, if that differs from --host.")
+@click.option("--listen-host", help="Address to listen on, if it differs from --host.")
 @click.option("--base-port", type=click.IntRange(1024, 65000), help="First of two ports. Free ports if not given.")
-@click.option("--json", "as_json", is_flag=True, help="Print what was made as JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 def gateway_init(
     directory: Path,
     name: str,
@@ -284,7 +285,7 @@ def gateway_init(
     base_port: int | None,
     as_json: bool,
 ) -> None:
-    """Make DIRECTORY for another gateway of a running network.
+    """Create DIRECTORY for another gateway of a running network.
 
     Then add its name to `gateways` in the validator.toml of each validator of the authority, and restart them.
     """
@@ -301,7 +302,7 @@ def gateway_init(
             directory, name=name, like=other, ca_directory=ca_directory, http=http, grpc=grpc, listen=listen
         )
     except ConfigError as error:
-        _misuse(str(error))
+        _usage_error(str(error))
     if as_json:
         document = {"name": name, "config": str(made), "http": str(http), "grpc": str(grpc)}
         click.echo(json.dumps(document, indent=2))
@@ -316,7 +317,7 @@ def gateway_init(
 @gateway.command("run")
 @click.option("--config", "path", required=True, type=click.Path(path_type=Path, dir_okay=False), help="gateway.toml")
 def gateway_run(path: Path) -> None:
-    """Run one gateway until you stop it (SIGTERM, SIGINT, SIGHUP). Logs: standard error, JSON lines."""
+    """Run one gateway until you stop it (SIGTERM, SIGINT, SIGHUP). It logs JSON lines to standard error."""
     from comity.api.runtime.logs import capture_python_logs, configure_logs, silence_grpc
 
     silence_grpc()
@@ -328,13 +329,13 @@ def gateway_run(path: Path) -> None:
     try:
         config = load_gateway_config(path)
     except ConfigError as error:
-        _misuse(str(error))
+        _usage_error(str(error))
     configure_logs(config.log_level, gateway=config.name)
     try:
         with capture_python_logs():
             run_gateway(config)
     except TableError as error:
-        _misuse(f"{config.name} cannot read its reference tables: {error}")
+        _usage_error(f"{config.name} cannot read its reference tables: {error}")
     except DirectoryLocked as error:
         click.echo(f"error: {error}; stop it, or give this one its own directory under [attachments]", err=True)
         raise SystemExit(EXIT_UNAVAILABLE) from error

@@ -1,4 +1,4 @@
-"""`comity restore`: a validator from a verified archive."""
+"""The command `comity restore`: initialises a new validator's ledger from a verified archive."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ from comity.nodes.shell_commands import command
 _HINTS = {
     "log_signature_missing": ". If a log key was replaced after the policy file was written, make a new one with "
     "comity governance policy",
-    "quorum_not_met": ". If validators were replaced since, make its folder with comity validator init --changes, with "
-    "the file `membership` of the archive",
+    "quorum_not_met": ". If validators were replaced since, create the validator with comity validator init "
+    "--changes and the archive's file `membership`",
 }
 
 
@@ -30,19 +30,19 @@ _HINTS = {
     help="validator.toml of a validator that has not started yet.",
 )
 @policy_option
-@click.option("--json", "as_json", is_flag=True, help="Print what was restored as JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 def restore(archive: Path, config_path: Path, policy_path: Path, as_json: bool) -> None:
-    """Give a new validator the ledger that is in ARCHIVE. Verify and execute everything first.
+    """Verify ARCHIVE, and restore its ledger into a new validator.
 
-    Make the validator with `comity validator init`, and do not start it yet. The command checks the checkpoint under
-    the policy, and every hash and signature. It executes every block again and compares the result. It gives the
-    validator nothing before everything is correct.
+    Create the validator with `comity validator init`, and do not start it yet. The command checks the checkpoint under
+    the policy, and every hash and signature. It re-executes every block and compares the result. The validator gets the
+    data only if every check passes.
 
-    When you start the validator, it serves records and proofs up to the archive's checkpoint, even if no other
-    validator is there. When a change of the membership has let it in, it fetches the newer entries from the others. It
-    refuses a history that does not contain the archive's.
+    Once started, the validator serves records and proofs up to the archive's checkpoint, even if no other validator is
+    running. After a membership change has admitted it, it fetches the newer entries from the others. It refuses a
+    history that does not extend the archive's.
 
-    Exit status: 0 restored, 1 the archive does not hold, 2 misuse, 3 not available (a file, the disk).
+    Exit status: 0 success, 1 the archive is invalid, 2 usage error, 3 a file or the disk is unavailable.
     """
     from comity.ledger.errors import LedgerError, Misuse
     from comity.ledger.store.interface import StoreUnavailable

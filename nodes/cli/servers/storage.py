@@ -1,6 +1,6 @@
 """The commands `comity storage`: check, repair or downgrade the data of a stopped validator.
 
-Does not: touch the data of a validator that runs.
+They refuse to open the data of a running validator.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ _DIRECTORY = click.Path(path_type=Path, file_okay=False, exists=True)
 def storage() -> None:
     """Check or repair the data of a stopped validator.
 
-    DIRECTORY is the validator's folder `data`. While the validator runs, each of these commands ends with status 3.
+    DIRECTORY is the validator's folder `data`. While the validator runs, these commands exit with status 3.
     """
 
 
@@ -39,8 +39,8 @@ def _stop(message: str, status: int) -> NoReturn:
 
 
 @contextmanager
-def _telling() -> Iterator[Callable[[str, int], None]]:
-    """Where the reading is, on a terminal, every two seconds."""
+def _read_progress() -> Iterator[Callable[[str, int], None]]:
+    """Yield a callback that shows the reading progress every two seconds, on a terminal only."""
     began_s = shown_s = time.monotonic()
 
     def tell(what: str, read_bytes: int) -> None:
@@ -77,7 +77,7 @@ def _as_json(report: StorageReport) -> dict[str, Any]:
 def _print(report: StorageReport) -> None:
     for part in (report.order, report.ledger):
         click.echo(
-            f"{part.name:<7} {f'DAMAGED: {part.fault}' if part.fault else f'whole, {part.read_bytes} bytes read'}"
+            f"{part.name:<7} {f'DAMAGED: {part.fault}' if part.fault else f'intact, {part.read_bytes} bytes read'}"
         )
     if report.term is not None:
         click.echo(
@@ -89,19 +89,19 @@ def _print(report: StorageReport) -> None:
 
 @storage.command("check")
 @click.argument("directory", type=_DIRECTORY)
-@click.option("--json", "as_json", is_flag=True, help="Print what was found as JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print the results as JSON.")
 def check_command(directory: Path, as_json: bool) -> None:
-    """Read everything in DIRECTORY and check that it is undamaged. Changes nothing.
+    """Read everything in DIRECTORY and check that it is intact. Changes nothing.
 
     It checks every checksum, entry, tile and index, the hash of the state, and that the Raft log has no gap. Exit
-    status: 0 whole, 1 damaged, 2 no such folder, 3 in use or cannot be read.
+    status: 0 intact, 1 damaged, 2 no such folder, 3 in use or cannot be read.
     """
     from comity.ledger.errors import Misuse
     from comity.ledger.store.interface import StoreUnavailable
     from comity.nodes.storage.repair import REPLACE, check
 
     try:
-        with _telling() as tell:
+        with _read_progress() as tell:
             report = check(directory, tell)
     except (StoreUnavailable, OSError) as error:
         _stop(str(error), EXIT_UNAVAILABLE)
@@ -120,12 +120,12 @@ def check_command(directory: Path, as_json: bool) -> None:
 
 @storage.command("repair")
 @click.argument("directory", type=_DIRECTORY)
-@click.option("--json", "as_json", is_flag=True, help="Print what was done as JSON.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 def repair_command(directory: Path, as_json: bool) -> None:
-    """Move a damaged ledger in DIRECTORY aside. The validator makes it again when it starts.
+    """Move a damaged ledger in DIRECTORY aside. The validator rebuilds it when it starts.
 
     Nothing is deleted, and the validator does not sign again what it may have signed before. The command refuses if the
-    Raft log is damaged: nobody else knows what this validator has voted for and acknowledged. Exit status: 0 done or
+    Raft log is damaged: no other node knows what this validator has voted for and acknowledged. Exit status: 0 done or
     nothing to do, 1 refused, 2 no such folder, 3 in use or the disk cannot be written.
     """
     from comity.ledger.errors import Misuse, UnknownDurableState
@@ -133,7 +133,7 @@ def repair_command(directory: Path, as_json: bool) -> None:
     from comity.nodes.storage.repair import RepairRefused, repair
 
     try:
-        with _telling() as tell:
+        with _read_progress() as tell:
             report, done = repair(directory, tell)
     except (StoreUnavailable, OSError) as error:
         _stop(str(error), EXIT_UNAVAILABLE)
@@ -152,24 +152,22 @@ def repair_command(directory: Path, as_json: bool) -> None:
         click.echo(json.dumps(found, indent=2))
         return
     if done is None:
-        click.echo(f"{directory}: whole; nothing to do")
+        click.echo(f"{directory}: intact; nothing to do")
         return
     if done.aside is not None:
         click.echo(f"the damaged ledger is kept in {done.aside}")
-    source = "its own Raft log" if done.from_order else "a snapshot of the others"
-    click.echo(
-        f"start the validator: it makes the ledger again from {source}, and signs nothing up to size {done.floor}"
-    )
+    source = "its own Raft log" if done.from_order else "another validator's snapshot"
+    click.echo(f"start the validator: it rebuilds the ledger from {source}, and signs nothing up to size {done.floor}")
 
 
 @storage.command("downgrade")
 @click.argument("directory", type=_DIRECTORY)
 def downgrade(directory: Path) -> None:
-    """Rewrite DIRECTORY for a release that has no checksums: one that speaks only protocol version 1.
+    """Rewrite DIRECTORY for a release without checksums, which supports only protocol version 1.
 
-    Release 0.1.0 has checksums, and needs no such step. Nothing is lost. When this release starts on it again, it adds
-    the checksums again. Exit status: 0 done, 1 a record is damaged and nothing was changed, 2 no such folder, 3 in use
-    or cannot be written.
+    Release 0.1.0 has checksums, and needs no such step. Nothing is lost, and this release adds the checksums again when
+    it next starts. Exit status: 0 done, 1 a record is damaged and nothing was changed, 2 no such folder, 3 in use or
+    cannot be written.
     """
     from comity.ledger.errors import Misuse, UnknownDurableState
     from comity.ledger.store.interface import StoreUnavailable

@@ -22,7 +22,7 @@ from click.testing import CliRunner
 from comity.contracts.telemetry import check_batch, parse_telemetry
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli import comity
-from comity.nodes.cli.bridges.bridge import _Said, low_numbers_kept_free
+from comity.nodes.cli.bridges.bridge import _BridgeOutput, low_numbers_kept_free
 from tests.api.bridge.fleet_runner_support import publish
 from tests.api.bridge.fleets import MRN, START_MS, Mosquitto, mosquitto, vehicle
 from tests.api.conftest import Running
@@ -219,7 +219,7 @@ def test_hundreds_of_trucks_leave_a_low_file_descriptor_for_the_broker_connectio
 def test_a_bridge_survives_a_full_log_disk(monkeypatch: pytest.MonkeyPatch, stream: str) -> None:
     full = Path("/dev/full").open("w")  # noqa: SIM115
     monkeypatch.setattr(sys, stream, full)
-    said = _Said(as_json=False)
+    said = _BridgeOutput(as_json=False)
     said.trouble("connection lost")
     said.result("12 final", final=12)
     with contextlib.suppress(OSError):

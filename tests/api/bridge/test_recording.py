@@ -72,7 +72,7 @@ def test_an_invalid_recording_is_refused_with_its_line_before_replay(tmp_path: P
     done = CliRunner().invoke(comity, ["bridge", "play", str(tmp_path / "fleet.toml"), str(recording)])
     assert (done.exit_code, f"{recording}, line 3: expected a line" in done.output) == (2, True)
     done = CliRunner().invoke(comity, ["bridge", "made-up", str(tmp_path / "fleet.toml"), str(tmp_path / "new")])
-    assert (done.exit_code, "expected a map below vda5050" in done.output) == (2, True)
+    assert (done.exit_code, "expected a map under vda5050" in done.output) == (2, True)
 
 
 def test_a_connection_lost_during_replay_is_reported_as_such() -> None:

@@ -86,7 +86,7 @@ def test_the_light_install_says_which_extra_is_missing(folder):
 @pytest.mark.parametrize(
     ("options", "words"),
     [
-        ((), "goes with --declaration"),
+        ((), "needs --declaration"),
         (("--declaration", EXAMPLE_UCR), "give either --gateway"),
         (("--declaration", EXAMPLE_UCR, "--format-version", "1.1.0"), "expected version 1.2.0 or 1.0.0"),
     ],

@@ -49,7 +49,7 @@ def test_where_one_file_is_there_already_none_is_written(folder: Path, arguments
     Path(last).write_text("of yesterday")
     before = sorted(folder.iterdir())
     refused = run(*arguments, last)
-    assert (refused.exit_code, f"{last}: is there already" in refused.output) == (EXIT_MISUSE, True), refused.output
+    assert (refused.exit_code, f"{last}: already exists" in refused.output) == (EXIT_MISUSE, True), refused.output
     assert sorted(folder.iterdir()) == before
     Path(last).unlink()
     assert run(*arguments, last).exit_code == EXIT_HOLDS
@@ -67,9 +67,9 @@ def test_a_proof_is_written_with_its_statement_or_not_at_all(folder: Path, monke
     prove = ("proof", "ab" * 32, "--gateway", "http://gateway.x.invalid", "--out")
     Path("a.cose").write_text("another statement")
     refused = run(*prove, "a.tlog-proof")
-    assert (refused.exit_code, "a.cose: is there already" in refused.output) == (EXIT_MISUSE, True), refused.output
+    assert (refused.exit_code, "a.cose: already exists" in refused.output) == (EXIT_MISUSE, True), refused.output
     named = run(*prove, "b.cose")
-    assert (named.exit_code, "b.cose" in named.output, "another ending" in named.output) == (EXIT_MISUSE, True, True)
+    assert (named.exit_code, "b.cose" in named.output, "another extension" in named.output) == (EXIT_MISUSE, True, True)
     assert not any(Path(name).exists() for name in ("a.tlog-proof", "b.cose"))
     Path("a.cose").write_bytes(corridor.STATEMENT.raw)
     assert run(*prove, "a.tlog-proof").exit_code == EXIT_HOLDS
@@ -95,5 +95,5 @@ def test_who_could_not_send_what_was_signed_is_told_where_it_is(folder: Path, mo
     sides = ("--home", "kz-kgd", "--partner", "cn-gacc")
     away = run("import", "a.xml", *sides, *SIGN, "--open", "--out", "out", "--submit", "http://127.0.0.1:1")
     assert away.exit_code == EXIT_UNAVAILABLE
-    assert "what was signed is in out" in away.output
+    assert "the signed statements are in out" in away.output
     assert "comity submit" in away.output

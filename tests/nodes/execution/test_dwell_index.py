@@ -242,7 +242,7 @@ def test_the_command_gives_the_bytes_that_a_validator_gives(archive: tuple[Ledge
     [
         (["--size", "100000"], EXIT_MISUSE, "--size: expected at most"),
         (["--post", "nowhere"], EXIT_MISUSE, "--post: place: character 1"),
-        (["--from", "2026-01-01"], EXIT_MISUSE, "--from and --to go together"),
+        (["--from", "2026-01-01"], EXIT_MISUSE, "--from and --to must be given together"),
         (["--from", "2026-01-01", "--to", "2026-12-31"], EXIT_MISUSE, "days: expected 1 to 92, got 365"),
         (["--from", "2026-02-01", "--to", "2026-01-31"], EXIT_MISUSE, "days: expected 1 to 92, got 0"),
         (["--from", "yesterday", "--to", "2026-01-31"], EXIT_MISUSE, "expected a day as"),

@@ -379,7 +379,7 @@ async def _without_the_witness(border: Border, gateways: dict[str, str]) -> None
 
     async def quiet() -> bool:
         said = run("status", "--gateway", url).stdout
-        return "has cosigned" not in said and "further cosignatures: " in said
+        return "has cosigned" not in said and "extra cosignatures: " in said
 
     await until(quiet, what="nobody is behind")
 

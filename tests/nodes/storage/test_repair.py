@@ -414,7 +414,7 @@ def test_the_commands_report_findings_actions_and_next_steps(data: Path, world: 
     code, text = run("check", str(data))
     assert code == 0
     assert "ledger  whole" in text
-    assert run("repair", str(data)) == (0, f"{data}: whole; nothing to do\n")
+    assert run("repair", str(data)) == (0, f"{data}: intact; nothing to do\n")
     flip(data, "ledger", layout.numbered_key(layout.ENTRY, 7))
     code, text = run("check", str(data))
     assert code == 1

@@ -278,11 +278,11 @@ async def test_the_command_shows_the_matches_and_its_exit_status_says_whether_th
         f"  declarations {UCR} version 1, KZ {KZ_NUMBER}, CN {CN_NUMBER}",
     ]
     assert [each["key"] for each in json.loads(shown.stdout)["found"]] == BOTH
-    assert "there are more than 1: ask for more with --limit" in limited.stdout
+    assert "there are more than 1 results: raise --limit to see them" in limited.stdout
     assert f"nothing that {OFFICER} may see mentions CBHU3202732" in nothing.output
     assert "expected check digit 3" in wrong.output
     unsigned = await asyncio.to_thread(CliRunner().invoke, comity, ["find", BOX, "--gateway", running.url])
-    assert (unsigned.exit_code, "say who you are with --as and --key" in unsigned.output) == (EXIT_MISUSE, True)
+    assert (unsigned.exit_code, "identify yourself with --as and --key" in unsigned.output) == (EXIT_MISUSE, True)
 
 
 async def test_next_is_only_there_where_the_caller_may_see_more(running: Running) -> None:

@@ -95,7 +95,7 @@ def test_who_did_not_sign_is_no_fault_where_the_policy_holds_without(tmp_path: P
         result = run(tmp_path, world)
         assert result.exit_code == (0 if enough else 1), result.output
         lines = [line for line in result.output.splitlines() if "not cosigned by" in line]
-        told = ": the policy holds without it" if enough else ""
+        told = ": the policy is satisfied without it" if enough else ""
         assert lines == [f"  not cosigned by {name}{told}" for name in without]
 
 
@@ -123,9 +123,9 @@ def test_segments_side_by_side_print_what_one_go_prints(
 def test_a_folder_for_states_is_one_of_its_own(tmp_path: Path, world: World) -> None:
     exported(world, tmp_path)
     inside = run(tmp_path, world, "--states", tmp_path / "archive/states")
-    assert (inside.exit_code, "name a folder beside it" in inside.output) == (2, True)
+    assert (inside.exit_code, "choose a folder outside it" in inside.output) == (2, True)
     short = run(tmp_path, world, "--states", tmp_path / "states")
-    assert (short.exit_code, "no states are kept: the log has" in short.stderr) == (0, True)
+    assert (short.exit_code, "no states were saved: the log has" in short.stderr) == (0, True)
     others = run(tmp_path, world, "--states", tmp_path)
     assert (others.exit_code, "holds other things, such as archive" in others.output) == (2, True)
     both = run(tmp_path, world, "--states", tmp_path / "states", "--since", tmp_path / "policy.txt")
@@ -144,7 +144,7 @@ def test_states_that_have_no_room_are_told_beside_the_report(
     monkeypatch.setattr("comity.ledger.audit.saved_states.replace_file", full)
     result = run(tmp_path, world, "--states", tmp_path / "states")
     assert "archive: holds" in result.output
-    assert "No space left on device: no states are kept" in result.output
+    assert "No space left on device: no states were saved" in result.output
     assert result.exit_code == 3
     assert list((tmp_path / "states").iterdir()) == []
 
@@ -243,11 +243,11 @@ def test_an_honest_archive_makes_no_evidence_and_no_folder(tmp_path: Path, world
 def test_the_page_is_written_whether_it_holds_or_not(tmp_path: Path, world: World) -> None:
     exported(world, tmp_path)
     assert run(tmp_path, world, "--html", tmp_path / "good.html").exit_code == 0
-    assert b"Everything holds." in (tmp_path / "good.html").read_bytes()
+    assert b"The archive is valid." in (tmp_path / "good.html").read_bytes()
     edit(tmp_path / "archive/tile/entries/000", flip(9000))
     assert run(tmp_path, world, "--html", tmp_path / "bad.html").exit_code == 1
     page = (tmp_path / "bad.html").read_bytes()
-    assert b"It does not hold." in page
+    assert b"The archive is invalid." in page
     assert b"counter" in page
     assert run(tmp_path, world, "--html", tmp_path / "no" / "where.html").exit_code == 3
 
@@ -275,7 +275,7 @@ def test_an_audit_ends_on_pipes_loops_sparse_giants_and_a_host_of_names(tmp_path
     result = run(tmp_path, world)
     assert result.exit_code == 1
     assert "is too large" in result.output
-    assert "is not a plain file" in result.output
+    assert "is not a regular file" in result.output
     assert "more" in result.output.splitlines()[-1] or "execution was not compared" in result.output
     assert len(result.output.splitlines()) < 1200
 

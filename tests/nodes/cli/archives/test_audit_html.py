@@ -68,7 +68,7 @@ class Shape(HTMLParser):
 
 def test_a_page_says_what_was_checked_by_whom_it_was_signed_and_that_it_holds() -> None:
     shape = Shape(audit_page(report(), filled(), HEADING))
-    assert "Everything holds." in shape.text
+    assert "The archive is valid." in shape.text
     assert "1\u202f234\u202f567 entries" in shape.text
     assert all(name in shape.text for name in ("kz-kgd-1", "did not cosign", "no change since", "comity.example/a"))
     assert shape.text.count("holds") >= len(Check)
@@ -78,10 +78,10 @@ def test_a_page_says_what_was_checked_by_whom_it_was_signed_and_that_it_holds() 
 def test_faults_are_listed_with_their_entries_and_beyond_a_number_counted() -> None:
     faults = tuple(Fault(Check.TILES, f"fault {n}", entry=n, file="tile/0/000") for n in range(1005))
     shape = Shape(audit_page(report(faults=faults, uncounted={Check.TILES: 7}), filled(), HEADING))
-    assert "It does not hold." in shape.text
-    assert "Faults that were found: 1\u202f012" in shape.text
+    assert "The archive is invalid." in shape.text
+    assert "Faults found: 1\u202f012" in shape.text
     assert "fault 999" in shape.text
-    assert "12 further faults" in shape.text
+    assert "12 more faults" in shape.text
 
 
 def test_nothing_of_an_archive_is_markup() -> None:
@@ -150,5 +150,5 @@ def test_how_many_days_a_bar_is_does_not_depend_on_days_of_silence() -> None:
 def test_what_was_audited_before_is_said_and_what_rests_on_it() -> None:
     text = Shape(audit_page(report(before=1000), filled(2), HEADING)).text
     assert "the first 1\u202f000 entries" in text
-    assert "Both are of the entries that this audit read" in text
-    assert "whether the earlier audit was done as its file says" in text
+    assert "Both sections cover only the entries that this audit read" in text
+    assert "whether the earlier audit really ran as its saved file states" in text

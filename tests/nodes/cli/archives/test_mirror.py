@@ -314,7 +314,7 @@ def test_evidence_that_did_not_fit_on_the_disk_is_kept_whole_the_next_time(
         full.setattr("os.fsync", fail)
         result = run("mirror", tmp_path / "mine", *options)
     assert result.exit_code == EXIT_DOES_NOT_HOLD
-    assert "could not be kept" in result.output
+    assert "could not be saved" in result.output
     assert not list((tmp_path / "mine.contradiction").glob("*.checkpoint"))
     assert run("mirror", tmp_path / "mine", *options).exit_code == EXIT_DOES_NOT_HOLD
     kept = files(tmp_path / "mine.contradiction")
@@ -411,9 +411,9 @@ def test_an_archive_on_any_web_server_serves_proofs_by_itself(
     ("arguments", "says"),
     [
         (["proof", "00", "--out", "x"], "one of --gateway and --archive"),
-        (["proof", "00", "--archive", "a", "--out", "x"], "--archive and --policy go together"),
-        (["proof", "00", "--gateway", "http://127.0.0.1:1", "--policy", "{policy}", "--out", "x"], "go together"),
-        (["proof", "00", "--archive", "a", "--policy", "{policy}", "--wait", "1", "--out", "x"], "leave out --as"),
+        (["proof", "00", "--archive", "a", "--out", "x"], "--archive and --policy must be given together"),
+        (["proof", "00", "--gateway", "http://127.0.0.1:1", "--policy", "{policy}", "--out", "x"], "must be given together"),
+        (["proof", "00", "--archive", "a", "--policy", "{policy}", "--wait", "1", "--out", "x"], "omit --as"),
         (["proof", "00", "--archive", "a", "--policy", "{policy}", "--out", "x"], "64 hexadecimal digits"),
         (["mirror", "x", "--gateway", "http://127.0.0.1:1", "--policy", "{policy}"], "--as"),
     ],

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from comity.api.bridge import recording
-from comity.nodes.cli.bridges.bridge import _Said
+from comity.nodes.cli.bridges.bridge import _BridgeOutput
 from comity.nodes.cli.bridges.recordings import write_made_up
 from comity.nodes.exit_status import EXIT_UNAVAILABLE
 from comity.nodes.terminal import escaping_streams
@@ -21,7 +21,7 @@ def test_a_log_on_a_full_disk_ends_no_bridge(monkeypatch: pytest.MonkeyPatch) ->
         monkeypatch.setattr("sys.stdout", full)
         with escaping_streams():
             for number in range(2):
-                _Said(as_json=False).result(f"{number} final")
+                _BridgeOutput(as_json=False).result(f"{number} final")
 
 
 FULL = OSError(28, "No space left on device")

@@ -73,7 +73,7 @@ def test_who_signs_a_large_declaration_as_it_is_is_told_what_helps(count: int, k
     arguments = ("--as", WHO, "--key", key, "--kind", "declaration.lodge", "--about", large.UCR, "--payload", path)
     done = run("sign", *arguments, "--out", tmp_path / "no.cose")
     assert done.exit_code == EXIT_MISUSE
-    assert "`comity goods split` takes its goods into a list" in done.output
+    assert "`comity goods split` moves its goods to a separate list" in done.output
 
 
 def test_a_payload_without_goods_is_misuse(tmp_path: Path) -> None:
@@ -102,7 +102,7 @@ def test_private_fields_of_a_large_declaration_are_sealed_and_opened_with_its_li
     done = run("envelope", "seal", "--payload", payload, "--about", large.UCR, "--hide", "all", *seal_to, *files)
     assert done.exit_code == EXIT_HOLDS, done.output
     goods = tmp_path / "lodge.goods"
-    assert f"300 goods items stand in {goods}" in done.output
+    assert f"300 goods items are in {goods}" in done.output
     statement = signed(out, key, tmp_path / "lodge.cose")
     assert parse_statement(statement.read_bytes()).payload["content"]["goods_list"]["items"] == 300  # type: ignore[index,call-overload]
     opened = ("envelope", "open", envelope, "--key", tmp_path / "cn-gacc.key", "--statement", statement, "--json")

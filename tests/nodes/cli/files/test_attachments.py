@@ -53,7 +53,7 @@ def test_following_rides_out_an_outage_and_goes_on_where_it_was(
         attachments.attachment, [*COMMAND, "--follow", "--position", str(tmp_path / "position")]
     )
     assert rounds.began == [(7, []), (20, [9, 8]), (20, [9, 8]), (30, [])]
-    assert "no answer; asking again" in result.output
+    assert "no answer; retrying" in result.output
     assert result.exit_code == EXIT_DOES_NOT_HOLD
 
 
@@ -61,7 +61,7 @@ def test_following_waits_for_a_key_in_a_token_that_is_away(monkeypatch: pytest.M
     away = KeyUnavailable("pkcs11:token=kz: the token is not there")
     rounds = Rounds(monkeypatch, away, Mirrored(20), NotAuthenticated("token_untrusted", {"status": 401}))
     result = CliRunner().invoke(attachments.attachment, [*COMMAND, "--follow"])
-    assert "the token is not there; asking again" in result.output
+    assert "the token is not there; retrying" in result.output
     assert (len(rounds.began), result.exit_code) == (3, EXIT_DOES_NOT_HOLD)
 
 

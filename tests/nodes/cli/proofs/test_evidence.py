@@ -145,7 +145,7 @@ def test_the_checkpoint_of_any_proof_can_be_held_against_another(tmp_path: Path,
     (tmp_path / kind).write_bytes(case.file)
     (tmp_path / "kz.policy").write_bytes(case.policy)
     arguments = ("make", tmp_path / kind, tmp_path / kind, "--policy", tmp_path / "kz.policy", "--out", tmp_path / "a")
-    assert "the two do not contradict each other" in run(*arguments).output
+    assert "the two checkpoints do not contradict each other" in run(*arguments).output
 
 
 def test_both_sides_bundles_of_one_divergence_are_joined(folder: Path) -> None:

@@ -16,7 +16,7 @@ from comity.ledger.tlog.membership import Register, Role
 from comity.ledger.tlog.note import COSIGNATURE_V1, VerifierKey, format_vkey
 from comity.nodes.cli import comity
 from comity.nodes.cli.registrar import governance as commands
-from comity.nodes.cli.registrar.governance import _in_one_line
+from comity.nodes.cli.registrar.governance import _summary_line
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
 from tests.contracts.governing import genesis
 from tests.ledger.loose_keys import spelled_loosely
@@ -153,7 +153,7 @@ def test_nothing_is_approved_that_was_not_read_nor_what_the_own_program_lacks(
     lacking = run("approve", PROPOSAL, *signer)
     assert (lacking.exit_code, "--without-release" in lacking.output) == (EXIT_DOES_NOT_HOLD, True)
     other = run("approve", PROPOSAL, *signer, "--without-release", "--proposal", "cd" * 32)
-    assert (other.exit_code, "another proposal than the one that was read" in other.output) == (
+    assert (other.exit_code, "is not the proposal that you reviewed" in other.output) == (
         EXIT_DOES_NOT_HOLD,
         True,
     )
@@ -268,7 +268,7 @@ def test_a_gateway_that_shows_something_else_than_was_proposed_gets_nothing_sign
         run("approve", PROPOSAL, *signer, "--without-release"),
         run("show", PROPOSAL, *signer),
     ):
-        assert (result.exit_code, f"shows another {different} than" in result.output) == (EXIT_DOES_NOT_HOLD, True)
+        assert (result.exit_code, f"shows a different {different} than" in result.output) == (EXIT_DOES_NOT_HOLD, True)
 
 
 def test_what_was_proposed_is_shown_as_it_was_proposed(signer: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
@@ -353,8 +353,8 @@ def test_an_approval_is_signed_ahead_and_the_two_together_make_the_decision(tmp_
         (broken(proposing(WIDER)), "has not signed it"),
         (proposing(WIDER, key=STRANGER), "with another key"),
         (proposing(WIDER, kind="governance.approve"), "expected governance.propose"),
-        (b"x", "is no statement"),
-        (proposing([]), "is no statement that proposes"),
+        (b"x", "is not a valid proposing statement"),
+        (proposing([]), "is not a valid proposing statement"),
     ],
     ids=["forged", "of somebody else", "no proposal", "no statement", "no changes"],
 )
@@ -377,4 +377,4 @@ def test_by_when_the_other_side_has_to_decide_is_a_date(monkeypatch: pytest.Monk
 
 def test_a_proposal_that_is_no_longer_open_is_told_without_the_time_at_which_it_would_lapse() -> None:
     record = {"id": "kz/1", "title": "a road", "state": "approved", "effect_height": 9, "reason": "", "lapses_ms": None}
-    assert _in_one_line(record) == "kz/1: a road: approved: takes effect at height 9"
+    assert _summary_line(record) == "kz/1: a road: approved: takes effect at height 9"

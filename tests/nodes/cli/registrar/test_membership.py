@@ -150,7 +150,7 @@ def test_changes_so_far_that_do_not_hold_are_not_built_on(office: Office) -> Non
     one_side = office.file("one.notes", office.note(office.register.change([office.add]), "kz-kgd"))
     result = check(office, note, one_side)
     assert result.exit_code == EXIT_DOES_NOT_HOLD
-    assert "changes of the membership do not hold" in result.output
+    assert "the membership changes are invalid" in result.output
     assert "cn-gacc" in result.output
 
 

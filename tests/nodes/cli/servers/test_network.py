@@ -46,7 +46,7 @@ def test_both_sides_see_the_same_and_hear_it_before_anything_is_written(exchange
     summaries = {text.replace(" (this side)", "").partition("\nread to the other side:")[0] for text in shown.values()}
     assert len(summaries) == 1
     (summary,) = summaries
-    for expected in (ORIGIN, "more than half", "kz-kgd, KZ", "cn-gacc, CN", "203.0.113.11:7000", "all as usual"):
+    for expected in (ORIGIN, "more than half", "kz-kgd, KZ", "cn-gacc, CN", "203.0.113.11:7000", "all default"):
         assert expected in summary
     assert tree(exchanged) == before
     for name, other in (("kz-kgd", "cn-gacc"), ("cn-gacc", "kz-kgd")):
