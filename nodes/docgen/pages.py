@@ -36,13 +36,13 @@ means and what to do. [Writing a contract](writing-a-contract.md) builds one ste
 
 _OUTCOMES_INTRODUCTION = """# Outcomes
 
-The result that a contract gives a statement, and what to do about it. The numbers never change. `make generate` writes this page;
-do not edit it by hand.
+The result that a contract gives a statement, and what to do about it. The numbers never change. `make generate` writes
+this page; do not edit it by hand.
 
 A rejected statement has changed nothing: correct it, sign it again, and send it. Every gateway has the same texts,
 without a token: `GET /v1/outcomes` and `GET /v1/outcomes/307`. An error response (problem document) has its outcome in
-`outcome` and `outcome_code`, and its `help` is the address of that text. If a statement has several faults, the response
-names the first, in the order of [the contracts](contracts.md).
+`outcome` and `outcome_code`, and its `help` is the address of that text. If a statement has several faults, the
+response names the first, in the order of [the contracts](contracts.md).
 """
 
 

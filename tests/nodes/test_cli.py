@@ -70,7 +70,7 @@ def test_a_single_receipt_is_verified_with_the_statement_beside_it(tmp_path: Pat
         (["verify", "{dir}/none", "--policy", "{dir}/a.policy", "--statement", "{dir}/a.cose"], EXIT_UNAVAILABLE, "No"),
         (["verify", "{dir}/a", "{dir}/b", "--policy", "{dir}/a.policy", "--statement", "x"], EXIT_MISUSE, "one FILE"),
         (["verify", "{dir}/lonely.tlog-proof", "--policy", "{dir}/a.policy"], EXIT_MISUSE, "with --statement"),
-        (["verify", "{dir}/a.cose", "--policy", "{dir}/a.policy", "--statement", "x"], EXIT_MISUSE, "goes with"),
+        (["verify", "{dir}/a.cose", "--policy", "{dir}/a.policy", "--statement", "x"], EXIT_MISUSE, "only to a"),
         (["verify", "{dir}/a.cose", "--policy", "{dir}/a.policy"], EXIT_DOES_NOT_HOLD, "by itself proves nothing"),
         (["audit", "{dir}/none", "--policy", "{dir}/a.policy"], EXIT_UNAVAILABLE, "no such directory"),
         (["audit", "{dir}", "--policy", "{dir}/a.cose"], EXIT_MISUSE, "a.cose"),

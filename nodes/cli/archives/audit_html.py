@@ -284,7 +284,7 @@ def _dwell(body: Element, figures: Figures) -> None:
     _text(
         body,
         "p",
-        "Accurate to three per cent. comity dwell gives exact figures for each post; dwell-times.md defines the intervals.",
+        "Accurate to three per cent; comity dwell is exact for each post. See dwell-times.md for the intervals.",
         kind="soft",
     )
     for name in INTERVALS:

@@ -1,4 +1,4 @@
-"""Files and lists as people save them, at the command line: the same result, or the cause with its line."""
+"""Hand-edited input files give the same result as clean ones, or an error with the line."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ def sign(key: Path, name: str, data: bytes) -> Any:
         ("payload", cbor.encode(PAYLOAD)),
     ],
 )
-def test_a_payload_is_the_same_however_it_is_saved_and_called(key: Path, name: str, data: bytes) -> None:
+def test_a_payload_is_the_same_in_any_encoding_and_under_any_file_name(key: Path, name: str, data: bytes) -> None:
     result = sign(key, name, data)
     assert result.exit_code == EXIT_HOLDS, result.output
     assert parse_statement((key.parent / "s.cose").read_bytes()).payload == PAYLOAD
@@ -73,15 +73,13 @@ def test_a_payload_is_the_same_however_it_is_saved_and_called(key: Path, name: s
         ('"Wheat"', f'"{"Пшеница " * 130}"', "p.json, line 13: content.goods[0].description: expected 1 to"),
     ],
 )
-def test_what_is_wrong_with_a_payload_is_said_with_its_line_and_nothing_is_signed(
-    key: Path, old: str, new: str, says: str
-) -> None:
+def test_a_payload_error_names_its_line_and_nothing_is_signed(key: Path, old: str, new: str, says: str) -> None:
     result = sign(key, "p.json", WRITTEN.replace(old, new).encode())
     assert (result.exit_code, says in result.output) == (EXIT_MISUSE, True), result.output
     assert not (key.parent / "s.cose").exists()
 
 
-def test_a_key_is_known_by_its_content(key: Path) -> None:
+def test_the_kind_of_a_key_file_is_detected_from_its_content(key: Path) -> None:
     shown = run("keys", "show", key).output
     (key.parent / "K.PUB").write_bytes(Path(f"{key}.pub").read_bytes())
     (key.parent / "piped.pub").write_bytes(key.read_text().replace("\n", "\r\n").encode("utf-16"))
@@ -125,7 +123,7 @@ def test_no_line_of_a_long_list_is_left_out(monkeypatch: pytest.MonkeyPatch) -> 
     assert (result.exit_code, "expected at most 12 bytes" in result.output) == (EXIT_MISUSE, True)
 
 
-def test_a_container_in_cyrillic_letters_is_said_to_be_that() -> None:
+def test_cyrillic_letters_in_a_container_number_are_diagnosed() -> None:
     result = CliRunner().invoke(comity, ["identify", "--kind", "container", "-"], input="СSQU3054383\n")
     assert result.exit_code == EXIT_DOES_NOT_HOLD
     assert "got 'С' (cyrillic capital letter es)" in result.output
@@ -136,7 +134,7 @@ FIX = '{"at_ms": %d, "latitude_udeg": 46650000, "longitude_udeg": 82700000}'
 
 
 @pytest.mark.parametrize(("at", "unit"), [(1_795_312_801, "seconds"), (1_795_312_801_000_000, "microseconds")])
-def test_a_track_is_not_dated_by_the_wrong_unit(tmp_path: Path, at: int, unit: str) -> None:
+def test_timestamps_in_the_wrong_unit_are_refused(tmp_path: Path, at: int, unit: str) -> None:
     (tmp_path / "fixes.jsonl").write_text(FIX % at)
     result = run("telemetry", "new", tmp_path / "fixes.jsonl", "--out", tmp_path / "b", "--payload", tmp_path / "p")
     assert (result.exit_code, f"line 1: at_ms: expected milliseconds since 1970, got {at}" in result.output) == (
@@ -146,7 +144,7 @@ def test_a_track_is_not_dated_by_the_wrong_unit(tmp_path: Path, at: int, unit: s
     assert f"which looks like {unit}" in result.output
 
 
-def test_fixes_are_read_over_empty_lines_and_what_is_none_has_its_line(tmp_path: Path) -> None:
+def test_empty_lines_among_fixes_are_skipped_and_errors_name_their_line(tmp_path: Path) -> None:
     (tmp_path / "fixes.jsonl").write_bytes(f"{FIX % 1}\r\n\r\n{FIX % 2}\r\n\r\n".encode("utf-8-sig"))
     made = ("--out", tmp_path / "batch", "--payload", tmp_path / "payload")
     result = run("telemetry", "new", tmp_path / "fixes.jsonl", *made, "--json")

@@ -1,4 +1,4 @@
-"""`comity enrol` signs what its options say: a post, where one is given."""
+"""`comity enrol` signs the values of its options."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ POST = "KZ/BAKHTY@46660000,82750000"
 
 
 class Gateway:
-    """Keeps what it is sent."""
+    """A mock client that records what it is sent."""
 
     def __init__(self) -> None:
         self.sent: list[bytes] = []
@@ -32,7 +32,7 @@ class Gateway:
 
 
 @pytest.mark.parametrize("option", ["--valid-from-ms", "--valid-until-ms"])
-def test_a_time_in_seconds_is_no_time_in_milliseconds(tmp_path: Path, option: str) -> None:
+def test_a_time_in_seconds_is_refused(tmp_path: Path, option: str) -> None:
     for name in ("registrar", "gate"):
         assert run("keys", "new", tmp_path / name).exit_code == EXIT_HOLDS
     who = ("--as", "kz-kgd/registrar", "--participant", "kz/terminal/bakhty-2", "--role", "terminal")

@@ -1,4 +1,4 @@
-"""Auditors, mirrors and holders of policy files after all validators that they knew were exchanged."""
+"""Audits, mirrors and old policy files after all validators that they knew have been replaced."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from tests.nodes.cli_support import run
 
 
 class Border:
-    """The archive as it was before the exchange, and as it is now; and who holds the first policy file."""
+    """The archive before and after the replacement, and the first policy file."""
 
     def __init__(self, directory: Path) -> None:
         self.exchanged = Exchanged()
@@ -67,7 +67,7 @@ def asking(border: Border, gateway: Gateway) -> Iterator[tuple[str | Path, ...]]
 # --- auditors --------------------------------------------------------------------------------------------------------
 
 
-def test_an_audit_with_the_policy_of_before_follows_the_exchange_by_the_genesis_record(border: Border) -> None:
+def test_an_audit_with_the_old_policy_follows_the_replacement_from_the_genesis_record(border: Border) -> None:
     told = run("audit", border.after, *border.options, "--jobs", 1)
     assert told.exit_code == EXIT_DOES_NOT_HOLD
     assert "comity trust update" in told.output
@@ -76,17 +76,17 @@ def test_an_audit_with_the_policy_of_before_follows_the_exchange_by_the_genesis_
     assert "cosigned by kz-kgd-3" in followed.output
 
 
-def test_an_audit_goes_on_from_one_before_the_exchange(border: Border, tmp_path: Path) -> None:
+def test_an_audit_resumes_from_one_before_the_replacement(border: Border, tmp_path: Path) -> None:
     state = tmp_path / "audit.state"
     assert run("audit", border.before, *border.options, "--save", state, "--jobs", 1).exit_code == EXIT_HOLDS
     since = ("--since", state, "--save", state, "--genesis", border.genesis, "--jobs", 1)
-    for _ in range(2):  # the second from what was saved under the policy that the first had followed to
+    for _ in range(2):  # the second run resumes from the file saved under the updated policy
         found = run("audit", border.after, *border.options, *since)
         assert found.exit_code == EXIT_HOLDS, found.output
         assert "were audited before" in found.output
 
 
-def test_an_archive_whose_changes_one_side_did_not_sign_leads_an_audit_nowhere(border: Border) -> None:
+def test_an_audit_does_not_follow_changes_that_one_side_did_not_sign(border: Border) -> None:
     (border.after / MEMBERSHIP).write_bytes(b"".join(border.changes.splitlines(keepends=True)[:-1]))
     found = run("audit", border.after, *border.options, "--genesis", border.genesis, "--jobs", 1)
     assert found.exit_code == EXIT_DOES_NOT_HOLD
@@ -97,7 +97,7 @@ def test_an_archive_whose_changes_one_side_did_not_sign_leads_an_audit_nowhere(b
 
 
 @pytest.mark.parametrize("command", ["mirror", "export"])
-def test_an_archive_is_kept_up_to_date_over_the_exchange(
+def test_an_archive_is_kept_up_to_date_across_the_replacement(
     border: Border, gateway: Gateway, asking: tuple[str | Path, ...], tmp_path: Path, command: str
 ) -> None:
     mine = tmp_path / "mine"
@@ -115,7 +115,7 @@ def test_an_archive_is_kept_up_to_date_over_the_exchange(
     assert (mine / POLICY).read_bytes() == border.present
 
 
-def test_a_mirror_takes_the_new_policy_file_as_soon_as_it_is_there(
+def test_a_mirror_reloads_a_new_policy_file(
     border: Border, gateway: Gateway, asking: tuple[str | Path, ...], tmp_path: Path
 ) -> None:
     def put_in_place(path: str) -> int | None:
@@ -132,7 +132,7 @@ def test_a_mirror_takes_the_new_policy_file_as_soon_as_it_is_there(
 # --- everybody else: gates, devices, browsers ------------------------------------------------------------------------
 
 
-def test_an_old_policy_file_is_led_on_to_one_that_takes_what_newcomers_cosigned(border: Border, tmp_path: Path) -> None:
+def test_an_old_policy_file_is_updated_to_accept_the_new_validators(border: Border, tmp_path: Path) -> None:
     out = tmp_path / "new.policy"
     options = ("--genesis", border.genesis, "--changes", border.notes, "--out", out)
     result = run("membership", "policy", *border.options, *options)
@@ -145,7 +145,7 @@ def test_an_old_policy_file_is_led_on_to_one_that_takes_what_newcomers_cosigned(
     assert run("membership", "policy", *options).exit_code == EXIT_MISUSE
 
 
-def test_whoever_reads_an_archive_with_an_old_policy_file_is_told_how_it_is_led_on(border: Border) -> None:
+def test_reading_an_archive_with_an_old_policy_file_explains_how_to_update_it(border: Border) -> None:
     found = run("dwell", border.after, *border.options)
     assert found.exit_code == EXIT_DOES_NOT_HOLD
     assert found.output.count("comity trust update") == 1

@@ -1,4 +1,4 @@
-"""`comity find --archive`: the answers of a gateway's look-up over a validator's index, from files alone."""
+"""`comity find --archive` returns the same results as a gateway's lookup in a validator's index."""
 
 from __future__ import annotations
 
@@ -98,7 +98,7 @@ def test_the_light_install_finds_by_days_and_writes_certificates(
     assert run("find", c.MRN, *options, "--to", "2020-01-01").exit_code == EXIT_DOES_NOT_HOLD
 
 
-def test_bad_questions_and_bad_archives_say_so(options: tuple[str | Path, ...], tmp_path: Path) -> None:
+def test_invalid_queries_and_invalid_archives_give_errors(options: tuple[str | Path, ...], tmp_path: Path) -> None:
     archive, policy = options[:2], options[2:]
     for arguments in ((), archive, (*options, "--gateway", "http://x.invalid"), (*options, "--as", "kz/auditor")):
         assert run("find", c.MRN, *arguments).exit_code == EXIT_MISUSE, arguments

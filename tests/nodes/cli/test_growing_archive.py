@@ -1,4 +1,4 @@
-"""Commands that read an archive while a mirror lets it grow: the partial tiles of the size before are gone at once."""
+"""Commands that read an archive while a mirror extends it and removes the old partial tiles."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def world(tmp_path: Path) -> World:
 
 
 def growing_before(read: Callable[..., Any], world: World, archive: Path) -> Callable[..., Any]:
-    """The function, before whose first call the archive grows."""
+    """Wrap a function so that the archive grows before its first call."""
     left = [True]
 
     def grown(*given: Any) -> Any:
@@ -39,7 +39,7 @@ def growing_before(read: Callable[..., Any], world: World, archive: Path) -> Cal
     return grown
 
 
-def test_a_proof_is_made_from_the_archive_as_it_is_then(
+def test_a_proof_is_built_from_the_extended_archive(
     world: World, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     tile = growing_before(proofs.ArchiveFolder.tile, world, tmp_path / "archive")
@@ -50,7 +50,7 @@ def test_a_proof_is_made_from_the_archive_as_it_is_then(
     assert run("verify", tmp_path / "a.tlog-proof", *policy).exit_code == EXIT_HOLDS
 
 
-def test_figures_of_an_archive_that_grew_are_none_and_it_is_not_accused(
+def test_an_archive_that_grew_gives_no_figures_and_is_not_reported_as_invalid(
     world: World, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(entries, "tile_path", growing_before(entries.tile_path, world, tmp_path / "archive"))

@@ -65,14 +65,14 @@ def test_a_log_key_shows_its_line_in_a_policy(tmp_path: Path) -> None:
     assert run("keys", "show", tmp_path / "eddsa.pub", "--log", "two words").exit_code == EXIT_MISUSE
 
 
-def test_a_public_key_in_another_spelling_is_refused_and_the_message_says_what_to_do(tmp_path: Path) -> None:
+def test_a_non_canonical_public_key_is_refused_with_advice(tmp_path: Path) -> None:
     (tmp_path / "loose.pub").write_bytes(spelled_loosely(PrivateKey.generate().public))
     result = run("keys", "show", tmp_path / "loose.pub")
     assert (result.exit_code, "one spelling" in result.output) == (EXIT_MISUSE, True)
     assert "expected the .pub file that `comity keys new` wrote" in result.output
 
 
-def test_the_uri_of_a_key_in_the_place_of_its_public_part_is_told_how_to_write_that(tmp_path: Path) -> None:
+def test_a_key_uri_in_place_of_a_pub_file_gets_advice_on_writing_one(tmp_path: Path) -> None:
     must = ("--gateway", "http://gateway.x.invalid", "--as", "kz-kgd/registrar", "--key", tmp_path / "registrar.key")
     who = ("--participant", "kz/truck/t-1", "--role", "truck", "--public-key", "pkcs11:token=truck;object=device")
     result = run("enrol", *must, *who)
@@ -86,20 +86,20 @@ def test_a_pin_on_the_command_line_is_refused_and_not_repeated() -> None:
     assert "s3cret" not in result.output
 
 
-def test_a_token_that_is_away_is_no_answer_to_anything(soft_token: SoftToken) -> None:
+def test_a_missing_token_exits_as_unavailable(soft_token: SoftToken) -> None:
     soft_token.take_away()
     forget_tokens()
     with pytest.raises(KeyUnavailable):
         run("keys", "check", soft_token.uri("log"))
 
 
-def test_a_wrong_pin_is_the_callers_mistake(soft_token: SoftToken) -> None:
+def test_a_wrong_pin_is_a_usage_error(soft_token: SoftToken) -> None:
     soft_token.pin_file.write_text("0000")
     result = run("keys", "check", soft_token.uri("log"))
     assert (result.exit_code, "does not take the PIN" in result.output) == (EXIT_MISUSE, True), result.output
 
 
-def test_without_the_extra_it_is_said_what_to_install(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_missing_extra_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "pkcs11", None)
     result = run("keys", "check", "pkcs11:token=kz?module-path=/usr/lib/x.so")
     assert (result.exit_code, "comity[pkcs11]" in result.output) == (EXIT_UNAVAILABLE, True), result.output

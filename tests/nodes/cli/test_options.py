@@ -1,4 +1,4 @@
-"""Options that only pass something on: each has to arrive where it does something."""
+"""Options that are only passed on must reach the code that uses them."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ GATEWAY = "http://127.0.0.1:1"
 
 
 class Taking:
-    """A gateway that takes everything, and shows one parameter."""
+    """A mock gateway that accepts everything and has one parameter."""
 
     def __init__(self) -> None:
         self.taken: list[Statement] = []
@@ -59,7 +59,7 @@ def registrar(tmp_path: Path) -> list[str]:
     return ["--gateway", GATEWAY, "--key", str(tmp_path / "registrar.key"), "--as", "kz-kgd/registrar"]
 
 
-def test_the_window_of_a_key_is_signed_with_its_enrolment(
+def test_the_validity_period_of_a_key_is_signed_with_its_enrolment(
     gateway: Taking, registrar: list[str], tmp_path: Path
 ) -> None:
     enrol: list[str | Path] = [
@@ -94,14 +94,14 @@ def test_the_height_of_a_proposal_is_signed_with_it(gateway: Taking, registrar: 
     assert run(*propose, "--height", "0").exit_code == EXIT_MISUSE
 
 
-def test_an_overlap_without_anything_that_is_replaced_is_misuse(gateway: Taking, registrar: list[str]) -> None:
+def test_an_overlap_without_a_replaced_key_is_a_usage_error(gateway: Taking, registrar: list[str]) -> None:
     propose = ["governance", "propose", "kz-kgd/1", *registrar, "--title", "t", "--parameter", "offer_lapse_s=60"]
     result = run(*propose, "--overlap", "60")
     assert (result.exit_code, "expected --registrar-key, --log-key or --ca" in result.output) == (EXIT_MISUSE, True)
     assert gateway.taken == []
 
 
-def test_a_new_ca_without_an_overlap_is_misuse(gateway: Taking, registrar: list[str], tmp_path: Path) -> None:
+def test_a_new_ca_without_an_overlap_is_a_usage_error(gateway: Taking, registrar: list[str], tmp_path: Path) -> None:
     propose = ["governance", "propose", "kz-kgd/1", *registrar, "--title", "t", "--ca", f"kz-kgd={tmp_path}/ca.pem"]
     for options in ((), ("--overlap", "0")):
         result = run(*propose, *options)
@@ -109,7 +109,7 @@ def test_a_new_ca_without_an_overlap_is_misuse(gateway: Taking, registrar: list[
     assert gateway.taken == []
 
 
-def test_the_carrier_of_an_imported_declaration_stands_in_its_payload(tmp_path: Path) -> None:
+def test_the_carrier_of_an_imported_declaration_is_in_its_payload(tmp_path: Path) -> None:
     (tmp_path / "wheat.xml").write_bytes(lodged())
     sides = ("--home", "kz-kgd", "--partner", "cn-gacc")
     for options, carrier in (((), None), (("--carrier", "kz/carrier/nomad"), "kz/carrier/nomad")):
@@ -121,7 +121,7 @@ def test_the_carrier_of_an_imported_declaration_stands_in_its_payload(tmp_path: 
     assert wrong.exit_code == EXIT_DOES_NOT_HOLD
 
 
-def test_nodes_listen_where_it_is_said_and_are_reached_where_they_are(tmp_path: Path) -> None:
+def test_nodes_have_separate_listen_and_public_addresses(tmp_path: Path) -> None:
     made = run(
         "network", "init", tmp_path / "net", "--host", "127.0.0.2", "--listen-host", "127.0.0.3", "--validators", "1"
     )
@@ -132,7 +132,7 @@ def test_nodes_listen_where_it_is_said_and_are_reached_where_they_are(tmp_path: 
         assert [(peer.name, peer.address.host) for peer in config.peers] == [(other, "127.0.0.2")]
 
 
-def test_a_newcomer_listens_where_it_is_said_and_calls_its_model_where_that_is_reached(tmp_path: Path) -> None:
+def test_a_new_validator_uses_the_given_listen_address_and_like_address(tmp_path: Path) -> None:
     assert (
         run("network", "init", tmp_path / "net", "--listen-host", "0.0.0.0", "--validators", "1").exit_code
         == EXIT_HOLDS
@@ -146,7 +146,7 @@ def test_a_newcomer_listens_where_it_is_said_and_calls_its_model_where_that_is_r
         "--ca",
         tmp_path / "net" / "authorities" / "kz-kgd",
     ]
-    # The model listens everywhere, which says nothing of where it is.
+    # The existing validator listens on all addresses, so its configuration does not show where to reach it.
     unsaid = run("validator", "init", tmp_path / "a", *options)
     assert (unsaid.exit_code, "expected the address" in unsaid.output) == (EXIT_MISUSE, True)
     where = ["--like-address", "127.0.0.9:7000", "--host", "127.0.0.8", "--listen-host", "127.0.0.7"]

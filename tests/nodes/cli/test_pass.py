@@ -1,4 +1,4 @@
-"""`comity pass` and `comity verify` at a gate without a network: exit statuses, plain answers, QR codes."""
+"""`comity pass` and `comity verify` at a gate without a network: exit statuses, messages and QR codes."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def run(*arguments: str) -> Result:
     return CliRunner().invoke(comity, list(arguments))
 
 
-def test_a_good_pass_of_what_the_gate_sees_ends_with_0(gate: Path) -> None:
+def test_a_valid_pass_that_matches_the_truck_exits_with_0(gate: Path) -> None:
     result = run("pass", "verify", "a.pass", "--policy", "kz.policy", "--at", AT, *SEEN)
     assert result.exit_code == EXIT_HOLDS, result.output
     assert "holds" in result.output
@@ -60,7 +60,7 @@ def test_a_good_pass_of_what_the_gate_sees_ends_with_0(gate: Path) -> None:
         ((), "pass "),
     ],
 )
-def test_what_does_not_hold_ends_with_1_and_says_what(gate: Path, arguments: tuple[str, ...], says: str) -> None:
+def test_an_invalid_pass_exits_with_1_and_gives_the_reason(gate: Path, arguments: tuple[str, ...], says: str) -> None:
     result = run("pass", "verify", "a.pass", "--policy", "kz.policy", *arguments)
     assert result.exit_code == EXIT_DOES_NOT_HOLD
     assert says in result.output
@@ -78,7 +78,7 @@ def test_what_does_not_hold_ends_with_1_and_says_what(gate: Path, arguments: tup
         (("show", "a.pass", "--qr", "kz.policy"), EXIT_MISUSE, ".svg or .png"),
     ],
 )
-def test_misuse_and_missing_files_have_statuses_of_their_own(
+def test_usage_errors_and_missing_files_have_their_own_exit_statuses(
     gate: Path, arguments: tuple[str, ...], status: int, says: str
 ) -> None:
     result = run("pass", *arguments)
@@ -94,16 +94,14 @@ def test_misuse_and_missing_files_have_statuses_of_their_own(
         ("--seal", "НS00000001", "HS00000001 would be one"),
     ],
 )
-def test_a_slip_of_the_one_who_types_is_not_told_as_another_truck(
-    gate: Path, option: str, typed: str, says: str
-) -> None:
+def test_a_typing_mistake_is_not_reported_as_a_different_truck(gate: Path, option: str, typed: str, says: str) -> None:
     result = run("pass", "verify", "a.pass", "--policy", "kz.policy", "--at", AT, option, typed)
     assert says in result.output
     assert "pass is for other" not in result.output
     assert result.exit_code == EXIT_MISUSE
 
 
-def test_what_is_painted_on_a_container_is_typed_as_it_is_painted(gate: Path) -> None:
+def test_a_container_number_is_accepted_as_it_is_painted(gate: Path) -> None:
     painted = [
         f"{each[:4]} {each[4:10]} {each[10]}" if each in FACTS.containers else each.lower().replace("FLEET", "fleet")
         for each in SEEN
@@ -113,7 +111,7 @@ def test_what_is_painted_on_a_container_is_typed_as_it_is_painted(gate: Path) ->
 
 
 @pytest.mark.parametrize("command", [("pass", "verify"), ("pass", "show"), ("verify",)])
-def test_a_scanner_on_a_russian_keyboard_says_nothing_about_the_truck(gate: Path, command: tuple[str, ...]) -> None:
+def test_a_scanner_with_a_russian_keyboard_layout_gives_no_verdict(gate: Path, command: tuple[str, ...]) -> None:
     keys = str.maketrans({latin: russian for russian, latin in RUSSIAN_KEYS.items()})
     (gate / "scanned.txt").write_text(code_of((gate / "a.pass").read_bytes()).translate(keys), encoding="utf-8")
     policy = () if command[-1] == "show" else ("--policy", "kz.policy")
@@ -123,7 +121,7 @@ def test_a_scanner_on_a_russian_keyboard_says_nothing_about_the_truck(gate: Path
     assert result.exit_code == EXIT_MISUSE
 
 
-def test_what_a_pass_says_is_shown_and_said_to_be_not_verified(gate: Path) -> None:
+def test_show_prints_the_pass_and_marks_it_as_not_verified(gate: Path) -> None:
     result = run("pass", "show", "a.pass")
     assert result.exit_code == EXIT_HOLDS
     assert "NOT VERIFIED" in result.output
@@ -133,7 +131,7 @@ def test_what_a_pass_says_is_shown_and_said_to_be_not_verified(gate: Path) -> No
 
 
 @pytest.mark.parametrize("suffix", ["svg", "png"])
-def test_the_qr_code_holds_the_pass_and_nothing_is_overwritten(gate: Path, suffix: str) -> None:
+def test_the_qr_code_contains_the_pass_and_nothing_is_overwritten(gate: Path, suffix: str) -> None:
     result = run("pass", "show", "a.pass", "--qr", f"a.{suffix}")
     assert result.exit_code == EXIT_HOLDS, result.output
     assert "QR code of version" in result.output
@@ -153,7 +151,7 @@ def test_what_a_scanner_types_is_shown_and_verified_as_the_pass_is(gate: Path) -
     assert FACTS.vehicle in run("pass", "show", "scanned.txt").output
 
 
-def test_any_verify_knows_a_pass_and_the_light_install_is_enough(gate: Path) -> None:
+def test_verify_detects_a_pass_and_works_on_the_light_install(gate: Path) -> None:
     result = run_light("pass", "verify", "a.pass", "--policy", "kz.policy", "--at", AT, *SEEN, "--json")
     assert result.returncode == EXIT_HOLDS, result.stderr
     found = json.loads(result.stdout)["proofs"][0]

@@ -1,4 +1,4 @@
-"""What commands say, for people to read and to paste."""
+"""The commands' messages: suggested commands can be pasted, and errors name their cause."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from tests.ledger import corridor
 from tests.nodes.cli_support import run
 
 
-def test_commands_that_are_shown_survive_a_paste_whatever_the_folder_is_called(tmp_path: Path) -> None:
+def test_suggested_commands_are_quoted_for_any_folder_name(tmp_path: Path) -> None:
     folder = tmp_path / "Граница 边境 'n $HOME"
     shown = run("network", "init", folder, "--validators", "1").output
     commands = [shlex.split(line, comments=True) for line in shown.splitlines() if line.startswith("  comity ")]
@@ -36,7 +36,7 @@ def test_commands_that_are_shown_survive_a_paste_whatever_the_folder_is_called(t
 @pytest.mark.parametrize(
     ("duplicate", "end"), [(False, "final 3"), (True, "final 3 duplicate: the ledger had it already")]
 )
-def test_a_statement_that_was_there_already_is_called_that(
+def test_a_resent_statement_is_reported_as_a_duplicate(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, duplicate: bool, end: str
 ) -> None:
     receipt = SimpleNamespace(state="final", index=3, duplicate=duplicate)
@@ -47,7 +47,7 @@ def test_a_statement_that_was_there_already_is_called_that(
     assert shown.output == f"{corridor.STATEMENT.id_hex} {end}\n"
 
 
-def test_what_is_no_statement_among_several_is_named_before_any_is_sent(tmp_path: Path) -> None:
+def test_an_invalid_statement_among_several_is_named_before_any_is_sent(tmp_path: Path) -> None:
     good = corridor.STATEMENT.raw
     bad = b"\xd2\x84\x41\x00\xa0\x41\x00\x41\x00"
     (tmp_path / "a.cose").write_bytes(good + bad + good)
@@ -63,7 +63,7 @@ def test_what_is_no_statement_among_several_is_named_before_any_is_sent(tmp_path
         (("trade", "archive", "--policy", "policy"), "11.2026", "expected a month as 2026-11, got '11.2026'"),
     ],
 )
-def test_who_writes_a_date_in_his_own_way_is_told_the_one_that_is_taken(
+def test_a_date_in_another_format_gets_an_error_with_the_expected_one(
     command: tuple[str, ...], day: str, says: str
 ) -> None:
     shown = run(*command, "--from", day, "--to", day)
@@ -84,7 +84,7 @@ AWAY = "cosigns nothing until its key is back: pkcs11:token=kz;object=log: the t
     ],
     ids=["the one that is not asked", "the one that is asked", "both", "neither", "an older gateway"],
 )
-def test_the_status_says_which_validator_has_a_trouble(
+def test_the_status_shows_which_validator_has_a_problem(
     monkeypatch: pytest.MonkeyPatch, states: list[str | None], told: list[str]
 ) -> None:
     validators = []
@@ -106,7 +106,7 @@ def test_the_status_says_which_validator_has_a_trouble(
     ("problem", "status"),
     [(Overloaded, EXIT_UNAVAILABLE), (Unavailable, EXIT_UNAVAILABLE), (UntrueStatement, EXIT_DOES_NOT_HOLD)],
 )
-def test_a_gateway_that_has_too_much_to_do_refuses_nothing(
+def test_an_overloaded_gateway_is_not_reported_as_a_refusal(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, problem: type[ProblemError], status: int
 ) -> None:
     def submit(*_: object, **__: object) -> None:
@@ -120,7 +120,7 @@ def test_a_gateway_that_has_too_much_to_do_refuses_nothing(
 
 @contextmanager
 def answering(status: int, context: ssl.SSLContext | None = None) -> Iterator[int]:
-    """A web server that is no gateway. Its port."""
+    """Run a web server that is not a gateway, and yield its port."""
 
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
@@ -148,7 +148,7 @@ def answering(status: int, context: ssl.SSLContext | None = None) -> Iterator[in
 
 @pytest.mark.parametrize("status", [403, 502])
 @pytest.mark.parametrize("statements", [1, 2])
-def test_a_gateway_that_a_proxy_does_not_reach_has_refused_no_statement(
+def test_a_proxy_that_cannot_reach_the_gateway_is_not_reported_as_a_refusal(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, statements: int, status: int
 ) -> None:
     monkeypatch.setattr("comity.api.client.exchange.RETRY_MAX_S", 0.0)
@@ -160,7 +160,7 @@ def test_a_gateway_that_a_proxy_does_not_reach_has_refused_no_statement(
 
 
 @pytest.mark.parametrize(("status", "exit_code"), [(403, EXIT_UNAVAILABLE), (502, EXIT_UNAVAILABLE), (413, 1)])
-def test_what_a_proxy_says_is_no_answer_of_a_gateway(
+def test_a_proxys_response_is_not_taken_for_a_gateways(
     monkeypatch: pytest.MonkeyPatch, status: int, exit_code: int
 ) -> None:
     monkeypatch.setattr("comity.api.client.exchange.RETRY_MAX_S", 0.0)
@@ -169,7 +169,7 @@ def test_what_a_proxy_says_is_no_answer_of_a_gateway(
     assert (shown.exit_code, f"http status {status} (from a proxy before" in shown.output) == (exit_code, True)
 
 
-def test_whose_certificate_is_of_an_authoritys_own_ca_is_said_how_to_believe_it(
+def test_a_certificate_from_a_private_ca_gets_advice_on_trusting_it(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.setattr("comity.api.client.exchange.RETRY_MAX_S", 0.0)

@@ -1,4 +1,4 @@
-"""No text from outside reaches a terminal raw, whichever command prints it. Attacks first."""
+"""No command prints untrusted text to a terminal without escaping it."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def policy(tmp_path: Path) -> Path:
     return path
 
 
-def test_a_certificate_that_draws_its_own_verdict_is_shown_as_it_is(tmp_path: Path, policy: Path) -> None:
+def test_a_certificate_cannot_forge_a_verdict_with_control_characters(tmp_path: Path, policy: Path) -> None:
     file = tmp_path / "a.crossing"
     file.write_bytes(spoilt().file)
     shown = run_light("verify", file, "--policy", policy)
@@ -42,10 +42,10 @@ def test_a_certificate_that_draws_its_own_verdict_is_shown_as_it_is(tmp_path: Pa
     assert "got '\\x1b'" in shown.stdout
 
 
-def test_a_log_whose_name_turns_writing_around_is_shown_as_it_is(tmp_path: Path, policy: Path) -> None:
+def test_text_direction_marks_in_a_logs_name_are_escaped(tmp_path: Path, policy: Path) -> None:
     file = tmp_path / "a.tlog-proof"
     proof = format_proof(corridor.PROOF).replace(b"comity.example", "comity\u202e.example".encode())
-    # Lines of nobody whom the policy knows: they are ignored, and the name of the log is what is left to say.
+    # Signatures of unknown keys are ignored, so only the log's name is printed.
     file.write_bytes(proof.replace(b" kz-kgd-", b" xx-kgd-").replace(b" cn-gacc-", b" xx-gacc-"))
     file.with_suffix(".cose").write_bytes(corridor.STATEMENT.raw)
     shown = run_light("verify", file, "--policy", policy)
@@ -54,9 +54,9 @@ def test_a_log_whose_name_turns_writing_around_is_shown_as_it_is(tmp_path: Path,
     assert r"a checkpoint of comity\u202e.example" in shown.stdout
 
 
-def test_a_name_in_a_policy_that_turns_writing_around_is_spelled_out(tmp_path: Path) -> None:
+def test_text_direction_marks_in_a_policy_name_are_escaped(tmp_path: Path) -> None:
     policy = tmp_path / "kz.policy"
-    # Octets of a policy's names are opaque: whoever writes one can call a group anything.
+    # Names in a policy are opaque bytes, so a group can have any name.
     policy.write_bytes(
         POLICY.replace(b"quorum both", "quorum b\u202eth".encode()).replace(b"both all", "b\u202eth all".encode())
     )
@@ -69,13 +69,13 @@ def test_a_name_in_a_policy_that_turns_writing_around_is_spelled_out(tmp_path: P
     assert corridor.ORIGIN in shown.output
 
 
-def test_errors_are_plain_too(tmp_path: Path, policy: Path) -> None:
+def test_errors_are_escaped_too(tmp_path: Path, policy: Path) -> None:
     shown = run("verify", tmp_path / "no\x1b[2J\u202efile", "--policy", policy)
     assert shown.exit_code == 3
     assert not any(each in shown.output for each in RAW)
 
 
-def test_bytes_are_handed_out_as_they_are_and_text_is_not() -> None:
+def test_bytes_are_written_unchanged_and_text_is_escaped() -> None:
     raw = io.BytesIO()
     stream = EscapingStream(io.TextIOWrapper(raw, "utf-8", write_through=True))
     stream.write("a\x1b\u202e\n")
@@ -86,7 +86,7 @@ def test_bytes_are_handed_out_as_they_are_and_text_is_not() -> None:
     assert unfiltered(stream) is stream.unfiltered  # type: ignore[arg-type]
 
 
-def test_streams_are_given_back(capsysbinary: pytest.CaptureFixture[bytes]) -> None:
+def test_the_original_streams_are_restored(capsysbinary: pytest.CaptureFixture[bytes]) -> None:
     with escaping_streams():
         click.echo("one\x1b")
         click.echo(b"two\x1b")
@@ -94,7 +94,7 @@ def test_streams_are_given_back(capsysbinary: pytest.CaptureFixture[bytes]) -> N
     assert capsysbinary.readouterr().out == b"one\\u001b\ntwo\x1b\nthree\x07\n"
 
 
-def test_a_stream_of_ascii_is_not_written_past(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_ascii_stream_does_not_bypass_the_filter(monkeypatch: pytest.MonkeyPatch) -> None:
     raw = io.BytesIO()
     monkeypatch.setattr("sys.stdout", io.TextIOWrapper(raw, "ascii", write_through=True))
     with escaping_streams():
@@ -102,7 +102,7 @@ def test_a_stream_of_ascii_is_not_written_past(monkeypatch: pytest.MonkeyPatch) 
     assert raw.getvalue().decode() == "Бахты \\u202e\\u009b\n"
 
 
-def test_what_is_plain_already_is_not_wrapped_again(capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_filtered_stream_is_not_wrapped_again(capsys: pytest.CaptureFixture[str]) -> None:
     with escaping_streams():
         outer = sys.stdout
         with escaping_streams():
@@ -111,7 +111,7 @@ def test_what_is_plain_already_is_not_wrapped_again(capsys: pytest.CaptureFixtur
     assert capsys.readouterr().out == "\\u202e\n"
 
 
-def test_a_failure_of_ours_that_quotes_somebody_is_plain(
+def test_untrusted_text_in_a_traceback_is_escaped(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     def fail() -> None:
@@ -126,7 +126,7 @@ def test_a_failure_of_ours_that_quotes_somebody_is_plain(
     assert not any(each in shown for each in RAW)
 
 
-def test_too_little_memory_is_no_bug_and_no_verdict(
+def test_running_out_of_memory_is_neither_a_bug_nor_a_verdict(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     def fail() -> None:
@@ -140,7 +140,7 @@ def test_too_little_memory_is_no_bug_and_no_verdict(
 
 
 @pytest.mark.parametrize("number", [errno.EACCES, errno.ENAMETOOLONG, errno.ENOTDIR])
-def test_a_path_that_one_may_not_look_at_is_named_and_is_no_bug(
+def test_a_forbidden_path_is_named_and_is_not_a_bug(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], tmp_path: Path, number: int
 ) -> None:
     def refuse(*_: object, **__: object) -> None:
@@ -154,8 +154,8 @@ def test_a_path_that_one_may_not_look_at_is_named_and_is_no_bug(
     assert capsys.readouterr().err == f"error: /keys/truck.key.pub: {os.strerror(number)}\n"
 
 
-def test_a_reader_that_has_seen_enough_does_not_change_the_verdict(tmp_path: Path, policy: Path) -> None:
-    """As `comity verify ... | grep -q holds` does, whose shell looks at both."""
+def test_a_closed_pipe_does_not_change_the_exit_status(tmp_path: Path, policy: Path) -> None:
+    """As in `comity verify ... | grep -q holds`, where the shell checks both exit statuses."""
     file = tmp_path / "a.crossing"
     file.write_bytes(crossed().certificate())
     read, write = os.pipe()
@@ -166,9 +166,7 @@ def test_a_reader_that_has_seen_enough_does_not_change_the_verdict(tmp_path: Pat
     assert (done.returncode, done.stderr) == (0, "")
 
 
-def test_who_is_interrupted_has_not_found_that_something_does_not_hold(
-    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, policy: Path
-) -> None:
+def test_an_interrupt_does_not_exit_as_invalid(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, policy: Path) -> None:
     def interrupted(*_: object) -> None:
         raise KeyboardInterrupt
 
@@ -183,27 +181,27 @@ def started(*arguments: str, **streams: Any) -> subprocess.CompletedProcess[str]
     return subprocess.run([sys.executable, "-m", "comity.nodes.cli", *arguments], text=True, check=False, **streams)
 
 
-def test_a_result_that_a_full_disk_did_not_take_is_not_said_to_be_there() -> None:
+def test_output_lost_to_a_full_disk_is_not_reported_as_success() -> None:
     with open("/dev/full", "w") as full:
         unsaid = started("identify", "CSQU3054383", stdout=full, stderr=subprocess.PIPE)
         assert (unsaid.returncode, unsaid.stderr) == (
             EXIT_UNAVAILABLE,
             "error: the output cannot be written: No space left on device\n",
         )
-        # Of a message nobody can be told; the verdict stands.
+        # A lost message cannot be reported, so the verdict is unchanged.
         refused = started("identify", "--kind", "container", "CSQU3054384", stdout=subprocess.PIPE, stderr=full)
         assert refused.returncode == started("identify", "--kind", "container", "CSQU3054384").returncode
 
 
-def test_bytes_that_a_full_disk_did_not_take_are_missed_too(tmp_path: Path) -> None:
+def test_binary_output_lost_to_a_full_disk_is_detected_too(tmp_path: Path) -> None:
     with open("/dev/full", "w") as full, pytest.raises(SystemExit) as ended:
         EscapingStream(full).buffer.write(bytes(100_000))
     assert ended.value.code == EXIT_UNAVAILABLE
 
 
 @pytest.mark.parametrize("closed", [(1,), (2,), (0, 1, 2)])
-def test_streams_that_are_closed_are_not_taken_by_the_next_file(closed: tuple[int, ...], tmp_path: Path) -> None:
-    """As `comity ... >&-` starts it: libraries would print into a file of ours."""
+def test_the_descriptors_of_closed_streams_are_not_reused_for_files(closed: tuple[int, ...], tmp_path: Path) -> None:
+    """Started as `comity ... >&-`, libraries would otherwise print into one of our files."""
     script = (
         "import sys; from comity.nodes.terminal import plain_streams\n"
         "with plain_streams():\n"
@@ -215,7 +213,7 @@ def test_streams_that_are_closed_are_not_taken_by_the_next_file(closed: tuple[in
     assert done.returncode == 0
 
 
-def test_letters_that_a_terminal_does_not_have_are_spelled_out() -> None:
+def test_characters_that_the_terminal_cannot_encode_are_escaped() -> None:
     script = (
         "import click; from comity.nodes.terminal import plain_streams as p\nwith p(): click.echo('Срок 等 \\udcff')"
     )

@@ -1,4 +1,4 @@
-"""Commands that write several files: all that belong together, or none, so that the command can be given again."""
+"""Commands that write several files write all or none, so that they can be run again."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ SEALED = ("--envelope", "lodge.envelope", "--openings", "openings")
     ],
     ids=["split", "seal", "seal with a list", "telemetry"],
 )
-def test_where_one_file_is_there_already_none_is_written(folder: Path, arguments: tuple[str, ...], last: str) -> None:
+def test_if_one_file_exists_none_is_written(folder: Path, arguments: tuple[str, ...], last: str) -> None:
     Path(last).write_text("of yesterday")
     before = sorted(folder.iterdir())
     refused = run(*arguments, last)
@@ -55,7 +55,7 @@ def test_where_one_file_is_there_already_none_is_written(folder: Path, arguments
     assert run(*arguments, last).exit_code == EXIT_HOLDS
 
 
-def test_one_name_for_two_files_is_misuse_and_loses_neither(folder: Path) -> None:
+def test_one_name_for_two_files_is_a_usage_error_and_loses_neither(folder: Path) -> None:
     before = sorted(folder.iterdir())
     assert run(*SPLIT, "./list").exit_code == EXIT_MISUSE
     assert sorted(folder.iterdir()) == before
@@ -89,7 +89,7 @@ def test_declarations_are_all_signed_before_any_is_written(folder: Path) -> None
     assert run(*together).exit_code == EXIT_HOLDS
 
 
-def test_who_could_not_send_what_was_signed_is_told_where_it_is(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_failed_submit_reports_where_the_signed_statements_are(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comity.api.client.exchange.RETRY_MAX_S", 0.0)
     Path("a.xml").write_bytes(lodged())
     sides = ("--home", "kz-kgd", "--partner", "cn-gacc")

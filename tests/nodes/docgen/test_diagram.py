@@ -1,4 +1,4 @@
-"""The pictures: everything of the table is on them, they are well-formed, and the same each time."""
+"""The state diagrams are complete, well-formed and deterministic."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def _has(texts: list[str], words: str) -> bool:
 
 
 @pytest.mark.parametrize(("contract", "machine"), MACHINES, ids=IDS)
-def test_every_state_event_role_side_and_reason_is_on_the_picture(contract: Contract, machine: Machine) -> None:
+def test_every_state_event_role_side_and_reason_is_in_the_diagram(contract: Contract, machine: Machine) -> None:
     texts = _texts(_picture(contract, machine))
     for state in machine.states:
         assert state.replace("_", " ") in texts
@@ -59,7 +59,9 @@ def test_every_state_event_role_side_and_reason_is_on_the_picture(contract: Cont
 
 
 @pytest.mark.parametrize(("contract", "machine"), MACHINES, ids=IDS)
-def test_a_picture_has_a_line_for_every_way_and_an_arrow_into_every_state(contract: Contract, machine: Machine) -> None:
+def test_a_diagram_has_an_edge_for_every_transition_and_an_arrow_into_every_state(
+    contract: Contract, machine: Machine
+) -> None:
     picture = _picture(contract, machine)
     arrows = [path for path in picture.iter(f"{SVG}path") if path.get("marker-end")]
     steps = {(state, to) for (state, _), row in machine.transitions.items() for to in row.to if to != state}
@@ -74,7 +76,7 @@ def test_a_picture_has_a_line_for_every_way_and_an_arrow_into_every_state(contra
 
 
 @pytest.mark.parametrize(("contract", "machine"), MACHINES, ids=IDS)
-def test_a_picture_is_the_one_in_docs_and_needs_nothing_from_elsewhere(contract: Contract, machine: Machine) -> None:
+def test_a_diagram_equals_the_one_in_docs_and_is_self_contained(contract: Contract, machine: Machine) -> None:
     text = _drawn(contract.name, contract.version, machine.name)
     path = DOCS / "diagrams" / f"{diagram_name(contract, machine)}.svg"
     assert path.read_text(encoding="utf-8") == text, "run: make generate"
@@ -84,7 +86,7 @@ def test_a_picture_is_the_one_in_docs_and_needs_nothing_from_elsewhere(contract:
 
 
 @pytest.mark.parametrize(("contract", "machine"), MACHINES, ids=IDS)
-def test_ends_alone_have_a_double_frame_and_every_state_says_what_it_means(
+def test_only_final_states_have_a_double_frame_and_every_state_has_a_description(
     contract: Contract, machine: Machine
 ) -> None:
     picture = _picture(contract, machine)

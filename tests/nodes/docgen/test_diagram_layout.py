@@ -1,4 +1,4 @@
-"""The layout: nothing overlaps, lines point as the order says, and the same graph is drawn the same."""
+"""The layout has no overlaps, directs edges by node order, and is deterministic."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The page about HTTP says what the routes say of themselves, of every one of them."""
+"""The HTTP reference matches the description of every route."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def page() -> str:
 
 
 def section(method: str, path: str) -> str:
-    """What the page says of one operation: from its heading to the next."""
+    """Return the page's section about one operation, from its heading to the next."""
     _, _, after = page().partition(f"### {method} {path}\n")
     return after.partition("\n## ")[0].partition("\n### ")[0]
 
@@ -33,7 +33,7 @@ def test_the_page_in_docs_is_up_to_date() -> None:
 
 
 @pytest.mark.parametrize(("method", "path", "operation"), OPERATIONS, ids=NAMES)
-def test_every_operation_has_its_section_with_all_that_it_says_of_itself(
+def test_every_operation_has_a_section_with_its_complete_description(
     method: str, path: str, operation: dict[str, Any]
 ) -> None:
     said = section(method, path)
@@ -52,7 +52,7 @@ def test_every_operation_has_its_section_with_all_that_it_says_of_itself(
     assert "```" in said, "an example of an answer"
 
 
-def test_every_link_of_the_page_to_itself_leads_to_a_heading() -> None:
+def test_every_internal_link_leads_to_a_heading() -> None:
     headings = {anchor("", line.lstrip("# ")).lstrip("-") for line in page().splitlines() if line.startswith("#")}
     links = [part.partition(")")[0] for part in page().split("](#")[1:]]
     assert len(links) > len(OPERATIONS)
@@ -66,6 +66,6 @@ def test_every_problem_is_on_the_page_once() -> None:
     ]
 
 
-def test_the_page_has_no_operation_that_there_is_not() -> None:
+def test_the_page_lists_only_existing_operations() -> None:
     told = [line.removeprefix("### ") for line in page().splitlines() if line.startswith("### ")]
     assert sorted(told) == sorted(NAMES)

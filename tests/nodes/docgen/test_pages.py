@@ -1,4 +1,4 @@
-"""The reference says what the tables say."""
+"""The contract reference matches the contracts' tables."""
 
 from __future__ import annotations
 

@@ -12,13 +12,13 @@ from tests.ledger.toy import ORIGIN
 
 
 class Gateway:
-    """What a gateway answers to a mirror: from a folder, which a test may exchange between two answers."""
+    """A mock gateway that serves a mirror from a folder, which a test may swap between two requests."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
         self.asked: list[str] = []
         self.changes: list[str] = []
-        # Called with each path before it is answered; a status to answer with, or None.
+        # Called with each request path. Returns an HTTP status to respond with, or None.
         self.before: Callable[[str], int | None] = lambda _: None
 
     def answer(self, path: str) -> tuple[int, bytes]:

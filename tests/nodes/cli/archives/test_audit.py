@@ -1,4 +1,4 @@
-"""`comity audit` as auditors call it, over years: files left and taken up, pages, evidence, progress."""
+"""`comity audit`: resumed audits, HTML reports, evidence and progress."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def exported(world: World, folder: Path) -> None:
     export_archive(world.chain, folder / "archive", world.policy(), world.note())
 
 
-def test_years_of_audits_go_on_from_one_another(tmp_path: Path, world: World) -> None:
+def test_each_audit_resumes_from_the_previous_one(tmp_path: Path, world: World) -> None:
     state = tmp_path / "audit.state"
     exported(world, tmp_path)
     first = run(tmp_path, world, "--save", state)
@@ -88,7 +88,7 @@ def test_a_check_that_did_not_run_is_not_reached_in_text_json_and_html(tmp_path:
     assert "None" not in text
 
 
-def test_who_did_not_sign_is_no_fault_where_the_policy_holds_without(tmp_path: Path, world: World) -> None:
+def test_a_missing_cosigner_is_no_fault_if_the_policy_is_satisfied(tmp_path: Path, world: World) -> None:
     exported(world, tmp_path)
     for without, enough in ((("kz-kgd-2",), True), (("kz-kgd-1", "kz-kgd-2"), False)):
         (tmp_path / "archive" / "checkpoint").write_bytes(world.note(without=without))
@@ -99,7 +99,7 @@ def test_who_did_not_sign_is_no_fault_where_the_policy_holds_without(tmp_path: P
         assert lines == [f"  not cosigned by {name}{told}" for name in without]
 
 
-def test_segments_side_by_side_print_what_one_go_prints(
+def test_parallel_and_serial_audits_print_the_same_report(
     tmp_path: Path, world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("comity.ledger.audit.saved_states.MIN_SEGMENT_ENTRIES", 50)
@@ -120,7 +120,7 @@ def test_segments_side_by_side_print_what_one_go_prints(
     assert len(list(states.iterdir())) == 5
 
 
-def test_a_folder_for_states_is_one_of_its_own(tmp_path: Path, world: World) -> None:
+def test_states_need_their_own_folder(tmp_path: Path, world: World) -> None:
     exported(world, tmp_path)
     inside = run(tmp_path, world, "--states", tmp_path / "archive/states")
     assert (inside.exit_code, "choose a folder outside it" in inside.output) == (2, True)
@@ -133,7 +133,7 @@ def test_a_folder_for_states_is_one_of_its_own(tmp_path: Path, world: World) -> 
     assert not (tmp_path / "states").exists()
 
 
-def test_states_that_have_no_room_are_told_beside_the_report(
+def test_a_full_disk_for_states_is_reported_after_the_audit_result(
     tmp_path: Path, world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def full(path: Path, *_: object) -> None:
@@ -149,7 +149,7 @@ def test_states_that_have_no_room_are_told_beside_the_report(
     assert list((tmp_path / "states").iterdir()) == []
 
 
-def test_a_cosigner_whose_time_went_back_since_the_last_audit_is_remarked_on(tmp_path: Path, world: World) -> None:
+def test_a_cosigner_whose_clock_went_back_since_the_last_audit_gets_a_remark(tmp_path: Path, world: World) -> None:
     state, page = tmp_path / "audit.state", tmp_path / "audit.html"
     now_s = world.time_ms // 1000
     export_archive(world.chain, tmp_path / "archive", world.policy(), world.note(time_s=now_s + 600))
@@ -162,7 +162,7 @@ def test_a_cosigner_whose_time_went_back_since_the_last_audit_is_remarked_on(tmp
     assert "remark: kz-kgd-1" in result.output
 
 
-def test_a_folder_that_is_no_archive_is_not_said_not_to_hold(tmp_path: Path, world: World) -> None:
+def test_a_folder_that_is_not_an_archive_is_not_reported_as_invalid(tmp_path: Path, world: World) -> None:
     exported(world, tmp_path / "handed over")
     (tmp_path / "archive").mkdir()
     (tmp_path / "archive" / "notes.txt").write_text("where was it?\n")
@@ -170,7 +170,7 @@ def test_a_folder_that_is_no_archive_is_not_said_not_to_hold(tmp_path: Path, wor
     assert result.exit_code == 3
     assert "is not an archive: expected `checkpoint`, `policy` and `tile`" in result.output
     assert "HOLD" not in result.output
-    # One without its checkpoint is an archive all the same, and a bad one.
+    # An archive without its checkpoint is still an archive, and an invalid one.
     (tmp_path / "archive").rename(tmp_path / "another")
     (tmp_path / "handed over" / "archive").rename(tmp_path / "archive")
     (tmp_path / "archive" / "checkpoint").unlink()
@@ -186,7 +186,7 @@ def test_an_archive_with_a_fault_saves_nothing(tmp_path: Path, world: World) -> 
     assert not (tmp_path / "state").exists()
 
 
-def test_a_file_of_another_program_or_none_is_misuse_and_says_what_to_do(
+def test_a_saved_audit_of_another_program_or_a_missing_one_is_a_usage_error_with_advice(
     tmp_path: Path, world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     exported(world, tmp_path)
@@ -202,14 +202,14 @@ def test_a_file_of_another_program_or_none_is_misuse_and_says_what_to_do(
     assert "audit from the beginning" in result.output
 
 
-def test_the_program_is_named_by_what_its_rules_really_are() -> None:
+def test_the_program_id_includes_a_digest_of_its_rules() -> None:
     name, release, digest = this_program().split(" ")
     assert (name, len(digest)) == ("comity", 32)
     assert release[0].isdigit()
     assert this_program() == this_program()
 
 
-def test_history_rewritten_between_two_audits_is_told_and_proven(tmp_path: Path, world: World) -> None:
+def test_history_rewritten_between_two_audits_is_reported_with_evidence(tmp_path: Path, world: World) -> None:
     exported(world, tmp_path)
     state, folder = tmp_path / "state", tmp_path / "bundles"
     assert run(tmp_path, world, "--save", state).exit_code == 0
@@ -240,7 +240,7 @@ def test_an_honest_archive_makes_no_evidence_and_no_folder(tmp_path: Path, world
     assert not (tmp_path / "bundles").exists()
 
 
-def test_the_page_is_written_whether_it_holds_or_not(tmp_path: Path, world: World) -> None:
+def test_the_html_report_is_written_for_valid_and_invalid_archives(tmp_path: Path, world: World) -> None:
     exported(world, tmp_path)
     assert run(tmp_path, world, "--html", tmp_path / "good.html").exit_code == 0
     assert b"The archive is valid." in (tmp_path / "good.html").read_bytes()
@@ -252,10 +252,10 @@ def test_the_page_is_written_whether_it_holds_or_not(tmp_path: Path, world: Worl
     assert run(tmp_path, world, "--html", tmp_path / "no" / "where.html").exit_code == 3
 
 
-# --- input of every kind ends ----------------------------------------------------------------------------------------
+# --- the audit terminates on any input
 
 
-def test_an_audit_ends_on_pipes_loops_sparse_giants_and_a_host_of_names(tmp_path: Path, world: World) -> None:
+def test_an_audit_terminates_on_pipes_link_loops_sparse_files_and_many_files(tmp_path: Path, world: World) -> None:
     exported(world, tmp_path)
     archive = tmp_path / "archive"
     for name in ("checkpoint", "tile/0/000", "membership"):
@@ -293,7 +293,7 @@ def test_a_policy_or_state_that_is_a_pipe_is_not_waited_for(tmp_path: Path, worl
 # --- progress --------------------------------------------------------------------------------------------------------
 
 
-def test_where_there_is_no_terminal_a_line_tells_rate_and_time_left(
+def test_without_a_terminal_progress_lines_show_rate_and_time_left(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     times = iter([0.0, 4.0, 11.0, 30.0])
@@ -310,7 +310,7 @@ def test_where_there_is_no_terminal_a_line_tells_rate_and_time_left(
     ]
 
 
-def test_on_a_terminal_there_is_a_bar_and_it_goes_again(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_on_a_terminal_a_progress_bar_is_shown_and_then_removed(monkeypatch: pytest.MonkeyPatch) -> None:
     class Terminal(io.StringIO):
         def isatty(self) -> bool:
             return True
@@ -333,7 +333,7 @@ def test_a_checkpoint_of_a_log_that_is_nothing_but_its_genesis_saves_nothing(tmp
     assert Checkpoint(ORIGIN, 1, bytes(32)).size == 1
 
 
-def test_a_report_that_has_no_place_is_said_before_the_hours_of_the_audit_and_not_after(
+def test_a_missing_report_folder_is_detected_before_the_audit_starts(
     tmp_path: Path, world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     exported(world, tmp_path)
@@ -347,7 +347,7 @@ def test_a_report_that_has_no_place_is_said_before_the_hours_of_the_audit_and_no
 
 
 @pytest.mark.parametrize("option", ["--html", "--save"])
-def test_what_was_found_is_told_though_the_disk_has_no_room_for_the_files_of_it(
+def test_the_result_is_printed_even_if_the_disk_is_full(
     tmp_path: Path, world: World, monkeypatch: pytest.MonkeyPatch, option: str
 ) -> None:
     def full(*_: object) -> None:

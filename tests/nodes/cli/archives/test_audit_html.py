@@ -1,4 +1,4 @@
-"""The page that an audit writes: whole, the same every time, and nothing of an archive is markup in it."""
+"""The HTML audit report is complete and deterministic, and escapes all text from the archive."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ class Shape(HTMLParser):
         self.text += data
 
 
-def test_a_page_says_what_was_checked_by_whom_it_was_signed_and_that_it_holds() -> None:
+def test_the_page_shows_the_checks_the_signers_and_the_verdict() -> None:
     shape = Shape(audit_page(report(), filled(), HEADING))
     assert "The archive is valid." in shape.text
     assert "1\u202f234\u202f567 entries" in shape.text
@@ -75,7 +75,7 @@ def test_a_page_says_what_was_checked_by_whom_it_was_signed_and_that_it_holds() 
     assert shape.tags.count("svg") == 1 + len(INTERVALS)
 
 
-def test_faults_are_listed_with_their_entries_and_beyond_a_number_counted() -> None:
+def test_faults_are_listed_with_their_entries_up_to_a_limit_and_then_counted() -> None:
     faults = tuple(Fault(Check.TILES, f"fault {n}", entry=n, file="tile/0/000") for n in range(1005))
     shape = Shape(audit_page(report(faults=faults, uncounted={Check.TILES: 7}), filled(), HEADING))
     assert "The archive is invalid." in shape.text
@@ -84,7 +84,7 @@ def test_faults_are_listed_with_their_entries_and_beyond_a_number_counted() -> N
     assert "12 more faults" in shape.text
 
 
-def test_nothing_of_an_archive_is_markup() -> None:
+def test_text_from_an_archive_is_escaped() -> None:
     figures = filled(3)
     figures.days[20_001][HOSTILE] = 5
     page = audit_page(
@@ -107,7 +107,7 @@ def test_nothing_of_an_archive_is_markup() -> None:
     assert not re.search(rb"[\x00-\x08\x0b\x0c\x0e-\x1f]", page)
 
 
-def test_the_page_asks_nobody_for_anything() -> None:
+def test_the_page_makes_no_external_requests() -> None:
     page = audit_page(report(), filled(), HEADING).decode()
     assert "default-src 'none'" in page
     shape = Shape(page.encode())
@@ -131,14 +131,14 @@ def test_a_log_of_any_length_has_charts_that_fit(days: int) -> None:
     assert len(page) < 200_000
 
 
-def test_a_log_with_days_of_silence_and_times_beyond_the_calendar_is_shown() -> None:
+def test_empty_days_and_out_of_range_times_are_rendered() -> None:
     figures = Figures()
     figures.days = {1: {"a": 1}, 2_932_896: {"a": 3}}
     figures.times["queue"] = {1: Times({0: 1}, 1), 10**9: Times({5: 2}, 2)}
     assert b"statements" in audit_page(report(), figures, HEADING)
 
 
-def test_how_many_days_a_bar_is_does_not_depend_on_days_of_silence() -> None:
+def test_the_days_per_bar_do_not_depend_on_empty_days() -> None:
     figures = Figures()
     for day in range(20_000, 20_000 + 3 * MAX_BARS, 5):
         figures.days[day] = {"escort": 1}
@@ -147,7 +147,7 @@ def test_how_many_days_a_bar_is_does_not_depend_on_days_of_silence() -> None:
     assert ">2024-10-04 to 2024-10-06<" in page, "the first one, below the chart"
 
 
-def test_what_was_audited_before_is_said_and_what_rests_on_it() -> None:
+def test_a_resumed_audit_states_what_it_did_not_read_again() -> None:
     text = Shape(audit_page(report(before=1000), filled(2), HEADING)).text
     assert "the first 1\u202f000 entries" in text
     assert "Both sections cover only the entries that this audit read" in text

@@ -51,7 +51,7 @@ def test_the_certificates_of_all_crossings_of_a_truck_are_put_into_a_folder(
     assert done.exit_code == 0, done.output
     written = {path.name: path.read_text() for path in (tmp_path / "a").iterdir()}
     assert written == {f"{mrn}.crossing": f"certificate of {mrn}" for mrn in ("26KZ1", "26KZ2")}
-    # They name who was where, and when.
+    # Certificates show who was where, and when.
     assert {path.stat().st_mode & 0o777 for path in (tmp_path / "a").iterdir()} == {0o600}
 
 

@@ -1,4 +1,4 @@
-"""`comity mirror`, `comity proof --archive`: an archive of one's own grows verified, and serves proofs by itself."""
+"""`comity mirror` extends a local archive with verified entries, and `comity proof --archive` proves from it."""
 
 from __future__ import annotations
 
@@ -86,7 +86,7 @@ def other_history(world: World, directory: Path, height: int) -> Path:
 
 
 @pytest.mark.parametrize("command", ["mirror", "export"])
-def test_a_policy_that_demands_further_cosignatures_gets_the_checkpoint_that_has_them(
+def test_a_policy_that_requires_extra_cosignatures_gets_the_checkpoint_that_has_them(
     world: World, gateway: Gateway, options: list[str], tmp_path: Path, command: str
 ) -> None:
     policy = tmp_path / "border.policy"
@@ -96,7 +96,7 @@ def test_a_policy_that_demands_further_cosignatures_gets_the_checkpoint_that_has
     assert lacking.exit_code == EXIT_DOES_NOT_HOLD
     assert "quorum everybody is not met" in lacking.output
     assert not (tmp_path / "mine").exists()
-    # The newest with all lines, which is older than the newest that is final.
+    # The newest checkpoint with all cosignatures, which is older than the newest final one.
     record = world.chain.block(30)
     size = record.first + record.count + 1
     checkpoint = Checkpoint(ORIGIN, size, world.chain.root_at(size))
@@ -115,7 +115,7 @@ def test_a_policy_that_demands_further_cosignatures_gets_the_checkpoint_that_has
     assert taken.exit_code == EXIT_HOLDS, taken.output
     assert (tmp_path / "mine" / "checkpoint").read_bytes() == note
     assert verify_checkpoint(note, parse_policy(policy.read_bytes())).size == size
-    # Whoever demands less gets the newest of all.
+    # A policy without extra cosigners gets the newest checkpoint.
     policy.write_bytes(world.policy())
     newest = run(*arguments)
     assert newest.exit_code == EXIT_HOLDS, newest.output
@@ -163,7 +163,7 @@ class Replaced:
         return directory
 
 
-def test_a_mirror_goes_on_over_the_replacement_of_a_log_key_as_soon_as_it_has_the_new_policy_file(
+def test_a_mirror_continues_after_a_log_key_rotation_once_it_has_the_new_policy_file(
     gateway: Gateway, options: list[str], tmp_path: Path
 ) -> None:
     replaced, mine, policy = Replaced(tmp_path / "replaced"), tmp_path / "mine", tmp_path / "border.policy"
@@ -176,7 +176,7 @@ def test_a_mirror_goes_on_over_the_replacement_of_a_log_key_as_soon_as_it_has_th
     assert told.exit_code == EXIT_DOES_NOT_HOLD
     assert "comity governance policy" in told.output
     assert files(mine) == before
-    # The file is put in place while the mirror runs: after its first look, which still finds what was before.
+    # The file is replaced while the mirror runs, after its first poll has seen the old state.
     gateway.folder = replaced.before
     looks = 0
 
@@ -187,7 +187,7 @@ def test_a_mirror_goes_on_over_the_replacement_of_a_log_key_as_soon_as_it_has_th
             if looks == 2:
                 gateway.folder = replaced.after
                 policy.write_bytes(replaced.policies["new"])
-            if looks == 4:  # the third was with the new file, and was taken
+            if looks == 4:  # the third poll used the new file, and succeeded
                 os.kill(os.getpid(), signal.SIGTERM)
         return None
 
@@ -201,7 +201,7 @@ def test_a_mirror_goes_on_over_the_replacement_of_a_log_key_as_soon_as_it_has_th
     assert [fault.check for fault in found] == [Check.LOG_SIGNATURE]
 
 
-def test_a_mirror_grows_until_it_is_told_to_stop_and_rides_out_an_outage(
+def test_a_mirror_runs_until_stopped_and_survives_an_outage(
     world: World, gateway: Gateway, options: list[str], tmp_path: Path
 ) -> None:
     stages = [archive_at(world, tmp_path / f"at{height}", height) for height in (10, 20, 30)]
@@ -212,7 +212,7 @@ def test_a_mirror_grows_until_it_is_told_to_stop_and_rides_out_an_outage(
         if path == "/log/checkpoint":
             looks += 1
             if looks in (2, 3, 4):
-                return 500 + looks  # as a proxy says it before a gateway that is stopped
+                return 500 + looks  # the response of a proxy in front of a stopped gateway
             if looks > 6:
                 os.kill(os.getpid(), signal.SIGTERM)
             gateway.folder = stages[min(looks // 4, 2)]
@@ -250,7 +250,7 @@ def test_a_mirror_waits_for_a_proxy_and_for_the_first_checkpoint(
     assert files(tmp_path / "mine") == files(gateway.folder)
 
 
-def test_a_gateway_that_is_not_there_ends_a_single_look_with_3(tmp_path: Path, options: list[str]) -> None:
+def test_an_unreachable_gateway_with_once_exits_with_3(tmp_path: Path, options: list[str]) -> None:
     options[1] = "http://127.0.0.1:1"
     result = run("mirror", tmp_path / "mine", *options, "--once")
     assert result.exit_code == EXIT_UNAVAILABLE
@@ -258,7 +258,7 @@ def test_a_gateway_that_is_not_there_ends_a_single_look_with_3(tmp_path: Path, o
 
 
 @pytest.mark.parametrize(("present", "offered"), [(40, 60), (60, 60), (60, 40)])
-def test_another_history_ends_the_mirror_and_both_checkpoints_are_kept(
+def test_a_conflicting_history_stops_the_mirror_and_both_checkpoints_are_saved(
     world: World, gateway: Gateway, options: list[str], tmp_path: Path, present: int, offered: int
 ) -> None:
     gateway.folder = archive_at(world, tmp_path / "honest", present)
@@ -284,7 +284,7 @@ def test_another_history_ends_the_mirror_and_both_checkpoints_are_kept(
     assert decode_evidence(shown.read_bytes()).claim.value == claim
 
 
-def test_what_a_mirror_kept_of_one_lie_stays_when_it_finds_another_and_the_same_again(
+def test_new_evidence_does_not_overwrite_earlier_evidence(
     world: World, gateway: Gateway, options: list[str], tmp_path: Path
 ) -> None:
     gateway.folder = archive_at(world, tmp_path / "honest", 40)
@@ -300,7 +300,7 @@ def test_what_a_mirror_kept_of_one_lie_stays_when_it_finds_another_and_the_same_
     assert len(list((tmp_path / "mine.contradiction").glob("*.evidence"))) == 2
 
 
-def test_evidence_that_did_not_fit_on_the_disk_is_kept_whole_the_next_time(
+def test_evidence_that_did_not_fit_on_the_disk_is_saved_completely_on_the_next_run(
     world: World, gateway: Gateway, options: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     gateway.folder = archive_at(world, tmp_path / "honest", 40)
@@ -322,7 +322,7 @@ def test_evidence_that_did_not_fit_on_the_disk_is_kept_whole_the_next_time(
     assert all(sha256(data).hexdigest().startswith(Path(name).stem) for name, data in kept.items())
 
 
-def test_a_gateway_that_gives_no_proof_of_its_other_history_still_leaves_both_checkpoints(
+def test_both_checkpoints_are_saved_even_if_the_gateway_serves_no_proof_of_the_conflict(
     world: World, gateway: Gateway, options: list[str], tmp_path: Path
 ) -> None:
     gateway.folder = archive_at(world, tmp_path / "honest", 40)
@@ -356,7 +356,7 @@ def test_a_gateway_that_is_behind_is_waited_for(
 
 
 @pytest.mark.parametrize("path", ["tile/0/000", "tile/entries/000", "tile/1/000.p/2", "checkpoint"])
-def test_one_altered_byte_ends_the_mirror(gateway: Gateway, options: list[str], tmp_path: Path, path: str) -> None:
+def test_one_altered_byte_stops_the_mirror(gateway: Gateway, options: list[str], tmp_path: Path, path: str) -> None:
     altered = gateway.folder / path
     altered.write_bytes(flip(40)(altered.read_bytes()))
     result = run("mirror", tmp_path / "mine", *options)
@@ -412,19 +412,19 @@ def test_an_archive_on_any_web_server_serves_proofs_by_itself(
     [
         (["proof", "00", "--out", "x"], "one of --gateway and --archive"),
         (["proof", "00", "--archive", "a", "--out", "x"], "--archive and --policy must be given together"),
-        (["proof", "00", "--gateway", "http://127.0.0.1:1", "--policy", "{policy}", "--out", "x"], "must be given together"),
+        (["proof", "00", "--gateway", "http://127.0.0.1:1", "--policy", "{policy}", "--out", "x"], "together"),
         (["proof", "00", "--archive", "a", "--policy", "{policy}", "--wait", "1", "--out", "x"], "omit --as"),
         (["proof", "00", "--archive", "a", "--policy", "{policy}", "--out", "x"], "64 hexadecimal digits"),
         (["mirror", "x", "--gateway", "http://127.0.0.1:1", "--policy", "{policy}"], "--as"),
     ],
 )  # fmt: skip
-def test_wrong_calls_say_what_is_expected(world: World, tmp_path: Path, arguments: list[str], says: str) -> None:
+def test_usage_errors_name_what_is_expected(world: World, tmp_path: Path, arguments: list[str], says: str) -> None:
     (tmp_path / "p").write_bytes(world.policy())
     result = run(*(each.replace("{policy}", str(tmp_path / "p")) for each in arguments))
     assert (result.exit_code, says in result.output) == (EXIT_MISUSE, True), result.output
 
 
-def test_a_checkpoint_that_a_power_cut_emptied_costs_nothing_but_another_look(
+def test_a_checkpoint_emptied_by_a_power_cut_is_fetched_again(
     world: World, gateway: Gateway, options: list[str], tmp_path: Path
 ) -> None:
     mine = tmp_path / "mine"
@@ -439,7 +439,7 @@ def test_a_checkpoint_that_a_power_cut_emptied_costs_nothing_but_another_look(
         assert not [each for each in gateway.asked if "/tile/" in each]
 
 
-def test_a_checkpoint_that_says_something_else_is_named_and_nobody_is_accused(
+def test_a_corrupt_local_checkpoint_is_reported_without_blaming_the_gateway(
     options: list[str], tmp_path: Path, url: str
 ) -> None:
     mine = tmp_path / "mine"

@@ -20,7 +20,7 @@ from tests.nodes.execution.state_lists_support import Book, lodging
 
 @pytest.fixture(scope="module")
 def book(tmp_path_factory: pytest.TempPathFactory) -> tuple[Book, Path, dict[int, list[Trade]]]:
-    """A ledger, its archive, and what a validator said at each size."""
+    """A ledger, its archive, and the validator's totals at each size."""
     book = Book()
     book.whole()
     said = {}
@@ -62,7 +62,7 @@ def test_the_light_install_shows_tonnes_of_the_year_of_the_last_block(
     assert row == [last.month, last.heading, last.home, last.partner, "1", tonnes, "1", tonnes]
 
 
-def test_what_does_not_hold_gives_no_figures(book: tuple[Book, Path, dict[int, list[Trade]]], tmp_path: Path) -> None:
+def test_an_invalid_archive_gives_no_figures(book: tuple[Book, Path, dict[int, list[Trade]]], tmp_path: Path) -> None:
     _, folder, _ = book
     policy = ("--policy", folder / "a.policy")
     for options in (("--from", "2026-01"), ("--from", "2026-02", "--to", "2026-01"), ("--size", 10**6)):
@@ -80,7 +80,7 @@ def test_what_does_not_hold_gives_no_figures(book: tuple[Book, Path, dict[int, l
     assert (altered.exit_code, altered.stdout) == (EXIT_DOES_NOT_HOLD, "")
 
 
-def test_goods_are_told_by_code_and_country_with_trucks_and_open_values(tmp_path: Path) -> None:
+def test_goods_are_grouped_by_code_and_country_with_trucks_and_unsealed_values(tmp_path: Path) -> None:
     ledger = RealLedger()
     goods = [
         {"hs": "100199", "description": "wheat", "mass_g": 20_000_000, "value": {"amount": 500, "currency": "KZT"}},

@@ -1,4 +1,4 @@
-"""`comity bridge`: what is said and what is recorded where the disk is full."""
+"""`comity bridge`: output and recordings when the disk is full."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from comity.nodes.exit_status import EXIT_UNAVAILABLE
 from comity.nodes.terminal import escaping_streams
 
 
-def test_a_log_on_a_full_disk_ends_no_bridge(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_log_on_a_full_disk_does_not_stop_the_bridge(monkeypatch: pytest.MonkeyPatch) -> None:
     with open("/dev/full", "w") as full:
         monkeypatch.setattr("sys.stdout", full)
         with escaping_streams():
@@ -28,7 +28,7 @@ FULL = OSError(28, "No space left on device")
 
 
 @pytest.mark.parametrize(("cause", "ends"), [(FULL, SystemExit), (KeyboardInterrupt(), KeyboardInterrupt)])
-def test_half_a_recording_is_not_left(
+def test_a_partial_recording_is_removed(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, cause: BaseException, ends: type[BaseException]
 ) -> None:
     def drive(*_: object, **__: object) -> Iterator[Any]:

@@ -69,7 +69,7 @@ def test_documents_are_written_on_the_light_install(archive: Path) -> None:
     assert done.returncode == EXIT_HOLDS, done.stderr
 
 
-def test_an_archive_that_was_altered_is_not_told_from(archive: Path) -> None:
+def test_an_altered_archive_is_not_exported_from(archive: Path) -> None:
     bundle = next((archive / "tile" / "entries").rglob("[0-9]*.p/*"))
     data = bytearray(bundle.read_bytes())
     at = data.index(b"kz/truck/t-001")
@@ -82,7 +82,7 @@ def test_an_archive_that_was_altered_is_not_told_from(archive: Path) -> None:
     assert "not those of its checkpoint" in result.output
 
 
-def test_an_archive_that_the_policy_does_not_hold_for_final_is_not_told_from(archive: Path) -> None:
+def test_an_archive_that_is_not_final_under_the_policy_is_not_exported_from(archive: Path) -> None:
     stranger = archive.with_name("stranger.policy")
     stranger.write_bytes(World(seed="stranger").policy())
     result = run("export", archive, "--policy", stranger, "--format", "epcis", "--movement", c.MRN)
@@ -103,11 +103,11 @@ def test_an_archive_that_the_policy_does_not_hold_for_final_is_not_told_from(arc
     ],
     ids=str,
 )
-def test_what_cannot_be_exported_says_so(archive: Path, options: tuple[str, ...], status: int) -> None:
+def test_an_impossible_export_gives_an_error(archive: Path, options: tuple[str, ...], status: int) -> None:
     assert run("export", archive, "--policy", policy_of(archive), *options).exit_code == status
 
 
-def test_an_archive_that_is_not_there_ends_with_3(archive: Path, tmp_path: Path) -> None:
+def test_a_missing_archive_exits_with_3(archive: Path, tmp_path: Path) -> None:
     document = ("--policy", policy_of(archive), "--format", "epcis", "--movement", c.MRN)
     assert run("export", tmp_path / "none", *document).exit_code == EXIT_UNAVAILABLE
 

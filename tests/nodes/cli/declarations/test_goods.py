@@ -67,7 +67,7 @@ def test_a_payload_is_split_and_its_list_read_beside_the_statement(payload: Path
 
 
 @pytest.mark.parametrize("count", [60, 300])
-def test_who_signs_a_large_declaration_as_it_is_is_told_what_helps(count: int, key: Path, tmp_path: Path) -> None:
+def test_signing_a_large_declaration_unsplit_suggests_goods_split(count: int, key: Path, tmp_path: Path) -> None:
     path = tmp_path / "whole.cbor"
     path.write_bytes(cbor.encode({"home": "kz-kgd", "partner": "cn-gacc", "content": large.content(count=count)}))
     arguments = ("--as", WHO, "--key", key, "--kind", "declaration.lodge", "--about", large.UCR, "--payload", path)
@@ -76,7 +76,7 @@ def test_who_signs_a_large_declaration_as_it_is_is_told_what_helps(count: int, k
     assert "`comity goods split` moves its goods to a separate list" in done.output
 
 
-def test_a_payload_without_goods_is_misuse(tmp_path: Path) -> None:
+def test_a_payload_without_goods_is_a_usage_error(tmp_path: Path) -> None:
     path = tmp_path / "empty.json"
     path.write_text('{"content": {}}')
     split = ("goods", "split", "--payload", path, "--out", tmp_path / "a", "--list", tmp_path / "b", "--about")
@@ -113,7 +113,7 @@ def test_private_fields_of_a_large_declaration_are_sealed_and_opened_with_its_li
     assert "the goods stand in a list" in without.output
 
 
-def test_nothing_is_sealed_that_no_declaration_may_hold(tmp_path: Path) -> None:
+def test_invalid_content_is_not_sealed(tmp_path: Path) -> None:
     path = tmp_path / "wrong.cbor"
     path.write_bytes(cbor.encode({"content": {**large.content(count=2), "consignee": 7}}))
     (tmp_path / "a.pub").write_bytes(EnvelopePrivateKey.generate().public_pem())

@@ -38,21 +38,21 @@ def reports(*arguments: str | Path) -> tuple[int, list[dict[str, Any]]]:
     return result.exit_code, json.loads(result.stdout)["documents"]
 
 
-def test_a_document_that_is_ready_ends_with_0_and_says_how_many_values_went_where(document: Path) -> None:
+def test_a_ready_document_exits_with_0_and_prints_the_counts_of_values(document: Path) -> None:
     result = run("import", document, *SIDES)
     assert result.exit_code == EXIT_HOLDS, result.output
     assert "wheat.xml: ready: declaration.lodge about KZ-AGRO-2026/77" in result.output
     assert "34 values: 7 field, 1 subject, 5 commercial" in result.output
 
 
-def test_the_whole_report_names_every_element(document: Path) -> None:
+def test_the_full_report_names_every_element(document: Path) -> None:
     _, (report,) = reports(document, *SIDES)
     output = run("import", document, *SIDES, "--report").output
     assert len(report["elements"]) == sum(report["fates"].values())
     assert all(element["path"] in output for element in report["elements"])
 
 
-def test_a_document_that_is_not_ready_ends_with_1_and_names_element_and_line(document: Path) -> None:
+def test_a_document_that_is_not_ready_exits_with_1_and_names_element_and_line(document: Path) -> None:
     document.write_bytes(lodged(("CSQU3054383", "CSQU3054384")))
     result = run("import", document, *SIDES)
     assert result.exit_code == EXIT_DOES_NOT_HOLD
@@ -60,9 +60,7 @@ def test_a_document_that_is_not_ready_ends_with_1_and_names_element_and_line(doc
     assert "TransportEquipment/ID, line 8: content.containers[0]: container: character 11" in result.output
 
 
-def test_one_that_is_no_xml_among_good_ones_is_refused_and_the_others_are_imported(
-    document: Path, tmp_path: Path
-) -> None:
+def test_a_file_that_is_not_xml_is_refused_and_the_others_are_imported(document: Path, tmp_path: Path) -> None:
     bad = tmp_path / "bad.xml"
     bad.write_bytes(b"<!DOCTYPE a><a/>")
     status, (first, second) = reports(document, bad, *SIDES)
@@ -70,7 +68,7 @@ def test_one_that_is_no_xml_among_good_ones_is_refused_and_the_others_are_import
     assert (first["ready"], second["ready"], second["refused"]) == (True, False, "doctype")
 
 
-def test_what_is_ready_is_signed_and_what_is_not_is_not(document: Path, key: Path, tmp_path: Path) -> None:
+def test_only_ready_documents_are_signed(document: Path, key: Path, tmp_path: Path) -> None:
     bad = tmp_path / "bad.xml"
     bad.write_bytes(lodged(("CSQU3054383", "CSQU3054384")))
     out = tmp_path / "out"
@@ -95,7 +93,7 @@ def test_what_is_ready_is_signed_and_what_is_not_is_not(document: Path, key: Pat
     assert "nothing is overwritten" in again.output
 
 
-def test_commercial_fields_are_signed_in_the_open_only_where_that_is_said(
+def test_commercial_fields_are_signed_unsealed_only_with_the_open_option(
     document: Path, key: Path, tmp_path: Path
 ) -> None:
     out = tmp_path / "out"
@@ -172,7 +170,7 @@ def test_several_declarations_share_the_files_that_are_given(tmp_path: Path) -> 
         ]
 
 
-def test_fields_are_laid_over_what_the_document_says(document: Path, tmp_path: Path) -> None:
+def test_the_fields_option_overrides_the_documents_values(document: Path, tmp_path: Path) -> None:
     document.write_bytes(lodged(("CSQU3054383", "CSQU3054384")))
     fields = tmp_path / "fields.json"
     fields.write_text('{"content": {"containers": ["CBHU3202732"]}}')
@@ -203,15 +201,15 @@ def test_a_cancellation_asks_for_invalidation_of_the_ucr_that_is_given(tmp_path:
     ],
     ids=lambda options: options[0],
 )
-def test_options_that_do_not_go_together_are_misuse(document: Path, options: tuple[str, ...]) -> None:
+def test_conflicting_options_are_a_usage_error(document: Path, options: tuple[str, ...]) -> None:
     assert run("import", document, *SIDES, *options).exit_code == EXIT_MISUSE
 
 
-def test_one_ucr_for_two_documents_is_misuse(document: Path) -> None:
+def test_one_ucr_for_two_documents_is_a_usage_error(document: Path) -> None:
     assert run("import", document, document, *SIDES, "--ucr", "X").exit_code == EXIT_MISUSE
 
 
-def test_a_file_that_is_not_there_ends_with_3(tmp_path: Path) -> None:
+def test_a_missing_file_exits_with_3(tmp_path: Path) -> None:
     assert run("import", tmp_path / "absent.xml", *SIDES).exit_code == EXIT_UNAVAILABLE
 
 

@@ -1,4 +1,4 @@
-"""`comity attachment mirror`: goes on where it was, over outages and over what never comes."""
+"""`comity attachment mirror` resumes after outages, and tracks files that are still missing."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ COMMAND = ["mirror", "--from", "http://a", "--to", "http://b", "--as", "kz/offic
 
 
 class Rounds:
-    """What becomes of each round, and where it began."""
+    """Scripts the result of each round, and records the entry at which it began."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, *fates: Mirrored | Exception) -> None:
         self.fates = list(fates)
@@ -43,10 +43,8 @@ class Rounds:
         return fate
 
 
-def test_following_rides_out_an_outage_and_goes_on_where_it_was(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    (tmp_path / "position").write_text("7\n")  # as it was written before there was more in it
+def test_follow_survives_an_outage_and_resumes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (tmp_path / "position").write_text("7\n")  # the older format of the position file
     refused = NotAuthenticated("token_untrusted", {"status": 401})
     rounds = Rounds(monkeypatch, Mirrored(20, waiting=[9, 8]), Unreachable("no answer"), Mirrored(30), refused)
     result = CliRunner().invoke(
@@ -57,7 +55,7 @@ def test_following_rides_out_an_outage_and_goes_on_where_it_was(
     assert result.exit_code == EXIT_DOES_NOT_HOLD
 
 
-def test_following_waits_for_a_key_in_a_token_that_is_away(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_follow_waits_for_an_unavailable_hardware_token(monkeypatch: pytest.MonkeyPatch) -> None:
     away = KeyUnavailable("pkcs11:token=kz: the token is not there")
     rounds = Rounds(monkeypatch, away, Mirrored(20), NotAuthenticated("token_untrusted", {"status": 401}))
     result = CliRunner().invoke(attachments.attachment, [*COMMAND, "--follow"])
@@ -65,7 +63,7 @@ def test_following_waits_for_a_key_in_a_token_that_is_away(monkeypatch: pytest.M
     assert (len(rounds.began), result.exit_code) == (3, EXIT_DOES_NOT_HOLD)
 
 
-def test_what_a_proxy_refuses_no_gateway_has_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_proxys_error_is_not_treated_as_a_gateways_refusal(monkeypatch: pytest.MonkeyPatch) -> None:
     proxy = ProblemError("about:blank", {"status": 403})
     Rounds(monkeypatch, proxy)
     assert CliRunner().invoke(attachments.attachment, COMMAND).exit_code == EXIT_UNAVAILABLE
@@ -74,7 +72,7 @@ def test_what_a_proxy_refuses_no_gateway_has_refused(monkeypatch: pytest.MonkeyP
     assert len(rounds.began) == 3
 
 
-def test_what_is_waited_for_is_remembered_between_two_runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_files_are_saved_between_two_runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     command = [*COMMAND, "--position", str(tmp_path / "position")]
     rounds = Rounds(monkeypatch, Mirrored(20, waiting=[9, 8]), Unreachable("no answer"), Mirrored(21))
     statuses = [CliRunner().invoke(attachments.attachment, command).exit_code for _ in range(3)]
@@ -82,7 +80,7 @@ def test_what_is_waited_for_is_remembered_between_two_runs(tmp_path: Path, monke
     assert rounds.began == [(0, []), (20, [9, 8]), (20, [9, 8])]
 
 
-def test_a_track_that_was_fetched_is_for_whoever_fetched_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_fetched_track_is_readable_only_by_its_owner(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     @contextmanager
     def opened(*_: object) -> Iterator[SimpleNamespace]:
         yield SimpleNamespace(attachment=lambda sha256, statement_id: b"a track")

@@ -1,4 +1,4 @@
-"""Opening, disclosing and verifying on the command line: the light install, and exit statuses for every misfortune."""
+"""Opening, disclosing and verifying on the command line: the light install, and the exit status of every failure."""
 
 from __future__ import annotations
 
@@ -74,7 +74,7 @@ def test_private_files_are_readable_by_their_owner_alone_and_nothing_is_overwrit
     assert "nothing is overwritten" in run("envelope", "new-key", "kz").output
 
 
-def test_an_envelope_that_is_not_the_statements_or_not_for_this_key_ends_with_1(sealed: Path) -> None:
+def test_an_envelope_for_another_statement_or_key_exits_with_1(sealed: Path) -> None:
     other = signed("declaration.lodge", UCR, {"content": content()})
     Path("other.cose").write_bytes(other)
     result = run("envelope", "open", "envelope", "--key", "cn", "--statement", "other.cose")
@@ -90,7 +90,7 @@ def test_an_envelope_that_is_not_the_statements_or_not_for_this_key_ends_with_1(
     assert result.exit_code == EXIT_UNAVAILABLE
 
 
-def test_a_declarant_that_committed_to_nonsense_is_found_out_when_the_envelope_is_opened(sealed: Path) -> None:
+def test_a_commitment_to_an_invalid_value_is_detected_when_the_envelope_is_opened(sealed: Path) -> None:
     """The contracts cannot see it: the commitment is well formed, the value is not one that may be lodged."""
     from comity.api.attachments.envelope import public_key_of_pem
     from comity.api.attachments.sealing import seal_content
@@ -110,7 +110,7 @@ def test_a_declarant_that_committed_to_nonsense_is_found_out_when_the_envelope_i
     assert (result.exit_code, "commitment_differs" in result.output) == (EXIT_DOES_NOT_HOLD, True)
 
 
-def test_anothers_envelope_with_copied_commitments_is_not_taken_for_ones_own(sealed: Path) -> None:
+def test_another_declarations_envelope_with_copied_commitments_is_refused(sealed: Path) -> None:
     """A carrier sees commitments and hash of the declaration it carries, and may lodge both as its own."""
     from comity.ledger.statement import parse_statement
 
@@ -121,7 +121,7 @@ def test_anothers_envelope_with_copied_commitments_is_not_taken_for_ones_own(sea
     assert "Tacheng" not in result.output
 
 
-def test_a_statement_that_no_ledger_would_take_ends_with_1_and_no_trace_of_the_program(sealed: Path) -> None:
+def test_an_invalid_statement_exits_with_1_without_a_traceback(sealed: Path) -> None:
     from comity.api.attachments.envelope import public_key_of_pem, seal_envelope
     from comity.contracts.declaration.commitments import Opening
 
@@ -136,7 +136,7 @@ def test_a_statement_that_no_ledger_would_take_ends_with_1_and_no_trace_of_the_p
         assert (result.exit_code, "content_refused" in result.output) == (EXIT_DOES_NOT_HOLD, True), result.output
 
 
-def test_what_a_stranger_committed_to_moves_no_cursor_and_turns_no_line(sealed: Path) -> None:
+def test_control_characters_in_sealed_fields_are_escaped(sealed: Path) -> None:
     from comity.api.attachments.envelope import public_key_of_pem
     from comity.api.attachments.sealing import seal_content
 
@@ -172,7 +172,7 @@ MISUSE: list[tuple[str, list[str]]] = [
 
 
 @pytest.mark.parametrize(("what", "options"), MISUSE, ids=[row[0] for row in MISUSE])
-def test_sealing_what_cannot_be_ends_with_2_and_writes_nothing(sealed: Path, what: str, options: list[str]) -> None:
+def test_an_impossible_seal_exits_with_2_and_writes_nothing(sealed: Path, what: str, options: list[str]) -> None:
     before = sorted(path.name for path in sealed.iterdir())
     out = ("--out", "p", "--envelope", "e", "--openings", "o")
     result = run("envelope", "seal", "--payload", "payload.json", "--about", UCR, *options, *out)
@@ -190,7 +190,7 @@ def test_fields_sealed_to_one_side_only_are_not_written(sealed: Path) -> None:
     assert not any(Path(name).exists() for name in "peo")
 
 
-def test_disclosing_what_one_cannot_ends_before_a_file_is_there(sealed: Path) -> None:
+def test_an_impossible_disclosure_writes_no_file(sealed: Path) -> None:
     common = ("disclosure", "new", "--statement", "lodge.cose", "--proof", "lodge.tlog-proof", "--out", "shown")
     assert run(*common, "--openings", "openings", "--field", "value").exit_code == EXIT_MISUSE
     from comity.contracts.declaration.commitments import Opening
@@ -232,7 +232,7 @@ def test_a_batch_is_made_and_verified_against_its_statement_and_no_other(
     assert (again.exit_code, "line 1" in again.output) == (EXIT_MISUSE, True)
 
 
-def test_a_batch_is_held_against_the_corridor_of_its_movement_s_plan(
+def test_a_batch_is_checked_against_the_corridor_of_its_movements_plan(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)

@@ -1,4 +1,4 @@
-"""`comity erase`: finds all that can be erased about a subject, shows it, deletes it, and says what remains."""
+"""`comity erase` finds, lists and deletes the files about a subject, and explains what remains."""
 
 from __future__ import annotations
 
@@ -138,7 +138,7 @@ def numbers(hashes: list[str]) -> list[int]:
     return [int(each, 16) for each in hashes]
 
 
-def test_all_versions_are_shown_deleted_and_what_remains_is_said(client: FakeClient) -> None:
+def test_all_versions_are_listed_and_deleted_and_what_remains_is_explained(client: FakeClient) -> None:
     result = run(UCR, typed="y\n")
     assert result.exit_code == 0
     assert numbers(client.deleted) == [1, 2, 3]
@@ -146,14 +146,14 @@ def test_all_versions_are_shown_deleted_and_what_remains_is_said(client: FakeCli
     assert "What remains, and why" in result.output
 
 
-def test_nothing_goes_unless_somebody_says_so(client: FakeClient) -> None:
+def test_nothing_is_deleted_without_confirmation(client: FakeClient) -> None:
     for arguments, typed in (((UCR,), "n\n"), ((UCR,), ""), ((UCR, "--list"), ""), ((UCR, "--json"), "")):
         assert run(*arguments, typed=typed).exit_code == 1
     assert client.deleted == []
 
 
 @pytest.mark.parametrize("typed", [UCR.lower(), f"{UCR} ", UCR.replace("K", "К")], ids=["small", "blank", "Cyrillic"])
-def test_nobody_is_told_that_nothing_is_left_of_what_was_mistyped(client: FakeClient, typed: str) -> None:
+def test_a_mistyped_subject_is_not_reported_as_erased(client: FakeClient, typed: str) -> None:
     for arguments in ((typed, "--yes"), (typed, "--list")):
         result = run(*arguments)
         assert (result.exit_code, f"did you mean {UCR}?" in result.output) == (2, True)
@@ -162,14 +162,14 @@ def test_nobody_is_told_that_nothing_is_left_of_what_was_mistyped(client: FakeCl
     assert run("KZ26-BARE", "--yes").exit_code == 0
 
 
-def test_a_participant_s_own_declarations_go_with_it_and_those_of_others_stay(client: FakeClient) -> None:
+def test_erasing_a_participant_covers_its_own_declarations_only(client: FakeClient) -> None:
     result = run(DECLARANT, "--yes", "--json")
     assert result.exit_code == 0
     assert numbers(client.deleted) == [1, 2, 3, 5]
     assert {each["state"] for each in json.loads(result.output)["attachments"]} == {"deleted"}
 
 
-def test_what_was_done_is_signed_once_and_again_only_when_somebody_asks(client: FakeClient) -> None:
+def test_a_deletion_is_signed_once_and_again_only_for_a_new_request(client: FakeClient) -> None:
     for _ in range(2):
         assert run(UCR, "--yes").exit_code == 0
     (done,) = client.kept
@@ -183,7 +183,7 @@ def test_what_was_done_is_signed_once_and_again_only_when_somebody_asks(client: 
     assert (shown.exit_code, "asked  " in shown.output, "0 open" in shown.output) == (0, True, True)
 
 
-def test_a_request_is_answered_with_a_reason_and_then_waits_no_more(client: FakeClient) -> None:
+def test_refusing_a_request_with_a_reason_closes_it(client: FakeClient) -> None:
     refused = run(UCR, "--refuse", "kept for order 12")
     assert (refused.exit_code, "no request" in refused.output, client.kept) == (1, True, [])
     client.put_erasure(sign_request(KEY, iss="cn-gacc/officer", subject=UCR, authority="kz-kgd", now_s=1).raw)
@@ -197,14 +197,14 @@ def test_a_request_is_answered_with_a_reason_and_then_waits_no_more(client: Fake
     assert "NOT WHAT WAS SIGNED" in run("--requests").output
 
 
-def test_a_gateway_that_shows_what_nobody_signed_is_found_out(client: FakeClient) -> None:
+def test_an_unsigned_erasure_record_from_the_gateway_is_detected(client: FakeClient) -> None:
     assert run(UCR, "--yes").exit_code == 0
     client.kept[0]["erased"] = []
     shown = run("--requests")
     assert (shown.exit_code, "NOT WHAT WAS SIGNED" in shown.output) == (1, True)
 
 
-def test_a_command_that_could_mean_two_things_says_so(client: FakeClient) -> None:
+def test_ambiguous_options_are_a_usage_error(client: FakeClient) -> None:
     for arguments in ((), (UCR, "--list", "--ask", "http://other.invalid"), ("--requests", "--yes")):
         assert run(*arguments).exit_code == 2, arguments
     assert (client.deleted, client.kept) == ([], [])
@@ -214,12 +214,12 @@ def hold(*arguments: str, typed: str = "") -> Result:
     return run(*arguments, typed=typed, command=holding.hold)
 
 
-def test_what_is_held_is_not_erased_until_somebody_lifts_the_hold(client: FakeClient) -> None:
+def test_files_under_a_legal_hold_are_not_erased_until_it_is_lifted(client: FakeClient) -> None:
     assert hold(UCR, "--reason", "order 12").exit_code == 0
     for subject in (UCR, DECLARANT):  # the declarant's files are those of its declarations, too
         refused = run(subject, "--yes")
         assert (refused.exit_code, "order 12" in refused.output, client.deleted) == (1, True, [])
-    assert run(UCR, "--list").exit_code == 1  # it still shows what there is
+    assert run(UCR, "--list").exit_code == 1  # listing still works
     listed = hold("--list")
     assert (listed.exit_code, "order 12" in listed.output, "1 in force" in listed.output) == (0, True, True)
     assert hold(UCR, "--lift", "--reason", "closed", typed="n\n").exit_code == 1
@@ -231,10 +231,10 @@ def test_what_is_held_is_not_erased_until_somebody_lifts_the_hold(client: FakeCl
         ("closed", False, True),
     ]
     assert run(UCR, "--yes").exit_code == 0
-    assert hold(UCR, "--lift", "--reason", "again", "--yes").exit_code == 1  # none stands
+    assert hold(UCR, "--lift", "--reason", "again", "--yes").exit_code == 1  # no hold is in force
 
 
-def test_a_hold_that_says_something_else_than_what_was_signed_is_found_out(client: FakeClient) -> None:
+def test_a_hold_that_differs_from_its_signed_statement_is_detected(client: FakeClient) -> None:
     assert hold(UCR, "--reason", "order 12").exit_code == 0
     client.held[0]["reason"] = "order 13"
     shown = hold("--list")

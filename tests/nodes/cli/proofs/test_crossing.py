@@ -46,7 +46,7 @@ def test_a_certificate_is_made_from_an_archive_and_verifies_on_the_light_install
     assert "9 record" not in verified.stdout
 
 
-def test_what_was_made_is_told_as_json_and_so_is_what_it_says(archive: Path, tmp_path: Path) -> None:
+def test_make_and_verify_print_json(archive: Path, tmp_path: Path) -> None:
     out = tmp_path / "a.crossing"
     made = run("crossing", "make", archive, "--movement", c.MRN, *policy_of(archive), "--out", out, "--json")
     shown = json.loads(made.stdout)
@@ -56,7 +56,7 @@ def test_what_was_made_is_told_as_json_and_so_is_what_it_says(archive: Path, tmp
     assert [seal["state"] for seal in found["seals"]] == ["removed", "removed"]
 
 
-def test_without_declarations_nothing_of_what_they_say_is_in_the_file(archive: Path, tmp_path: Path) -> None:
+def test_without_declarations_none_of_their_content_is_in_the_file(archive: Path, tmp_path: Path) -> None:
     out = tmp_path / "a.crossing"
     arguments = ("--movement", c.MRN, *policy_of(archive), "--out", out, "--without-declarations")
     assert run("crossing", "make", archive, *arguments).exit_code == EXIT_HOLDS
@@ -66,7 +66,7 @@ def test_without_declarations_nothing_of_what_they_say_is_in_the_file(archive: P
     assert f"declarations {c.UCR}" in result.output
 
 
-def test_a_tampered_certificate_ends_with_1_and_names_the_check(archive: Path, tmp_path: Path) -> None:
+def test_a_tampered_certificate_exits_with_1_and_names_the_check(archive: Path, tmp_path: Path) -> None:
     out = tmp_path / "a.crossing"
     run("crossing", "make", archive, "--movement", c.MRN, *policy_of(archive), "--out", out)
     out.chmod(0o600)
@@ -76,7 +76,7 @@ def test_a_tampered_certificate_ends_with_1_and_names_the_check(archive: Path, t
     assert "5 inclusion  fails" in result.output
 
 
-def test_an_archive_that_was_altered_or_is_another_log_s_makes_none(archive: Path, tmp_path: Path) -> None:
+def test_an_altered_archive_or_one_of_another_log_gives_no_certificate(archive: Path, tmp_path: Path) -> None:
     arguments = ("--movement", c.MRN, "--out", tmp_path / "a.crossing")
     bundle = next((archive / "tile" / "entries").rglob("[0-9]*.p/*"))
     whole = bundle.read_bytes()
@@ -104,7 +104,7 @@ def test_an_archive_that_was_altered_or_is_another_log_s_makes_none(archive: Pat
     ],
     ids=["unknown movement", "no mrn", "no archive", "no source", "two sources", "signer", "no gateway"],
 )
-def test_what_cannot_be_made_says_so(
+def test_an_impossible_certificate_gives_an_error(
     archive: Path, source: tuple[str, ...], mrn: str, more: tuple[str, ...], status: int
 ) -> None:
     place = archive.parent
@@ -133,7 +133,7 @@ def test_a_gateway_that_hands_out_the_certificate_of_another_movement_is_refused
     assert "certificate of another movement" in result.output
 
 
-def test_a_certificate_is_printed_if_it_holds_and_not_otherwise(archive: Path, tmp_path: Path) -> None:
+def test_only_a_valid_certificate_is_printed(archive: Path, tmp_path: Path) -> None:
     out = tmp_path / "a.crossing"
     run("crossing", "make", archive, "--movement", c.MRN, *policy_of(archive), "--out", out)
     printed = run("crossing", "pdf", out, *policy_of(archive), "--out", tmp_path / "a.pdf")

@@ -1,4 +1,4 @@
-"""`comity evidence` and `comity verify` on bundles, as people call them."""
+"""`comity evidence`, and `comity verify` on evidence bundles."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def run(*arguments: object) -> Result:
 
 
 @pytest.mark.parametrize("claim", list(Claim), ids=lambda claim: claim.value)
-def test_comity_verify_knows_a_bundle_whatever_it_is_called(folder: Path, claim: Claim) -> None:
+def test_verify_detects_a_bundle_under_any_file_name(folder: Path, claim: Claim) -> None:
     renamed = (folder / f"{claim.value}.evidence").rename(folder / "letter.txt")
     result = CliRunner().invoke(comity, ["verify", str(renamed), "--policy", str(folder / "kz.policy"), "--json"])
     assert result.exit_code == 0, result.output
@@ -50,7 +50,7 @@ def test_comity_verify_knows_a_bundle_whatever_it_is_called(folder: Path, claim:
     assert found["accused"]
 
 
-def test_the_table_of_kinds_knows_what_the_format_says() -> None:
+def test_the_table_of_file_kinds_matches_the_bundle_format() -> None:
     (kind,) = (each for each in KINDS if each.name == "evidence")
     assert (kind.suffix, kind.max_bytes) == (SUFFIX, MAX_EVIDENCE_BYTES)
     for bundle in BUNDLES.values():
@@ -59,7 +59,7 @@ def test_the_table_of_kinds_knows_what_the_format_says() -> None:
         assert kind_of(bundle.encode()) is kind
 
 
-def test_verify_takes_the_policies_of_both_sides_and_says_what_cannot_be_told(folder: Path) -> None:
+def test_verify_accepts_both_sides_policies_and_lists_what_was_not_checked(folder: Path) -> None:
     both = ["--policy", folder / "kz.policy", "--policy", folder / "cn.policy"]
     result = run("verify", folder / "two_roots.evidence", *both)
     assert result.exit_code == 0, result.output
@@ -68,7 +68,7 @@ def test_verify_takes_the_policies_of_both_sides_and_says_what_cannot_be_told(fo
     assert "which of two histories is the right one" in result.output
 
 
-def test_a_bundle_that_does_not_hold_is_status_1(folder: Path) -> None:
+def test_an_invalid_bundle_exits_with_1(folder: Path) -> None:
     damaged = folder / "damaged.evidence"
     damaged.write_bytes(BUNDLES[Claim.TWO_ROOTS].encode()[:-1])
     result = run("verify", folder / "two_roots.evidence", damaged, "--policy", folder / "kz.policy")
@@ -76,7 +76,7 @@ def test_a_bundle_that_does_not_hold_is_status_1(folder: Path) -> None:
     assert "DOES NOT HOLD" in result.output
 
 
-def test_list_says_what_lies_in_a_folder_and_in_the_data_of_a_validator(folder: Path) -> None:
+def test_list_shows_the_bundles_in_a_folder_or_in_a_validators_data(folder: Path) -> None:
     result = run("list", folder)
     assert result.exit_code == 0
     assert len(result.output.splitlines()) == len(Claim)
@@ -89,7 +89,7 @@ def test_list_says_what_lies_in_a_folder_and_in_the_data_of_a_validator(folder: 
 
 
 @pytest.mark.parametrize("claim", list(Claim), ids=lambda claim: claim.value)
-def test_show_says_what_stands_in_a_bundle_and_that_nothing_was_verified(folder: Path, claim: Claim) -> None:
+def test_show_prints_a_bundles_contents_and_that_nothing_was_verified(folder: Path, claim: Claim) -> None:
     result = run("show", folder / f"{claim.value}.evidence")
     assert result.exit_code == 0
     assert claim.sentence in result.output
@@ -140,7 +140,7 @@ def test_the_proofs_that_two_carriers_were_given_become_evidence(folder: Path) -
 
 
 @pytest.mark.parametrize("kind", ["a.status-proof", "a.crossing"])
-def test_the_checkpoint_of_any_proof_can_be_held_against_another(tmp_path: Path, kind: str) -> None:
+def test_the_checkpoint_of_any_proof_can_be_compared_with_another(tmp_path: Path, kind: str) -> None:
     (case,) = (each for each in good() if each.name == kind)
     (tmp_path / kind).write_bytes(case.file)
     (tmp_path / "kz.policy").write_bytes(case.policy)

@@ -1,4 +1,4 @@
-"""`comity governance` on the command line: what is misuse, what is refused before it is signed, what is not there."""
+"""`comity governance`: usage errors, refusals before signing, and unavailable gateways."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def run(*arguments: str) -> Result:
     return CliRunner().invoke(comity, ["governance", *arguments])
 
 
-def test_what_could_never_be_signed_is_misuse_and_says_what_is_expected(signer: list[str], tmp_path: Path) -> None:
+def test_invalid_options_are_a_usage_error_that_names_what_is_expected(signer: list[str], tmp_path: Path) -> None:
     propose = ["propose", PROPOSAL, *signer, "--title", "t"]
     changes = tmp_path / "changes.json"
     changes.write_text('{"parameter": 1}')
@@ -66,13 +66,13 @@ def test_a_payload_that_its_schema_refuses_is_not_sent(signer: list[str], tmp_pa
 @pytest.mark.parametrize(
     "changes", ["[1]", '["membership"]', '[{"membership": "voters.change"}]', '[{"membership": {}}]']
 )
-def test_changes_that_are_none_are_refused_by_their_schema(signer: list[str], tmp_path: Path, changes: str) -> None:
+def test_malformed_changes_are_refused_by_their_schema(signer: list[str], tmp_path: Path, changes: str) -> None:
     (tmp_path / "changes.json").write_text(changes)
     result = run("propose", PROPOSAL, *signer, "--title", "t", "--changes", str(tmp_path / "changes.json"))
     assert (result.exit_code, "changes[0]" in result.output) == (EXIT_MISUSE, True), result.output
 
 
-def test_a_gateway_that_is_not_there_is_unavailable(signer: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_unreachable_gateway_exits_as_unavailable(signer: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comity.api.client.exchange.RETRY_MAX_S", 0.0)
     assert run("approve", PROPOSAL, *signer).exit_code == EXIT_UNAVAILABLE
 
@@ -95,7 +95,7 @@ REMOVAL = [{"membership": {"change": "remove cn-gacc-1"}}]
 
 
 class Shown:
-    """A gateway that shows one proposal, and whose program lacks what it brings."""
+    """A mock gateway with one proposal, whose release lacks the proposed contract."""
 
     def __init__(self, raw: bytes, changes: list[dict[str, Any]], **shown: Any) -> None:
         self._raw = raw
@@ -146,7 +146,7 @@ def show(monkeypatch: pytest.MonkeyPatch, shown: Shown) -> None:
     monkeypatch.setattr(commands, "open_client", lambda *_: shown)
 
 
-def test_nothing_is_approved_that_was_not_read_nor_what_the_own_program_lacks(
+def test_approve_refuses_an_unreviewed_proposal_or_a_contract_that_the_release_lacks(
     signer: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     show(monkeypatch, Shown(proposing(LACKING), LACKING))
@@ -159,10 +159,10 @@ def test_nothing_is_approved_that_was_not_read_nor_what_the_own_program_lacks(
     )
 
 
-def test_a_validator_is_not_proposed_as_a_further_cosigner(
+def test_a_validator_is_not_proposed_as_an_extra_cosigner(
     signer: list[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    """Its one signature would stand for two; the policy would leave it out, and nobody would know."""
+    """Its one signature would count twice, so the policy would silently omit it."""
     register = Register.of_genesis(genesis())
     member = register.of(Role.VOTER)[0]
     shown = Shown(proposing(LACKING), LACKING)
@@ -180,7 +180,7 @@ def test_a_validator_is_not_proposed_as_a_further_cosigner(
 
 
 @pytest.mark.parametrize("encoding", ["utf-16", "cp1251"])
-def test_lines_of_further_cosigners_may_be_saved_by_any_editor(
+def test_the_file_of_extra_cosigners_may_be_saved_by_any_editor(
     signer: list[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path, encoding: str
 ) -> None:
     shown = Shown(proposing(LACKING), LACKING)
@@ -255,7 +255,7 @@ WIDEST = [{"parameter": {"name": "corridor_m", "from": 2_000, "to": 100_000}}]
         "by nobody",
     ],
 )
-def test_a_gateway_that_shows_something_else_than_was_proposed_gets_nothing_signed(
+def test_nothing_is_signed_if_the_gateway_shows_a_different_proposal(
     signer: list[str], monkeypatch: pytest.MonkeyPatch, shown: Shown, different: str
 ) -> None:
     def refuse(*_: object) -> None:
@@ -278,7 +278,7 @@ def test_what_was_proposed_is_shown_as_it_was_proposed(signer: list[str], monkey
 
 
 @pytest.mark.parametrize("state", ["open", "withdrawn", "rejected", "lapsed", "superseded"])
-def test_no_change_of_the_membership_is_written_of_what_not_all_stand_by(
+def test_no_membership_change_is_written_without_every_approval(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, state: str
 ) -> None:
     show(monkeypatch, Shown(proposing(REMOVAL), REMOVAL, state=state))
@@ -309,10 +309,10 @@ def test_a_proposal_that_its_proposer_has_not_signed_is_not_approved(
     assert (result.exit_code, said in result.output) == (EXIT_DOES_NOT_HOLD, True), result.output
 
 
-def test_whoever_brings_the_proposer_s_key_believes_no_gateway_about_it(
+def test_with_signed_by_the_gateways_key_of_the_proposer_is_ignored(
     signer: list[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    """A gateway that has made a key of its own shows that as the proposer's."""
+    """A dishonest gateway presents its own key as the proposer's."""
     (tmp_path / "proposer.pub").write_bytes(PROPOSER.public.cose_key)
     shown = Shown(proposing(WIDER, key=STRANGER), WIDER)
     key = STRANGER.public
@@ -358,7 +358,7 @@ def test_an_approval_is_signed_ahead_and_the_two_together_make_the_decision(tmp_
     ],
     ids=["forged", "of somebody else", "no proposal", "no statement", "no changes"],
 )
-def test_nothing_is_approved_ahead_that_is_no_signed_proposal(
+def test_approve_ahead_refuses_anything_but_a_signed_proposal(
     tmp_path: Path, deputy: list[str], raw: bytes, said: str
 ) -> None:
     (tmp_path / "proposal.cose").write_bytes(raw)
@@ -367,7 +367,7 @@ def test_nothing_is_approved_ahead_that_is_no_signed_proposal(
     assert not (tmp_path / "approval.cose").exists()
 
 
-def test_by_when_the_other_side_has_to_decide_is_a_date(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_deadline_of_an_open_proposal_is_shown_as_a_date(monkeypatch: pytest.MonkeyPatch) -> None:
     shown = Shown(proposing(LACKING), LACKING, lapses_ms=1_798_914_861_000)
     monkeypatch.setattr("comity.nodes.cli.registrar.governance.open_client", lambda *_: shown)
     assert (
@@ -375,6 +375,6 @@ def test_by_when_the_other_side_has_to_decide_is_a_date(monkeypatch: pytest.Monk
     )
 
 
-def test_a_proposal_that_is_no_longer_open_is_told_without_the_time_at_which_it_would_lapse() -> None:
+def test_a_closed_proposal_is_shown_without_a_deadline() -> None:
     record = {"id": "kz/1", "title": "a road", "state": "approved", "effect_height": 9, "reason": "", "lapses_ms": None}
     assert _summary_line(record) == "kz/1: a road: approved: takes effect at height 9"

@@ -1,4 +1,4 @@
-"""`comity membership check`, `policy` and `submit --wait`: what they say and the status that they end with."""
+"""`comity membership check`, `policy` and `submit --wait`: their output and exit status."""
 
 from __future__ import annotations
 
@@ -93,7 +93,7 @@ def check(office: Office, data: bytes, changes: Path, *more: str) -> Result:
 # --- check -----------------------------------------------------------------------------------------------------------
 
 
-def test_a_change_that_both_have_signed_may_be_handed_in(office: Office) -> None:
+def test_a_change_that_both_have_signed_can_be_submitted(office: Office) -> None:
     result = check(office, office.note(office.register.change([office.add]), *office.keys), office.chain(), "--json")
     report = json.loads(result.output)
     assert (result.exit_code, report["holds"], report["missing"]) == (EXIT_HOLDS, True, [])
@@ -112,7 +112,7 @@ def test_a_change_that_somebody_has_not_signed_names_who_is_missing(office: Offi
     assert "holds: you can submit it" not in result.output
 
 
-def test_a_change_that_brings_a_leaving_key_back_is_neither_signed_nor_said_to_hold(office: Office) -> None:
+def test_a_change_that_reuses_a_removed_key_is_neither_signed_nor_valid(office: Office) -> None:
     present, leaving = office.register, office.register.members["kz-kgd-2"]
     back = newcomer(
         "kz-kgd-9", "kz-kgd", "h:1", format_vkey(VerifierKey("kz-kgd-9", COSIGNATURE_V1, leaving.cosigner_key))
@@ -129,7 +129,7 @@ def test_a_change_that_brings_a_leaving_key_back_is_neither_signed_nor_said_to_h
     assert file.read_bytes() == change.text().encode()
 
 
-def test_a_change_that_was_made_already_does_not_hold_any_more(office: Office) -> None:
+def test_a_change_that_was_already_applied_is_invalid(office: Office) -> None:
     note = office.note(office.register.change([office.add]), *office.keys)
     result = check(office, note, office.chain(office.add), "--json")
     report = json.loads(result.output)
@@ -145,7 +145,7 @@ def test_a_change_with_an_altered_line_is_signed_by_nobody(office: Office) -> No
     assert "holds: you can submit it" not in result.output
 
 
-def test_changes_so_far_that_do_not_hold_are_not_built_on(office: Office) -> None:
+def test_invalid_earlier_changes_are_refused(office: Office) -> None:
     note = office.note(office.register.change([office.add]), *office.keys)
     one_side = office.file("one.notes", office.note(office.register.change([office.add]), "kz-kgd"))
     result = check(office, note, one_side)
@@ -154,7 +154,7 @@ def test_changes_so_far_that_do_not_hold_are_not_built_on(office: Office) -> Non
     assert "cn-gacc" in result.output
 
 
-def test_a_check_needs_to_know_where_the_present_membership_comes_from(office: Office) -> None:
+def test_check_needs_a_source_for_the_current_membership(office: Office) -> None:
     file = office.file("b.change", office.note(office.register.change([office.add]), *office.keys))
     result = run("check", file, "--genesis", office.genesis_path)
     assert (result.exit_code, "expected one of --gateway and --changes" in result.output) == (EXIT_MISUSE, True)
@@ -169,14 +169,14 @@ def policy(office: Office, changes: Path, authority: str = "kz-kgd", *more: str 
     return run("policy", "--genesis", office.genesis_path, "--changes", changes, "--authority", authority, *more)
 
 
-def test_the_policy_of_nothing_changed_is_the_one_that_was_handed_out_first(office: Office) -> None:
+def test_without_changes_the_policy_equals_the_initial_one(office: Office) -> None:
     for authority in office.network.authorities:
         result = policy(office, office.chain(), authority.name)
         assert result.exit_code == EXIT_HOLDS
         assert parse_policy(result.output.encode()) == parse_policy(authority.policy.read_bytes())
 
 
-def test_the_policy_names_present_voters_neither_observers_nor_who_left(office: Office) -> None:
+def test_the_policy_names_only_current_voters(office: Office) -> None:
     promoted, removed = Step(Verb.PROMOTE, "kz-kgd-3"), Step(Verb.REMOVE, "kz-kgd-2")
 
     def names(*steps: Step) -> set[str]:
@@ -213,7 +213,7 @@ def test_a_policy_with_a_log_key_that_was_replaced_is_not_written(
     assert out.exists() != replaced
 
 
-def test_the_policy_of_nobody_is_misuse_and_writes_nothing(office: Office) -> None:
+def test_the_policy_of_an_unknown_authority_is_a_usage_error_and_writes_nothing(office: Office) -> None:
     out = office.directory / "nobody.policy"
     result = policy(office, office.chain(), "fr-dgddi", "--out", out)
     assert (result.exit_code, out.exists()) == (EXIT_MISUSE, False)
@@ -226,7 +226,7 @@ Answer = tuple[int, dict[str, object]]
 
 
 class Gateway:
-    """Answers what it was told to, one after the other, the last one for ever; None: hangs up without a word."""
+    """Returns the scripted responses in order and repeats the last. None closes the connection."""
 
     def __init__(self) -> None:
         gateway = self
@@ -249,7 +249,7 @@ class Gateway:
                 self.wfile.write(body)
 
             def log_message(self, format: str, *args: object) -> None:
-                """Nothing: the tests look at what was taken."""
+                """Log nothing: the tests inspect the received requests."""
 
         self.server = HTTPServer(("127.0.0.1", 0), Handler)
         self.url = f"http://127.0.0.1:{self.server.server_port}"
@@ -291,35 +291,35 @@ def submit(office: Office, gateway: Gateway, *more: str) -> tuple[Result, bytes]
         PROPOSED,
     ],
 )
-def test_what_will_pass_is_waited_for_with_the_same_bytes(office: Office, gateway: Gateway, passing: Answer) -> None:
+def test_a_temporary_refusal_is_retried_with_the_same_bytes(office: Office, gateway: Gateway, passing: Answer) -> None:
     gateway.answers = [passing, passing, COMMITTED]
     result, note = submit(office, gateway, "--wait", "600")
     assert (result.exit_code, result.output) == (EXIT_HOLDS, "change 1 is committed\n")
     assert gateway.taken == [note] * 3
 
 
-def test_a_gateway_that_is_away_for_a_moment_is_waited_for(office: Office, gateway: Gateway) -> None:
+def test_a_briefly_unreachable_gateway_is_retried(office: Office, gateway: Gateway) -> None:
     gateway.answers = [None] * 3 + [UNREACHABLE] * 3 + [COMMITTED]
     result, note = submit(office, gateway, "--wait", "600")
     assert (result.exit_code, result.output) == (EXIT_HOLDS, "change 1 is committed\n")
     assert gateway.taken == [note] * 7
 
 
-def test_a_gateway_that_is_away_is_told_at_once_where_nobody_wants_to_wait(office: Office, gateway: Gateway) -> None:
+def test_without_wait_an_unreachable_gateway_is_reported_at_once(office: Office, gateway: Gateway) -> None:
     gateway.answers = [UNREACHABLE]
     result, _ = submit(office, gateway)
     assert result.exit_code == EXIT_UNAVAILABLE
     assert "validators_unreachable" in result.output
 
 
-def test_what_will_not_pass_is_asked_once_however_long_one_would_wait(office: Office, gateway: Gateway) -> None:
+def test_a_permanent_refusal_is_not_retried(office: Office, gateway: Gateway) -> None:
     gateway.answers = [refusal("authority_without_voter: kz-kgd would have none")]
     result, _ = submit(office, gateway, "--wait", "600")
     assert (result.exit_code, len(gateway.taken)) == (EXIT_DOES_NOT_HOLD, 1)
     assert "error: refused: authority_without_voter: kz-kgd would have none" in result.output
 
 
-def test_without_wait_one_is_told_at_once_what_to_ask_again(office: Office, gateway: Gateway) -> None:
+def test_without_wait_a_temporary_refusal_is_reported_at_once(office: Office, gateway: Gateway) -> None:
     gateway.answers = [PROPOSED]
     result, _ = submit(office, gateway, "--json")
     assert (result.exit_code, len(gateway.taken)) == (EXIT_UNAVAILABLE, 1)
@@ -329,11 +329,11 @@ def test_without_wait_one_is_told_at_once_what_to_ask_again(office: Office, gate
     assert (result.exit_code, len(gateway.taken)) == (EXIT_DOES_NOT_HOLD, 2)
 
 
-def test_a_file_that_is_no_change_is_not_handed_in(office: Office, gateway: Gateway) -> None:
+def test_a_file_that_is_not_a_change_is_not_submitted(office: Office, gateway: Gateway) -> None:
     result = run("submit", office.file("d.change", b"add kz-kgd-3\n"), "--gateway", gateway.url, "--wait", "600")
     assert (result.exit_code, gateway.taken) == (EXIT_MISUSE, [])
 
 
-def test_whatever_the_order_drops_a_change_for_is_waited_for() -> None:
+def test_every_reason_for_which_raft_drops_a_change_is_retried() -> None:
     of_others = {"uncommitted_limit", "too_many_reads", "leader_changed", "no_answer"}  # of statements and of reads
     assert {reason.value for reason in DropReason} - of_others <= set(command.PASSING)

@@ -1,4 +1,4 @@
-"""What `comity governance propose` makes of its options."""
+"""How `comity governance propose` converts its options into changes."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from comity.nodes.cli.registrar.proposed_changes import _legal_basis_changes
     ("asked", "change"),
     [
         ("Smart Customs ;\uff14;2026-01-01", {"article": "4", "from": "2025-07-01", "to": "2026-01-01"}),
-        ("Smart Customs;\uff15;", {"article": "\uff15", "from": "2024-01-01"}),  # as an earlier version took it
+        ("Smart Customs;\uff15;", {"article": "\uff15", "from": "2024-01-01"}),  # as an earlier version accepted it
         ("Smart\u00a0Customs;6;2026-01-01", {"article": "6", "to": "2026-01-01"}),
     ],
 )
-def test_a_legal_basis_is_proposed_in_its_usual_spelling(asked: str, change: dict[str, str]) -> None:
+def test_a_legal_basis_is_proposed_in_canonical_form(asked: str, change: dict[str, str]) -> None:
     register = [
         {"agreement": "Smart Customs", "article": "4", "effective": "2025-07-01"},
         {"agreement": "Smart Customs", "article": "\uff15", "effective": "2024-01-01"},

@@ -1,4 +1,4 @@
-"""`comity certificate`, and every other command that makes a certificate: none is made that nobody can use."""
+"""No command creates a TLS certificate that cannot be used."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def authority(tmp_path: Path) -> Path:
     return tmp_path / "authority"
 
 
-def test_a_certificate_is_for_names_and_addresses_and_for_no_url(authority: Path, tmp_path: Path) -> None:
+def test_a_certificate_accepts_names_and_addresses_but_not_urls(authority: Path, tmp_path: Path) -> None:
     node = ("certificate", "node", tmp_path / "node", "--name", "kz-kgd-gateway-1", "--ca", authority)
     for place in PLACES:
         refused = run(*node, "--address", place)
@@ -36,13 +36,13 @@ def test_a_certificate_is_for_names_and_addresses_and_for_no_url(authority: Path
     assert run(*node, *(word for each in good for word in ("--address", each))).exit_code == EXIT_HOLDS
 
 
-def test_a_name_that_no_certificate_holds_is_misuse(tmp_path: Path) -> None:
+def test_a_name_that_a_certificate_cannot_contain_is_a_usage_error(tmp_path: Path) -> None:
     refused = run("certificate", "ca", tmp_path / "ca", "--authority", "k" * 65, "--country", "KZ")
     assert (refused.exit_code, "--authority: " in refused.output) == (EXIT_MISUSE, True), refused.output
     assert not (tmp_path / "ca").exists()
 
 
-def test_no_gateway_is_made_at_a_place_that_its_certificate_cannot_name(tmp_path: Path) -> None:
+def test_no_gateway_is_created_at_a_host_that_its_certificate_cannot_name(tmp_path: Path) -> None:
     part = ("network", "part", tmp_path / "kz-kgd", "--authority", "kz-kgd:KZ", "--validator", "203.0.113.11:7000")
     init = ("network", "init", tmp_path / "border", "--validators", "1", "--base-port", "7000")
     for place in PLACES[:1] + PLACES[2:3]:

@@ -40,7 +40,7 @@ def read_out(root: Path, name: str) -> str:
     return str(json.loads(agree(root, name, "--json").stdout)["read_out"])
 
 
-def test_both_sides_see_the_same_and_hear_it_before_anything_is_written(exchanged: Path) -> None:
+def test_both_sides_see_the_same_network_and_compare_fingerprints_before_anything_is_written(exchanged: Path) -> None:
     before = tree(exchanged)
     shown = {name: agree(exchanged, name).output for name in ("kz-kgd", "cn-gacc")}
     summaries = {text.replace(" (this side)", "").partition("\nread to the other side:")[0] for text in shown.values()}
@@ -57,7 +57,7 @@ def test_both_sides_see_the_same_and_hear_it_before_anything_is_written(exchange
         assert f"comity validator run --config {exchanged / name / 'validators' / f'{name}-1'}" in made.output
 
 
-def test_it_may_be_asked_as_json_and_says_what_was_made(exchanged: Path) -> None:
+def test_agree_prints_the_created_network_as_json(exchanged: Path) -> None:
     found = json.loads(agree(exchanged, "kz-kgd", "--json").stdout)
     assert (found["origin"], found["majority"], found["made"]) == (ORIGIN, True, None)
     assert [each["name"] for each in found["authorities"]] == ["cn-gacc", "kz-kgd"]
@@ -76,7 +76,7 @@ def test_the_gateways_are_set_up_to_copy_from_the_other_side(exchanged: Path) ->
     assert config.copying.key.public.kid.hex() in made.output
 
 
-def test_wrong_digits_end_with_1_and_what_cannot_be_digits_with_2(exchanged: Path) -> None:
+def test_a_wrong_fingerprint_exits_with_1_and_a_malformed_one_with_2(exchanged: Path) -> None:
     before = tree(exchanged)
     for heard, status in ((read_out(exchanged, "kz-kgd"), 1), ("0" * 30, 1), ("12345", 2), ("\x1b[2J", 2)):
         result = agree(exchanged, "kz-kgd", "--fingerprint", heard)
@@ -85,7 +85,7 @@ def test_wrong_digits_end_with_1_and_what_cannot_be_digits_with_2(exchanged: Pat
     assert tree(exchanged) == before
 
 
-def test_a_file_that_does_not_hold_is_named(exchanged: Path) -> None:
+def test_an_invalid_file_is_named(exchanged: Path) -> None:
     part = exchanged / "cn-gacc.part"
     kept = part.read_bytes()
     for data, status, says in (
@@ -107,7 +107,7 @@ def test_a_file_that_does_not_hold_is_named(exchanged: Path) -> None:
     ("codec", "line_end", "says"),
     [("utf-8", "\r\n", "Windows"), ("utf-8-sig", "\n", "byte order mark"), ("utf-16", "\n", "UTF-16")],
 )
-def test_a_file_that_a_mail_program_has_changed_is_said_to_be_that(
+def test_a_file_changed_by_a_mail_program_is_diagnosed(
     exchanged: Path, name: str, codec: str, line_end: str, says: str
 ) -> None:
     path = exchanged / name
@@ -121,7 +121,7 @@ def test_a_file_that_a_mail_program_has_changed_is_said_to_be_that(
 
 
 @pytest.mark.parametrize("name", ["border.terms", "cn-gacc.part"])
-def test_blanks_and_ends_that_a_mail_program_has_changed_are_said_to_be_that(exchanged: Path, name: str) -> None:
+def test_whitespace_changed_by_a_mail_program_is_diagnosed(exchanged: Path, name: str) -> None:
     path = exchanged / name
     data = path.read_bytes()
     added, missing = "blanks or empty lines that were not there", "the end of its last line is missing"
@@ -142,7 +142,7 @@ def test_terms_are_needed_once(exchanged: Path) -> None:
     without = run("network", "agree", exchanged / "kz-kgd", part)
     assert without.exit_code == EXIT_MISUSE
     assert "expected the terms" in without.output
-    # The own part among the files, and files twice, change nothing.
+    # Giving one's own part, or a file twice, changes nothing.
     twice = run("network", "agree", exchanged / "kz-kgd", part, terms, exchanged / "kz-kgd.part", terms)
     assert twice.output.partition("\nand with")[0] == agree(exchanged, "kz-kgd").output.partition("\nand with")[0]
     (exchanged / "other.terms").write_text(terms.read_text().replace("majority", "any"))
@@ -151,7 +151,7 @@ def test_terms_are_needed_once(exchanged: Path) -> None:
     assert "two different terms" in other.output
 
 
-def test_the_name_of_a_log_that_turns_writing_around_is_spelled_out(exchanged: Path) -> None:
+def test_text_direction_marks_in_a_logs_name_are_escaped(exchanged: Path) -> None:
     terms = exchanged / "border.terms"
     terms.write_text(terms.read_text().replace("bakhty", "b\u202ekhty"))
     shown = agree(exchanged, "kz-kgd")
@@ -173,7 +173,7 @@ def test_the_name_of_a_log_that_turns_writing_around_is_spelled_out(exchanged: P
         ("terms", "new", "--origin", "a", "--parameter=mass_tolerance_g=1", "--parameter=mass_tolerance_g=2"),
     ],
 )
-def test_what_was_mistyped_makes_nothing(
+def test_mistyped_options_create_nothing(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, arguments: tuple[str, ...]
 ) -> None:
     monkeypatch.chdir(tmp_path)

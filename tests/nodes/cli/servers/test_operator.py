@@ -1,4 +1,4 @@
-"""`comity validator further-key --lines`: the file from which both authorities learn of the key."""
+"""`comity validator further-key --lines` writes the file that both authorities use to agree on the key."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from tests.ledger.kazakh_keys import PASSWORD, kazakh_pkcs12
 from tests.nodes.cli_support import run
 
 
-def test_the_line_of_a_further_key_is_not_lost_and_stands_alone(tmp_path: Path) -> None:
+def test_the_witness_line_is_appended_on_a_line_of_its_own(tmp_path: Path) -> None:
     assert run("network", "init", tmp_path / "border", "--validators", "1").exit_code == EXIT_HOLDS
     config = tmp_path / "border/validators/kz-kgd-1/validator.toml"
     make = ("validator", "further-key", config, "--alg")
@@ -22,7 +22,7 @@ def test_the_line_of_a_further_key_is_not_lost_and_stands_alone(tmp_path: Path) 
     assert (nowhere.exit_code, "none: there is no such folder" in nowhere.output) == (EXIT_MISUSE, True), nowhere.output
     assert not config.with_name("sm2.key").exists()
     lines = tmp_path / "by-law.lines"
-    lines.write_text("# agreed in Baketu")  # as an editor leaves it: without an end of the line
+    lines.write_text("# agreed in Baketu")  # as some editors save it: without a final line ending
     assert run(*make, "sm2", "--lines", lines).exit_code == EXIT_HOLDS
     assert run(*make, "gost", "--lines", lines).exit_code == EXIT_HOLDS
     assert [each.name for each in parse_agreed(agreed_lines(lines.read_bytes()) or "").witnesses] == [
@@ -31,7 +31,7 @@ def test_the_line_of_a_further_key_is_not_lost_and_stands_alone(tmp_path: Path) 
     ]
 
 
-def test_a_line_that_the_disk_does_not_take_is_shown_as_its_key_is_made_only_once(tmp_path: Path) -> None:
+def test_the_witness_line_is_printed_if_it_cannot_be_written(tmp_path: Path) -> None:
     assert run("network", "init", tmp_path / "border", "--validators", "1").exit_code == EXIT_HOLDS
     config = tmp_path / "border/validators/kz-kgd-1/validator.toml"
     full = run("validator", "further-key", config, "--alg", "sm2", "--lines", "/dev/full")
@@ -40,7 +40,7 @@ def test_a_line_that_the_disk_does_not_take_is_shown_as_its_key_is_made_only_onc
     assert config.with_name("sm2.key").exists()
 
 
-def test_a_further_key_is_taken_from_a_pkcs12_file_and_a_missing_library_is_named(tmp_path: Path, monkeypatch) -> None:
+def test_an_extra_key_is_imported_from_pkcs12_and_a_missing_library_is_named(tmp_path: Path, monkeypatch) -> None:
     assert run("network", "init", tmp_path / "border", "--validators", "1").exit_code == EXIT_HOLDS
     folder, secret = tmp_path / "border/validators/kz-kgd-1", bytes(range(1, 65))
     (tmp_path / "a.p12").write_bytes(kazakh_pkcs12(secret))
