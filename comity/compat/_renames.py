@@ -856,6 +856,21 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     "ledger.store.sequential_reader": {
         "InOrder": "SequentialReader",
     },
+    "nodes.cli.participant": {
+        "F": "nodes.cli.connection:F",
+        "HEX_FIELD": "nodes.cli.payload_files:HEX_FIELD",
+        "Key": "nodes.cli.keys:Key",
+        "LARGE": "nodes.cli.connection:LARGE_GOODS_CHARS",
+        "PRIVATE_FILE_MODE": "ledger.atomic_files:PRIVATE_FILE_MODE",
+        "checkpoint_for": "nodes.cli.connection:checkpoint_for",
+        "connect": "nodes.cli.connection:connect",
+        "json_payload": "nodes.cli.payload_files:json_payload",
+        "keys": "nodes.cli.keys:keys",
+        "keys_new": "nodes.cli.keys:keys_new",
+        "keys_show": "nodes.cli.keys:keys_show",
+        "payload_from_json": "nodes.cli.payload_files:payload_from_json",
+        "read_pem": "nodes.cli.keys:read_pem",
+    },
     "nodes.config": {
         "FurtherEntry": "ExtraCosignatureSettings",
     },

@@ -11,9 +11,9 @@ from comity.api.tokens import JOSE_NAMES, TOKEN_LIFETIME_MAX_S, sign_token
 from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.statement import is_participant_id
 from comity.nodes.cli._ledger import ledger_at
+from comity.nodes.cli.connection import gateway_option, open_client
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import stop
-from comity.nodes.cli.participant import gateway_option, open_client
 from comity.nodes.exit_status import EXIT_MISUSE
 
 

@@ -1,231 +1,42 @@
-"""The commands of those who sign and ask: `sign`, `enrol`, `submit`, `proof` and `status`.
-
-Other commands take from here how to connect to a gateway (`open_client`), and how to sign (`signed_statement`).
-"""
+"""The basic commands of a participant: `sign`, `enrol`, `submit`, `proof` and `status`."""
 
 from __future__ import annotations
 
-import difflib
 import json
-import secrets
 import sys
-import time
-from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Iterator
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import Any
 
 import click
 
 from comity.ledger import cbor
-from comity.ledger.algorithms import PrivateKey
-from comity.ledger.atomic_files import PRIVATE_FILE_MODE as PRIVATE_FILE_MODE  # it stood here before
 from comity.ledger.atomic_files import PUBLIC_FILE_MODE
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.parsing.codes import hash_digits
-from comity.ledger.statement import CTI_BYTES, Statement, parse_statement, parse_statement_sequence, sign_statement
+from comity.ledger.statement import parse_statement, parse_statement_sequence
 from comity.ledger.time_format import DAY, time_text
-from comity.nodes.cli._ledger import command_parameter, held_ledger, ledger_at, ledger_option, signing_ledger
-from comity.nodes.cli.gateway_errors import is_of_a_proxy, whom_to_believe
+from comity.nodes.cli._ledger import ledger_option
+from comity.nodes.cli.connection import (
+    gateway_option,
+    open_client,
+    rejection_advice,
+    show_receipt,
+    signed_statement,
+    signer_options,
+)
+from comity.nodes.cli.gateway_errors import is_of_a_proxy
 from comity.nodes.cli.keys import KEY, private_key, read_public_key, write_new, write_together
-from comity.nodes.cli.keys import keys as keys  # these four stood here before
-from comity.nodes.cli.keys import keys_new as keys_new
-from comity.nodes.cli.keys import keys_show as keys_show
-from comity.nodes.cli.keys import read_pem as read_pem
-from comity.nodes.cli.offline import STATEMENT_SUFFIX, other_unit, progress_bar, read_policy
-from comity.nodes.cli.offline import stop as stop
-from comity.nodes.cli.payload_files import HEX_FIELD as HEX_FIELD  # these four stood here before
-from comity.nodes.cli.payload_files import json_payload as json_payload
-from comity.nodes.cli.payload_files import payload_from_json as payload_from_json
-from comity.nodes.cli.payload_files import payload_of_file, place_in
+from comity.nodes.cli.offline import STATEMENT_SUFFIX, other_unit, progress_bar, read_policy, stop
+from comity.nodes.cli.payload_files import payload_of_file
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
 from comity.nodes.shell_commands import command
 from comity.nodes.terminal import unfiltered
 
-if TYPE_CHECKING:
-    from comity.api.client.http import Client
-    from comity.contracts.kernel.schema import PayloadError
-
 # Twice a gateway's limit for one request. Longer files are sent in several requests.
 MAX_STATEMENTS_A_FILE = 100_000
 MAX_SEQUENCE_FILE_BYTES = 512 * 1024 * 1024
-# If the goods take more characters than this, they are the likely reason that a statement is too large.
-LARGE = 4_096
-
-F = TypeVar("F", bound=Callable[..., Any])
-Key = TypeVar("Key")
-
-
-def gateway_option(required: bool = True) -> Callable[[F], F]:
-    """Add `--gateway`, and `--ledger` for the ledger that it must serve."""
-    gateway = click.option(
-        "--gateway", required=required, metavar="URL", help="Address of a gateway, such as http://127.0.0.1:8080."
-    )
-    return lambda command: gateway(ledger_option(command))
-
-
-def signer_options(command: F) -> F:
-    """Add `--as` and `--key`, which identify the caller to a gateway."""
-    for option in (
-        click.option(
-            "--as",
-            "participant_id",
-            metavar="ID",
-            help="Your participant id. Needed for everything that is not public.",
-        ),
-        click.option("--key", type=KEY, help="Private key of the participant that --as names."),
-    ):
-        command = option(command)
-    return command
-
-
-@contextmanager
-def connect(url: str, participant_id: str | None = None, key: KeyPlace | None = None) -> Iterator[Client]:
-    """Yield a gateway client, authenticated if a participant and key are given. Raises the client's errors."""
-    from comity.api.client import http
-
-    if (participant_id is None) != (key is None):
-        stop("--as and --key must be given together", EXIT_MISUSE)
-    if not url.startswith(("http://", "https://")):
-        stop(f"--gateway: expected a URL that begins with http:// or https://, got {url!r}", EXIT_MISUSE)
-    retry = http.Retry(attempts=3, total_pause_s=10.0)
-    private = None if key is None else private_key(key)
-    signer = None
-    if private is not None or held_ledger() is not None:
-        with http.Client(url, retry=retry) as plain:
-            status = plain.status()
-        ledger = ledger_at(url, status)
-        if private is not None and participant_id is not None:
-            # Gateways of older releases accept only tokens that name no authority.
-            authority = status["authority"] if "token_audience" in status else None
-            signer = http.TokenSigner(
-                private, participant=participant_id, origin=status["origin"], authority=authority, genesis_sha256=ledger
-            )
-    with http.Client(url, signer=signer, retry=retry) as client:
-        yield client
-
-
-def checkpoint_for(client: Client, policy: bytes) -> bytes:
-    """Fetch the gateway's newest checkpoint for this policy, with extra cosignatures if the policy requires them.
-
-    Raises LedgerError if the checkpoint is invalid for any reason but a missing quorum, and the client's errors.
-    """
-    from comity.ledger.errors import Untrue
-    from comity.ledger.tlog.policy import parse_policy, verify_checkpoint
-
-    note = client.checkpoint()
-    try:
-        verify_checkpoint(note, parse_policy(policy))
-    except Untrue as error:
-        if error.code != "quorum_not_met":
-            raise
-        return _further_checkpoint(client, note)
-    return note
-
-
-def _further_checkpoint(client: Client, note: bytes) -> bytes:
-    """Fetch the newest checkpoint with extra cosignatures, or return `note` if the gateway has none."""
-    from comity.api.client import http
-
-    try:
-        return client.checkpoint(further=True)
-    except http.NotFound:
-        return note
-
-
-@contextmanager
-def open_client(url: str, participant_id: str | None = None, key: KeyPlace | None = None) -> Iterator[Client]:
-    """Yield a gateway client like `connect`, but turn its errors into a message and an exit status."""
-    from comity.api.client import http
-
-    try:
-        with connect(url, participant_id, key) as client:
-            yield client
-    except (http.Unreachable, http.Unavailable, http.Overloaded) as error:
-        stop(f"{url}: {error}{whom_to_believe(error)}", EXIT_UNAVAILABLE)
-    except http.NotCopied as error:
-        stop(f"{url}: {error}; try again later", EXIT_UNAVAILABLE)
-    except http.NotFinal as error:
-        stop(f"{error}; try again, or wait with --wait", EXIT_UNAVAILABLE)
-    except http.ProblemError as error:
-        foreign = is_of_a_proxy(error)
-        do = _advice(error).get("do")
-        text = error.detail if foreign else f"{error}{'. ' + do if do else ''}"
-        stop(f"{url}: {text}", EXIT_UNAVAILABLE if foreign else EXIT_DOES_NOT_HOLD)
-    except http.ClientError as error:
-        stop(f"{url}: {error}", EXIT_DOES_NOT_HOLD)
-
-
-# ---- sign, enrol, submit
-
-
-def command_ledger(client: Client | None = None) -> bytes | None:
-    """Return the ledger that the running command signs for: the user's, else that of `client` or of `--gateway`."""
-    return signing_ledger(_gateway_status if client is None else client.status)
-
-
-def _gateway_status() -> dict[str, Any] | None:
-    url = command_parameter("gateway")
-    if not isinstance(url, str):
-        return None
-    from comity.api.client.http import ClientError
-
-    with open_client(url) as client:
-        try:
-            return client.status()
-        except ClientError:
-            if command_parameter("out") is None:
-                raise
-            return None  # the statement is also saved for later, so the command works while the gateway is offline
-
-
-def signed_statement(
-    key: PrivateKey,
-    kind: str,
-    iss: str,
-    sub: str,
-    payload: dict[str | int, cbor.Value],
-    source: Path | None = None,
-    client: Client | None = None,
-) -> Statement:
-    """Check a payload and sign it, bound to the ledger of the running command (`command_ledger`).
-
-    `source` is the payload's file, which an error message then names.
-    """
-    from comity.contracts.kernel.schema import PayloadError
-    from comity.contracts.payloads import validate_signable
-
-    try:
-        validate_signable(kind, sub, {str(name): value for name, value in payload.items()})
-        return sign_statement(
-            key,
-            kind=kind,
-            iss=iss,
-            sub=sub,
-            iat_s=int(time.time()),
-            cti=secrets.token_bytes(CTI_BYTES),
-            payload=payload,
-            genesis_sha256=command_ledger(client),
-        )
-    except PayloadError as error:
-        where = place_in(source, error.path) if error.path != "sub" else ""
-        stop(f"{where}{error} ({error.outcome.fact}); {_advice_on_payload(error, kind, payload)}", EXIT_MISUSE)
-    except LedgerError as error:
-        stop(str(error), EXIT_MISUSE)
-
-
-def _advice_on_payload(error: PayloadError, kind: str, payload: Mapping[Any, Any]) -> str:
-    from comity.contracts.kernel.outcome import Outcome
-    from comity.contracts.payloads import SCHEMAS
-
-    if error.outcome is Outcome.KIND_UNKNOWN:
-        meant = difflib.get_close_matches(kind, SCHEMAS, 1)
-        return f"did you mean {meant[0]}?" if meant else "docs/contracts.md lists all kinds"
-    content = payload.get("content")
-    if error.path in ("", "content.goods") and isinstance(content, dict) and len(str(content.get("goods"))) > LARGE:
-        return "`comity goods split` moves its goods to a separate list"
-    return f"docs/contracts.md describes the payload of {kind}"
 
 
 @click.command()
@@ -390,39 +201,14 @@ def _batches(statements: list[bytes], most: int, most_bytes: int) -> Iterator[li
         yield batch
 
 
-def _advice(problem: Any) -> dict[str, Any]:
-    """Return the outcome code and advice for a rejection, or {} if this release does not know the outcome."""
-    from comity.contracts.kernel.outcome import Outcome
-    from comity.contracts.reference.advice import advice_of
-
-    try:
-        outcome = Outcome(problem.document["outcome_code"])
-    except (KeyError, ValueError):
-        return {}
-    return {"outcome_code": int(outcome), "do": advice_of(outcome).do}
-
-
 def _result(result: Any, raw: bytes) -> dict[str, Any]:
     from comity.api.client.http import ProblemError
 
     statement_id = parse_statement(raw).id_hex
     if isinstance(result, ProblemError):
         failed = {"id": statement_id, "state": "failed", "problem": result.code, "detail": result.detail}
-        return failed | _advice(result)
+        return failed | rejection_advice(result)
     return {"id": statement_id, "state": result.state, "index": result.index, "duplicate": result.duplicate}
-
-
-def show_receipt(receipt: Any, as_json: bool) -> None:
-    """Print the receipt of a submitted statement."""
-    shown = {
-        "id": receipt.id,
-        "state": receipt.state,
-        "index": receipt.index,
-        "height": receipt.height,
-        "block_time_ms": receipt.block_time_ms,
-        "duplicate": receipt.duplicate,
-    }
-    click.echo(json.dumps(shown, indent=2) if as_json else f"{receipt.state}: entry {receipt.index}, id {receipt.id}")
 
 
 # ---- proof, status

@@ -20,7 +20,7 @@ from comity.ledger.audit.run import audit_archive
 from comity.ledger.statement import sign_statement
 from comity.ledger.tlog.entry import Genesis
 from comity.nodes.cli import comity
-from comity.nodes.cli.participant import _advice
+from comity.nodes.cli.connection import rejection_advice
 from comity.nodes.config import ConfigError
 from comity.nodes.provisioning.rehearsal_network import Network, contracts_of, newest_contracts
 from tests.nodes.documented_commands_support import ROOT, documented_commands
@@ -129,13 +129,13 @@ def test_the_command_of_the_page_makes_a_network_that_has_the_contract(
 
 def test_a_rejected_statement_is_shown_with_what_to_do_about_it() -> None:
     known = problem_from_rejection(500, "certificate_unknown").document()
-    assert _advice(RejectedStatement("rejected", known)) == {
+    assert rejection_advice(RejectedStatement("rejected", known)) == {
         "outcome_code": 500,
         "do": "Check the number, or issue it.",
     }
     newer = {**known, "outcome_code": 998}
-    assert _advice(RejectedStatement("rejected", newer)) == {}
-    assert _advice(RejectedStatement("rejected", {})) == {}
+    assert rejection_advice(RejectedStatement("rejected", newer)) == {}
+    assert rejection_advice(RejectedStatement("rejected", {})) == {}
 
 
 def test_contracts_are_named_by_name_or_with_a_version() -> None:

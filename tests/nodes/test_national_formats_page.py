@@ -9,7 +9,7 @@ from click.testing import CliRunner
 
 from comity.ledger.keys.loader import key_place
 from comity.nodes.cli import comity
-from comity.nodes.cli.participant import connect
+from comity.nodes.cli.connection import connect
 from tests.api.formats.support import EXAMPLE_UCR, GOODS_CSV, NUMBER, ROOT, many_items, wheat
 from tests.nodes.documented_commands_support import documented_commands
 from tests.nodes.network import gateway_of, running

@@ -19,9 +19,9 @@ from comity.contracts.catalogue import contract_of
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.time_format import SHORT, time_text
+from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import DAY, stop
-from comity.nodes.cli.participant import gateway_option, open_client, signer_options
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
 
 if TYPE_CHECKING:

@@ -22,15 +22,9 @@ from comity.ledger.errors import LedgerError, Misuse, Untrue
 from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.keys.token import KeyUnavailable
 from comity.nodes.cli._following import followed, offered_trust
+from comity.nodes.cli.connection import checkpoint_for, connect, gateway_option, signer_options
 from comity.nodes.cli.gateway_errors import is_no_answer, whom_to_believe
-from comity.nodes.cli.offline import genesis_option, led_on, policy_option, progress_bar, read_policy, renewal
-from comity.nodes.cli.participant import (
-    checkpoint_for,
-    connect,
-    gateway_option,
-    signer_options,
-    stop,
-)
+from comity.nodes.cli.offline import genesis_option, led_on, policy_option, progress_bar, read_policy, renewal, stop
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
 from comity.nodes.shell_commands import command
 

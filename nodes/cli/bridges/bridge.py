@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 import click
 
-from comity.nodes.cli.participant import stop
+from comity.nodes.cli.offline import stop
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:

@@ -15,8 +15,7 @@ from comity.ledger.keys.loader import KeyPlace, private_key
 from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.ledger_file import genesis_sha256_in_file
 from comity.ledger.tlog.proof_check import Verdict
-from comity.nodes.cli.offline import progress_bar, read_policy
-from comity.nodes.cli.participant import stop
+from comity.nodes.cli.offline import progress_bar, read_policy, stop
 from comity.nodes.exit_status import EXIT_MISUSE, EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:

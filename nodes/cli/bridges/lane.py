@@ -16,8 +16,7 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any, Protocol
 
 from comity.nodes.cli.bridges.check import configured_ledger, key_at, learn_ledger
-from comity.nodes.cli.offline import read_policy
-from comity.nodes.cli.participant import stop
+from comity.nodes.cli.offline import read_policy, stop
 from comity.nodes.exit_status import EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:

@@ -6,8 +6,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from comity.nodes.cli.offline import progress_bar
-from comity.nodes.cli.participant import stop
+from comity.nodes.cli.offline import progress_bar, stop
 from comity.nodes.exit_status import EXIT_MISUSE, EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:

@@ -10,8 +10,9 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import click
 
+from comity.nodes.cli.connection import command_ledger, gateway_option, open_client
 from comity.nodes.cli.keys import KEY, private_key
-from comity.nodes.cli.participant import command_ledger, gateway_option, open_client, stop
+from comity.nodes.cli.offline import stop
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:

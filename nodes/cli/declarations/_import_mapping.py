@@ -12,8 +12,7 @@ from comity.api.formats.errors import FormatError, MissingExtraError
 from comity.api.formats.interface import MAX_FILE_BYTES, InputFile, ReadOptions
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.nodes.cli.keys import write_together
-from comity.nodes.cli.offline import read_small_file
-from comity.nodes.cli.participant import stop
+from comity.nodes.cli.offline import read_small_file, stop
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
 
 

@@ -9,8 +9,9 @@ from typing import TYPE_CHECKING, Any
 
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyPlace
+from comity.nodes.cli.connection import connect, open_client
 from comity.nodes.cli.gateway_errors import is_no_answer
-from comity.nodes.cli.participant import connect, open_client, stop
+from comity.nodes.cli.offline import stop
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD
 
 if TYPE_CHECKING:

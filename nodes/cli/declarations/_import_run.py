@@ -19,11 +19,11 @@ from comity.api.wco.xml_reader import XmlRefused
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.statement import Statement
+from comity.nodes.cli.connection import signed_statement
 from comity.nodes.cli.declarations._import_json import json_bytes
 from comity.nodes.cli.declarations._import_network import Gateway, Lodged
 from comity.nodes.cli.keys import private_key
-from comity.nodes.cli.offline import STATEMENT_SUFFIX, read_small_file
-from comity.nodes.cli.participant import signed_statement, stop
+from comity.nodes.cli.offline import STATEMENT_SUFFIX, read_small_file, stop
 from comity.nodes.exit_status import EXIT_MISUSE, EXIT_UNAVAILABLE
 
 PAYLOAD_SUFFIX = ".payload.json"

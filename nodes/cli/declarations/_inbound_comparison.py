@@ -20,10 +20,10 @@ from comity.contracts.declaration.private_fields import ENVELOPE
 from comity.ledger.errors import LedgerError, Untrue
 from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.statement import parse_statement
+from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.declarations._declaration_content import content_statement
 from comity.nodes.cli.declarations._inbound_recorder import typed_ucr
 from comity.nodes.cli.keys import read_pem
-from comity.nodes.cli.participant import gateway_option, open_client, signer_options
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_UNAVAILABLE
 
 _RESULTS = {

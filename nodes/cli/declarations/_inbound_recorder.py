@@ -25,8 +25,8 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.reference.advice import advice_of
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import LedgerError
+from comity.nodes.cli.connection import signed_statement
 from comity.nodes.cli.offline import read_small_file, stop
-from comity.nodes.cli.participant import signed_statement
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 
 _View = Mapping[str, Any]

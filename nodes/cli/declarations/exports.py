@@ -18,10 +18,10 @@ from comity.contracts.kernel.identifiers import parse_mrn, parse_ucr
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyPlace
+from comity.nodes.cli.connection import checkpoint_for, gateway_option, open_client, signer_options
 from comity.nodes.cli.declarations._code_tables import code_tables, tables_option
 from comity.nodes.cli.keys import read_pem, write_new
-from comity.nodes.cli.offline import genesis_option, led_on, progress_bar, read_policy, typed
-from comity.nodes.cli.participant import checkpoint_for, gateway_option, open_client, signer_options, stop
+from comity.nodes.cli.offline import genesis_option, led_on, progress_bar, read_policy, stop, typed
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:

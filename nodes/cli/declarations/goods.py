@@ -15,8 +15,7 @@ from comity.ledger.errors import LedgerError, Untrue
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli.files.envelope import json_view, printable
 from comity.nodes.cli.keys import write_together
-from comity.nodes.cli.offline import read_small_file
-from comity.nodes.cli.participant import stop
+from comity.nodes.cli.offline import read_small_file, stop
 from comity.nodes.cli.payload_files import payload_of_file
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE
 

@@ -34,8 +34,7 @@ from comity.nodes.cli.declarations._import_report import show
 from comity.nodes.cli.declarations._import_run import ALREADY_LODGED, Job, Signing
 from comity.nodes.cli.files.envelope import keys_to_seal_to
 from comity.nodes.cli.keys import KEY, write_together
-from comity.nodes.cli.offline import progress_bar, read_small_file
-from comity.nodes.cli.participant import stop
+from comity.nodes.cli.offline import progress_bar, read_small_file, stop
 from comity.nodes.cli.payload_files import payload_from_json
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
 

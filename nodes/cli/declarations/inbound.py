@@ -11,12 +11,12 @@ import click
 
 from comity.api.inbound.figures import has_values
 from comity.ledger.keys.loader import KeyPlace
+from comity.nodes.cli.connection import gateway_option, open_client
 from comity.nodes.cli.declarations._code_tables import code_tables, tables_option
 from comity.nodes.cli.declarations._inbound_comparison import compare
 from comity.nodes.cli.declarations._inbound_recorder import Recorder, exit_status, read_groups, typed_number, typed_ucr
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import read_policy, stop
-from comity.nodes.cli.participant import gateway_option, open_client
 from comity.nodes.exit_status import EXIT_MISUSE
 
 _F = TypeVar("_F", bound=Callable[..., Any])

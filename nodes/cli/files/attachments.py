@@ -18,10 +18,10 @@ from comity.ledger.parsing.codes import hash_digits
 from comity.ledger.parsing.json_text import json_lines_of
 from comity.ledger.parsing.text import NotUnderstood, text_of
 from comity.ledger.statement import parse_statement
+from comity.nodes.cli.connection import connect, gateway_option, open_client, signer_options
 from comity.nodes.cli.gateway_errors import is_no_answer
 from comity.nodes.cli.keys import write_new, write_together
-from comity.nodes.cli.offline import other_unit, read_policy, read_small_file
-from comity.nodes.cli.participant import connect, gateway_option, open_client, signer_options, stop
+from comity.nodes.cli.offline import other_unit, read_policy, read_small_file, stop
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
 
 FILE = click.Path(path_type=Path, dir_okay=False)

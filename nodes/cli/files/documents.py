@@ -16,10 +16,10 @@ from comity.ledger.atomic_files import PRIVATE_FILE_MODE, PUBLIC_FILE_MODE
 from comity.ledger.errors import LedgerError, Misuse
 from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.time_format import SHORT, time_text
+from comity.nodes.cli.connection import gateway_option, open_client, signed_statement, signer_options
 from comity.nodes.cli.files.envelope import printable
 from comity.nodes.cli.keys import private_key, read_pem, write_new
-from comity.nodes.cli.offline import read_policy, read_small_file
-from comity.nodes.cli.participant import gateway_option, open_client, signed_statement, signer_options, stop
+from comity.nodes.cli.offline import read_policy, read_small_file, stop
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
 
 if TYPE_CHECKING:

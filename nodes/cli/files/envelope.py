@@ -19,16 +19,9 @@ from comity.ledger.errors import LedgerError, Misuse, Untrue
 from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.statement import Statement, parse_statement
 from comity.nodes.cli._ledger import ledger_option
+from comity.nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement, signer_options
 from comity.nodes.cli.keys import KEY, private_key, read_pem, write_new, write_together
-from comity.nodes.cli.offline import read_policy, read_small_file
-from comity.nodes.cli.participant import (
-    gateway_option,
-    open_client,
-    show_receipt,
-    signed_statement,
-    signer_options,
-    stop,
-)
+from comity.nodes.cli.offline import read_policy, read_small_file, stop
 from comity.nodes.cli.payload_files import payload_of_file
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
 from comity.nodes.shell_commands import command

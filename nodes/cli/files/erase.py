@@ -23,8 +23,9 @@ from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.statement import Statement, is_participant_id, verify_statement
 from comity.ledger.time_format import DAY, time_text
+from comity.nodes.cli.connection import command_ledger, gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import private_key
-from comity.nodes.cli.participant import command_ledger, gateway_option, open_client, signer_options, stop
+from comity.nodes.cli.offline import stop
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE
 
 if TYPE_CHECKING:

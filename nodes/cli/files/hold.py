@@ -17,9 +17,10 @@ from comity.api.attachments.off_ledger import MAX_REASON_CHARS
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.time_format import DAY, time_text
+from comity.nodes.cli.connection import command_ledger, gateway_option, open_client, signer_options
 from comity.nodes.cli.files.erase import is_signed
 from comity.nodes.cli.keys import private_key
-from comity.nodes.cli.participant import command_ledger, gateway_option, open_client, signer_options, stop
+from comity.nodes.cli.offline import stop
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE
 
 if TYPE_CHECKING:

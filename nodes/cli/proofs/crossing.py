@@ -14,9 +14,9 @@ import click
 from comity.contracts.kernel.identifiers import parse_mrn
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyPlace
+from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import write_new
-from comity.nodes.cli.offline import progress_bar, read_policy, read_small_file, typed
-from comity.nodes.cli.participant import gateway_option, open_client, signer_options, stop
+from comity.nodes.cli.offline import progress_bar, read_policy, read_small_file, stop, typed
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
 
 FILE = click.Path(path_type=Path, dir_okay=False)

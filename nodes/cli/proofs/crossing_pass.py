@@ -69,8 +69,8 @@ def fetch(mrn: str, gateway: str, key: KeyPlace | None, participant_id: str | No
     cannot be reached.
     """
     from comity.contracts.kernel.identifiers import parse_mrn
+    from comity.nodes.cli.connection import open_client
     from comity.nodes.cli.keys import write_new
-    from comity.nodes.cli.participant import open_client
 
     movement = typed(parse_mrn, mrn, "MRN")
     if qr is not None:

@@ -14,9 +14,9 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity.ledger.keys.loader import KeyPlace
+from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
-from comity.nodes.cli.participant import gateway_option, open_client, signer_options
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
 from comity.nodes.shell_commands import command
 

@@ -9,9 +9,9 @@ import click
 from comity.contracts.kernel.identifiers import parse_mrn, parse_participant_id, parse_ucr
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.keys.loader import KeyPlace
+from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import typed
-from comity.nodes.cli.participant import gateway_option, open_client, signer_options
 from comity.nodes.shell_commands import command
 
 COLLECTIONS = {"declaration": "declarations", "movement": "movements", "participant": "participants"}

@@ -8,9 +8,9 @@ import click
 
 from comity.contracts.kernel.parameters import ALL_ROLES, BINDABLE_ROLES, NO_ROLES
 from comity.ledger.keys.loader import KeyPlace
+from comity.nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import stop
-from comity.nodes.cli.participant import gateway_option, open_client, show_receipt, signed_statement
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD
 
 _CUSTOMS, _REGISTRAR = "customs", "customs.registrar"

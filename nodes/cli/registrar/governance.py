@@ -19,9 +19,9 @@ from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.time_format import SHORT, time_text
 from comity.nodes.cli._ledger import held_ledger, ledger_option
+from comity.nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement, signer_options
 from comity.nodes.cli.keys import KEY, private_key, read_public_key, write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
-from comity.nodes.cli.participant import gateway_option, open_client, show_receipt, signed_statement, signer_options
 from comity.nodes.cli.registrar._require_binding import require_binding
 from comity.nodes.cli.registrar.proposed_changes import membership_signature, proposed_changes
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE

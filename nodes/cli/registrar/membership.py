@@ -33,9 +33,9 @@ from comity.ledger.tlog.signed_changes import (
 )
 from comity.ledger.tlog.trust import TrustFile, TrustPolicy, parse_trust_file, signed_changes_of, trust_policy
 from comity.nodes.cli._following import authority_of, present_trust
+from comity.nodes.cli.connection import gateway_option, open_client
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import read_policy, read_small_file
-from comity.nodes.cli.participant import gateway_option, open_client
 from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
 from comity.nodes.shell_commands import command
 
