@@ -54,9 +54,7 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
     "Auditor commands": {
         "audit": CommandEntry("archives.audit:audit", "Audit a complete archive offline."),
         "dwell": CommandEntry("archives.dwell:dwell_command", "Show how long border crossings took, from an archive."),
-        "evidence": CommandEntry(
-            "proofs.evidence:evidence", "List, show, create and verify evidence of contradictory signatures."
-        ),
+        "evidence": CommandEntry("proofs.evidence:evidence", "Handle evidence of contradictory signatures."),
         "mirror": CommandEntry("archives.mirror:mirror", "Keep an archive up to date."),
         "trade": CommandEntry(
             "archives.trade:trade_command", "Show what was declared and recognised, from an archive."
@@ -83,7 +81,7 @@ COMMAND_GROUPS: Final[dict[str, dict[str, CommandEntry]]] = {
         "membership": CommandEntry("registrar.membership:membership", "Add, replace or remove validators."),
     },
     "Demo commands": {
-        "demo": CommandEntry("demo:demo", "Run a complete corridor once: two authorities, trucks, a proof."),
+        "demo": CommandEntry("demo:demo", "Run a corridor once: two authorities, trucks, a proof."),
         "up": CommandEntry("up:up", "Run two authorities with live traffic, and a console for each."),
     },
 }
