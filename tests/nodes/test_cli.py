@@ -185,7 +185,7 @@ def test_a_command_that_needs_extras_names_them_all_before_it_makes_anything(
         (["CSQU3054384"], EXIT_HOLDS, "character 11: expected check digit 3, got '4'"),
         (["CSQU3054384", "--kind", "container"], EXIT_DOES_NOT_HOLD, "character 11: expected check digit 3"),
         (["csqu 305438-3"], EXIT_HOLDS, "is a container, ISO 6346, written CSQU3054383"),
-        (["CSQU3054383", "???"], EXIT_DOES_NOT_HOLD, "is no movement reference number"),
+        (["CSQU3054383", "???"], EXIT_DOES_NOT_HOLD, "is not a valid movement reference number"),
         (["x" * 129], EXIT_MISUSE, "expected at most 128 characters, got 129"),
         (["CSQU3054383", "--kind", "nonsense"], EXIT_MISUSE, "Invalid value for '--kind'"),
     ],

@@ -58,9 +58,13 @@ def test_an_invalid_statement_among_several_is_named_before_any_is_sent(tmp_path
 @pytest.mark.parametrize(
     ("command", "day", "says"),
     [
-        (("find", "KZ/123ABC02"), "22.11.2026", "expected a day as 2026-11-22, got '22.11.2026'"),
-        (("dwell", "archive", "--policy", "policy"), "2026-11-31", "expected a day as 2026-11-22, got '2026-11-31'"),
-        (("trade", "archive", "--policy", "policy"), "11.2026", "expected a month as 2026-11, got '11.2026'"),
+        (("find", "KZ/123ABC02"), "22.11.2026", "expected a day such as 2026-11-22, got '22.11.2026'"),
+        (
+            ("dwell", "archive", "--policy", "policy"),
+            "2026-11-31",
+            "expected a day such as 2026-11-22, got '2026-11-31'",
+        ),
+        (("trade", "archive", "--policy", "policy"), "11.2026", "expected a month such as 2026-11, got '11.2026'"),
     ],
 )
 def test_a_date_in_another_format_gets_an_error_with_the_expected_one(

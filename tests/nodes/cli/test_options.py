@@ -10,6 +10,7 @@ import pytest
 
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import Statement, parse_statement
+from comity.nodes.cli import connection
 from comity.nodes.cli import participant as participant_commands
 from comity.nodes.cli.registrar import governance as governance_commands
 from comity.nodes.config import Address, load_validator_config
@@ -46,7 +47,7 @@ class Taking:
 @pytest.fixture
 def gateway(monkeypatch: pytest.MonkeyPatch) -> Taking:
     taking = Taking()
-    for commands in (participant_commands, governance_commands):
+    for commands in (connection, participant_commands, governance_commands):
         monkeypatch.setattr(commands, "open_client", lambda *_: taking)
         monkeypatch.setattr(commands, "show_receipt", lambda *_: None)
     return taking

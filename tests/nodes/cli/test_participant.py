@@ -11,7 +11,7 @@ import pytest
 
 from comity.contracts.payloads import validate_payload
 from comity.ledger.statement import parse_statement
-from comity.nodes.cli import participant
+from comity.nodes.cli import connection, participant
 from comity.nodes.exit_status import EXIT_HOLDS, EXIT_MISUSE
 from tests.nodes.cli_support import run
 
@@ -52,6 +52,7 @@ def test_the_post_of_a_terminal_is_in_what_the_registrar_signs(
     def opened(*_: Any) -> Iterator[Gateway]:
         yield gateway
 
+    monkeypatch.setattr(connection, "open_client", opened)
     monkeypatch.setattr(participant, "open_client", opened)
     monkeypatch.setattr(participant, "show_receipt", lambda *_: None)
     for name in ("registrar", "gate"):

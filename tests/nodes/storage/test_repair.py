@@ -413,7 +413,7 @@ def run(*arguments: str) -> tuple[int, str]:
 def test_the_commands_report_findings_actions_and_next_steps(data: Path, world: World) -> None:
     code, text = run("check", str(data))
     assert code == 0
-    assert "ledger  whole" in text
+    assert "ledger  intact" in text
     assert run("repair", str(data)) == (0, f"{data}: intact; nothing to do\n")
     flip(data, "ledger", layout.numbered_key(layout.ENTRY, 7))
     code, text = run("check", str(data))

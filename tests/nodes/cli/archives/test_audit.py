@@ -125,7 +125,7 @@ def test_states_need_their_own_folder(tmp_path: Path, world: World) -> None:
     inside = run(tmp_path, world, "--states", tmp_path / "archive/states")
     assert (inside.exit_code, "choose a folder outside it" in inside.output) == (2, True)
     short = run(tmp_path, world, "--states", tmp_path / "states")
-    assert (short.exit_code, "no states were saved: the log has" in short.stderr) == (0, True)
+    assert (short.exit_code, "no states are kept: the log has" in short.stderr) == (0, True)
     others = run(tmp_path, world, "--states", tmp_path)
     assert (others.exit_code, "holds other things, such as archive" in others.output) == (2, True)
     both = run(tmp_path, world, "--states", tmp_path / "states", "--since", tmp_path / "policy.txt")
@@ -275,7 +275,7 @@ def test_an_audit_terminates_on_pipes_link_loops_sparse_files_and_many_files(tmp
     result = run(tmp_path, world)
     assert result.exit_code == 1
     assert "is too large" in result.output
-    assert "is not a regular file" in result.output
+    assert "is not a plain file" in result.output
     assert "more" in result.output.splitlines()[-1] or "execution was not compared" in result.output
     assert len(result.output.splitlines()) < 1200
 

@@ -82,7 +82,7 @@ def client(tmp_path, monkeypatch):
         payload = lodging(content.content) if event == "lodge" else payload
         found.submit(tales.signed(1, (f"declaration.{event}", who, payload), c.UCR).raw, "final")
     for module in ("inbound", "_inbound_comparison"):
-        monkeypatch.setattr(f"comity.nodes.cli.{module}.open_client", lambda *_: nullcontext(found))
+        monkeypatch.setattr(f"comity.nodes.cli.declarations.{module}.open_client", lambda *_: nullcontext(found))
     monkeypatch.setattr("comity.nodes.cli.declarations._inbound_recorder.proven_envelope_keys", lambda *_: PUBLIC)
     monkeypatch.setattr("comity.nodes.cli.declarations.inbound.read_policy", lambda _: b"policy")
     monkeypatch.chdir(tmp_path)
