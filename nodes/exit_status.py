@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import Final
 
 # The command succeeded, or its input is valid.
-EXIT_HOLDS: Final = 0
+EXIT_OK: Final = 0
 # The input is invalid, or the request was refused or rejected.
-EXIT_DOES_NOT_HOLD: Final = 1
+EXIT_FAILED: Final = 1
 # The options or the configuration are wrong.
-EXIT_MISUSE: Final = 2
+EXIT_USAGE: Final = 2
 # A gateway, file or extra is unavailable, so there is no verdict on the input.
 EXIT_UNAVAILABLE: Final = 3

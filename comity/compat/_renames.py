@@ -856,11 +856,65 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     "ledger.store.sequential_reader": {
         "InOrder": "SequentialReader",
     },
+    "nodes.cli.archives.archive_lookup": {
+        "FoundInArchive": "ArchiveMatch",
+        "MAX_HELD_SUBJECTS": "MAX_SUBJECTS_IN_MEMORY",
+        "PageOfArchive": "ArchiveMatchPage",
+    },
+    "nodes.cli.archives.audit": {
+        "this_program": "program_id",
+    },
+    "nodes.cli.archives.audit_html": {
+        "Heading": "AuditPageHeader",
+    },
+    "nodes.cli.archives.lookup": {
+        "MAX_FOUND": "MAX_RESULTS",
+    },
+    "nodes.cli.archives.mirror": {
+        "CONTRADICTION": "CONTRADICTION_SUFFIX",
+    },
+    "nodes.cli.bridges.bridge": {
+        "FILES_A_TRUCK": "FILES_PER_TRUCK",
+        "TOLD_EVERY_S": "REPORT_INTERVAL_S",
+        "low_numbers_kept_free": "reserve_low_descriptors",
+    },
+    "nodes.cli.bridges.check": {
+        "Found": "BridgeCheckResult",
+        "NAMED": "LISTED_NAMES",
+        "key_at": "load_bridge_key",
+    },
+    "nodes.cli.bridges.lane": {
+        "Said": "BridgeOutput",
+    },
+    "nodes.cli.bridges.recordings": {
+        "write_made_up": "write_synthetic_recording",
+    },
+    "nodes.cli.declarations.imports": {
+        "Signed": "SignedDeclaration",
+    },
+    "nodes.cli.files.erase": {
+        "REMAINS": "RETENTION_NOTICE",
+    },
+    "nodes.cli.gateway_errors": {
+        "is_no_answer": "is_retryable",
+        "is_of_a_proxy": "is_proxy_error",
+        "whom_to_believe": "unknown_ca_hint",
+    },
+    "nodes.cli.keys": {
+        "write_together": "write_all_or_none",
+    },
+    "nodes.cli.offline": {
+        "led_on": "follow_membership",
+        "other_unit": "likely_time_unit",
+        "renewal": "stale_policy_hint",
+        "typed": "canonical_identifier",
+    },
     "nodes.cli.participant": {
         "F": "nodes.cli.connection:F",
         "HEX_FIELD": "nodes.cli.payload_files:HEX_FIELD",
         "Key": "nodes.cli.keys:Key",
         "LARGE": "nodes.cli.connection:LARGE_GOODS_CHARS",
+        "MAX_STATEMENTS_A_FILE": "MAX_STATEMENTS_PER_FILE",
         "PRIVATE_FILE_MODE": "ledger.atomic_files:PRIVATE_FILE_MODE",
         "checkpoint_for": "nodes.cli.connection:checkpoint_for",
         "connect": "nodes.cli.connection:connect",
@@ -871,11 +925,26 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "payload_from_json": "nodes.cli.payload_files:payload_from_json",
         "read_pem": "nodes.cli.keys:read_pem",
     },
+    "nodes.cli.payload_files": {
+        "place_in": "field_location",
+    },
+    "nodes.cli.registrar.log_key_policy": {
+        "PolicyRefused": "UnprovenPolicy",
+    },
+    "nodes.cli.registrar.membership": {
+        "PASSING": "RETRYABLE_REFUSALS",
+    },
+    "nodes.cli.registrar.proposal_review": {
+        "NotWhatWasProposed": "ProposalMismatch",
+    },
     "nodes.config": {
         "FurtherEntry": "ExtraCosignatureSettings",
     },
     "nodes.data_files": {
         "Files": "DataFiles",
+    },
+    "nodes.docgen.metrics_reference": {
+        "OF_THE_LIBRARY": "STANDARD_METRIC_PREFIXES",
     },
     "nodes.execution.apply_loop": {
         "Applying": "ApplyLoop",
@@ -924,6 +993,11 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "REMEMBERED_MAX_DECLARANTS": "DECLARANT_CACHE_SIZE",
         "REMEMBERED_MAX_RECORDS": "RECORD_CACHE_SIZE",
         "RecordsWait": "RecordsDeferred",
+    },
+    "nodes.exit_status": {
+        "EXIT_DOES_NOT_HOLD": "EXIT_FAILED",
+        "EXIT_HOLDS": "EXIT_OK",
+        "EXIT_MISUSE": "EXIT_USAGE",
     },
     "nodes.finality.agreed_policy": {
         "AgreedPolicy": "AgreedPolicyReader",

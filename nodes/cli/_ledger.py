@@ -15,7 +15,7 @@ import click
 from comity.ledger.binding import parse_genesis_sha256
 from comity.ledger.errors import LedgerError
 from comity.nodes.cli.offline import stop
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -41,11 +41,11 @@ def _remember(context: click.Context, _option: click.Parameter, value: str | Non
     try:
         digest = parse_genesis_sha256(value) or _read(Path(value))
     except OSError as error:
-        stop(f"--ledger {value}: {error.strerror or error}; expected a file, or 64 hexadecimal digits", EXIT_MISUSE)
+        stop(f"--ledger {value}: {error.strerror or error}; expected a file, or 64 hexadecimal digits", EXIT_USAGE)
     except LedgerError as error:
-        stop(f"--ledger {value}: {error}", EXIT_MISUSE)
+        stop(f"--ledger {value}: {error}", EXIT_USAGE)
     if digest is None:
-        stop(f"--ledger {value}: expected a trust file or genesis.cbor; a plain policy names no ledger", EXIT_MISUSE)
+        stop(f"--ledger {value}: expected a trust file or genesis.cbor; a plain policy names no ledger", EXIT_USAGE)
     context.meta[_HELD] = digest
 
 
@@ -86,7 +86,7 @@ def ledger_at(url: str, status: Mapping[str, Any]) -> bytes | None:
     held, served = held_ledger(), parse_genesis_sha256(status.get("genesis_sha256"))
     if held is not None and served not in (None, held):
         got = status["genesis_sha256"]
-        stop(f"{url}: serves another ledger: expected the genesis hash {held.hex()}, got {got}", EXIT_DOES_NOT_HOLD)
+        stop(f"{url}: serves another ledger: expected the genesis hash {held.hex()}, got {got}", EXIT_FAILED)
     if served is not None:
         _meta()[_SERVED] = served
     return held or served

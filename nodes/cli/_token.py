@@ -14,7 +14,7 @@ from comity.nodes.cli._ledger import ledger_at
 from comity.nodes.cli.connection import gateway_option, open_client
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import stop
-from comity.nodes.exit_status import EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_USAGE
 
 
 @click.command()
@@ -37,10 +37,10 @@ def token(gateway: str, participant_id: str, key: KeyPlace, lifetime_s: int, as_
     you may read: keep it out of logs.
     """
     if not is_participant_id(participant_id):
-        stop(f"--as: expected a participant id such as kz/carrier/steppe, got {participant_id[:80]!r}", EXIT_MISUSE)
+        stop(f"--as: expected a participant id such as kz/carrier/steppe, got {participant_id[:80]!r}", EXIT_USAGE)
     private = private_key(key)
     if private.public.alg not in JOSE_NAMES:
-        stop("--key: expected an Ed25519 or P-256 key: gateways take no other tokens", EXIT_MISUSE)
+        stop("--key: expected an Ed25519 or P-256 key: gateways take no other tokens", EXIT_USAGE)
     with open_client(gateway) as client:
         status = client.status()
     now_s = int(time.time())

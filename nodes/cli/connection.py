@@ -19,11 +19,11 @@ from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.statement import CTI_BYTES, Statement, sign_statement
 from comity.nodes.cli._ledger import command_parameter, held_ledger, ledger_at, ledger_option, signing_ledger
-from comity.nodes.cli.gateway_errors import is_of_a_proxy, whom_to_believe
+from comity.nodes.cli.gateway_errors import is_proxy_error, unknown_ca_hint
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import stop
-from comity.nodes.cli.payload_files import place_in
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.cli.payload_files import field_location
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity.api.client.http import Client
@@ -64,9 +64,9 @@ def connect(url: str, participant_id: str | None = None, key: KeyPlace | None = 
     from comity.api.client import http
 
     if (participant_id is None) != (key is None):
-        stop("--as and --key must be given together", EXIT_MISUSE)
+        stop("--as and --key must be given together", EXIT_USAGE)
     if not url.startswith(("http://", "https://")):
-        stop(f"--gateway: expected a URL that begins with http:// or https://, got {url!r}", EXIT_MISUSE)
+        stop(f"--gateway: expected a URL that begins with http:// or https://, got {url!r}", EXIT_USAGE)
     retry = http.Retry(attempts=3, total_pause_s=10.0)
     private = None if key is None else private_key(key)
     signer = None
@@ -121,18 +121,18 @@ def open_client(url: str, participant_id: str | None = None, key: KeyPlace | Non
         with connect(url, participant_id, key) as client:
             yield client
     except (http.Unreachable, http.Unavailable, http.Overloaded) as error:
-        stop(f"{url}: {error}{whom_to_believe(error)}", EXIT_UNAVAILABLE)
+        stop(f"{url}: {error}{unknown_ca_hint(error)}", EXIT_UNAVAILABLE)
     except http.NotCopied as error:
         stop(f"{url}: {error}; try again later", EXIT_UNAVAILABLE)
     except http.NotFinal as error:
         stop(f"{error}; try again, or wait with --wait", EXIT_UNAVAILABLE)
     except http.ProblemError as error:
-        foreign = is_of_a_proxy(error)
+        foreign = is_proxy_error(error)
         do = rejection_advice(error).get("do")
         text = error.detail if foreign else f"{error}{'. ' + do if do else ''}"
-        stop(f"{url}: {text}", EXIT_UNAVAILABLE if foreign else EXIT_DOES_NOT_HOLD)
+        stop(f"{url}: {text}", EXIT_UNAVAILABLE if foreign else EXIT_FAILED)
     except http.ClientError as error:
-        stop(f"{url}: {error}", EXIT_DOES_NOT_HOLD)
+        stop(f"{url}: {error}", EXIT_FAILED)
 
 
 def command_ledger(client: Client | None = None) -> bytes | None:
@@ -184,10 +184,10 @@ def signed_statement(
             genesis_sha256=command_ledger(client),
         )
     except PayloadError as error:
-        where = place_in(source, error.path) if error.path != "sub" else ""
-        stop(f"{where}{error} ({error.outcome.fact}); {_advice_on_payload(error, kind, payload)}", EXIT_MISUSE)
+        where = field_location(source, error.path) if error.path != "sub" else ""
+        stop(f"{where}{error} ({error.outcome.fact}); {_advice_on_payload(error, kind, payload)}", EXIT_USAGE)
     except LedgerError as error:
-        stop(str(error), EXIT_MISUSE)
+        stop(str(error), EXIT_USAGE)
 
 
 def _advice_on_payload(error: PayloadError, kind: str, payload: Mapping[Any, Any]) -> str:

@@ -7,23 +7,23 @@ from typing import Any
 REQUEST_TOO_LARGE = 413
 
 
-def is_of_a_proxy(error: Any) -> bool:
+def is_proxy_error(error: Any) -> bool:
     """Return whether a proxy, not the gateway, sent the error. Status 413 (too large) counts as a real refusal."""
     from comity.api.client.errors import FOREIGN
 
     return bool(error.code == FOREIGN and error.status != REQUEST_TOO_LARGE)
 
 
-def is_no_answer(error: Exception) -> bool:
+def is_retryable(error: Exception) -> bool:
     """Return whether the gateway did not decide on the request, so that it may be retried."""
     from comity.api.client import http
     from comity.api.client.exchange import may_pass
 
-    proxy = isinstance(error, http.ProblemError) and is_of_a_proxy(error)
+    proxy = isinstance(error, http.ProblemError) and is_proxy_error(error)
     return proxy or (isinstance(error, http.ClientError) and may_pass(error))
 
 
-def whom_to_believe(error: Exception) -> str:
+def unknown_ca_hint(error: Exception) -> str:
     """Return a hint to append to the error if the gateway's TLS certificate is from an unknown CA, otherwise ""."""
     if "CERTIFICATE_VERIFY_FAILED" not in str(error):
         return ""

@@ -30,7 +30,7 @@ from comity.ledger.tlog.checkpoint import log_verifier
 from comity.ledger.tlog.note import format_vkey, parse_vkey
 from comity.nodes.cli.offline import read_small_file, stop
 from comity.nodes.cli.payload_files import is_cbor
-from comity.nodes.exit_status import EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 
 _ALGORITHMS = {"eddsa": EDDSA, "es256": ES256}
 _TRIALS = 5
@@ -80,7 +80,7 @@ def read_pem(path: Path, parse: Callable[[bytes], Key]) -> Key:
     try:
         return parse(pem_of(read_small_file(path)))
     except LedgerError as error:
-        stop(f"{path}: {error}", EXIT_MISUSE)
+        stop(f"{path}: {error}", EXIT_USAGE)
 
 
 def private_key(place: KeyPlace) -> PrivateKey:
@@ -91,7 +91,7 @@ def private_key(place: KeyPlace) -> PrivateKey:
     try:
         return read_pem(place, loader.key_of_file) if isinstance(place, Path) else loader.private_key(place)
     except (LedgerError, PinRefused) as error:
-        stop(str(error), EXIT_MISUSE)
+        stop(str(error), EXIT_USAGE)
 
 
 def read_public_key(path: Path) -> PublicKey:
@@ -99,12 +99,12 @@ def read_public_key(path: Path) -> PublicKey:
     if str(path).startswith(SCHEME):
         stop(
             "expected a .pub file, not the URI of a key in a token: `comity keys show URI --out key.pub` writes one",
-            EXIT_MISUSE,
+            EXIT_USAGE,
         )
     try:
         return PublicKey.from_canonical_cose_key(read_small_file(path))
     except LedgerError as error:
-        stop(f"{path}: {error}; expected the .pub file that `comity keys new` wrote", EXIT_MISUSE)
+        stop(f"{path}: {error}; expected the .pub file that `comity keys new` wrote", EXIT_USAGE)
 
 
 def write_new(path: Path, data: bytes, mode: int = 0o644) -> None:
@@ -112,16 +112,16 @@ def write_new(path: Path, data: bytes, mode: int = 0o644) -> None:
     try:
         write_new_file(path, data, mode)
     except FileExistsError:
-        stop(f"{path}: already exists; nothing is overwritten", EXIT_MISUSE)
+        stop(f"{path}: already exists; nothing is overwritten", EXIT_USAGE)
     except OSError as error:
         stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
 
 
-def write_together(*files: tuple[Path, bytes, int]) -> None:
+def write_all_or_none(*files: tuple[Path, bytes, int]) -> None:
     """Create several files, each given as (path, data, mode): all of them or none. Exits like `write_new`."""
     for path, _, _ in files:
         if os.path.lexists(path):
-            stop(f"{path}: already exists; nothing is overwritten", EXIT_MISUSE)
+            stop(f"{path}: already exists; nothing is overwritten", EXIT_USAGE)
     written: list[Path] = []
     try:
         for path, data, mode in files:
@@ -182,15 +182,17 @@ def keys_new(place: KeyPlace, alg: str, as_json: bool) -> None:
     else:
         public_path = Path(f"{place.object.replace('/', '-') or 'key'}.pub")
     if public_path.exists():
-        stop(f"{public_path}: already exists; nothing is overwritten", EXIT_MISUSE)
+        stop(f"{public_path}: already exists; nothing is overwritten", EXIT_USAGE)
     if isinstance(place, Path):
         key = PrivateKey.generate(_ALGORITHMS[alg])
-        write_together((place, key.to_pem(), PRIVATE_FILE_MODE), (public_path, key.public.cose_key, PUBLIC_FILE_MODE))
+        write_all_or_none(
+            (place, key.to_pem(), PRIVATE_FILE_MODE), (public_path, key.public.cose_key, PUBLIC_FILE_MODE)
+        )
     else:
         try:
             key = make_token_key(place, _ALGORITHMS[alg])
         except LedgerError as error:
-            stop(str(error), EXIT_MISUSE)
+            stop(str(error), EXIT_USAGE)
         write_new(public_path, key.public.cose_key)
     _show_key(key.public, as_json)
 
@@ -230,7 +232,7 @@ def keys_check(place: KeyPlace, as_json: bool) -> None:
         try:
             token = describe_token(place)
         except LedgerError as error:
-            stop(str(error), EXIT_MISUSE)
+            stop(str(error), EXIT_USAGE)
         found["token"] = token.label
         found["model"] = f"{token.manufacturer}, {token.model}"
         found["serial"] = token.serial
@@ -263,13 +265,13 @@ def _measure_signing_ms(key: PrivateKey) -> float:
 
 def _log_line(key: PublicKey, origin: str) -> str:
     if key.alg != EDDSA:
-        stop(f"--log: a log key has to be EdDSA, and this one is {name_of(key.alg)}", EXIT_MISUSE)
+        stop(f"--log: a log key has to be EdDSA, and this one is {name_of(key.alg)}", EXIT_USAGE)
     vkey = format_vkey(log_verifier(origin, key.material))
     try:
         parse_vkey(vkey)
         return f"log {vkey}"
     except LedgerError as error:
-        stop(f"--log: {error}", EXIT_MISUSE)
+        stop(f"--log: {error}", EXIT_USAGE)
 
 
 def _show_key(key: PublicKey, as_json: bool, more: Mapping[str, str] = MappingProxyType({})) -> None:

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 import click
 
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.terminal import unfiltered
 
 if TYPE_CHECKING:
@@ -68,7 +68,7 @@ def read_small_file(path: Path, most_bytes: int = MAX_SMALL_FILE_BYTES) -> bytes
     except OSError as error:
         stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
     if len(data) > most_bytes:
-        stop(f"{path}: too large: expected at most {most_bytes} bytes", EXIT_MISUSE)
+        stop(f"{path}: too large: expected at most {most_bytes} bytes", EXIT_USAGE)
     return data
 
 
@@ -83,11 +83,11 @@ def read_scanned(path: Path) -> bytes:
     try:
         check_keyboard(data)
     except WrongKeyboard as error:
-        stop(f"{path}: nothing was checked: {error.args[0]}", EXIT_MISUSE)
+        stop(f"{path}: nothing was checked: {error.args[0]}", EXIT_USAGE)
     return data
 
 
-def typed(parse: Callable[[str], object], text: str, what: str) -> str:
+def canonical_identifier(parse: Callable[[str], object], text: str, what: str) -> str:
     """Return the canonical form of an identifier that a user typed. Exit with an error if it is invalid."""
     from comity.contracts.identify import as_written
     from comity.contracts.kernel.identifiers import IdentifierError
@@ -95,10 +95,10 @@ def typed(parse: Callable[[str], object], text: str, what: str) -> str:
     try:
         return as_written(parse, text)
     except IdentifierError as error:
-        stop(f"{what}: {error}", EXIT_MISUSE)
+        stop(f"{what}: {error}", EXIT_USAGE)
 
 
-def other_unit(at_ms: int) -> str:
+def likely_time_unit(at_ms: int) -> str:
     """Return the unit, other than milliseconds, in which the number is a time of this century, or "" if none is."""
     for unit, in_a_second in (("seconds", 1), ("microseconds", 10**6), ("nanoseconds", 10**9)):
         if SECONDS_OF_THIS_CENTURY[0] * in_a_second <= at_ms < SECONDS_OF_THIS_CENTURY[1] * in_a_second:
@@ -115,7 +115,7 @@ def read_policy(path: Path) -> bytes:
     try:
         parse_policy(data)
     except Malformed as error:
-        stop(f"{path}: {error}", EXIT_MISUSE)
+        stop(f"{path}: {error}", EXIT_USAGE)
     return data
 
 
@@ -138,10 +138,10 @@ def read_archive(
     try:
         checkpoint = read_checkpoint(directory, policy)
     except LedgerError as error:
-        stop(f"{directory}: {error}", EXIT_DOES_NOT_HOLD)
+        stop(f"{directory}: {error}", EXIT_FAILED)
     wanted = checkpoint.size if size is None else size
     if wanted > checkpoint.size:
-        stop(f"--size: expected at most {checkpoint.size}, got {wanted}", EXIT_MISUSE)
+        stop(f"--size: expected at most {checkpoint.size}, got {wanted}", EXIT_USAGE)
     try:
         with progress_bar("entries") as progress:
             take(read_entries(directory, checkpoint, progress), wanted)
@@ -152,7 +152,7 @@ def read_archive(
             if read_checkpoint(directory, policy).size > checkpoint.size:  # the partial bundle has been replaced
                 advice = "try again, or stop `comity mirror` while this command runs"
                 stop(f"{directory}: has grown while it was read: {advice}", EXIT_UNAVAILABLE)
-        stop(f"{directory}: {error}", EXIT_DOES_NOT_HOLD)
+        stop(f"{directory}: {error}", EXIT_FAILED)
     return checkpoint
 
 
@@ -178,7 +178,7 @@ def genesis_option(command: F) -> F:
     )(command)
 
 
-def led_on(policy: bytes, note: bytes, genesis_path: Path | None, changes: bytes) -> bytes:
+def follow_membership(policy: bytes, note: bytes, genesis_path: Path | None, changes: bytes) -> bytes:
     """Return the policy under which the checkpoint is final, following membership changes. Raises LedgerError.
 
     Without a genesis record, `policy` is returned unchanged. `changes` are signed, so their source need not be trusted.
@@ -192,7 +192,7 @@ def led_on(policy: bytes, note: bytes, genesis_path: Path | None, changes: bytes
     return policy_that_takes(note, policy, Genesis.decode(read_small_file(genesis_path)), split_chain(changes))
 
 
-def renewal(policy: Path | str) -> str:
+def stale_policy_hint(policy: Path | str) -> str:
     """Return advice for a user whose policy file may name validators or log keys that have been replaced."""
     return (
         f"If validators or a log key were replaced, {policy} may be for a different period. Use a trust file, "
@@ -266,6 +266,6 @@ def progress_count(what: str) -> Iterator[Callable[[int], None]]:
 def stop(message: str, status: int) -> NoReturn:
     """Print an error and exit with `status`. Add advice if the error suggests an outdated policy file."""
     if any(code in message for code in ("quorum_not_met", "log_signature_missing")) and "comity trust" not in message:
-        message = f"{message}. {renewal('the policy file')}"
+        message = f"{message}. {stale_policy_hint('the policy file')}"
     click.echo(f"error: {message}", err=True)
     raise SystemExit(status)

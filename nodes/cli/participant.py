@@ -26,16 +26,16 @@ from comity.nodes.cli.connection import (
     signed_statement,
     signer_options,
 )
-from comity.nodes.cli.gateway_errors import is_of_a_proxy
-from comity.nodes.cli.keys import KEY, private_key, read_public_key, write_new, write_together
-from comity.nodes.cli.offline import STATEMENT_SUFFIX, other_unit, progress_bar, read_policy, stop
+from comity.nodes.cli.gateway_errors import is_proxy_error
+from comity.nodes.cli.keys import KEY, private_key, read_public_key, write_all_or_none, write_new
+from comity.nodes.cli.offline import STATEMENT_SUFFIX, likely_time_unit, progress_bar, read_policy, stop
 from comity.nodes.cli.payload_files import payload_of_file
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.shell_commands import command
 from comity.nodes.terminal import unfiltered
 
 # Twice a gateway's limit for one request. Longer files are sent in several requests.
-MAX_STATEMENTS_A_FILE = 100_000
+MAX_STATEMENTS_PER_FILE = 100_000
 MAX_SEQUENCE_FILE_BYTES = 512 * 1024 * 1024
 
 
@@ -106,9 +106,9 @@ def enrol(
 ) -> None:
     """Enrol a participant's key, and wait until both authorities have made it final."""
     for option, at_ms in (("--valid-from-ms", valid_from_ms), ("--valid-until-ms", valid_until_ms)):
-        if at_ms is not None and (unit := other_unit(at_ms)):
+        if at_ms is not None and (unit := likely_time_unit(at_ms)):
             got = f"{at_ms}, which looks like {unit}"
-            stop(f"{option}: expected milliseconds since 1970, got {got}", EXIT_MISUSE)
+            stop(f"{option}: expected milliseconds since 1970, got {got}", EXIT_USAGE)
     payload: dict[str | int, cbor.Value] = {"key": read_public_key(public_key).cose_key, "roles": list(roles)}
     optional = {
         "valid_from_ms": valid_from_ms,
@@ -163,28 +163,28 @@ def submit(files: tuple[Path, ...], gateway: str, wait: str, as_json: bool) -> N
             if "do" in result:
                 click.echo(f"  what to do: {result['do']}")
     problems = [result for result in results if isinstance(result, ProblemError)]
-    if any(isinstance(each, (Unavailable, Overloaded)) or is_of_a_proxy(each) for each in problems):
+    if any(isinstance(each, (Unavailable, Overloaded)) or is_proxy_error(each) for each in problems):
         raise SystemExit(EXIT_UNAVAILABLE)
     if problems:
-        raise SystemExit(EXIT_DOES_NOT_HOLD)
+        raise SystemExit(EXIT_FAILED)
 
 
 def _statements(file: Path) -> list[bytes]:
     try:
         if file.stat().st_size > MAX_SEQUENCE_FILE_BYTES:
-            stop(f"{file}: too large: expected at most {MAX_SEQUENCE_FILE_BYTES} bytes", EXIT_MISUSE)
-        statements = parse_statement_sequence(file.read_bytes(), MAX_STATEMENTS_A_FILE)
+            stop(f"{file}: too large: expected at most {MAX_SEQUENCE_FILE_BYTES} bytes", EXIT_USAGE)
+        statements = parse_statement_sequence(file.read_bytes(), MAX_STATEMENTS_PER_FILE)
         if len(statements) < 2:
             parse_statement(b"".join(statements))
     except LedgerError as error:
-        stop(f"{file}: {error}", EXIT_MISUSE)
+        stop(f"{file}: {error}", EXIT_USAGE)
     except OSError as error:
         stop(f"{file}: {error.strerror or error}", EXIT_UNAVAILABLE)
     for number, raw in enumerate(statements, 1):
         try:
             parse_statement(raw)
         except LedgerError as error:
-            stop(f"{file}: statement {number}: {error}", EXIT_MISUSE)
+            stop(f"{file}: statement {number}: {error}", EXIT_USAGE)
     return statements
 
 
@@ -273,24 +273,22 @@ def proof(
     address of a web server that serves such a folder. It verifies the proof under --policy before it writes it.
     """
     if (gateway is None) == (archive is None):
-        stop("expected one of --gateway and --archive", EXIT_MISUSE)
+        stop("expected one of --gateway and --archive", EXIT_USAGE)
     if archive is not None and (participant_id or key or wait_s):
-        stop("--archive uses no gateway: omit --as, --key and --wait", EXIT_MISUSE)
+        stop("--archive uses no gateway: omit --as, --key and --wait", EXIT_USAGE)
     if (policy_path is None) != (archive is None):
-        stop("--archive and --policy must be given together", EXIT_MISUSE)
+        stop("--archive and --policy must be given together", EXIT_USAGE)
     if (archive is not None and form != "tlog") or (authority and form != "scitt"):
-        stop("--format scitt needs --gateway, and --authority needs --format scitt", EXIT_MISUSE)
+        stop("--format scitt needs --gateway, and --authority needs --format scitt", EXIT_USAGE)
     if further and (archive is not None or form != "tlog"):
-        stop("--further needs --gateway and --format tlog", EXIT_MISUSE)
+        stop("--further needs --gateway and --format tlog", EXIT_USAGE)
     file = Path(statement)
     statement_id = parse_statement(_statements(file)[0]).id_hex if file.exists() else hash_digits(statement)
     if not statement_id:
-        stop(f"{statement}: is neither a file nor an id of 64 hexadecimal digits", EXIT_MISUSE)
+        stop(f"{statement}: is neither a file nor an id of 64 hexadecimal digits", EXIT_USAGE)
     beside = out.with_suffix(STATEMENT_SUFFIX)
     if form == "tlog" and beside == out:
-        stop(
-            f"{out}: the statement is written under this name: use another extension, such as .tlog-proof", EXIT_MISUSE
-        )
+        stop(f"{out}: the statement is written under this name: use another extension, such as .tlog-proof", EXIT_USAGE)
     if form == "scitt":
         with open_client(gateway or "", participant_id, key) as client:
             client.proof(statement_id, wait_s=wait_s)
@@ -308,7 +306,7 @@ def proof(
     files = [(out, data, PUBLIC_FILE_MODE)]
     if not (beside.exists() and beside.read_bytes() == raw):
         files.append((beside, raw, PUBLIC_FILE_MODE))
-    write_together(*files)
+    write_all_or_none(*files)
     click.echo(f"{out}: verify with: {command('verify', out, '--policy', 'POLICY')}")
 
 
@@ -336,7 +334,7 @@ def _prove_from_archive(archive: str, policy: bytes, statement_id: str) -> tuple
                 raise
             found, raw = prove(newer)  # a mirror has extended the archive and removed the old partial tiles
     except LedgerError as error:
-        stop(f"{archive}: {error}", EXIT_DOES_NOT_HOLD)
+        stop(f"{archive}: {error}", EXIT_FAILED)
     except ArchiveUnreachable as error:
         stop(str(error), EXIT_UNAVAILABLE)
     return format_proof(found), raw

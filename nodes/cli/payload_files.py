@@ -9,7 +9,7 @@ from comity.ledger import cbor
 from comity.ledger.errors import LedgerError
 from comity.ledger.parsing.json_text import JsonText, json_of
 from comity.nodes.cli.offline import read_small_file, stop
-from comity.nodes.exit_status import EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_USAGE
 
 HEX_FIELD = "hex"
 
@@ -18,7 +18,7 @@ def payload_of_file(path: Path) -> dict[str | int, cbor.Value]:
     """Read a payload map from a CBOR or JSON file, where {"hex": "00ff"} stands for bytes."""
     value = json_payload(path)
     if not isinstance(value, dict):
-        stop(f"{path}: expected a map, got {type(value).__name__}", EXIT_MISUSE)
+        stop(f"{path}: expected a map, got {type(value).__name__}", EXIT_USAGE)
     return value
 
 
@@ -28,7 +28,7 @@ def json_payload(path: Path) -> Any:
     try:
         return cbor.decode(data) if is_cbor(data) else payload_from_json(json_of(data))
     except (LedgerError, ValueError) as error:
-        stop(f"{path}: {error}", EXIT_MISUSE)
+        stop(f"{path}: {error}", EXIT_USAGE)
 
 
 def is_cbor(data: bytes) -> bool:
@@ -52,7 +52,7 @@ def payload_from_json(value: Any, field: str = "") -> Any:
     return value
 
 
-def place_in(source: Path | None, field: str) -> str:
+def field_location(source: Path | None, field: str) -> str:
     """Return the prefix for an error about a payload field: the file name and, for JSON, the line."""
     if source is None:
         return ""

@@ -18,7 +18,7 @@ from comity.nodes.monitoring.status import GAUGES
 
 PAGE = "docs/metrics.md"
 # Prefixes of the standard metrics that the Prometheus library adds to every process.
-OF_THE_LIBRARY = ("process_", "python_")
+STANDARD_METRIC_PREFIXES = ("process_", "python_")
 
 _INTRODUCTION = """# Metrics
 
@@ -51,7 +51,7 @@ def text() -> str:
 def _rows(registry: CollectorRegistry) -> Iterator[str]:
     for collector in registry._collector_to_names:
         for metric in collector.describe() if hasattr(collector, "describe") else ():
-            if metric.name.startswith(OF_THE_LIBRARY):
+            if metric.name.startswith(STANDARD_METRIC_PREFIXES):
                 continue
             suffix = "_total" if metric.type == "counter" else ""
             labels = ", ".join(f"`{name}`" for name in getattr(collector, "_labelnames", ()))

@@ -18,7 +18,7 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.tlog.entry import Genesis
 from comity.ledger.tlog.membership import Register, Step
 from comity.ledger.tlog.signed_changes import sign_change
-from comity.nodes.cli.registrar.membership import PASSING
+from comity.nodes.cli.registrar.membership import RETRYABLE_REFUSALS
 from comity.nodes.config import load_validator_config
 from comity.nodes.provisioning.new_validator import NewValidator, ValidatorAddresses, make_new_validator
 from tests.chaos.cluster import BASE_PORT, TUNING, Cluster
@@ -28,7 +28,7 @@ CHANGE_TIMEOUT_S: Final = 60.0
 CALL_TIMEOUT_S: Final = 15.0
 PAUSE_S: Final = 0.3
 # Answers after which the same change is handed in again.
-NOT_YET: Final = frozenset(PASSING)
+NOT_YET: Final = frozenset(RETRYABLE_REFUSALS)
 
 
 class ChangeFailed(Exception):

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from comity.nodes.cli.proofs import crossing as command
-from comity.nodes.exit_status import EXIT_HOLDS
+from comity.nodes.exit_status import EXIT_OK
 from tests.contracts.crossings import POLICY, crossed
 from tests.nodes.cli_support import run
 from tests.nodes.documented_commands_support import ROOT, documented_commands
@@ -39,6 +39,6 @@ def test_the_page_can_be_followed_command_by_command(tmp_path: Path, monkeypatch
     for words in documented_commands(PAGE, "The crossing certificate"):
         assert words[0] == "comity"
         result = run(*words[1:])
-        assert result.exit_code == EXIT_HOLDS, (words, result.output)
+        assert result.exit_code == EXIT_OK, (words, result.output)
     assert asked == [("http://127.0.0.1:7006", "kz-kgd/officer", "officer.key"), ("26KZ000000000001J9", True)]
-    assert run("verify", "b.crossing", "--policy", "kz-kgd.policy").exit_code == EXIT_HOLDS
+    assert run("verify", "b.crossing", "--policy", "kz-kgd.policy").exit_code == EXIT_OK

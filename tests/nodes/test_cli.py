@@ -9,7 +9,7 @@ import pytest
 from click.testing import CliRunner
 
 from comity.nodes.cli import comity
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.contracts.proving import started
 from tests.ledger import corridor
 from tests.ledger.tlog.proof_check_support import POLICY, STATEMENT, proof_of
@@ -27,7 +27,7 @@ def proof(tmp_path: Path) -> Path:
 
 def test_a_proof_that_holds_ends_with_0_and_says_what_was_not_checked(proof: Path) -> None:
     result = run("verify", proof, "--policy", proof.with_suffix(".policy"))
-    assert result.exit_code == EXIT_HOLDS
+    assert result.exit_code == EXIT_OK
     assert "holds" in result.output
     assert "not checked:" in result.output
 
@@ -35,7 +35,7 @@ def test_a_proof_that_holds_ends_with_0_and_says_what_was_not_checked(proof: Pat
 def test_a_proof_that_does_not_hold_ends_with_1_and_names_the_check(proof: Path) -> None:
     proof.write_bytes(proof_of(STATEMENT, ("kz-kgd-1", "kz-kgd-2")))
     result = run("verify", proof, "--policy", proof.with_suffix(".policy"), "--json")
-    assert result.exit_code == EXIT_DOES_NOT_HOLD
+    assert result.exit_code == EXIT_FAILED
     checks = json.loads(result.stdout)["proofs"][0]["checks"]
     assert [check["name"] for check in checks if check["verdict"] == "fails"] == ["quorum"]
     assert "missing cn" in next(check["detail"] for check in checks if check["name"] == "quorum")
@@ -45,7 +45,7 @@ def test_one_bad_proof_among_good_ones_ends_with_1(proof: Path, tmp_path: Path) 
     bad = tmp_path / "b.tlog-proof"
     bad.write_bytes(proof.read_bytes()[:-10])
     bad.with_suffix(".cose").write_bytes(STATEMENT)
-    assert run("verify", proof, bad, "--policy", proof.with_suffix(".policy")).exit_code == EXIT_DOES_NOT_HOLD
+    assert run("verify", proof, bad, "--policy", proof.with_suffix(".policy")).exit_code == EXIT_FAILED
 
 
 def test_a_single_receipt_is_verified_with_the_statement_beside_it(tmp_path: Path) -> None:
@@ -53,43 +53,43 @@ def test_a_single_receipt_is_verified_with_the_statement_beside_it(tmp_path: Pat
     (tmp_path / "a.cose").write_bytes(corridor.STATEMENT.raw)
     (tmp_path / "a.policy").write_bytes(corridor.policy_text("kz").replace(b"quorum both", b"quorum kz"))
     result = run("verify", tmp_path / "a.receipt", "--policy", tmp_path / "a.policy")
-    assert result.exit_code == EXIT_HOLDS, result.output
+    assert result.exit_code == EXIT_OK, result.output
     # One that has the name of a statement is not its own statement.
     (tmp_path / "a.receipt").rename(tmp_path / "b.cose")
     result = run("verify", tmp_path / "b.cose", "--policy", tmp_path / "a.policy")
-    assert (result.exit_code, "no statement beside it" in result.output) == (EXIT_MISUSE, True), result.output
+    assert (result.exit_code, "no statement beside it" in result.output) == (EXIT_USAGE, True), result.output
     named = run("verify", tmp_path / "b.cose", "--statement", tmp_path / "a.cose", "--policy", tmp_path / "a.policy")
-    assert named.exit_code == EXIT_HOLDS, named.output
+    assert named.exit_code == EXIT_OK, named.output
 
 
 @pytest.mark.parametrize(
     ("arguments", "status", "says"),
     [
-        (["verify"], EXIT_MISUSE, "Missing argument"),
-        (["verify", "{dir}/a.tlog-proof"], EXIT_MISUSE, "Missing option '--policy'"),
+        (["verify"], EXIT_USAGE, "Missing argument"),
+        (["verify", "{dir}/a.tlog-proof"], EXIT_USAGE, "Missing option '--policy'"),
         (["verify", "{dir}/none", "--policy", "{dir}/a.policy", "--statement", "{dir}/a.cose"], EXIT_UNAVAILABLE, "No"),
-        (["verify", "{dir}/a", "{dir}/b", "--policy", "{dir}/a.policy", "--statement", "x"], EXIT_MISUSE, "one FILE"),
-        (["verify", "{dir}/lonely.tlog-proof", "--policy", "{dir}/a.policy"], EXIT_MISUSE, "with --statement"),
-        (["verify", "{dir}/a.cose", "--policy", "{dir}/a.policy", "--statement", "x"], EXIT_MISUSE, "only to a"),
-        (["verify", "{dir}/a.cose", "--policy", "{dir}/a.policy"], EXIT_DOES_NOT_HOLD, "by itself proves nothing"),
+        (["verify", "{dir}/a", "{dir}/b", "--policy", "{dir}/a.policy", "--statement", "x"], EXIT_USAGE, "one FILE"),
+        (["verify", "{dir}/lonely.tlog-proof", "--policy", "{dir}/a.policy"], EXIT_USAGE, "with --statement"),
+        (["verify", "{dir}/a.cose", "--policy", "{dir}/a.policy", "--statement", "x"], EXIT_USAGE, "only to a"),
+        (["verify", "{dir}/a.cose", "--policy", "{dir}/a.policy"], EXIT_FAILED, "by itself proves nothing"),
         (["audit", "{dir}/none", "--policy", "{dir}/a.policy"], EXIT_UNAVAILABLE, "no such directory"),
-        (["audit", "{dir}", "--policy", "{dir}/a.cose"], EXIT_MISUSE, "a.cose"),
-        (["verify", "{dir}/a.tlog-proof", "--policy", "{dir}/a.cose"], EXIT_MISUSE, "a.cose"),
-        (["export", "{dir}/x", "--gateway", "http://127.0.0.1:1", "--policy", "{dir}/a.policy"], EXIT_MISUSE, "--as"),
+        (["audit", "{dir}", "--policy", "{dir}/a.cose"], EXIT_USAGE, "a.cose"),
+        (["verify", "{dir}/a.tlog-proof", "--policy", "{dir}/a.cose"], EXIT_USAGE, "a.cose"),
+        (["export", "{dir}/x", "--gateway", "http://127.0.0.1:1", "--policy", "{dir}/a.policy"], EXIT_USAGE, "--as"),
         (["audit", "{dir}", "--policy", "{dir}/none"], EXIT_UNAVAILABLE, "No such file"),
-        (["nonsense"], EXIT_MISUSE, "No such command"),
-        (["keys", "show", "{dir}/a.cose"], EXIT_MISUSE, "pem"),
-        (["keys", "new", "{dir}/a.cose"], EXIT_MISUSE, "nothing is overwritten"),
-        (["status", "--gateway", "nonsense"], EXIT_MISUSE, "expected a URL"),
-        (["network", "init", "{dir}"], EXIT_MISUSE, "never overwritten"),
-        (["network", "init", "{dir}/n", "--authority", "kz"], EXIT_MISUSE, "expected NAME:COUNTRY"),
+        (["nonsense"], EXIT_USAGE, "No such command"),
+        (["keys", "show", "{dir}/a.cose"], EXIT_USAGE, "pem"),
+        (["keys", "new", "{dir}/a.cose"], EXIT_USAGE, "nothing is overwritten"),
+        (["status", "--gateway", "nonsense"], EXIT_USAGE, "expected a URL"),
+        (["network", "init", "{dir}"], EXIT_USAGE, "never overwritten"),
+        (["network", "init", "{dir}/n", "--authority", "kz"], EXIT_USAGE, "expected NAME:COUNTRY"),
         (
             ["network", "init", "{dir}/n", "--parameter", "iat_skew_hard_s=60"],
-            EXIT_MISUSE,
+            EXIT_USAGE,
             "iat_skew_soft_s: expected at most iat_skew_hard_s, 60, got 300",
         ),
-        (["validator", "run", "--config", "{dir}/none.toml"], EXIT_MISUSE, "cannot be read"),
-        (["gateway", "run", "--config", "{dir}/none.toml"], EXIT_MISUSE, "cannot be read"),
+        (["validator", "run", "--config", "{dir}/none.toml"], EXIT_USAGE, "cannot be read"),
+        (["gateway", "run", "--config", "{dir}/none.toml"], EXIT_USAGE, "cannot be read"),
     ],
 )  # fmt: skip
 def test_each_wrong_call_has_its_status_and_says_what_is_wrong(
@@ -109,7 +109,7 @@ def test_a_new_key_is_private_and_its_public_part_can_be_shown(tmp_path: Path) -
     for alg in ("eddsa", "es256"):
         path = tmp_path / f"{alg}.key"
         made = run("keys", "new", path, "--alg", alg, "--json")
-        assert made.exit_code == EXIT_HOLDS
+        assert made.exit_code == EXIT_OK
         assert path.stat().st_mode & 0o777 == 0o600
         for shown in (run("keys", "show", path, "--json"), run("keys", "show", f"{path}.pub", "--json")):
             assert json.loads(shown.stdout) == json.loads(made.stdout)
@@ -127,9 +127,9 @@ def test_a_payload_that_the_contract_would_refuse_is_refused_before_it_is_signed
         ("registry.suspnd", "kz/truck/t-1", "did you mean registry.suspend?"),
     ):
         result = run(*sign, "--kind", kind, "--about", about)
-        assert (result.exit_code, says in result.output) == (EXIT_MISUSE, True), result.output
+        assert (result.exit_code, says in result.output) == (EXIT_USAGE, True), result.output
     (tmp_path / "p.json").write_text("[" * 100_000)
-    assert run(*sign, "--kind", "escort.load", "--about", "19GBCKKCQSXV2FGVA8").exit_code == EXIT_MISUSE
+    assert run(*sign, "--kind", "escort.load", "--about", "19GBCKKCQSXV2FGVA8").exit_code == EXIT_USAGE
     (tmp_path / "p.json").write_text('{"mass_g": 1.5}')
     said = run(*sign, "--kind", "escort.load", "--about", "19GBCKKCQSXV2FGVA8").output
     assert "p.json: line 1: mass_g: expected a whole number, got 1.5" in said
@@ -137,11 +137,11 @@ def test_a_payload_that_the_contract_would_refuse_is_refused_before_it_is_signed
 
 
 def test_verify_and_audit_run_without_any_of_the_extras(proof: Path, tmp_path: Path) -> None:
-    assert run_light("verify", proof, "--policy", proof.with_suffix(".policy")).returncode == EXIT_HOLDS
+    assert run_light("verify", proof, "--policy", proof.with_suffix(".policy")).returncode == EXIT_OK
     (tmp_path / "archive" / "tile").mkdir(parents=True)
     options = ("--policy", proof.with_suffix(".policy"), "--states", tmp_path / "states", "--json")
     audited = run_light("audit", tmp_path / "archive", *options)
-    assert audited.returncode == EXIT_DOES_NOT_HOLD, audited.stderr
+    assert audited.returncode == EXIT_FAILED, audited.stderr
     assert json.loads(audited.stdout)["holds"] is False
 
 
@@ -181,13 +181,13 @@ def test_a_command_that_needs_extras_names_them_all_before_it_makes_anything(
 @pytest.mark.parametrize(
     ("arguments", "status", "says"),
     [
-        (["CSQU3054383"], EXIT_HOLDS, "is a container, ISO 6346: owner CSQ  category U  serial 305438  check_digit 3"),
-        (["CSQU3054384"], EXIT_HOLDS, "character 11: expected check digit 3, got '4'"),
-        (["CSQU3054384", "--kind", "container"], EXIT_DOES_NOT_HOLD, "character 11: expected check digit 3"),
-        (["csqu 305438-3"], EXIT_HOLDS, "is a container, ISO 6346, written CSQU3054383"),
-        (["CSQU3054383", "???"], EXIT_DOES_NOT_HOLD, "is not a valid movement reference number"),
-        (["x" * 129], EXIT_MISUSE, "expected at most 128 characters, got 129"),
-        (["CSQU3054383", "--kind", "nonsense"], EXIT_MISUSE, "Invalid value for '--kind'"),
+        (["CSQU3054383"], EXIT_OK, "is a container, ISO 6346: owner CSQ  category U  serial 305438  check_digit 3"),
+        (["CSQU3054384"], EXIT_OK, "character 11: expected check digit 3, got '4'"),
+        (["CSQU3054384", "--kind", "container"], EXIT_FAILED, "character 11: expected check digit 3"),
+        (["csqu 305438-3"], EXIT_OK, "is a container, ISO 6346, written CSQU3054383"),
+        (["CSQU3054383", "???"], EXIT_FAILED, "is not a valid movement reference number"),
+        (["x" * 129], EXIT_USAGE, "expected at most 128 characters, got 129"),
+        (["CSQU3054383", "--kind", "nonsense"], EXIT_USAGE, "Invalid value for '--kind'"),
     ],
 )
 def test_identify_says_what_a_text_is_and_which_character_is_wrong(
@@ -200,6 +200,6 @@ def test_identify_says_what_a_text_is_and_which_character_is_wrong(
 def test_identify_takes_lines_of_standard_input_and_gives_json() -> None:
     result = CliRunner().invoke(comity, ["identify", "--json", "--kind", "mrn", "-"], input="19GBCKKCQSXV2FGVA8\nx\n")
     good, bad = json.loads(result.output)
-    assert result.exit_code == EXIT_DOES_NOT_HOLD
+    assert result.exit_code == EXIT_FAILED
     assert good["readings"][0]["parts"]["country"] == "GB"
     assert bad["errors"] == [{"kind": "mrn", "character": 1, "expected": "a digit of the year", "got": "'x'"}]

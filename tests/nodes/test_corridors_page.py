@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from comity.nodes.config import load_gateway_config, load_validator_config
-from comity.nodes.exit_status import EXIT_HOLDS
+from comity.nodes.exit_status import EXIT_OK
 from tests.nodes.cli_support import run
 from tests.nodes.documented_commands_support import PAGES, ROOT, documented_commands
 
@@ -30,20 +30,20 @@ def addresses(folder: Path) -> set[str]:
 def found(commands: list[list[str]], other_side: Path) -> None:
     """One side at home. The other side makes its part, and reads out its digits."""
     part, terms, agree = (next(words for words in commands if words[1:3] == ["network", step]) for step in STEPS)
-    assert run(*part[1:]).exit_code == EXIT_HOLDS
-    assert run(*terms[1:]).exit_code == EXIT_HOLDS
+    assert run(*part[1:]).exit_code == EXIT_OK
+    assert run(*terms[1:]).exit_code == EXIT_OK
     other_side.mkdir()
     made = run(
         "network", "part", f"{other_side}/cn-gacc", "--authority", "cn-gacc:CN", "--validator", "198.51.100.11:7000"
     )
-    assert made.exit_code == EXIT_HOLDS, made.output
+    assert made.exit_code == EXIT_OK, made.output
     shutil.copy(other_side / "cn-gacc" / "cn-gacc.part", "cn-gacc.part")
     seen = run("network", "agree", f"{other_side}/cn-gacc", terms[3], f"{part[3]}/kz-kgd.part")
-    assert seen.exit_code == EXIT_HOLDS, seen.output
+    assert seen.exit_code == EXIT_OK, seen.output
     digits = re.findall(r"read to the other side: +([0-9-]+)", seen.output)[0]
-    assert run(*agree[1:]).exit_code == EXIT_HOLDS
+    assert run(*agree[1:]).exit_code == EXIT_OK
     agreed = run(*agree[1:], "--fingerprint", digits)
-    assert agreed.exit_code == EXIT_HOLDS, agreed.output
+    assert agreed.exit_code == EXIT_OK, agreed.output
 
 
 def test_another_corridor_is_founded_beside_the_first_and_shares_nothing_with_it(

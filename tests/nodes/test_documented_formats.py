@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from comity.api.wco.importer import WcoImportOptions, import_declaration
-from comity.nodes.exit_status import EXIT_HOLDS
+from comity.nodes.exit_status import EXIT_OK
 from tests.api.wco.documents import lodged
 from tests.ledger.archives import write_archive
 from tests.ledger.toy import World
@@ -34,7 +34,7 @@ def test_the_page_can_be_followed_command_by_command(
     for words in commands:
         assert words[0] == "comity"
         result = run(*words[1:])
-        assert result.exit_code == EXIT_HOLDS, (words, result.output)
+        assert result.exit_code == EXIT_OK, (words, result.output)
     if page == "wco.md":
         assert (tmp_path / "signed" / "wheat.cose").exists()
 

@@ -8,7 +8,7 @@ import pytest
 
 from comity.ledger.tlog.agreed_cosigners import parse_agreed, with_agreed
 from comity.ledger.tlog.policy import format_policy, parse_policy
-from comity.nodes.cli.registrar.log_key_policy import PolicyRefused, policy_of_decisions
+from comity.nodes.cli.registrar.log_key_policy import UnprovenPolicy, policy_of_decisions
 from comity.nodes.provisioning.rehearsal_network import policy_text
 from tests.ledger.tlog.agreed_cosigners_support import DEMANDED
 from tests.nodes.world import World
@@ -40,7 +40,7 @@ def test_a_gateway_that_shows_no_approval_is_not_believed() -> None:
     shown.governance = lambda: {"keys": [changed]}
     shown.proposal = lambda _: {"record": {"state": "in_force", "approvals": []}}
     before = policy_text(WORLD.genesis, KZ).encode()
-    with pytest.raises(PolicyRefused, match="shows no statement that approves it"):
+    with pytest.raises(UnprovenPolicy, match="shows no statement that approves it"):
         policy_of_decisions(shown, WORLD.genesis.encode(), before, KZ)
 
 
@@ -68,7 +68,7 @@ def test_a_file_that_demands_further_cosigners_gets_proofs_that_have_them() -> N
     shown.statement = lambda _: SimpleNamespace(raw=b"")
     shown.proof = proof
     for known, demands in ((by_law(), True), (policy_text(WORLD.genesis, KZ).encode(), False)):
-        with pytest.raises(PolicyRefused, match="not proved by the old policy") as refused:
+        with pytest.raises(UnprovenPolicy, match="not proved by the old policy") as refused:
             policy_of_decisions(shown, WORLD.genesis.encode(), known, KZ)
         assert ("without extra cosigners" in str(refused.value)) is demands
     assert asked == [True, False]
@@ -81,5 +81,5 @@ def test_further_cosigners_that_do_not_count_yet_are_told_from_none_at_all() -> 
     before = policy_text(WORLD.genesis, KZ).encode()
     for waiting, why in (([approved], "take effect at height 12"), ([], "omit --further")):
         shown.governance = lambda: {"keys": keys, "further_cosigners": None, "approved": waiting}  # noqa: B023
-        with pytest.raises(PolicyRefused, match=why):
+        with pytest.raises(UnprovenPolicy, match=why):
             policy_of_decisions(shown, WORLD.genesis.encode(), before, KZ, further=True)

@@ -12,7 +12,7 @@ import click
 import pytest
 
 from comity.nodes.cli import comity
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD
+from comity.nodes.exit_status import EXIT_FAILED
 from tests.contracts import large
 from tests.nodes.documented_commands_support import documented_commands
 from tests.nodes.network import Processes, gateway_of, running
@@ -42,7 +42,7 @@ def follow_the_page(network: Processes, gateways: dict[str, str]) -> list[str]:
             arguments = [gateways[authority] if word == documented else word for word in arguments]
         if arguments[0] == "erase" and "--list" in arguments:
             listed = run(*arguments)
-            assert (listed.exit_code, "2 found, 2 to delete" in listed.output) == (EXIT_DOES_NOT_HOLD, True)
+            assert (listed.exit_code, "2 found, 2 to delete" in listed.output) == (EXIT_FAILED, True)
         else:
             must(*arguments)
         done.append(" ".join(words[1:3]))
@@ -65,7 +65,7 @@ def check_what_came_of_it(gateways: dict[str, str]) -> None:
     assert stranger.exit_code == 2
     must("envelope", "new-key", "other.key")
     other = run("envelope", "open", "lodge.envelope", "--key", "other.key", "--statement", "lodge.cose")
-    assert (other.exit_code, "not_for_this_key" in other.output) == (EXIT_DOES_NOT_HOLD, True)
+    assert (other.exit_code, "not_for_this_key" in other.output) == (EXIT_FAILED, True)
     # Deleting the envelope on both sides leaves the proof, the audit and the statement's answer as they were.
     registrar = ["--as", "kz-kgd/registrar", "--key", "border/authorities/kz-kgd/registrar.key"]
     seal = json.loads(must("submit", "lodge.cose", "--gateway", gateways["kz-kgd"], "--json"))
@@ -78,11 +78,11 @@ def check_what_came_of_it(gateways: dict[str, str]) -> None:
     erased = must("erase", "KZ26-000001", "--yes", "--gateway", gateways["cn-gacc"], *officer)
     assert f"kept     envelope  {digest}" in erased
     back = run("attachment", "put", "lodge.envelope", "--kind", "envelope", "--gateway", gateways["cn-gacc"], *officer)
-    assert (back.exit_code, "was deleted here" in back.output) == (EXIT_DOES_NOT_HOLD, True)
+    assert (back.exit_code, "was deleted here" in back.output) == (EXIT_FAILED, True)
     of_declarant = must("erase", "kz/declarant/agro", "--yes", "--gateway", gateways["kz-kgd"], *registrar)
     assert "about KZ26-000002" in of_declarant  # its goods list
     gone = run("attachment", "get", digest, "--gateway", gateways["cn-gacc"], *officer, "--out", "none")
-    assert gone.exit_code == EXIT_DOES_NOT_HOLD
+    assert gone.exit_code == EXIT_FAILED
     must("verify", "lodge.tlog-proof", "--policy", "border/policy/kz-kgd.policy")
     must("disclosure", "verify", "consignee.disclosure", "--policy", "border/policy/kz-kgd.policy")
     must("submit", "lodge.cose", "--gateway", gateways["kz-kgd"])

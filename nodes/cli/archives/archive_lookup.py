@@ -22,15 +22,15 @@ from comity.contracts.queries.mentions import Mention, mentions
 from comity.ledger.audit.state import Held, Scratch
 from comity.ledger.statement import Statement, parse_statement
 from comity.nodes.cli.offline import read_archive, read_policy, stop
-from comity.nodes.exit_status import EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_USAGE
 
-MAX_HELD_SUBJECTS = 100_000
+MAX_SUBJECTS_IN_MEMORY = 100_000
 _NUMBER_BYTES = 8
 _STATEMENT_TAG = b"\xd2"
 _READER = Principal("", "", frozenset(), sees_all=True, kid=b"")
 
 
-class FoundInArchive(NamedTuple):
+class ArchiveMatch(NamedTuple):
     """A matching record, like `api.gateway.lookup.FoundRecord`. `position` sorts records in order of creation."""
 
     position: bytes
@@ -39,8 +39,8 @@ class FoundInArchive(NamedTuple):
     last_entry: int
 
 
-class PageOfArchive(NamedTuple):
-    found: Sequence[FoundInArchive]
+class ArchiveMatchPage(NamedTuple):
+    found: Sequence[ArchiveMatch]
     more: bool
     size: int
 
@@ -53,14 +53,14 @@ class ArchiveLookup:
         self._policy_path = policy_path
         self._state = state
         self._first_entries = first_entries
-        self._mentioning: dict[str, dict[Mention, list[FoundInArchive]]] = {}
+        self._mentioning: dict[str, dict[Mention, list[ArchiveMatch]]] = {}
 
     def find(self, identifier: str, *, kind: str = "", page_items: int = 100) -> Iterator[dict[str, Any]]:
         """Yield every record that an identifier belongs to, newest first. Without `kind`, the kind is detected."""
         try:
             questions = parse_queries({kind: identifier} if kind else {}, "" if kind else identifier)
         except Problem as problem:
-            stop(problem.detail, EXIT_MISUSE)
+            stop(problem.detail, EXIT_USAGE)
         at: LookupPosition | None = LookupPosition()
         while at is not None:
             page = asyncio.run(look_up(_ArchiveSource(self), _UnrestrictedAccess(), _READER, questions, at, page_items))
@@ -76,19 +76,19 @@ class ArchiveLookup:
     def record(self, key: str) -> bytes | None:
         return self._state.get(key)
 
-    def page(self, kind: str, identifier: str, after: bytes, limit: int) -> PageOfArchive:
+    def page(self, kind: str, identifier: str, after: bytes, limit: int) -> ArchiveMatchPage:
         if identifier not in self._mentioning:
             self._mentioning[identifier] = self._mentions_of(identifier)
         rows = self._mentioning[identifier].get((kind, identifier), [])
         end = bisect_left(rows, after, key=lambda row: row.position) if after else len(rows)
         begin = max(0, end - limit)
-        return PageOfArchive(rows[begin:end][::-1], begin > 0, self._state.size)
+        return ArchiveMatchPage(rows[begin:end][::-1], begin > 0, self._state.size)
 
-    def _row(self, key: str, last_entry: int) -> FoundInArchive:
+    def _row(self, key: str, last_entry: int) -> ArchiveMatch:
         first = self._first_entries.get(key.partition("/")[2].encode()) or b""
-        return FoundInArchive(first + key.encode(), key, int.from_bytes(first, "big"), last_entry)
+        return ArchiveMatch(first + key.encode(), key, int.from_bytes(first, "big"), last_entry)
 
-    def _mentions_of(self, text: str) -> dict[Mention, list[FoundInArchive]]:
+    def _mentions_of(self, text: str) -> dict[Mention, list[ArchiveMatch]]:
         """Return the records whose statements mention this text, by kind of identifier, oldest first."""
         found: dict[Mention, dict[str, int]] = {}
         encoded = text.encode()  # the bytes that a statement would contain
@@ -113,7 +113,7 @@ class _ArchiveSource:
     def __init__(self, archive: ArchiveLookup) -> None:
         self._archive = archive
 
-    async def find(self, kind: str, identifier: str, after: bytes, limit: int) -> PageOfArchive:
+    async def find(self, kind: str, identifier: str, after: bytes, limit: int) -> ArchiveMatchPage:
         return self._archive.page(kind, identifier, after, limit)
 
     async def records(self, keys: Iterable[str]) -> dict[str, bytes]:
@@ -137,7 +137,7 @@ class _UnrestrictedAccess:
 def open_archive(directory: Path, policy_path: Path) -> Iterator[ArchiveLookup]:
     """Verify and execute an archive, and yield a lookup over it. Exit with an error if the archive is invalid."""
     scratch = Scratch()
-    first_entries: Held[bytes] = Held(scratch, b"f", MAX_HELD_SUBJECTS, bytes, bytes)
+    first_entries: Held[bytes] = Held(scratch, b"f", MAX_SUBJECTS_IN_MEMORY, bytes, bytes)
 
     def note(index: int, statement: Statement) -> None:
         subject = statement.sub.encode()

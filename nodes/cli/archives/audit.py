@@ -16,8 +16,8 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from comity.ledger.safe_text import plain
-from comity.nodes.cli.offline import genesis_option, progress_bar, read_policy, read_small_file, renewal, stop
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.cli.offline import genesis_option, progress_bar, read_policy, read_small_file, stale_policy_hint, stop
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity.ledger.audit.run import AuditReport, Spread
@@ -97,11 +97,11 @@ def audit(
         stop(f"{directory}: there is no such directory", EXIT_UNAVAILABLE)
     if not is_archive(directory):
         stop(f"{directory}: is not an archive: expected `checkpoint`, `policy` and `tile` in it", EXIT_UNAVAILABLE)
-    program = this_program()
+    program = program_id()
     policy, *earlier = _policies(policy, directory, genesis_path)
     since = None if since_path is None else _load_saved_audit(since_path, program, [policy, *earlier])
     if since_path is not None and states_path is not None:
-        stop("--since resumes an earlier audit and --states re-executes everything: give only one", EXIT_MISUSE)
+        stop("--since resumes an earlier audit and --states re-executes everything: give only one", EXIT_USAGE)
     for path in (save_path, html_path):
         if path is not None and not path.parent.is_dir():  # fail now, not after hours of auditing
             stop(f"{path}: there is no folder {path.parent}", EXIT_UNAVAILABLE)
@@ -124,7 +124,7 @@ def audit(
                 kept=kept,
             )
     except Misuse as error:
-        stop(str(error), EXIT_MISUSE)
+        stop(str(error), EXIT_USAGE)
     except StoreUnavailable as error:
         stop(str(error), EXIT_UNAVAILABLE)
     except NotSaved as error:
@@ -139,9 +139,9 @@ def audit(
     if evidence_path is not None:
         bundles = _write_evidence(evidence_path, directory, policy, report, since, unwritten)
     if html_path is not None and figures is not None:
-        from comity.nodes.cli.archives.audit_html import Heading, audit_page
+        from comity.nodes.cli.archives.audit_html import AuditPageHeader, audit_page
 
-        heading = Heading(str(directory), str(policy_path), sha256(policy).hexdigest(), program)
+        heading = AuditPageHeader(str(directory), str(policy_path), sha256(policy).hexdigest(), program)
         _write(html_path, audit_page(report, figures, heading), unwritten)
     if as_json:
         shown = report.as_dict()
@@ -159,8 +159,8 @@ def audit(
             click.echo(f"{save_path}: {outcome}")
     for line in unwritten:
         click.echo(f"error: {line}", err=True)
-    held = EXIT_UNAVAILABLE if unwritten else EXIT_HOLDS
-    raise SystemExit(held if report.holds else EXIT_DOES_NOT_HOLD)
+    held = EXIT_UNAVAILABLE if unwritten else EXIT_OK
+    raise SystemExit(held if report.holds else EXIT_FAILED)
 
 
 def _policies(policy: bytes, directory: Path, genesis_path: Path | None) -> list[bytes]:
@@ -180,7 +180,7 @@ def _policies(policy: bytes, directory: Path, genesis_path: Path | None) -> list
     try:
         genesis = Genesis.decode(read_small_file(genesis_path))
     except LedgerError as error:
-        stop(f"{genesis_path}: is not a genesis record: {error}", EXIT_MISUSE)
+        stop(f"{genesis_path}: is not a genesis record: {error}", EXIT_USAGE)
     try:
         changes = split_chain(read_small_file(directory / MEMBERSHIP)) if (directory / MEMBERSHIP).exists() else []
         known = succeeding_policies(policy, genesis, changes)
@@ -190,7 +190,7 @@ def _policies(policy: bytes, directory: Path, genesis_path: Path | None) -> list
         return [policy]
 
 
-def this_program() -> str:
+def program_id() -> str:
     """Identify this program by its release and a digest of the modules that parse, check and execute entries."""
     from importlib.metadata import version
 
@@ -215,7 +215,7 @@ def _load_saved_audit(path: Path, program: str, policies: Sequence[bytes]) -> Sa
         saved_under = (each for each in policies if policy_digest(each) == since.header.policy_sha256)
         since.check_goes_with(program, next(saved_under, policies[0]))
     except (Malformed, Misuse) as error:
-        stop(str(error), EXIT_MISUSE)
+        stop(str(error), EXIT_USAGE)
     except OSError as error:
         stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
     return since
@@ -228,12 +228,12 @@ def _open_state_folder(folder: Path, archive: Path) -> KeptStates:
     if folder.resolve().is_relative_to(archive.resolve()):
         stop(
             f"{folder} is inside the archive, which must contain no other files: choose a folder outside it",
-            EXIT_MISUSE,
+            EXIT_USAGE,
         )
     try:
         return KeptStates(folder, lambda said: click.echo(plain(said), err=True))
     except Misuse as error:
-        stop(str(error), EXIT_MISUSE)
+        stop(str(error), EXIT_USAGE)
     except OSError as error:
         stop(f"{folder}: {error.strerror or error}", EXIT_UNAVAILABLE)
 
@@ -326,7 +326,7 @@ def _print(directory: Path, report: Any) -> None:
     for fault in report.faults:
         click.echo(f"fault: {plain(str(fault))}")
     if any(fault.check is Check.QUORUM for fault in report.faults):
-        click.echo(f"{renewal('the policy file')}; or run the audit with --genesis")
+        click.echo(f"{stale_policy_hint('the policy file')}; or run the audit with --genesis")
     for check, count in report.uncounted.items():
         click.echo(f"fault: check {int(check)}: {count} more")
     if report.not_comparable_from is not None:

@@ -54,7 +54,7 @@ svg text { font: 11px "Segoe UI", Arial, sans-serif; fill: #5d6d7e; } tr { break
 
 
 @dataclass(frozen=True, slots=True)
-class Heading:
+class AuditPageHeader:
     """The page's header data that is not in the report: the archive, the policy and the program."""
 
     archive: str
@@ -63,7 +63,7 @@ class Heading:
     program: str
 
 
-def audit_page(report: AuditReport, figures: Figures, heading: Heading) -> bytes:
+def audit_page(report: AuditReport, figures: Figures, heading: AuditPageHeader) -> bytes:
     """Render the report and its charts as an HTML document."""
     page = Element("html", lang="en")
     head = SubElement(page, "head")
@@ -132,7 +132,7 @@ def _count_of_faults(report: AuditReport) -> int:
     return len(report.faults) + sum(report.uncounted.values())
 
 
-def _verdict(body: Element, report: AuditReport, heading: Heading) -> None:
+def _verdict(body: Element, report: AuditReport, heading: AuditPageHeader) -> None:
     _text(body, "h1", "Audit of a ledger archive")
     _text(body, "p", f"{report.origin or 'origin unknown'} · {heading.archive}", kind="soft")
     box = SubElement(body, "div", {"class": "verdict" if report.holds else "verdict bad"})

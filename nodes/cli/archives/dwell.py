@@ -9,7 +9,7 @@ from typing import Any
 import click
 
 from comity.nodes.cli.offline import DAY, policy_option, read_archive, stop
-from comity.nodes.exit_status import EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_USAGE
 
 
 @click.command("dwell")
@@ -52,7 +52,7 @@ def dwell_command(
     try:
         code = dwell.parse_post(post) if post else ""
     except IdentifierError as error:
-        stop(f"--post: {error}", EXIT_MISUSE)
+        stop(f"--post: {error}", EXIT_USAGE)
     reading = dwell.LogReading([])
     checkpoint = read_archive(directory, policy_path, size, reading.read)
     first_day, last_day = _days(first, last, reading.last_time_ms, utc_offset_min)
@@ -77,10 +77,10 @@ def _days(
     if first is None and last is None:
         return dwell.days_before(last_time_ms, utc_offset_min)
     if first is None or last is None:
-        stop("--from and --to must be given together", EXIT_MISUSE)
+        stop("--from and --to must be given together", EXIT_USAGE)
     days = (last - first).days + 1
     if not 1 <= days <= dwell.MAX_DAYS:
-        stop(f"days: expected 1 to {dwell.MAX_DAYS}, got {days}", EXIT_MISUSE)
+        stop(f"days: expected 1 to {dwell.MAX_DAYS}, got {days}", EXIT_USAGE)
     return dwell.day_number(first.date()), dwell.day_number(last.date())
 
 

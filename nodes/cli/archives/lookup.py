@@ -22,7 +22,7 @@ from comity.ledger.time_format import SHORT, time_text
 from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import DAY, stop
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity.api.client.http import Client
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
 # A copy of the gateway's list in api.gateway.lookup, which the light install cannot import. A test compares the two.
 KINDS = ("ucr", "number", "kz_number", "cn_number", "mrn", "container", "seal", "vehicle", "truck", "participant")
-MAX_FOUND = 100_000
+MAX_RESULTS = 100_000
 _DAY_MS = 86_400_000
 
 
@@ -51,7 +51,7 @@ _DAY_MS = 86_400_000
 )
 @click.option("--kind", type=click.Choice(KINDS), help="The kind of IDENTIFIER. Detected if not given.")
 @click.option(
-    "--limit", type=click.IntRange(1, MAX_FOUND), default=100, show_default=True, help="Maximum number of results."
+    "--limit", type=click.IntRange(1, MAX_RESULTS), default=100, show_default=True, help="Maximum number of results."
 )
 @click.option("--from", "first", type=DAY, help="Omit records that ended before this day (UTC).")
 @click.option("--to", "last", type=DAY, help="Omit records that began after this day (UTC).")
@@ -106,7 +106,7 @@ def find(
         if not found:
             where = f"that {participant_id} may see" if archive is None else f"in {archive}"
             click.echo(f"nothing {where} mentions {identifier}", err=True)
-    raise SystemExit(EXIT_HOLDS if found else EXIT_DOES_NOT_HOLD)
+    raise SystemExit(EXIT_OK if found else EXIT_FAILED)
 
 
 @contextmanager
@@ -119,23 +119,21 @@ def _open_source(
 ) -> Iterator[Client | ArchiveLookup]:
     """Yield the source to search: a gateway client or an archive."""
     if (archive is None) == (gateway is None):
-        stop("expected exactly one of --gateway and --archive", EXIT_MISUSE)
+        stop("expected exactly one of --gateway and --archive", EXIT_USAGE)
     if archive is not None:
         if participant_id is not None or key is not None:
-            stop("--as and --key apply only to --gateway: an archive is read offline", EXIT_MISUSE)
+            stop("--as and --key apply only to --gateway: an archive is read offline", EXIT_USAGE)
         if policy_path is None:
-            stop("--archive needs --policy: the keys that you trust", EXIT_MISUSE)
+            stop("--archive needs --policy: the keys that you trust", EXIT_USAGE)
         from comity.nodes.cli.archives.archive_lookup import open_archive
 
         with open_archive(archive, policy_path) as found:
             yield found
         return
     if policy_path is not None:
-        stop("--policy is only for --archive: a gateway's response is not verified", EXIT_MISUSE)
+        stop("--policy is only for --archive: a gateway's response is not verified", EXIT_USAGE)
     if participant_id is None:
-        stop(
-            "identify yourself with --as and --key: a gateway shows each participant only what it may see", EXIT_MISUSE
-        )
+        stop("identify yourself with --as and --key: a gateway shows each participant only what it may see", EXIT_USAGE)
     with open_client(gateway or "", participant_id, key) as client:
         yield client
 

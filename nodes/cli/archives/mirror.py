@@ -23,9 +23,17 @@ from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.keys.token import KeyUnavailable
 from comity.nodes.cli._following import followed, offered_trust
 from comity.nodes.cli.connection import checkpoint_for, connect, gateway_option, signer_options
-from comity.nodes.cli.gateway_errors import is_no_answer, whom_to_believe
-from comity.nodes.cli.offline import genesis_option, led_on, policy_option, progress_bar, read_policy, renewal, stop
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.cli.gateway_errors import is_retryable, unknown_ca_hint
+from comity.nodes.cli.offline import (
+    follow_membership,
+    genesis_option,
+    policy_option,
+    progress_bar,
+    read_policy,
+    stale_policy_hint,
+    stop,
+)
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
@@ -34,7 +42,7 @@ if TYPE_CHECKING:
 
 # While the gateway is unreachable, the pause between retries doubles up to this limit.
 MAX_PAUSE_S = 300.0
-CONTRADICTION = ".contradiction"
+CONTRADICTION_SUFFIX = ".contradiction"
 
 
 @click.command()
@@ -83,7 +91,7 @@ def mirror(
     is unavailable.
     """
     if participant_id is None:
-        stop("only authorities and auditors may read all entries: identify yourself with --as and --key", EXIT_MISUSE)
+        stop("only authorities and auditors may read all entries: identify yourself with --as and --key", EXIT_USAGE)
     with closing(_StopRequest()) as told:
         _Mirror(directory, gateway, policy_path, genesis_path, participant_id, key, as_json).run(told, every_s, once)
 
@@ -157,12 +165,12 @@ class _Mirror:
                         if once or told.wait(every_s):
                             return
             except (http.ClientError, KeyUnavailable) as error:
-                if isinstance(error, http.ClientError) and not is_no_answer(error):
-                    stop(f"{self._gateway}: {error}", EXIT_DOES_NOT_HOLD)
+                if isinstance(error, http.ClientError) and not is_retryable(error):
+                    stop(f"{self._gateway}: {error}", EXIT_FAILED)
                 if once:
-                    stop(f"{self._gateway}: {error}{whom_to_believe(error)}", EXIT_UNAVAILABLE)
+                    stop(f"{self._gateway}: {error}{unknown_ca_hint(error)}", EXIT_UNAVAILABLE)
                 if not failures:
-                    click.echo(f"{self._gateway}: {error}{whom_to_believe(error)}; retrying", err=True)
+                    click.echo(f"{self._gateway}: {error}{unknown_ca_hint(error)}; retrying", err=True)
                 failures += 1
                 told.wait(min(MAX_PAUSE_S, every_s * 2 ** min(failures - 1, 16)))
             except _Stopped:
@@ -178,7 +186,7 @@ class _Mirror:
         except http.NotFound as error:  # a new network may have no final checkpoint yet
             raise http.Unavailable(error.code, error.document) from error
         except LedgerError as error:
-            stop(f"{self._gateway}: {error}", EXIT_DOES_NOT_HOLD)
+            stop(f"{self._gateway}: {error}", EXIT_FAILED)
         try:
             changes = "".join(client.membership()["changes"]).encode()
             self._follow(note, changes)
@@ -188,11 +196,11 @@ class _Mirror:
         except Untrue as error:
             if error.code == "history_differs":
                 self._save_contradiction(client, note, str(error))
-            stop(f"{self._gateway}: {error}", EXIT_DOES_NOT_HOLD)
+            stop(f"{self._gateway}: {error}", EXIT_FAILED)
         except Misuse as error:
-            stop(str(error), EXIT_MISUSE)
+            stop(str(error), EXIT_USAGE)
         except LedgerError as error:
-            stop(f"{self._gateway}: {error}", EXIT_DOES_NOT_HOLD)
+            stop(f"{self._gateway}: {error}", EXIT_FAILED)
         except OSError as error:
             stop(f"{self._directory}: {error.strerror or error}", EXIT_UNAVAILABLE)
         self._print_update(done, time.monotonic() - began_s)
@@ -209,7 +217,7 @@ class _Mirror:
                 f"{self._gateway}: no log key in {self._policy_path} has signed the checkpoint. If an authority has "
                 "replaced its log key, write a new file with comity governance policy, and start the mirror again. "
                 f"{self._directory} is unchanged",
-                EXIT_DOES_NOT_HOLD,
+                EXIT_FAILED,
             )
         return checkpoint_for(client, self._policy)
 
@@ -235,14 +243,14 @@ class _Mirror:
             refused = error
         self._reload_policy()
         try:
-            present = led_on(self._policy, note, self._genesis_path, changes)
+            present = follow_membership(self._policy, note, self._genesis_path, changes)
             verify_checkpoint(note, parse_policy(present))
         except LedgerError as error:
             said = f"{refused}" if self._genesis_path is None else f"{error}"
             stop(
-                f"{self._gateway}: {said}. {renewal(self._policy_path)}, or start the mirror with --genesis. "
+                f"{self._gateway}: {said}. {stale_policy_hint(self._policy_path)}, or start the mirror with --genesis. "
                 f"{self._directory} is unchanged",
-                EXIT_DOES_NOT_HOLD,
+                EXIT_FAILED,
             )
         if present != self._policy:
             click.echo("validators were replaced: continuing with those that both authorities approved", err=True)
@@ -292,7 +300,7 @@ class _Mirror:
         from comity.ledger.errors import Malformed
         from comity.ledger.evidence.bundle import SUFFIX
 
-        kept = self._directory.with_name(self._directory.name + CONTRADICTION)
+        kept = self._directory.with_name(self._directory.name + CONTRADICTION_SUFFIX)
         bundle = None
         why = "it is not valid under this policy"
         try:
@@ -302,7 +310,7 @@ class _Mirror:
             bundle = self._evidence(client, present, offered)
             said = None if bundle is None else _save_by_hash(kept, bundle, SUFFIX)
         except OSError as error:
-            stop(f"{reason}. The evidence could not be saved: {kept}: {error.strerror or error}", EXIT_DOES_NOT_HOLD)
+            stop(f"{reason}. The evidence could not be saved: {kept}: {error.strerror or error}", EXIT_FAILED)
         except (Malformed, Misuse) as error:
             said, why = None, str(error)
         if said is None:
@@ -312,7 +320,7 @@ class _Mirror:
         stop(
             f"{reason}. {shown} and {self._directory}, and show them to the other authority; nothing was changed in "
             "the archive",
-            EXIT_DOES_NOT_HOLD,
+            EXIT_FAILED,
         )
 
     def _evidence(self, client: Client, present: bytes, offered: bytes) -> bytes | None:

@@ -14,7 +14,7 @@ from typing import Any
 import click
 
 from comity.nodes.cli.offline import MONTH, policy_option, read_archive, stop
-from comity.nodes.exit_status import EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_USAGE
 
 
 @click.command("trade")
@@ -78,11 +78,11 @@ def _months(first: datetime.datetime | None, last: datetime.datetime | None) -> 
     if first is None and last is None:
         return None
     if first is None or last is None:
-        stop("--from and --to must be given together", EXIT_MISUSE)
+        stop("--from and --to must be given together", EXIT_USAGE)
     begins, ends = f"{first:%Y-%m}", f"{last:%Y-%m}"
     months = trade.months_between(begins, ends)
     if not 1 <= months <= trade.MAX_MONTHS:
-        stop(f"months: expected 1 to {trade.MAX_MONTHS}, got {months}", EXIT_MISUSE)
+        stop(f"months: expected 1 to {trade.MAX_MONTHS}, got {months}", EXIT_USAGE)
     return begins, ends
 
 

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 import click
 
 from comity.nodes.cli.offline import stop
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -29,9 +29,9 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 # File descriptors for each truck: those of its outbox, a connection and a batch.
-FILES_A_TRUCK = 6
+FILES_PER_TRUCK = 6
 OTHER_FILES = 256
-TOLD_EVERY_S = 60.0
+REPORT_INTERVAL_S = 60.0
 INBOX = "inbox.sqlite"
 
 _file = click.argument("file", type=click.Path(path_type=Path, dir_okay=False))
@@ -51,7 +51,7 @@ def _load_config(load: Callable[[Path], T], file: Path) -> T:
     try:
         return load(file)
     except ConfigError as error:
-        stop(str(error), EXIT_MISUSE)
+        stop(str(error), EXIT_USAGE)
 
 
 # ---- check
@@ -93,7 +93,7 @@ def check(file: Path, as_json: bool) -> None:
     if isinstance(config, LaneConfig):
         click.echo("not checked: that the barrier opens, and that cameras and seal readers report", err=True)
     if any(each.trouble for each in found):
-        raise SystemExit(EXIT_UNAVAILABLE if any(each.unavailable for each in found) else EXIT_DOES_NOT_HOLD)
+        raise SystemExit(EXIT_UNAVAILABLE if any(each.unavailable for each in found) else EXIT_FAILED)
 
 
 # ---- testing without a fleet
@@ -131,12 +131,12 @@ def made_up(file: Path, recording: Path, movements: tuple[str, ...], minutes: fl
     """
     from comity.contracts.kernel.identifiers import parse_mrn
     from comity.nodes.bridge_config import load_fleet_config
-    from comity.nodes.cli.bridges.recordings import write_made_up
-    from comity.nodes.cli.offline import typed
+    from comity.nodes.cli.bridges.recordings import write_synthetic_recording
+    from comity.nodes.cli.offline import canonical_identifier
 
     config = _load_config(load_fleet_config, file)
-    orders = [typed(parse_mrn, each, "--movement") for each in movements]
-    number = write_made_up(config, recording, orders, minutes, every_s)
+    orders = [canonical_identifier(parse_mrn, each, "--movement") for each in movements]
+    number = write_synthetic_recording(config, recording, orders, minutes, every_s)
     click.echo(f"{recording}: {number} messages covering {minutes:g} minutes")
 
 
@@ -184,7 +184,7 @@ def fleet(file: Path, dry_run: bool, for_s: float | None, as_json: bool) -> None
     if dry_run:
         asyncio.run(_dry_run(config, output, for_s))
         return
-    _raise_file_limit(FILES_A_TRUCK * len(config.trucks) + OTHER_FILES)
+    _raise_file_limit(FILES_PER_TRUCK * len(config.trucks) + OTHER_FILES)
     try:
         config.data.mkdir(parents=True, exist_ok=True)
     except OSError as error:
@@ -249,7 +249,7 @@ def _raise_file_limit(number: int) -> None:
 
 
 @contextmanager
-def low_numbers_kept_free() -> Iterator[None]:
+def reserve_low_descriptors() -> Iterator[None]:
     """Reserve the low file descriptors, so that files opened inside the block get high ones.
 
     The MQTT library uses select(), which cannot wait on descriptors above 1023, and each truck keeps four files open.
@@ -266,15 +266,17 @@ def low_numbers_kept_free() -> Iterator[None]:
 def _devices(config: FleetConfig) -> Iterator[dict[str, OnboardDevice]]:
     from comity.api.client.onboard import OnboardDevice
     from comity.api.client.outbox import OutboxDamaged, OutboxTaken
-    from comity.nodes.cli.bridges.check import key_at
+    from comity.nodes.cli.bridges.check import load_bridge_key
     from comity.nodes.cli.offline import read_policy
 
     policy = None if config.ledger.policy is None else read_policy(config.ledger.policy)
     devices: dict[str, OnboardDevice] = {}
     try:
-        with low_numbers_kept_free():
+        with reserve_low_descriptors():
             for name, place in config.keys.items():
-                devices[name] = OnboardDevice(name, key_at(place), config.data, clock_s=time.time, policy=policy)
+                devices[name] = OnboardDevice(
+                    name, load_bridge_key(place), config.data, clock_s=time.time, policy=policy
+                )
         yield devices
     except (OutboxTaken, OutboxDamaged) as error:
         stop(str(error), EXIT_UNAVAILABLE)
@@ -352,14 +354,14 @@ class _CounterReporter:
         self._said = said
         self._numbers = numbers
         self._waiting = waiting
-        self._next_s = time.monotonic() + TOLD_EVERY_S
+        self._next_s = time.monotonic() + REPORT_INTERVAL_S
         self._any_final = False
 
     def now_and_then(self) -> None:
         first = not self._any_final and self._numbers.get("final", 0) > 0
         self._any_final |= first
         if first or time.monotonic() >= self._next_s:
-            self._next_s = time.monotonic() + TOLD_EVERY_S
+            self._next_s = time.monotonic() + REPORT_INTERVAL_S
             self.tell()
 
     def tell(self) -> None:

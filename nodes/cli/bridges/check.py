@@ -16,7 +16,7 @@ from comity.ledger.keys.token import KeyUnavailable
 from comity.ledger.ledger_file import genesis_sha256_in_file
 from comity.ledger.tlog.proof_check import Verdict
 from comity.nodes.cli.offline import progress_bar, read_policy, stop
-from comity.nodes.exit_status import EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity.api.bridge.config import FleetConfig, LaneConfig, LedgerConfig
@@ -26,12 +26,12 @@ if TYPE_CHECKING:
     from comity.ledger.algorithms import PrivateKey
 
 # If many keys have the same problem, only this many are listed.
-NAMED = 5
+LISTED_NAMES = 5
 LEARN_LEDGER_TIMEOUT_S = 3.0
 
 
 @dataclass(frozen=True, slots=True)
-class Found:
+class BridgeCheckResult:
     """The result of one check. `trouble` is empty if it passed; `unavailable` means that a service was unreachable."""
 
     what: str
@@ -47,40 +47,46 @@ class Found:
         return Verdict.FAILS if self.trouble else Verdict.HOLDS
 
 
-def key_at(place: KeyPlace) -> PrivateKey:
+def load_bridge_key(place: KeyPlace) -> PrivateKey:
     """Load a private key named in a bridge's configuration, or exit with an error."""
     try:
         return private_key(place)
     except (OSError, KeyUnavailable) as error:
         stop(f"{place}: {getattr(error, 'strerror', None) or error}", EXIT_UNAVAILABLE)
     except LedgerError as error:
-        stop(f"{place}: {error}", EXIT_MISUSE)
+        stop(f"{place}: {error}", EXIT_USAGE)
 
 
-def check_fleet(config: FleetConfig) -> list[Found]:
+def check_fleet(config: FleetConfig) -> list[BridgeCheckResult]:
     """Check a fleet bridge: its keys, the gateway, the enrolment of each truck, and the broker."""
-    keys = {name: key_at(place) for name, place in config.keys.items()}
+    keys = {name: load_bridge_key(place) for name, place in config.keys.items()}
     if config.ledger.policy is not None:
         read_policy(config.ledger.policy)
-    found = [Found(f"{config.path.name}: {len(keys)} {'truck' if len(keys) == 1 else 'trucks'}, each with its key")]
+    found = [
+        BridgeCheckResult(
+            f"{config.path.name}: {len(keys)} {'truck' if len(keys) == 1 else 'trucks'}, each with its key"
+        )
+    ]
     found += check_ledger(config.ledger, keys)
     found.append(check_broker(config.broker, [topic for source in config.sources for topic in source.topics]))
     return found
 
 
-def check_lane(config: LaneConfig) -> list[Found]:
+def check_lane(config: LaneConfig) -> list[BridgeCheckResult]:
     """Check a lane bridge: its key, the gateway, the terminal's enrolment, the broker and the weighbridge."""
     from comity.api.bridge.weighbridge import TcpLineSource, try_weighbridge
 
     read_policy(config.policy)
-    found = [Found(f"{config.path.name}: lane {config.rules.name}, which signs {', '.join(config.rules.signs)}")]
-    found += check_ledger(config.ledger, {config.participant: key_at(config.key)})
+    found = [
+        BridgeCheckResult(f"{config.path.name}: lane {config.rules.name}, which signs {', '.join(config.rules.signs)}")
+    ]
+    found += check_ledger(config.ledger, {config.participant: load_bridge_key(config.key)})
     if config.broker is not None:
         found.append(check_broker(config.broker, list(config.topics)))
     if (source := config.weighbridge) is not None:
         trouble = asyncio.run(try_weighbridge(source))
         where = f"{source.host}:{source.port}" if isinstance(source, TcpLineSource) else source.url
-        found.append(Found(f"weighbridge {where}", trouble, unavailable=bool(trouble)))
+        found.append(BridgeCheckResult(f"weighbridge {where}", trouble, unavailable=bool(trouble)))
     return found
 
 
@@ -96,27 +102,32 @@ async def learn_ledger(device: OnboardDevice, client: AsyncClient) -> None:
             await device.learn_ledger_async(client)
 
 
-def check_ledger(ledger: LedgerConfig, keys: dict[str, PrivateKey]) -> list[Found]:
+def check_ledger(ledger: LedgerConfig, keys: dict[str, PrivateKey]) -> list[BridgeCheckResult]:
     """Check that the gateway serves the configured authority and log, and that the keys are enrolled."""
     from comity.api.client import http
 
     what = f"gateway {ledger.gateway}"
-    unchecked = Found("enrolled", "not reached: needs the right gateway", reached=False)
+    unchecked = BridgeCheckResult("enrolled", "not reached: needs the right gateway", reached=False)
     try:
         with http.Client(ledger.gateway, retry=http.Retry(attempts=1)) as client:
             status = client.status()
     except http.ClientError as error:
-        return [Found(what, str(error), unavailable=True), unchecked]
+        return [BridgeCheckResult(what, str(error), unavailable=True), unchecked]
     for name, expected, got in (
         ("authority", ledger.authority, status["authority"]),
         ("log", ledger.log, status["origin"]),
     ):
         if expected != got:
-            return [Found(what, f"the file has {name} {expected!r}, but the gateway has {got!r}"), unchecked]
+            return [
+                BridgeCheckResult(what, f"the file has {name} {expected!r}, but the gateway has {got!r}"),
+                unchecked,
+            ]
     own, served = configured_ledger(ledger), status.get("genesis_sha256")
     if own is not None and served not in (None, own.hex()):
         return [
-            Found(what, f"serves another ledger: the trust file has the genesis hash {own.hex()}, got {served}"),
+            BridgeCheckResult(
+                what, f"serves another ledger: the trust file has the genesis hash {own.hex()}, got {served}"
+            ),
             unchecked,
         ]
     troubles: dict[str, list[str]] = {}
@@ -125,11 +136,11 @@ def check_ledger(ledger: LedgerConfig, keys: dict[str, PrivateKey]) -> list[Foun
             progress(number, len(keys))
             if trouble := _enrolment_problem(ledger, name, key):
                 troubles.setdefault(trouble, []).append(name)
-    found = [Found(what)]
+    found = [BridgeCheckResult(what)]
     for trouble, names in troubles.items():
-        more = f" and {len(names) - NAMED} more" if len(names) > NAMED else ""
-        found.append(Found(f"enrolled: {', '.join(names[:NAMED])}{more}", trouble))
-    return found if troubles else [*found, Found(f"enrolled: all {len(keys)} keys")]
+        more = f" and {len(names) - LISTED_NAMES} more" if len(names) > LISTED_NAMES else ""
+        found.append(BridgeCheckResult(f"enrolled: {', '.join(names[:LISTED_NAMES])}{more}", trouble))
+    return found if troubles else [*found, BridgeCheckResult(f"enrolled: all {len(keys)} keys")]
 
 
 def _enrolment_problem(ledger: LedgerConfig, name: str, key: PrivateKey) -> str:
@@ -144,12 +155,12 @@ def _enrolment_problem(ledger: LedgerConfig, name: str, key: PrivateKey) -> str:
     return ""
 
 
-def check_broker(broker: Broker, topics: list[str]) -> Found:
+def check_broker(broker: Broker, topics: list[str]) -> BridgeCheckResult:
     from comity.api.bridge.mqtt import BrokerRefused, try_broker
 
     what = f"broker {broker.host}:{broker.port}"
     try:
         try_broker(broker, topics)
     except BrokerRefused as error:
-        return Found(what, str(error), unavailable=True)
-    return Found(what)
+        return BridgeCheckResult(what, str(error), unavailable=True)
+    return BridgeCheckResult(what)

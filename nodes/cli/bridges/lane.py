@@ -15,7 +15,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any, Protocol
 
-from comity.nodes.cli.bridges.check import configured_ledger, key_at, learn_ledger
+from comity.nodes.cli.bridges.check import configured_ledger, learn_ledger, load_bridge_key
 from comity.nodes.cli.offline import read_policy, stop
 from comity.nodes.exit_status import EXIT_UNAVAILABLE
 
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from comity.api.client.onboard import Sent
 
 
-class Said(Protocol):
+class BridgeOutput(Protocol):
     """The interface through which a bridge prints its problems and results."""
 
     def trouble(self, text: str) -> None: ...
@@ -41,7 +41,7 @@ class _DryRunSigner:
 
     waiting = 0
 
-    def __init__(self, said: Said) -> None:
+    def __init__(self, said: BridgeOutput) -> None:
         self._output = said
         self._printed: set[tuple[str, str]] = set()
 
@@ -60,14 +60,14 @@ class _DryRunSigner:
 
 
 class _DryRunBarrier:
-    def __init__(self, said: Said) -> None:
+    def __init__(self, said: BridgeOutput) -> None:
         self._output = said
 
     async def open(self) -> None:
         self._output.result("the barrier would open", barrier="open")
 
 
-async def run_lane(config: LaneConfig, told: asyncio.Event, said: Said, *, dry_run: bool) -> None:
+async def run_lane(config: LaneConfig, told: asyncio.Event, said: BridgeOutput, *, dry_run: bool) -> None:
     """Run a lane until the event `told` is set. With `dry_run`, nothing is signed, sent, opened or left on disk."""
     from comity.api.client.onboard import OnboardDevice
     from comity.api.client.outbox import OutboxDamaged, OutboxTaken
@@ -81,7 +81,7 @@ async def run_lane(config: LaneConfig, told: asyncio.Event, said: Said, *, dry_r
             stack.enter_context(_lock_folder(config.data))
             ledger = configured_ledger(config.ledger)
             device = OnboardDevice(
-                config.participant, key_at(config.key), config.data, clock_s=time.time, genesis_sha256=ledger
+                config.participant, load_bridge_key(config.key), config.data, clock_s=time.time, genesis_sha256=ledger
             )
         except (OSError, OutboxTaken, OutboxDamaged) as error:
             stop(str(error), EXIT_UNAVAILABLE)
@@ -102,7 +102,7 @@ def _lock_folder(folder: Path) -> Iterator[None]:
 
 
 async def _run(
-    config: LaneConfig, device: Signer, barrier: Barrier, folder: Path, told: asyncio.Event, said: Said
+    config: LaneConfig, device: Signer, barrier: Barrier, folder: Path, told: asyncio.Event, said: BridgeOutput
 ) -> None:
     from comity.api.bridge.counters import BridgeCounters
     from comity.api.bridge.intake import ReadingReceiver, ReadingServer
@@ -114,7 +114,7 @@ async def _run(
 
     ledger, policy = config.ledger, read_policy(config.policy)
     signer = TokenSigner(
-        key_at(config.key),
+        load_bridge_key(config.key),
         participant=config.participant,
         origin=ledger.log,
         authority=ledger.authority,

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from comity.nodes.cli.offline import progress_bar, stop
-from comity.nodes.exit_status import EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity.api.bridge.config import FleetConfig
@@ -15,7 +15,9 @@ if TYPE_CHECKING:
     from comity.api.bridge.recording import RecordedMessage
 
 
-def write_made_up(config: FleetConfig, path: Path, orders: Sequence[str], minutes: float, every_s: float) -> int:
+def write_synthetic_recording(
+    config: FleetConfig, path: Path, orders: Sequence[str], minutes: float, every_s: float
+) -> int:
     """Write a synthetic recording and return its number of messages. Exit if the configuration has no map or route."""
     from comity.api.bridge.recording import drive
     from comity.api.bridge.report import Place
@@ -23,7 +25,7 @@ def write_made_up(config: FleetConfig, path: Path, orders: Sequence[str], minute
     from comity.nodes.bridge_config import VDA5050
 
     if not config.maps or not config.rules.route:
-        stop(f"{config.path}: expected a map under vda5050, and a corridor with a route", EXIT_MISUSE)
+        stop(f"{config.path}: expected a map under vda5050, and a corridor with a route", EXIT_USAGE)
     map_id, local_map = next(iter(config.maps.items()))
     way = [local_map.metres(Place(*position)) for position in config.rules.route]
     vehicles = {}
@@ -39,7 +41,7 @@ def write_made_up(config: FleetConfig, path: Path, orders: Sequence[str], minute
                 file.write(each.line())
                 written += 1
     except FileExistsError:
-        stop(f"{path}: already exists; nothing is overwritten", EXIT_MISUSE)
+        stop(f"{path}: already exists; nothing is overwritten", EXIT_USAGE)
     except BaseException as error:  # leave no partial recording, even after an interrupt
         path.unlink(missing_ok=True)
         if isinstance(error, OSError):
@@ -57,7 +59,7 @@ def play_recording(broker: Broker, path: Path, speed: float) -> int:
     for each in _read(path):  # validate the complete file before any of it is played
         number, length_ms = number + 1, max(length_ms, each.after_ms)
     if not number:
-        stop(f"{path}: has no messages", EXIT_MISUSE)
+        stop(f"{path}: has no messages", EXIT_USAGE)
     try:
         with progress_bar("messages") as progress:
             return play(
@@ -77,6 +79,6 @@ def _read(path: Path) -> Iterator[RecordedMessage]:
                     try:
                         yield read_line(line)
                     except InvalidRecording as error:
-                        stop(f"{path}, line {number}: {error}", EXIT_MISUSE)
+                        stop(f"{path}, line {number}: {error}", EXIT_USAGE)
     except OSError as error:
         stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)

@@ -9,7 +9,7 @@ import click
 from comity.api.formats.codes import CodeTables
 from comity.api.formats.errors import FormatError
 from comity.nodes.cli.offline import stop
-from comity.nodes.exit_status import EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_USAGE
 
 tables_option = click.option(
     "--tables",
@@ -25,5 +25,5 @@ def code_tables(folder: Path | None) -> CodeTables:
     try:
         tables.check()
     except FormatError as error:
-        stop(f"--tables: {error}", EXIT_MISUSE)
+        stop(f"--tables: {error}", EXIT_USAGE)
     return tables

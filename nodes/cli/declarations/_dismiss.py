@@ -13,7 +13,7 @@ import click
 from comity.nodes.cli.connection import command_ledger, gateway_option, open_client
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import stop
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity.api.client.http import Client
@@ -49,11 +49,11 @@ def _open_work(client: Client, declarant: str, officer: str) -> list[_Decision]:
     """List the decisions to take. Ends the command unless `officer` may take them and the declarant is suspended."""
     signer, record = client.participant(officer)["record"], client.participant(declarant)["record"]
     if not {"customs.officer", "customs.system"} & set(signer["roles"]) or signer["authority"] != record["authority"]:
-        stop(f"--as: expected an officer of {record['authority']}, got {officer}", EXIT_MISUSE)
+        stop(f"--as: expected an officer of {record['authority']}, got {officer}", EXIT_USAGE)
     states = {key["state"] for key in record["keys"]}
     if "active" in states:
         advice = "a registrar must first sign registry.suspend_all or registry.revoke_all about it"
-        stop(f"{declarant} still has an active key: {advice}", EXIT_MISUSE)
+        stop(f"{declarant} still has an active key: {advice}", EXIT_USAGE)
     # A gateway of an earlier release ignores the filter, so the declarant is checked here too.
     found = client.declarations(declarant=declarant, home=signer["authority"])
     return [decision for each in found if each["declarant"] == declarant for decision in _decisions(each)]
@@ -139,7 +139,7 @@ def dismiss(declarant: str, gateway: str, officer: str, key: Any, reason: str, d
     try:
         validate_payload("declaration.refuse_amendment", {"reason": reason})
     except PayloadError as error:
-        stop(f"--{error}", EXIT_MISUSE)
+        stop(f"--{error}", EXIT_USAGE)
     with open_client(gateway, officer, key) as client:
         decisions = _open_work(client, declarant, officer)
         failures = {} if dry_run else _submit(client, private_key(key), officer, decisions, reason)
@@ -147,4 +147,4 @@ def dismiss(declarant: str, gateway: str, officer: str, key: Any, reason: str, d
     if any(isinstance(problem, Unavailable | Overloaded) for problem in failures.values()):
         raise SystemExit(EXIT_UNAVAILABLE)
     if failures:
-        raise SystemExit(EXIT_DOES_NOT_HOLD)
+        raise SystemExit(EXIT_FAILED)

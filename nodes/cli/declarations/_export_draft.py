@@ -31,7 +31,7 @@ from comity.nodes.cli.declarations._declaration_content import (
 )
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import read_small_file, stop
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity.api.client.http import Client
@@ -75,7 +75,7 @@ def content_from_archive(
     """Return the present content. An archive has no envelopes or goods lists, so they come from files."""
     signed = present_content(history)
     if signed is None:
-        stop(f"no declaration {ucr} is among the {history.size} entries of the archive", EXIT_DOES_NOT_HOLD)
+        stop(f"no declaration {ucr} is among the {history.size} entries of the archive", EXIT_FAILED)
     read = (read_small_file(path, max(ENVELOPE.max_bytes, GOODS.max_bytes)) for path in attachments)
     files = {hashlib.sha256(data).digest(): data for data in read}
 
@@ -105,7 +105,7 @@ def write_draft(
     try:
         draft = export_draft(name, ucr, content, options)
     except FormatError as error:
-        stop(str(error), EXIT_UNAVAILABLE if error.code == "missing_extra" else EXIT_MISUSE)
+        stop(str(error), EXIT_UNAVAILABLE if error.code == "missing_extra" else EXIT_USAGE)
     if out is not None:
         write_new(out, draft.content, PRIVATE_FILE_MODE)
     if as_json:

@@ -10,9 +10,9 @@ from typing import TYPE_CHECKING, Any
 from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyPlace
 from comity.nodes.cli.connection import connect, open_client
-from comity.nodes.cli.gateway_errors import is_no_answer
+from comity.nodes.cli.gateway_errors import is_retryable
 from comity.nodes.cli.offline import stop
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD
+from comity.nodes.exit_status import EXIT_FAILED
 
 if TYPE_CHECKING:
     from comity.api.client.http import Client
@@ -82,7 +82,7 @@ class Gateway:
                     receipt = client.submit(statement.raw, wait="final")
                 except ProblemError as error:
                     report.update(state="failed", problem=error.code, detail=error.detail)
-                    unanswered = unanswered or is_no_answer(error)
+                    unanswered = unanswered or is_retryable(error)
                     continue
                 report.update(state=receipt.state, index=receipt.index)
         return unanswered
@@ -93,4 +93,4 @@ class Gateway:
             try:
                 yield client
             except LedgerError as error:
-                stop(f"{self.url}: {error}", EXIT_DOES_NOT_HOLD)
+                stop(f"{self.url}: {error}", EXIT_FAILED)

@@ -24,7 +24,7 @@ from comity.nodes.cli.declarations._import_json import json_bytes
 from comity.nodes.cli.declarations._import_network import Gateway, Lodged
 from comity.nodes.cli.keys import private_key
 from comity.nodes.cli.offline import STATEMENT_SUFFIX, read_small_file, stop
-from comity.nodes.exit_status import EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 
 PAYLOAD_SUFFIX = ".payload.json"
 REPORT_SUFFIX = ".report.json"
@@ -69,7 +69,7 @@ def read_job(file: Path, options: ImportOptions, schemas: Any) -> Job:
         stop(f"{file}: {error}", EXIT_UNAVAILABLE)
     except (FormatError, XmlRefused) as error:
         if error.code in ("bad_option", "bad_table"):
-            stop(f"{file}: {error}", EXIT_MISUSE)
+            stop(f"{file}: {error}", EXIT_USAGE)
         return Job(file, report={"file": str(file), "ready": False, "refused": error.code, "message": str(error)})
     return Job(file, result, hashlib.sha256(raw).digest())
 
@@ -78,11 +78,11 @@ def _validate(schemas: Any, raw: bytes, document_format: str) -> None:
     from comity.api.wco.schemas import SchemaUnusable
 
     if document_format != WCO:
-        stop(f"--xsd validates WCO XML only, got {document_format}", EXIT_MISUSE)
+        stop(f"--xsd validates WCO XML only, got {document_format}", EXIT_USAGE)
     try:
         schemas.check(raw)
     except SchemaUnusable as error:
-        stop(f"--xsd: {error}", EXIT_MISUSE)
+        stop(f"--xsd: {error}", EXIT_USAGE)
 
 
 def finish_reports(jobs: list[Job], options: ImportOptions) -> None:
@@ -137,7 +137,7 @@ def sign(job: Job, signing: Signing, options: ImportOptions, lists: tuple[Path, 
         stop(
             f"{job.file}: not signed: these fields would be on the ledger for ever: {_some(result.sealed_by_default)}; "
             f"give the authorities' keys to seal them ({_KEY_OPTIONS}), or say --open",
-            EXIT_MISUSE,
+            EXIT_USAGE,
         )
     files = _files_to_attach(job, result, signing, options, lists)
     try:
@@ -146,7 +146,7 @@ def sign(job: Job, signing: Signing, options: ImportOptions, lists: tuple[Path, 
             result, signing.envelope_keys, original=original, documents=files[1:], leave_open=signing.leave_open
         )
     except LedgerError as error:
-        stop(f"{job.file}: cannot be sealed: {error}", EXIT_MISUSE)
+        stop(f"{job.file}: cannot be sealed: {error}", EXIT_USAGE)
     payload: dict[str | int, Any] = dict(job.lodgement.payload.items())
     job.statement = signed_statement(private_key(signing.key), result.kind, signing.declarant, result.subject, payload)
     job.report.update(
@@ -163,9 +163,9 @@ def _files_to_attach(
     version = options.contract_version or 0
     possible = "content" in result.payload and (result.format != WCO or version >= NATIONAL_CONTRACT_VERSION)
     if signing.attachments and not possible:
-        stop(f"{job.file}: --attach needs a content, and version 3 of `declaration` (--contract-version)", EXIT_MISUSE)
+        stop(f"{job.file}: --attach needs a content, and version 3 of `declaration` (--contract-version)", EXIT_USAGE)
     if signing.attachments and not signing.envelope_keys:
-        stop(f"--attach needs the authorities' keys to seal the files: give {_KEY_OPTIONS}", EXIT_MISUSE)
+        stop(f"--attach needs the authorities' keys to seal the files: give {_KEY_OPTIONS}", EXIT_USAGE)
     if not possible:
         return []
     if not signing.envelope_keys:
@@ -187,7 +187,7 @@ def _document(path: Path) -> Document:
     except OSError as error:
         stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
     except LedgerError as error:
-        stop(f"{path}: {error}", EXIT_MISUSE)
+        stop(f"{path}: {error}", EXIT_USAGE)
 
 
 def _unchanged(path: Path, sha256: bytes) -> Document:

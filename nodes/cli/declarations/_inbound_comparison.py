@@ -24,11 +24,11 @@ from comity.nodes.cli.connection import gateway_option, open_client, signer_opti
 from comity.nodes.cli.declarations._declaration_content import content_statement
 from comity.nodes.cli.declarations._inbound_recorder import typed_ucr
 from comity.nodes.cli.keys import read_pem
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE
 
 _RESULTS = {
-    "equal": (EXIT_HOLDS, "codes, quantities and values agree"),
-    "different": (EXIT_DOES_NOT_HOLD, "the two sides differ"),
+    "equal": (EXIT_OK, "codes, quantities and values agree"),
+    "different": (EXIT_FAILED, "the two sides differ"),
     "incomplete": (EXIT_UNAVAILABLE, "no difference found, but not everything could be compared"),
 }
 _KINDS = {

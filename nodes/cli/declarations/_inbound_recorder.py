@@ -27,7 +27,7 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import LedgerError
 from comity.nodes.cli.connection import signed_statement
 from comity.nodes.cli.offline import read_small_file, stop
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 
 _View = Mapping[str, Any]
 
@@ -40,7 +40,7 @@ def typed_ucr(text: str | None) -> str:
     try:
         return as_written(parse_ucr, text) if text else ""
     except IdentifierError as error:
-        stop(str(error), EXIT_MISUSE)
+        stop(str(error), EXIT_USAGE)
 
 
 def typed_number(text: str) -> str:
@@ -51,7 +51,7 @@ def typed_number(text: str) -> str:
     except IdentifierError:
         stop(
             f"expected a customs number such as 940520261000000017 or 57301/031126/0000017, got {text!r:.60}",
-            EXIT_MISUSE,
+            EXIT_USAGE,
         )
     return number
 
@@ -68,7 +68,7 @@ def read_groups(paths: Iterable[Path], tables: CodeTables, number: str, *, witho
     """Read and group all files. Ends the command, before anything is signed, if one of them cannot be used."""
     files = list(_expanded(paths))
     if len(files) > _MAX_FILES:
-        stop(f"too many files: expected at most {_MAX_FILES}, got {len(files)}", EXIT_MISUSE)
+        stop(f"too many files: expected at most {_MAX_FILES}, got {len(files)}", EXIT_USAGE)
     if not files:
         click.echo("there is no XML file in the folder", err=True)
     inputs: list[DeclarationFile | ReceiptFile] = []
@@ -76,7 +76,7 @@ def read_groups(paths: Iterable[Path], tables: CodeTables, number: str, *, witho
         try:
             inputs += read_input(InputFile(read_small_file(path, MAX_FILE_BYTES), str(path)), ReadOptions(tables))
         except FormatError as error:
-            stop(f"{path}: {error}", EXIT_UNAVAILABLE if isinstance(error, MissingExtraError) else EXIT_MISUSE)
+            stop(f"{path}: {error}", EXIT_UNAVAILABLE if isinstance(error, MissingExtraError) else EXIT_USAGE)
     if without_values:
         inputs = [
             replace(each, figures=open_part(each.figures)) if isinstance(each, DeclarationFile) else each
@@ -85,14 +85,14 @@ def read_groups(paths: Iterable[Path], tables: CodeTables, number: str, *, witho
     try:
         return group_inputs(inputs, number)
     except InputError as error:
-        stop(str(error), EXIT_MISUSE)
+        stop(str(error), EXIT_USAGE)
 
 
 def exit_status(results: Sequence[_View]) -> int:
     found = {each["result"] for each in results}
     if found.intersection(_FAILURES):
-        return EXIT_DOES_NOT_HOLD
-    return EXIT_UNAVAILABLE if Result.WAITING in found else EXIT_HOLDS
+        return EXIT_FAILED
+    return EXIT_UNAVAILABLE if Result.WAITING in found else EXIT_OK
 
 
 def _import_of(export: _View, number: str) -> _View | None:
@@ -225,10 +225,10 @@ class Recorder:
         try:
             self._envelope_keys = self._envelope_keys or proven_envelope_keys(self._client, self._policy or b"")
         except LedgerError as error:
-            stop(f"the values cannot be sealed: {error}; --without-values records the rest", EXIT_DOES_NOT_HOLD)
+            stop(f"the values cannot be sealed: {error}; --without-values records the rest", EXIT_FAILED)
         # A gateway that shows one side's key only would leave the other with a hash that nothing opens.
         for name in {export["home"], export["partner"]} - self._envelope_keys.keys():
-            stop(f"the values cannot be sealed: the gateway shows no envelope key of {name}", EXIT_DOES_NOT_HOLD)
+            stop(f"the values cannot be sealed: the gateway shows no envelope key of {name}", EXIT_FAILED)
         return self._envelope_keys
 
     def _report(self, step: Step, number: str, ucr: Any, statement: str | None) -> None:

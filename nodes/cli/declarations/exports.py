@@ -21,8 +21,15 @@ from comity.ledger.keys.loader import KeyPlace
 from comity.nodes.cli.connection import checkpoint_for, gateway_option, open_client, signer_options
 from comity.nodes.cli.declarations._code_tables import code_tables, tables_option
 from comity.nodes.cli.keys import read_pem, write_new
-from comity.nodes.cli.offline import genesis_option, led_on, progress_bar, read_policy, stop, typed
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.cli.offline import (
+    canonical_identifier,
+    follow_membership,
+    genesis_option,
+    progress_bar,
+    read_policy,
+    stop,
+)
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity.api.history import History
@@ -110,29 +117,29 @@ def export(
     draft = _DraftOptions(**draft_values)
     if document_format in _DRAFT_FORMATS:
         if ucr is None or mrn is not None:
-            stop(f"--format {document_format} needs --declaration, and takes no --movement", EXIT_MISUSE)
+            stop(f"--format {document_format} needs --declaration, and takes no --movement", EXIT_USAGE)
         source = _Source(directory, gateway, policy_path, participant_id, key)
         _export_draft(document_format, _subject(None, ucr), source, draft, out, as_json)
         return
     if any(draft_values.values()):
-        stop("--format-version, --envelope-key, --attachment and --tables apply only to a national format", EXIT_MISUSE)
+        stop("--format-version, --envelope-key, --attachment and --tables apply only to a national format", EXIT_USAGE)
     if directory is None or policy_path is None:
-        stop(f"--format {document_format} needs DIRECTORY and --policy", EXIT_MISUSE)
+        stop(f"--format {document_format} needs DIRECTORY and --policy", EXIT_USAGE)
     policy = read_policy(policy_path)
     if document_format != "archive":
         if gateway is not None or participant_id is not None or key is not None or as_json:
             stop(
                 f"--format {document_format} reads the archive in DIRECTORY: omit --gateway, --as, --key and --json",
-                EXIT_MISUSE,
+                EXIT_USAGE,
             )
         _export_document(directory, policy, document_format, mrn, ucr, out)
         return
     if mrn is not None or ucr is not None or out is not None:
-        stop("--movement, --declaration and --out do not apply to --format archive", EXIT_MISUSE)
+        stop("--movement, --declaration and --out do not apply to --format archive", EXIT_USAGE)
     if gateway is None:
-        stop("--gateway is missing: give the gateway to fetch the archive from", EXIT_MISUSE)
+        stop("--gateway is missing: give the gateway to fetch the archive from", EXIT_USAGE)
     if participant_id is None:
-        stop("only authorities and auditors may read all entries: identify yourself with --as and --key", EXIT_MISUSE)
+        stop("only authorities and auditors may read all entries: identify yourself with --as and --key", EXIT_USAGE)
     _export_archive(directory, gateway, policy, genesis_path, participant_id, key, as_json)
 
 
@@ -157,7 +164,7 @@ def _export_draft(name: str, ucr: str, source: _Source, draft: _DraftOptions, ou
     try:
         check_choice(name, draft.version)
     except FormatError as error:
-        stop(f"--format-version: {error}", EXIT_MISUSE)
+        stop(f"--format-version: {error}", EXIT_USAGE)
     options = WriteOptions(code_tables(draft.tables_path), draft.version, datetime.datetime.now(datetime.UTC))
     keys = [read_pem(path, EnvelopePrivateKey.from_pem) for path in draft.envelope_keys]
     policy = None if source.policy_path is None else read_policy(source.policy_path)
@@ -168,9 +175,9 @@ def _export_draft(name: str, ucr: str, source: _Source, draft: _DraftOptions, ou
         elif source.directory is not None and policy is not None and source.gateway is None:
             content = content_from_archive(_history(source.directory, policy, ucr), ucr, keys, draft.attachments)
         else:
-            stop("give either --gateway, --as and --key, or DIRECTORY, --policy and any --attachment", EXIT_MISUSE)
+            stop("give either --gateway, --as and --key, or DIRECTORY, --policy and any --attachment", EXIT_USAGE)
     except LedgerError as error:
-        stop(f"{ucr}: {error}", EXIT_DOES_NOT_HOLD)
+        stop(f"{ucr}: {error}", EXIT_FAILED)
     write_draft(name, ucr, content, options, out, as_json)
 
 
@@ -191,10 +198,10 @@ def _export_archive(
             policy = followed(client, policy)
             note = checkpoint_for(client, policy)
             changes = "".join(client.membership()["changes"]).encode()
-            policy = led_on(policy, note, genesis_path, changes)
+            policy = follow_membership(policy, note, genesis_path, changes)
             done = export_archive(client, directory, policy, note, progress, changes, trust=offered_trust(client))
         except LedgerError as error:
-            stop(str(error), EXIT_DOES_NOT_HOLD)
+            stop(str(error), EXIT_FAILED)
         except OSError as error:
             stop(f"{directory}: {error.strerror or error}", EXIT_UNAVAILABLE)
     shown = {
@@ -219,15 +226,15 @@ def _export_document(
     from comity.api.wco.notifications import NothingToNotify, notifications_document
 
     if (document_format == "epcis") != (mrn is not None) or (document_format == "wco") != (ucr is not None):
-        stop("--format epcis needs --movement, and --format wco needs --declaration", EXIT_MISUSE)
+        stop("--format epcis needs --movement, and --format wco needs --declaration", EXIT_USAGE)
     subject = _subject(mrn, ucr)
     history = _history(directory, policy, subject)
     if not history.entries:
-        stop(f"{directory}: no statement about {subject} in {history.size} entries", EXIT_DOES_NOT_HOLD)
+        stop(f"{directory}: no statement about {subject} in {history.size} entries", EXIT_FAILED)
     try:
         document = (movement_document if mrn is not None else notifications_document)(subject, history)
     except NothingToNotify as error:
-        stop(f"{directory}: {error}", EXIT_DOES_NOT_HOLD)
+        stop(f"{directory}: {error}", EXIT_FAILED)
     if out is None:
         click.echo(document, nl=False)
     else:
@@ -236,7 +243,11 @@ def _export_document(
 
 
 def _subject(mrn: str | None, ucr: str | None) -> str:
-    return typed(parse_ucr, ucr or "", "--declaration") if mrn is None else typed(parse_mrn, mrn, "--movement")
+    return (
+        canonical_identifier(parse_ucr, ucr or "", "--declaration")
+        if mrn is None
+        else canonical_identifier(parse_mrn, mrn, "--movement")
+    )
 
 
 def _history(directory: Path, policy: bytes, subject: str) -> History:
@@ -246,6 +257,6 @@ def _history(directory: Path, policy: bytes, subject: str) -> History:
         with progress_bar("entries") as progress:
             return read_archive(directory, policy, subject, progress)
     except LedgerError as error:
-        stop(f"{directory}: {error}", EXIT_DOES_NOT_HOLD)
+        stop(f"{directory}: {error}", EXIT_FAILED)
     except OSError as error:
         stop(f"{directory}: {error.strerror or error}", EXIT_UNAVAILABLE)

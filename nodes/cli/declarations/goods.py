@@ -14,10 +14,10 @@ from comity.ledger.atomic_files import PUBLIC_FILE_MODE
 from comity.ledger.errors import LedgerError, Untrue
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli.files.envelope import json_view, printable
-from comity.nodes.cli.keys import write_together
+from comity.nodes.cli.keys import write_all_or_none
 from comity.nodes.cli.offline import read_small_file, stop
 from comity.nodes.cli.payload_files import payload_of_file
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 
 FILE = click.Path(path_type=Path, dir_okay=False)
 
@@ -51,17 +51,17 @@ def goods_split(payload_path: Path, subject: str, out: Path, list_path: Path, as
     payload = payload_of_file(payload_path)
     content: Any = payload.get("content")
     if not isinstance(content, dict):
-        stop(f"{payload_path}: expected a payload with a map `content`", EXIT_MISUSE)
+        stop(f"{payload_path}: expected a payload with a map `content`", EXIT_USAGE)
     if not isinstance(content.get("goods", []), list):
-        stop(f"{payload_path}: content.goods: expected an array of items", EXIT_MISUSE)
+        stop(f"{payload_path}: content.goods: expected an array of items", EXIT_USAGE)
     try:
         parse_ucr(subject)
         folded, listed = fold(subject, content, secrets.token_bytes)
     except IdentifierError as error:
-        stop(f"--about: {error}", EXIT_MISUSE)
+        stop(f"--about: {error}", EXIT_USAGE)
     except LedgerError as error:
-        stop(f"{payload_path}: {error}", EXIT_MISUSE)
-    write_together(
+        stop(f"{payload_path}: {error}", EXIT_USAGE)
+    write_all_or_none(
         (list_path, listed.encode(), PUBLIC_FILE_MODE),
         (out, cbor.encode({**payload, "content": folded}), PUBLIC_FILE_MODE),
     )
@@ -87,7 +87,7 @@ def goods_show(file: Path, statement_path: Path, as_json: bool) -> None:
     try:
         statement = parse_statement(read_small_file(statement_path))
     except LedgerError as error:
-        stop(f"{statement_path}: {error}", EXIT_MISUSE)
+        stop(f"{statement_path}: {error}", EXIT_USAGE)
     payload: Any = statement.payload
     content = payload.get("content")
     try:
@@ -95,7 +95,7 @@ def goods_show(file: Path, statement_path: Path, as_json: bool) -> None:
             raise Untrue("goods_list_not_expected", f"{statement.kind} about {statement.sub} refers to no goods list")
         whole = unfold(statement.sub, content, read_small_file(file))
     except (LedgerError, KeyError) as error:
-        stop(f"{file}: {error}", EXIT_DOES_NOT_HOLD)
+        stop(f"{file}: {error}", EXIT_FAILED)
     if as_json:
         click.echo(json.dumps(json_view(whole), indent=2, ensure_ascii=False))
         return

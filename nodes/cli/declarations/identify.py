@@ -14,7 +14,7 @@ import click
 from comity.contracts.identify import KINDS, MAX_TEXT_CHARS, Identification, Kind, Reading, canonical, identify
 from comity.contracts.kernel.identifiers import IdentifierError
 from comity.ledger.parsing.text import NotUnderstood, filled_lines, text_of
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
 
 # Errors are explained for at most MAX_EXPLAINED kinds, preferring those that matched the first NEAR_CHARS characters.
 MAX_EXPLAINED = 3
@@ -40,18 +40,18 @@ def identify_command(texts: tuple[str, ...], kind: str | None, as_json: bool) ->
         wanted += _read_stdin_lines() if text == "-" else [text]
     if len(wanted) > MAX_LINES:
         click.echo(f"error: too many: expected at most {MAX_LINES} texts, got {len(wanted)}", err=True)
-        raise SystemExit(EXIT_MISUSE)
+        raise SystemExit(EXIT_USAGE)
     for text in wanted:
         if len(text) > MAX_TEXT_CHARS:
             click.echo(f"error: too long: expected at most {MAX_TEXT_CHARS} characters, got {len(text)}", err=True)
-            raise SystemExit(EXIT_MISUSE)
+            raise SystemExit(EXIT_USAGE)
     found = [_as_typed(identify(text, (kind,) if kind else ())) for text in wanted]
     if as_json:
         click.echo(json.dumps([_document(each) for each in found], indent=2, ensure_ascii=False))
     else:
         for each in found:
             _print(each)
-    raise SystemExit(EXIT_HOLDS if all(each.readings for each in found) else EXIT_DOES_NOT_HOLD)
+    raise SystemExit(EXIT_OK if all(each.readings for each in found) else EXIT_FAILED)
 
 
 def _as_typed(found: Identification) -> Identification:
@@ -70,12 +70,12 @@ def _read_stdin_lines() -> list[str]:
     data = sys.stdin.buffer.read(MAX_PIPED_BYTES + 1)
     if len(data) > MAX_PIPED_BYTES:
         click.echo(f"error: standard input: too large: expected at most {MAX_PIPED_BYTES} bytes", err=True)
-        raise SystemExit(EXIT_MISUSE)
+        raise SystemExit(EXIT_USAGE)
     try:
         return [line for _, line in filled_lines(text_of(data))]
     except NotUnderstood as error:
         click.echo(f"error: standard input: {error}", err=True)
-        raise SystemExit(EXIT_MISUSE) from error
+        raise SystemExit(EXIT_USAGE) from error
 
 
 def _document(found: Identification) -> dict[str, Any]:

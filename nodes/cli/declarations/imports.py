@@ -33,10 +33,10 @@ from comity.nodes.cli.declarations._import_network import Gateway, Lodged, Netwo
 from comity.nodes.cli.declarations._import_report import show
 from comity.nodes.cli.declarations._import_run import ALREADY_LODGED, Job, Signing
 from comity.nodes.cli.files.envelope import keys_to_seal_to
-from comity.nodes.cli.keys import KEY, write_together
+from comity.nodes.cli.keys import KEY, write_all_or_none
 from comity.nodes.cli.offline import progress_bar, read_small_file, stop
 from comity.nodes.cli.payload_files import payload_from_json
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 MAX_DOCUMENT_FILE_BYTES = 256 * 1024 * 1024
 PAYLOAD_SUFFIX = _import_run.PAYLOAD_SUFFIX
@@ -49,7 +49,7 @@ _path = click.Path(path_type=Path, dir_okay=False)
 _folder = click.Path(path_type=Path, file_okay=False)
 
 
-class Signed(NamedTuple):
+class SignedDeclaration(NamedTuple):
     """A signed statement and, for a large declaration, the goods list to upload before it."""
 
     statement: Statement
@@ -217,7 +217,7 @@ def import_(**values: Any) -> None:
     good = all(
         each["ready"] and each.get("state", "final") in ("committed", "final", ALREADY_LODGED) for each in reports
     )
-    raise SystemExit(0 if good else EXIT_UNAVAILABLE if unanswered else EXIT_DOES_NOT_HOLD)
+    raise SystemExit(0 if good else EXIT_UNAVAILABLE if unanswered else EXIT_FAILED)
 
 
 def _collect_garbage_rarely() -> None:
@@ -230,18 +230,18 @@ def _collect_garbage_rarely() -> None:
 def _check_usage(arguments: _Arguments) -> None:
     signs, files = arguments.key is not None, arguments.files
     if signs != (arguments.iss is not None) or (signs and arguments.out is None) or (arguments.gateway and not signs):
-        stop("--key goes with --as and --out, and --submit with --key", EXIT_MISUSE)
+        stop("--key goes with --as and --out, and --submit with --key", EXIT_USAGE)
     if (arguments.attachments or arguments.named_keys) and not signs:
-        stop("--attach and --seal-to go with --key: files are sealed when the declaration is signed", EXIT_MISUSE)
+        stop("--attach and --seal-to go with --key: files are sealed when the declaration is signed", EXIT_USAGE)
     if arguments.policy_path is not None and (arguments.gateway is None or arguments.named_keys):
-        stop("--policy goes with --submit, and not with --seal-to", EXIT_MISUSE)
+        stop("--policy goes with --submit, and not with --seal-to", EXIT_USAGE)
     for option, value in (("--ucr", arguments.ucr), ("--goods", arguments.goods), ("--attach", arguments.attachments)):
         if value and len(files) > 1:
-            stop(f"{option} goes with one FILE", EXIT_MISUSE)
+            stop(f"{option} goes with one FILE", EXIT_USAGE)
     if arguments.mapping_out is not None and (signs or arguments.out is not None or arguments.as_json):
-        stop("--write-mapping imports nothing, so it does not go with --key, --out or --json", EXIT_MISUSE)
+        stop("--write-mapping imports nothing, so it does not go with --key, --out or --json", EXIT_USAGE)
     if len({file.stem for file in files}) < len(files) and arguments.out is not None:
-        stop("--out: two FILEs have the same name", EXIT_MISUSE)
+        stop("--out: two FILEs have the same name", EXIT_USAGE)
 
 
 def _pairs(option: str, texts: tuple[str, ...], split: Callable[[str, str], tuple[str, str, str]]) -> dict[str, str]:
@@ -250,10 +250,10 @@ def _pairs(option: str, texts: tuple[str, ...], split: Callable[[str, str], tupl
     for text in texts:
         name, equals, value = split(text, "=")
         if not equals or not name:
-            stop(f"{option}: expected {'NUMBER=FILE' if is_document else 'FIELD=VALUE'}, got {text!r}", EXIT_MISUSE)
+            stop(f"{option}: expected {'NUMBER=FILE' if is_document else 'FIELD=VALUE'}, got {text!r}", EXIT_USAGE)
         if name in pairs:
             advice = "; if two documents have this number, write their kinds before it, as N380/1=FILE"
-            stop(f"{option}: {name} is given twice{advice if is_document else ''}", EXIT_MISUSE)
+            stop(f"{option}: {name} is given twice{advice if is_document else ''}", EXIT_USAGE)
         pairs[name] = value
     return pairs
 
@@ -286,9 +286,9 @@ def _fields(path: Path | None) -> dict[str, Any]:
     try:
         fields: Any = payload_from_json(json_of(read_small_file(path)))
     except ValueError as error:
-        stop(f"{path}: {error}", EXIT_MISUSE)
+        stop(f"{path}: {error}", EXIT_USAGE)
     if not isinstance(fields, dict):
-        stop(f"{path}: expected a map, got {type(fields).__name__}", EXIT_MISUSE)
+        stop(f"{path}: expected a map, got {type(fields).__name__}", EXIT_USAGE)
     return fields
 
 
@@ -296,14 +296,14 @@ def _mapping(path: Path | None) -> dict[str, Any]:
     try:
         return {} if path is None else TomlText(read_small_file(path)).values
     except NotUnderstood as error:
-        stop(f"{path}: {error}", EXIT_MISUSE)
+        stop(f"{path}: {error}", EXIT_USAGE)
 
 
 def _sha256(path: Path) -> bytes:
     try:
         with path.open("rb") as file:
             if path.stat().st_size > MAX_DOCUMENT_FILE_BYTES:
-                stop(f"{path}: too large: expected at most {MAX_DOCUMENT_FILE_BYTES} bytes", EXIT_MISUSE)
+                stop(f"{path}: too large: expected at most {MAX_DOCUMENT_FILE_BYTES} bytes", EXIT_USAGE)
             return hashlib.file_digest(file, "sha256").digest()
     except OSError as error:
         stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
@@ -317,7 +317,7 @@ def _schemas(folder: Path | None) -> Any:
     try:
         return SchemaValidator(folder)
     except SchemaUnusable as error:
-        stop(f"--xsd: {error}", EXIT_MISUSE)
+        stop(f"--xsd: {error}", EXIT_USAGE)
     except OSError as error:
         stop(f"--xsd: {error}", EXIT_UNAVAILABLE)
 
@@ -346,7 +346,7 @@ def _write(folder: Path, jobs: list[Job]) -> None:
         folder.mkdir(parents=True, exist_ok=True, mode=PRIVATE_FOLDER_MODE)
     except OSError as error:
         stop(f"{folder}: {error.strerror or error}", EXIT_UNAVAILABLE)
-    write_together(
+    write_all_or_none(
         *(
             (folder / f"{job.file.stem}{suffix}", data, PRIVATE_FILE_MODE)
             for job in jobs

@@ -17,7 +17,7 @@ from comity.nodes.cli.declarations._inbound_comparison import compare
 from comity.nodes.cli.declarations._inbound_recorder import Recorder, exit_status, read_groups, typed_number, typed_ucr
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import read_policy, stop
-from comity.nodes.exit_status import EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_USAGE
 
 _F = TypeVar("_F", bound=Callable[..., Any])
 
@@ -94,10 +94,10 @@ def record(
     groups = read_groups(files, code_tables(tables_path), number, without_values=without_values)
     numbers = [group.number for group in groups if group.decides]
     if ucr and len(numbers) > 1:
-        stop(f"--ucr: expected the files of one import declaration, got {', '.join(numbers[:5])}", EXIT_MISUSE)
+        stop(f"--ucr: expected the files of one import declaration, got {', '.join(numbers[:5])}", EXIT_USAGE)
     for declaration in filter(None, (group.declaration for group in groups)):
         if has_values(declaration.figures) and policy_path is None and not dry_run:
-            stop(f"{declaration.name}: give --policy to seal its values, or use --without-values", EXIT_MISUSE)
+            stop(f"{declaration.name}: give --policy to seal its values, or use --without-values", EXIT_USAGE)
     policy = None if policy_path is None else read_policy(policy_path)
     with open_client(gateway, signer, key) as client:
         recorder = Recorder(client, private_key(key), signer, policy=policy, dry_run=dry_run, quiet=as_json)

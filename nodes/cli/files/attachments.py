@@ -19,10 +19,10 @@ from comity.ledger.parsing.json_text import json_lines_of
 from comity.ledger.parsing.text import NotUnderstood, text_of
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli.connection import connect, gateway_option, open_client, signer_options
-from comity.nodes.cli.gateway_errors import is_no_answer
-from comity.nodes.cli.keys import write_new, write_together
-from comity.nodes.cli.offline import other_unit, read_policy, read_small_file, stop
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.cli.gateway_errors import is_retryable
+from comity.nodes.cli.keys import write_all_or_none, write_new
+from comity.nodes.cli.offline import likely_time_unit, read_policy, read_small_file, stop
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 
 FILE = click.Path(path_type=Path, dir_okay=False)
 MIRROR_INTERVAL_S = 10.0
@@ -39,7 +39,7 @@ def attachment() -> None:
 
 def _require_signer(participant_id: str | None) -> None:
     if participant_id is None:
-        stop("attachments are for enrolled participants: identify yourself with --as and --key", EXIT_MISUSE)
+        stop("attachments are for enrolled participants: identify yourself with --as and --key", EXIT_USAGE)
 
 
 @attachment.command("put")
@@ -70,7 +70,7 @@ def attachment_put(
     try:
         KINDS[kind].check(data)
     except LedgerError as error:
-        stop(f"{file}: {error}", EXIT_MISUSE)
+        stop(f"{file}: {error}", EXIT_USAGE)
     with open_client(gateway, participant_id, key) as client:
         new = client.put_attachment(KINDS[kind].media_type, data)
     digest = hashlib.sha256(data).hexdigest()
@@ -79,7 +79,7 @@ def attachment_put(
 
 
 def _hash_argument(text: str) -> str:
-    return hash_digits(text) or stop(f"expected 64 hexadecimal digits, got {text[:80]!r}", EXIT_MISUSE)
+    return hash_digits(text) or stop(f"expected 64 hexadecimal digits, got {text[:80]!r}", EXIT_USAGE)
 
 
 @attachment.command("get")
@@ -131,7 +131,7 @@ def attachment_copy_from(sources: tuple[str, ...], config: Path) -> None:
     try:
         advice = enable_copying(config, parse_sources(sources))
     except ConfigError as error:
-        stop(str(error), EXIT_MISUSE)
+        stop(str(error), EXIT_USAGE)
     click.echo(f"{config}: written; restart the gateway\n{advice}")
 
 
@@ -176,8 +176,8 @@ def attachment_mirror(
             ):
                 done = mirror(source, destination, first, waiting)
         except (http.ClientError, KeyUnavailable) as error:
-            if isinstance(error, http.ClientError) and not is_no_answer(error):
-                stop(str(error), EXIT_DOES_NOT_HOLD)
+            if isinstance(error, http.ClientError) and not is_retryable(error):
+                stop(str(error), EXIT_FAILED)
             if not follow:
                 stop(str(error), EXIT_UNAVAILABLE)
             click.echo(f"{error}; retrying", err=True)
@@ -200,7 +200,7 @@ def attachment_mirror(
                 f"{destination_url}: {done.full}; the next round begins with the file that did not fit", err=True
             )
         if not follow:
-            raise SystemExit(EXIT_HOLDS if done.is_whole else EXIT_DOES_NOT_HOLD)
+            raise SystemExit(EXIT_OK if done.is_whole else EXIT_FAILED)
         time.sleep(MIRROR_INTERVAL_S)
 
 
@@ -211,10 +211,10 @@ def _read_position(path: Path | None) -> tuple[int, list[int]]:
     try:
         numbers = text_of(read_small_file(path)).split()
     except NotUnderstood as error:
-        stop(f"{path}: {error}", EXIT_MISUSE)
+        stop(f"{path}: {error}", EXIT_USAGE)
     for text in numbers or [""]:
         if not (text.isascii() and text.isdigit() and len(text) < 20):
-            stop(f"{path}: expected the number of an entry, got {text[:40]!r}", EXIT_MISUSE)
+            stop(f"{path}: expected the number of an entry, got {text[:40]!r}", EXIT_USAGE)
     first, *waiting = map(int, numbers)
     return first, waiting
 
@@ -258,25 +258,25 @@ def telemetry_new(fixes: Path, out: Path, payload_path: Path, as_json: bool) -> 
     try:
         for number, value in json_lines_of(read_small_file(fixes, MAX_BATCH_FIXES * MAX_LINE_BYTES)):
             if len(rows) == MAX_BATCH_FIXES:
-                stop(f"{fixes}: expected at most {MAX_BATCH_FIXES} fixes in a batch", EXIT_MISUSE)
+                stop(f"{fixes}: expected at most {MAX_BATCH_FIXES} fixes in a batch", EXIT_USAGE)
             if not isinstance(value, dict) or not _REQUIRED_FIX_FIELDS <= set(value) <= set(Fix._fields):
                 got = ", ".join(value)[:120] if isinstance(value, dict) else type(value).__name__
-                stop(f"{fixes}: line {number}: expected {', '.join(Fix._fields)}, got {got or 'nothing'}", EXIT_MISUSE)
+                stop(f"{fixes}: line {number}: expected {', '.join(Fix._fields)}, got {got or 'nothing'}", EXIT_USAGE)
             for name, each in value.items():
                 if type(each) is not int and not (each is None and name == "speed_mm_s"):
-                    stop(f"{fixes}: line {number}: {name}: expected a whole number, got {each!r:.40}", EXIT_MISUSE)
-            if unit := other_unit(value["at_ms"]):
+                    stop(f"{fixes}: line {number}: {name}: expected a whole number, got {each!r:.40}", EXIT_USAGE)
+            if unit := likely_time_unit(value["at_ms"]):
                 got = f"{value['at_ms']}, which looks like {unit}"
-                stop(f"{fixes}: line {number}: at_ms: expected milliseconds since 1970, got {got}", EXIT_MISUSE)
+                stop(f"{fixes}: line {number}: at_ms: expected milliseconds since 1970, got {got}", EXIT_USAGE)
             rows.append(Fix(**value))
     except NotUnderstood as error:
-        stop(f"{fixes}: {error}", EXIT_MISUSE)
+        stop(f"{fixes}: {error}", EXIT_USAGE)
     try:
         raw = encode_telemetry(rows)
     except LedgerError as error:
-        stop(f"{fixes}: {error}", EXIT_MISUSE)
+        stop(f"{fixes}: {error}", EXIT_USAGE)
     payload = cbor.encode({"batch": batch_payload(raw)})
-    write_together((out, raw, PRIVATE_FILE_MODE), (payload_path, payload, PUBLIC_FILE_MODE))
+    write_all_or_none((out, raw, PRIVATE_FILE_MODE), (payload_path, payload, PUBLIC_FILE_MODE))
     _show_summary(summary_of(parse_telemetry(raw)).as_dict(), as_json)
 
 
@@ -334,7 +334,7 @@ def telemetry_verify(
     from comity.ledger.tlog.proof_check import check_proof
 
     if (proof_path is None) != (policy_path is None):
-        stop("--proof and --policy must be given together", EXIT_MISUSE)
+        stop("--proof and --policy must be given together", EXIT_USAGE)
     raw_statement = read_small_file(statement_path)
     try:
         statement = parse_statement(raw_statement)
@@ -344,12 +344,12 @@ def telemetry_verify(
             raise Untrue("no_batch_signed", f"{statement.kind} about {statement.sub} refers to no telemetry batch")
         summary = check_batch(read_small_file(batch), {str(name): value for name, value in signed.items()})
     except LedgerError as error:
-        stop(f"{batch}: {error}", EXIT_DOES_NOT_HOLD)
+        stop(f"{batch}: {error}", EXIT_FAILED)
     if proof_path is not None and policy_path is not None:
         report = check_proof(read_policy(policy_path), read_small_file(proof_path), raw_statement)
         if not report.holds:
             failed = next(check for check in report.checks if check.verdict.value != "holds")
-            stop(f"{proof_path}: {failed.name}: {failed.detail}", EXIT_DOES_NOT_HOLD)
+            stop(f"{proof_path}: {failed.name}: {failed.detail}", EXIT_FAILED)
     shown = {
         "holds": True,
         "movement": statement.sub,
@@ -362,7 +362,7 @@ def telemetry_verify(
         shown["holds"] = not shown["fixes_outside"]
     _show_summary(shown, as_json)
     if not shown["holds"]:
-        raise SystemExit(EXIT_DOES_NOT_HOLD)
+        raise SystemExit(EXIT_FAILED)
 
 
 def _corridor(batch: bytes, mrn: str, plan_path: Path, places: tuple[str, ...]) -> dict[str, Any]:
@@ -377,18 +377,16 @@ def _corridor(batch: bytes, mrn: str, plan_path: Path, places: tuple[str, ...]) 
         plan = parse_statement(read_small_file(plan_path))
         payload: Any = plan.payload
         if plan.kind != "escort.plan" or plan.sub != mrn:
-            stop(
-                f"{plan_path}: expected the escort.plan of {mrn}, got {plan.kind} about {plan.sub}", EXIT_DOES_NOT_HOLD
-            )
+            stop(f"{plan_path}: expected the escort.plan of {mrn}, got {plan.kind} about {plan.sub}", EXIT_FAILED)
         SCHEMAS["plan"].check("", payload)
         # A plan without waypoints means the direct route between the two posts.
         way = payload["route"] or [payload["exit_post"], payload["entry_post"]]
         route = positions_of(way, _positions(places))
         found = deviation(parse_telemetry(batch), route, payload["corridor_m"])
     except Misuse as error:
-        stop(f"{error}: give its position with --place CODE=LAT,LON", EXIT_MISUSE)
+        stop(f"{error}: give its position with --place CODE=LAT,LON", EXIT_USAGE)
     except (LedgerError, PayloadError) as error:
-        stop(f"{plan_path}: is not a plan: {error}", EXIT_DOES_NOT_HOLD)
+        stop(f"{plan_path}: is not a plan: {error}", EXIT_FAILED)
     return {
         "corridor_m": found.corridor_m,
         "fixes_outside": found.outside,
@@ -404,9 +402,9 @@ def _positions(places: tuple[str, ...]) -> dict[str, tuple[int, int]]:
         code, _, where = text.partition("=")
         latitude, _, longitude = where.partition(",")
         if code in known:
-            stop(f"--place: {code} is given twice", EXIT_MISUSE)
+            stop(f"--place: {code} is given twice", EXIT_USAGE)
         try:
             known[code] = int(latitude), int(longitude)
         except ValueError:
-            stop(f"--place: expected CODE=LAT,LON in micro-degrees, got {text!r}", EXIT_MISUSE)
+            stop(f"--place: expected CODE=LAT,LON in micro-degrees, got {text!r}", EXIT_USAGE)
     return known

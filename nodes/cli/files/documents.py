@@ -20,7 +20,7 @@ from comity.nodes.cli.connection import gateway_option, open_client, signed_stat
 from comity.nodes.cli.files.envelope import printable
 from comity.nodes.cli.keys import private_key, read_pem, write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity.api.attachments.documents import Document
@@ -93,9 +93,9 @@ def document_attach(
     from comity.api.attachments.kinds import DOCUMENT
 
     if participant_id is None or key is None:
-        stop("identify yourself with --as and --key", EXIT_MISUSE)
+        stop("identify yourself with --as and --key", EXIT_USAGE)
     if len(files) > _MAX_FILES:
-        stop(f"expected at most {_MAX_FILES} files at once, got {len(files)}", EXIT_MISUSE)
+        stop(f"expected at most {_MAX_FILES} files at once, got {len(files)}", EXIT_USAGE)
     plain_hashes = [hashlib.sha256(_read(path, media_type).data).hexdigest() for path in files]  # before any upload
     own_key = _public_key(declarant_key)
     with open_client(gateway, participant_id, key) as client:
@@ -156,7 +156,7 @@ def document_seal(
     try:
         parse_ucr(ucr)
     except IdentifierError as error:
-        stop(f"--about: {error}", EXIT_MISUSE)
+        stop(f"--about: {error}", EXIT_USAGE)
     plain, own_key = _read(file, media_type), _public_key(declarant_key)
     with open_client(gateway, participant_id, key) as client:
         sealed = _checked(partial(seal_document, ucr, plain, _authority_keys(client, policy_path), own_key))
@@ -269,7 +269,7 @@ def document_open(file: Path, key_paths: tuple[Path, ...], ucr: str | None, fold
     try:
         opened = open_document(raw, keys, ucr)
     except LedgerError as error:
-        stop(f"{file}: {error}", EXIT_DOES_NOT_HOLD)
+        stop(f"{file}: {error}", EXIT_FAILED)
     click.echo(_save(opened, folder))
 
 
@@ -307,7 +307,7 @@ def _checked(work: Callable[[], _T]) -> _T:
     try:
         return work()
     except Misuse as error:
-        stop(str(error), EXIT_MISUSE)
+        stop(str(error), EXIT_USAGE)
 
 
 def _public_key(path: Path | None) -> bytes | None:
@@ -328,7 +328,7 @@ def _authority_keys(client: Client, policy_path: Path) -> dict[str, bytes]:
     try:
         return proven_envelope_keys(client, read_policy(policy_path))
     except LedgerError as error:
-        stop(str(error), EXIT_DOES_NOT_HOLD)
+        stop(str(error), EXIT_FAILED)
 
 
 # ---- downloading
@@ -364,7 +364,7 @@ def _choose(
         if not unknown:
             return [each for each in files if any(_matches(each, text) for text in wanted)]
         if not any(each["state"] == "not_copied" for each in files):
-            stop(f"{ucr} has no document {printable(unknown[0])}: `comity document list` shows them", EXIT_MISUSE)
+            stop(f"{ucr} has no document {printable(unknown[0])}: `comity document list` shows them", EXIT_USAGE)
         if time.monotonic() >= deadline_s:
             stop(f"{printable(unknown[0])} is not among the documents copied so far; try --wait", EXIT_UNAVAILABLE)
         time.sleep(_POLL_S)
@@ -389,7 +389,7 @@ def _download(
 
     result = {"sha256": file["sha256"], "file": None, "problem": None, "status": 0}
     if file["state"] == "deleted":
-        return result | {"problem": "was erased, or has expired", "status": EXIT_DOES_NOT_HOLD}
+        return result | {"problem": "was erased, or has expired", "status": EXIT_FAILED}
     while True:
         try:
             if keys:
@@ -406,7 +406,7 @@ def _download(
             advice = (
                 "; give the key with --envelope-key" if getattr(error, "code", "") == "envelope_key_not_held" else ""
             )
-            return result | {"problem": f"{error}{advice}", "status": EXIT_DOES_NOT_HOLD}
+            return result | {"problem": f"{error}{advice}", "status": EXIT_FAILED}
         time.sleep(_POLL_S)
 
 

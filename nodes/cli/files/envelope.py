@@ -20,10 +20,10 @@ from comity.ledger.keys.loader import KeyPlace
 from comity.ledger.statement import Statement, parse_statement
 from comity.nodes.cli._ledger import ledger_option
 from comity.nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement, signer_options
-from comity.nodes.cli.keys import KEY, private_key, read_pem, write_new, write_together
+from comity.nodes.cli.keys import KEY, private_key, read_pem, write_all_or_none, write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
 from comity.nodes.cli.payload_files import payload_of_file
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
 from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
@@ -53,9 +53,9 @@ def envelope_new_key(path: Path, as_json: bool) -> None:
 
     public_path = path.with_name(path.name + ".pub")
     if public_path.exists():
-        stop(f"{public_path}: already exists; nothing is overwritten", EXIT_MISUSE)
+        stop(f"{public_path}: already exists; nothing is overwritten", EXIT_USAGE)
     key = EnvelopePrivateKey.generate()
-    write_together((path, key.to_pem(), PRIVATE_FILE_MODE), (public_path, key.public_pem(), PUBLIC_FILE_MODE))
+    write_all_or_none((path, key.to_pem(), PRIVATE_FILE_MODE), (public_path, key.public_pem(), PUBLIC_FILE_MODE))
     shown = {"kid": key.kid.hex(), "public": key.public.hex()}
     click.echo(json.dumps(shown, indent=2) if as_json else "\n".join(f"{name}: {shown[name]}" for name in shown))
 
@@ -108,7 +108,7 @@ def envelope_keys(
             try:
                 proven_envelope_keys(client, read_policy(policy_path))
             except LedgerError as error:
-                stop(str(error), EXIT_DOES_NOT_HOLD)
+                stop(str(error), EXIT_FAILED)
     if as_json:
         click.echo(json.dumps({**document, "proven": policy_path is not None}, indent=2))
         return
@@ -194,7 +194,7 @@ def envelope_seal(
     payload = payload_of_file(payload_path)
     content: Any = payload.get("content")
     if not isinstance(content, dict):
-        stop(f"{payload_path}: expected a payload with a map `content`", EXIT_MISUSE)
+        stop(f"{payload_path}: expected a payload with a map `content`", EXIT_USAGE)
     keys = keys_to_seal_to(gateway, policy_path, participant_id, key, named_keys)
     try:
         parse_ucr(subject)
@@ -202,16 +202,16 @@ def envelope_seal(
         chosen = every_private_field(content) if EVERY_FIELD in names else list(names or default_sealed_fields(content))
         sealed = seal_content(subject, content, chosen, keys)
     except IdentifierError as error:
-        stop(f"--about: {error}", EXIT_MISUSE)
+        stop(f"--about: {error}", EXIT_USAGE)
     except (LedgerError, PayloadError, KeyError, TypeError) as error:
-        stop(f"{payload_path}: {error}", EXIT_MISUSE)
+        stop(f"{payload_path}: {error}", EXIT_USAGE)
     # If the gateway listed the key of one side only, the other side could never open the fields.
     for side in ("home", "partner"):
         name = payload.get(side)
         if isinstance(name, str) and name not in keys:
             stop(
                 f"no key of {name}, the declaration's {side} authority: got keys of {', '.join(sorted(keys))}",
-                EXIT_MISUSE,
+                EXIT_USAGE,
             )
     files = [
         (openings_path, encode_openings(sealed.openings), PRIVATE_FILE_MODE),
@@ -221,7 +221,7 @@ def envelope_seal(
     if sealed.goods is not None:
         list_path = list_path or envelope_path.with_suffix(".goods")
         files.append((list_path, sealed.goods.encode(), PUBLIC_FILE_MODE))
-    write_together(*files)
+    write_all_or_none(*files)
     shown: dict[str, Any] = {
         "envelope_sha256": sealed.envelope.sha256.hex(),
         "sealed_to": sorted(keys),
@@ -249,25 +249,25 @@ def keys_to_seal_to(
 
     if named_keys:
         if gateway is not None:
-            stop("--seal-to and --gateway exclude each other", EXIT_MISUSE)
+            stop("--seal-to and --gateway exclude each other", EXIT_USAGE)
         keys = {}
         for text in named_keys:
             name, sign, path = text.partition("=")
             if not sign or not name:
-                stop(f"--seal-to: expected NAME=FILE, got {text!r}", EXIT_MISUSE)
+                stop(f"--seal-to: expected NAME=FILE, got {text!r}", EXIT_USAGE)
             if name in keys:
-                stop(f"--seal-to: {name} is given twice: give only its newest key", EXIT_MISUSE)
+                stop(f"--seal-to: {name} is given twice: give only its newest key", EXIT_USAGE)
             keys[name] = _public_key(Path(path))
         return keys
     if gateway is None or policy_path is None or participant_id is None:
         stop(
-            "to get the authorities' keys, give --gateway with --policy, --as and --key, or give --seal-to", EXIT_MISUSE
+            "to get the authorities' keys, give --gateway with --policy, --as and --key, or give --seal-to", EXIT_USAGE
         )
     with open_client(gateway, participant_id, key) as client:
         try:
             return proven_envelope_keys(client, read_policy(policy_path))
         except LedgerError as error:
-            stop(str(error), EXIT_DOES_NOT_HOLD)
+            stop(str(error), EXIT_FAILED)
 
 
 @envelope.command("open")
@@ -306,7 +306,7 @@ def envelope_open(
         goods_list = None if list_path is None else read_small_file(list_path, GOODS.max_bytes)
         revealed = unseal_content(statement.sub, content, openings, goods_list)
     except LedgerError as error:
-        stop(f"{file}: {error}", EXIT_DOES_NOT_HOLD)
+        stop(f"{file}: {error}", EXIT_FAILED)
     if openings_path is not None:
         write_new(openings_path, encode_openings(openings), PRIVATE_FILE_MODE)
     if as_json:
@@ -335,7 +335,7 @@ def envelope_show(
         try:
             shown = _open_locally(client, ucr, keys) if keys else client.open_content(ucr)
         except LedgerError as error:
-            stop(str(error), EXIT_DOES_NOT_HOLD)
+            stop(str(error), EXIT_FAILED)
     click.echo(json.dumps(shown, indent=2, ensure_ascii=False))
 
 
@@ -377,7 +377,7 @@ def _statement(path: Path) -> Statement:
     try:
         return parse_statement(read_small_file(path))
     except LedgerError as error:
-        stop(f"{path}: {error}", EXIT_MISUSE)
+        stop(f"{path}: {error}", EXIT_USAGE)
 
 
 def json_view(value: Any) -> Any:
@@ -443,9 +443,9 @@ def disclosure_new(
         goods_list = None if list_path is None else read_small_file(list_path)
         made = disclose(read_small_file(statement_path), read_small_file(proof_path), openings, names, goods_list)
     except Misuse as error:
-        stop(f"{openings_path}: {error}", EXIT_MISUSE)
+        stop(f"{openings_path}: {error}", EXIT_USAGE)
     except LedgerError as error:
-        stop(str(error), EXIT_DOES_NOT_HOLD)
+        stop(str(error), EXIT_FAILED)
     write_new(out, made.encode(), PRIVATE_FILE_MODE)
     click.echo(
         f"{out}: shows {', '.join(names)}; verify with: {command('disclosure', 'verify', out, '--policy', 'POLICY')}"
@@ -487,4 +487,4 @@ def disclosure_verify(file: Path, policy_path: Path, as_json: bool) -> None:
         click.echo("not checked:")
         for line in NOT_CHECKED:
             click.echo(f"  {line}")
-    raise SystemExit(EXIT_HOLDS if report.holds else EXIT_DOES_NOT_HOLD)
+    raise SystemExit(EXIT_OK if report.holds else EXIT_FAILED)

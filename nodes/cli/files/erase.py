@@ -26,12 +26,12 @@ from comity.ledger.time_format import DAY, time_text
 from comity.nodes.cli.connection import command_ledger, gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import private_key
 from comity.nodes.cli.offline import stop
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity.api.client.http import Client
 
-REMAINS = """\
+RETENTION_NOTICE = """\
 What remains, and why:
 - On the ledger, permanently, at both authorities and in all archives: UCR, national numbers and participant ids; tariff
   codes, masses, containers, seals, vehicles; fields that were not sealed, texts of reasons and notes, single positions.
@@ -89,21 +89,21 @@ def erase(
     if participant_id is None or key is None:
         stop(
             "only an officer or registrar of the gateway's authority may erase: identify yourself with --as and --key",
-            EXIT_MISUSE,
+            EXIT_USAGE,
         )
     if requests:
         if ask or yes or only_list or refuse is not None:
-            stop("--requests only lists: omit --ask, --yes, --list and --refuse", EXIT_MISUSE)
+            stop("--requests only lists: omit --ask, --yes, --list and --refuse", EXIT_USAGE)
         _show_requests(subject or "", gateway, participant_id, key, as_json)
         return
     if subject is None:
-        stop("SUBJECT is missing: give a UCR, an MRN or a participant id", EXIT_MISUSE)
+        stop("SUBJECT is missing: give a UCR, an MRN or a participant id", EXIT_USAGE)
     if ask and only_list:
-        stop("--list only lists: omit --ask", EXIT_MISUSE)
+        stop("--list only lists: omit --ask", EXIT_USAGE)
     signer = private_key(key)
     if refuse is not None:
         if ask or yes or only_list:
-            stop("--refuse deletes nothing: omit --ask, --yes and --list", EXIT_MISUSE)
+            stop("--refuse deletes nothing: omit --ask, --yes and --list", EXIT_USAGE)
         _refuse(gateway, participant_id, key, signer, subject, refuse, as_json)
         return
     with open_client(gateway, participant_id, key) as client:
@@ -115,7 +115,7 @@ def erase(
             for attachment in client.attachments_about(about):
                 found.setdefault(attachment["sha256"], {"about": about, **attachment})
         if not found and not _is_known(client, subject):
-            stop(f"{_unknown_subject_message(subject)}; nothing was deleted or recorded", EXIT_MISUSE)
+            stop(f"{_unknown_subject_message(subject)}; nothing was deleted or recorded", EXIT_USAGE)
         # Include absent files: the other side may have them, and a copy may be in transit.
         left = [each for each in found.values() if each["state"] != "deleted"]
         if not as_json:
@@ -124,7 +124,7 @@ def erase(
             click.echo(f"{len(found)} found, {len(left)} to delete")
         if left and not only_list:
             if not yes and (as_json or not click.confirm("Delete them permanently?", default=False, err=True)):
-                stop("nothing was deleted; --yes deletes without asking", EXIT_DOES_NOT_HOLD)
+                stop("nothing was deleted; --yes deletes without asking", EXIT_FAILED)
             for each in left:
                 client.delete_attachment(each["sha256"], absent=True)
                 each["state"] = "deleted"
@@ -140,13 +140,13 @@ def erase(
             if signed
             else "; its release is too old to keep a record"
         )
-        click.echo(f"{subject}: this gateway has no file about it any more{record}\n\n{REMAINS}")
+        click.echo(f"{subject}: this gateway has no file about it any more{record}\n\n{RETENTION_NOTICE}")
         if asked:
             click.echo(
                 f"\n{asked} was asked to do the same: `comity erase {subject} --requests --gateway {ask}` shows it."
             )
     if left:
-        raise SystemExit(EXIT_DOES_NOT_HOLD)
+        raise SystemExit(EXIT_FAILED)
 
 
 def _is_known(client: Client, subject: str) -> bool:
@@ -187,7 +187,7 @@ def _stop_if_held(client: Client, subjects: list[str]) -> None:
         stop(
             f"nothing was deleted: {each['subject']} is under a legal hold since {day} by {each['by']}: "
             f"{each['reason']}. `comity hold {each['subject']} --lift` lifts it",
-            EXIT_DOES_NOT_HOLD,
+            EXIT_FAILED,
         )
 
 
@@ -240,11 +240,11 @@ def _refuse(
     gateway: str, who: str, key: KeyPlace, signer: PrivateKey, subject: str, reason: str, as_json: bool
 ) -> None:
     if not reason.strip() or len(reason) > MAX_REASON_CHARS:
-        stop(f"--refuse: expected a reason of 1 to {MAX_REASON_CHARS} characters", EXIT_MISUSE)
+        stop(f"--refuse: expected a reason of 1 to {MAX_REASON_CHARS} characters", EXIT_USAGE)
     with open_client(gateway, who, key) as client:
         authority = str(client.status()["authority"])
         if not any(each["open"] for each in client.erasures(subject)):
-            stop(f"no request about {subject} is open at this gateway", EXIT_DOES_NOT_HOLD)
+            stop(f"no request about {subject} is open at this gateway", EXIT_FAILED)
         answer = sign_refusal(
             signer,
             iss=who,
@@ -280,7 +280,7 @@ def _show_requests(subject: str, gateway: str, who: str, key: KeyPlace, as_json:
         todo = "; run `comity erase SUBJECT` to carry them out" if waiting else ""
         click.echo(f"{len(rows)} found, {waiting} open{todo}")
     if waiting or not all(each["holds"] for each in rows):
-        raise SystemExit(EXIT_DOES_NOT_HOLD)
+        raise SystemExit(EXIT_FAILED)
 
 
 def _is_authentic(client: Client, shown: dict[str, Any], keys: dict[str, dict[str, str]]) -> bool:

@@ -21,7 +21,7 @@ from comity.nodes.cli.connection import command_ledger, gateway_option, open_cli
 from comity.nodes.cli.files.erase import is_signed
 from comity.nodes.cli.keys import private_key
 from comity.nodes.cli.offline import stop
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity.api.client.http import Client
@@ -64,19 +64,19 @@ def hold(
     Exit status: 0 success, 1 refused or a listed record is not validly signed, 3 the gateway cannot be reached.
     """
     if participant_id is None or key is None:
-        stop("identify yourself with --as and --key", EXIT_MISUSE)
+        stop("identify yourself with --as and --key", EXIT_USAGE)
     if only_list:
         if lift or yes or reason is not None:
-            stop("--list only lists: omit --lift, --yes and --reason", EXIT_MISUSE)
+            stop("--list only lists: omit --lift, --yes and --reason", EXIT_USAGE)
         with open_client(gateway, participant_id, key) as client:
             _show(client, subject or "", as_json)
         return
     if subject is None:
-        stop("SUBJECT is missing: give a UCR, an MRN or a participant id, or list the holds with --list", EXIT_MISUSE)
+        stop("SUBJECT is missing: give a UCR, an MRN or a participant id, or list the holds with --list", EXIT_USAGE)
     if reason is None or not 1 <= len(reason.strip()) <= MAX_REASON_CHARS:
-        stop(f"give a reason with --reason, in at most {MAX_REASON_CHARS} characters", EXIT_MISUSE)
+        stop(f"give a reason with --reason, in at most {MAX_REASON_CHARS} characters", EXIT_USAGE)
     if yes and not lift:
-        stop("--yes applies only to --lift", EXIT_MISUSE)
+        stop("--yes applies only to --lift", EXIT_USAGE)
     signer = private_key(key)
     with open_client(gateway, participant_id, key) as client:
         fields: dict[str, Any] = {"iss": participant_id, "subject": subject, "reason": reason.strip()}
@@ -85,12 +85,12 @@ def hold(
         if lift:
             active = [each for each in client.holds(subject) if each["stands"]]
             if not active:
-                stop(f"no hold is in force on {subject}", EXIT_DOES_NOT_HOLD)
+                stop(f"no hold is in force on {subject}", EXIT_FAILED)
             if not as_json:
                 for each in active:
                     click.echo(_line(each))
             if not yes and (as_json or not click.confirm(f"Lift {len(active)}?", default=False, err=True)):
-                stop("nothing was lifted; --yes lifts without asking", EXIT_DOES_NOT_HOLD)
+                stop("nothing was lifted; --yes lifts without asking", EXIT_FAILED)
             statement = sign_lift(signer, lifts=[bytes.fromhex(each["id"]) for each in active], **fields)
         else:
             statement = sign_hold(signer, **fields)
@@ -114,7 +114,7 @@ def _show(client: Client, subject: str, as_json: bool) -> None:
             click.echo(_line(each) + doubt)
         click.echo(f"{len(rows)} found, {sum(each['stands'] for each in rows)} in force")
     if not all(each["holds"] for each in rows):
-        raise SystemExit(EXIT_DOES_NOT_HOLD)
+        raise SystemExit(EXIT_FAILED)
 
 
 def _line(each: dict[str, Any]) -> str:

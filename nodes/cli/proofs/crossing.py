@@ -16,8 +16,8 @@ from comity.ledger.errors import LedgerError
 from comity.ledger.keys.loader import KeyPlace
 from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import write_new
-from comity.nodes.cli.offline import progress_bar, read_policy, read_small_file, stop, typed
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.cli.offline import canonical_identifier, progress_bar, read_policy, read_small_file, stop
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 
 FILE = click.Path(path_type=Path, dir_okay=False)
 # Private, because a certificate shows who was where, and when.
@@ -63,11 +63,11 @@ def crossing_make(
     is unavailable.
     """
     if (archive is None) == (gateway is None):
-        stop("expected exactly one of ARCHIVE and --gateway", EXIT_MISUSE)
+        stop("expected exactly one of ARCHIVE and --gateway", EXIT_USAGE)
     if archive is not None and (participant_id is not None or key is not None):
-        stop("--as and --key apply only to --gateway: an archive is read offline", EXIT_MISUSE)
+        stop("--as and --key apply only to --gateway: an archive is read offline", EXIT_USAGE)
     policy = read_policy(policy_path)
-    movement = typed(parse_mrn, mrn, "--movement")
+    movement = canonical_identifier(parse_mrn, mrn, "--movement")
     if archive is not None:
         raw = _from_archive(archive, policy, movement, not without_declarations)
     else:
@@ -83,7 +83,7 @@ def _from_archive(archive: Path, policy: bytes, mrn: str, declarations: bool) ->
         with progress_bar("entries") as progress:
             return certificate_of_archive(archive, policy, mrn, declarations=declarations, progress=progress)
     except (LedgerError, NoSuchMovement) as error:
-        stop(f"{archive}: {error}", EXIT_DOES_NOT_HOLD)
+        stop(f"{archive}: {error}", EXIT_FAILED)
     except OSError as error:
         stop(f"{archive}: {error.filename or ''}: {error.strerror or error}", EXIT_UNAVAILABLE)
 
@@ -99,9 +99,9 @@ def _from_gateway(
     try:
         verified(policy, raw)
     except LedgerError as error:
-        stop(f"{gateway}: {error}", EXIT_DOES_NOT_HOLD)
+        stop(f"{gateway}: {error}", EXIT_FAILED)
     if parse_certificate(raw).mrn != mrn:
-        stop(f"{gateway}: returned the certificate of another movement", EXIT_DOES_NOT_HOLD)
+        stop(f"{gateway}: returned the certificate of another movement", EXIT_FAILED)
     return raw
 
 
@@ -164,6 +164,6 @@ def crossing_pdf(
         opened = [read_small_file(each, MAX_DISCLOSURE_BYTES) for each in disclosures]
         pdf = certificate_pdf(policy, read_small_file(file), opened, *languages)
     except LedgerError as error:
-        stop(f"{file}: {error}", EXIT_DOES_NOT_HOLD)
+        stop(f"{file}: {error}", EXIT_FAILED)
     write_new(out, pdf, FILE_MODE)
     click.echo(f"{out}: {len(pdf)} bytes")

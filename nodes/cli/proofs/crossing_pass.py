@@ -15,9 +15,9 @@ from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.keys.loader import KeyPlace
 from comity.nodes.cli._ledger import ledger_option
 from comity.nodes.cli.keys import KEY
-from comity.nodes.cli.offline import policy_option, read_policy, read_scanned, stop, typed
+from comity.nodes.cli.offline import canonical_identifier, policy_option, read_policy, read_scanned, stop
 from comity.nodes.cli.proofs.verify import report
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 from comity.nodes.shell_commands import command
 
 QR_SCALE = 6
@@ -72,7 +72,7 @@ def fetch(mrn: str, gateway: str, key: KeyPlace | None, participant_id: str | No
     from comity.nodes.cli.connection import open_client
     from comity.nodes.cli.keys import write_new
 
-    movement = typed(parse_mrn, mrn, "MRN")
+    movement = canonical_identifier(parse_mrn, mrn, "MRN")
     if qr is not None:
         _check_qr_output(qr)
     with open_client(gateway, participant_id, key) as client:
@@ -107,7 +107,7 @@ def show(file: Path, qr: Path | None, as_json: bool) -> None:
         crossing = parse_pass(data)
         view = pass_view(crossing)
     except Malformed as error:
-        stop(f"{file}: {error}", EXIT_DOES_NOT_HOLD)
+        stop(f"{file}: {error}", EXIT_FAILED)
     if as_json:
         click.echo(json.dumps({"file": str(file), "bytes": len(data), **view}, indent=2))
     else:
@@ -160,16 +160,16 @@ def verify(
     from comity.contracts.kernel.identifiers import parse_container, parse_seal, parse_vehicle
 
     if (containers and no_containers) or (seals and no_seals):
-        stop("--container and --no-containers, --seal and --no-seals exclude each other", EXIT_MISUSE)
+        stop("--container and --no-containers, --seal and --no-seals exclude each other", EXIT_USAGE)
     # A typing mistake, such as a Cyrillic letter that looks Latin, must not be reported as a different truck.
     seen = {
-        "containers": tuple(typed(parse_container, each, "--container") for each in containers),
-        "seals": tuple(typed(parse_seal, each, "--seal") for each in seals),
+        "containers": tuple(canonical_identifier(parse_container, each, "--container") for each in containers),
+        "seals": tuple(canonical_identifier(parse_seal, each, "--seal") for each in seals),
     }
     context = Context(
         read_policy(policy_path),
         int(time.time()) if at_s is None else at_s,
-        vehicle=None if vehicle is None else typed(parse_vehicle, vehicle, "--vehicle"),
+        vehicle=None if vehicle is None else canonical_identifier(parse_vehicle, vehicle, "--vehicle"),
         containers=seen["containers"] if containers or no_containers else None,
         seals=seen["seals"] if seals or no_seals else None,
     )
@@ -181,7 +181,7 @@ def _check_qr_output(path: Path) -> None:
     import segno  # noqa: F401
 
     if path.suffix.lower() not in (".svg", ".png"):
-        stop(f"{path}: expected a name that ends in .svg or .png", EXIT_MISUSE)
+        stop(f"{path}: expected a name that ends in .svg or .png", EXIT_USAGE)
 
 
 def _write_qr(data: bytes, path: Path, *, beside_json: bool = False) -> None:
@@ -194,7 +194,7 @@ def _write_qr(data: bytes, path: Path, *, beside_json: bool = False) -> None:
     text = code_of(data)
     if len(text) > MAX_CODE_CHARS:
         expected = f"expected at most {MAX_CODE_CHARS} characters, got {len(text)}"
-        stop(f"{path}: too large for one QR code: {expected}", EXIT_MISUSE)
+        stop(f"{path}: too large for one QR code: {expected}", EXIT_USAGE)
     code = segno.make_qr(text, mode="alphanumeric", error="l", boost_error=True)
     drawn = BytesIO()
     code.save(drawn, kind=path.suffix[1:].lower(), scale=QR_SCALE)

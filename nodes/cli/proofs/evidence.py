@@ -17,7 +17,7 @@ from comity.ledger.keys.loader import KeyPlace
 from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
@@ -97,7 +97,7 @@ def show(file: Path, as_json: bool) -> None:
     try:
         bundle = decode_evidence(read_small_file(file))
     except Malformed as error:
-        stop(f"{file}: {error}", EXIT_DOES_NOT_HOLD)
+        stop(f"{file}: {error}", EXIT_FAILED)
     shown = {"file": str(file), **_row(bundle), "heads": [_shown(head) for head in bundle.heads]}
     if as_json:
         click.echo(json.dumps(shown, indent=2))
@@ -188,14 +188,14 @@ def make(files: tuple[Path, Path], policy_paths: tuple[Path, ...], archive: Path
         tree = None if archive is None else ArchiveTree(archive)
         larger = max(head.checkpoint.size for head in heads)
         if tree is not None and tree.checkpoint.size < larger:
-            stop(f"{archive}: has {tree.checkpoint.size} entries, expected at least {larger}", EXIT_MISUSE)
+            stop(f"{archive}: has {tree.checkpoint.size} entries, expected at least {larger}", EXIT_USAGE)
         made = conflicting_heads(heads[0], heads[1], tree)
     except Misuse as error:
-        stop(f"{error}: name its archive with --archive", EXIT_MISUSE)
+        stop(f"{error}: name its archive with --archive", EXIT_USAGE)
     except LedgerError as error:
-        stop(str(error), EXIT_DOES_NOT_HOLD)
+        stop(str(error), EXIT_FAILED)
     if made is None:
-        stop("the two checkpoints do not contradict each other", EXIT_DOES_NOT_HOLD)
+        stop("the two checkpoints do not contradict each other", EXIT_FAILED)
     _write(made, policies, out)
 
 
@@ -229,7 +229,7 @@ def join(files: tuple[Path, Path], policy_paths: tuple[Path, ...], out: Path) ->
     try:
         made = joined(*(decode_evidence(read_small_file(file)) for file in files))
     except LedgerError as error:
-        stop(str(error), EXIT_DOES_NOT_HOLD)
+        stop(str(error), EXIT_FAILED)
     _write(made, policies, out)
 
 
@@ -248,7 +248,7 @@ def export(gateway: str, participant_id: str | None, key: KeyPlace | None, out: 
     from comity.ledger.evidence.bundle import SUFFIX
 
     if participant_id is None:
-        stop("only customs and auditors may see evidence: identify yourself with --as and --key", EXIT_MISUSE)
+        stop("only customs and auditors may see evidence: identify yourself with --as and --key", EXIT_USAGE)
     rows = []
     with open_client(gateway, participant_id, key) as client:
         for row in client.evidence():
@@ -256,7 +256,7 @@ def export(gateway: str, participant_id: str | None, key: KeyPlace | None, out: 
             if not path.exists():
                 raw = client.evidence_bundle(row["id"])
                 if sha256(raw).hexdigest() != row["id"]:
-                    stop(f"{row['id']}: the gateway sent a bundle whose SHA-256 is not this id", EXIT_DOES_NOT_HOLD)
+                    stop(f"{row['id']}: the gateway sent a bundle whose SHA-256 is not this id", EXIT_FAILED)
                 out.mkdir(parents=True, exist_ok=True)
                 write_new(path, raw)
             rows.append({"file": str(path), **row})
@@ -278,6 +278,6 @@ def _write(made: Evidence, policies: list[bytes], out: Path) -> None:
     report = check_evidence(policies, raw)
     if not report.holds:
         why = next(check for check in report.checks if check.verdict is Verdict.FAILS)
-        stop(f"this is not evidence: {why.name}: {why.detail}", EXIT_DOES_NOT_HOLD)
+        stop(f"this is not evidence: {why.name}: {why.detail}", EXIT_FAILED)
     write_new(out, raw)
     click.echo(f"{out}: {report.words}")

@@ -11,7 +11,7 @@ from comity.ledger.atomic_files import PRIVATE_FILE_MODE
 from comity.ledger.keys.loader import KeyPlace
 from comity.nodes.cli.connection import gateway_option, open_client, signer_options
 from comity.nodes.cli.keys import write_new
-from comity.nodes.cli.offline import typed
+from comity.nodes.cli.offline import canonical_identifier
 from comity.nodes.shell_commands import command
 
 COLLECTIONS = {"declaration": "declarations", "movement": "movements", "participant": "participants"}
@@ -34,7 +34,7 @@ def status_proof(
     SORT is declaration, movement or participant. `comity verify` checks the proof offline, and shows the time at which
     the record had this state. Only customs and auditors get a proof of absence.
     """
-    record = typed(PARSERS[sort], name, f"name of a {sort}")
+    record = canonical_identifier(PARSERS[sort], name, f"name of a {sort}")
     with open_client(gateway, participant_id, key) as client:
         write_new(out, client.status_proof(COLLECTIONS[sort], record), PRIVATE_FILE_MODE)
     click.echo(f"{out}: verify with: {command('verify', out, '--policy', 'POLICY')}")

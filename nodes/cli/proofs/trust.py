@@ -15,7 +15,7 @@ from comity.ledger.atomic_files import replace_file, write_new_file
 from comity.ledger.errors import LedgerError, Malformed, Untrue
 from comity.ledger.time_format import time_text
 from comity.nodes.cli.offline import read_small_file, stop
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
@@ -50,14 +50,14 @@ def create(genesis_path: Path, authority: str, majority: bool, further: bool, ou
     try:
         genesis = Genesis.decode(read_small_file(genesis_path))
     except LedgerError as error:
-        stop(f"{genesis_path}: is no genesis record: {error}", EXIT_MISUSE)
+        stop(f"{genesis_path}: is no genesis record: {error}", EXIT_USAGE)
     try:
         created = TrustFile(genesis, authority, majority, further)
         write_new_file(out, created.encode())
     except LedgerError as error:
-        stop(str(error), EXIT_MISUSE)
+        stop(str(error), EXIT_USAGE)
     except FileExistsError:
-        stop(f"{out}: exists already; nothing is overwritten", EXIT_MISUSE)
+        stop(f"{out}: exists already; nothing is overwritten", EXIT_USAGE)
     except OSError as error:
         stop(f"{out}: {error.strerror or error}", EXIT_UNAVAILABLE)
     if as_json:
@@ -104,7 +104,7 @@ def update(file: Path, location: str, out: Path | None, wait_s: int, as_json: bo
                 stop(f"{file}: was changed during the update: run the command again", EXIT_UNAVAILABLE)
             write_new_file(out, done.trust.encode()) if out is not None else replace_file(file, done.trust.encode())
         except FileExistsError:
-            stop(f"{target}: exists already; nothing is overwritten", EXIT_MISUSE)
+            stop(f"{target}: exists already; nothing is overwritten", EXIT_USAGE)
         except OSError as error:
             stop(f"{target}: {error.strerror or error}", EXIT_UNAVAILABLE)
     not_checked = [f"the end of {pin.subject}: it is beyond the source's checkpoint" for pin in done.unchecked_pins]
@@ -131,7 +131,7 @@ def show(file: Path, plain: bool, as_json: bool) -> None:
     from comity.ledger.tlog.trust import TrustPolicy
 
     if plain and as_json:
-        stop("expected at most one of --plain and --json", EXIT_MISUSE)
+        stop("expected at most one of --plain and --json", EXIT_USAGE)
     found = read_trust_file(file)
     if plain:
         click.echo(TrustPolicy(found).plain(), nl=False)
@@ -156,7 +156,7 @@ def read_trust_file(path: Path) -> TrustFile:
     except LedgerError as error:
         plain = data.startswith((b"log ", b"#")) and b"\nquorum " in data
         advice = ". This is a plain policy file: make a trust file with comity trust create" if plain else ""
-        stop(f"{path}: {error}{advice}", EXIT_MISUSE)
+        stop(f"{path}: {error}{advice}", EXIT_USAGE)
 
 
 def _is_url(location: str) -> bool:
@@ -188,7 +188,7 @@ def reading(location: str) -> Iterator[None]:
     except NoTrustFile as error:
         stop(f"{location}: {error}", EXIT_UNAVAILABLE)
     except (Malformed, Untrue) as error:
-        stop(f"{location}: {error}", EXIT_DOES_NOT_HOLD)
+        stop(f"{location}: {error}", EXIT_FAILED)
 
 
 def update_with_retries(before: TrustFile, source: TrustSource, wait_s: float) -> TrustUpdate:

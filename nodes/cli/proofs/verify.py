@@ -22,10 +22,10 @@ from comity.nodes.cli.offline import (
     read_policy,
     read_scanned,
     read_small_file,
-    renewal,
+    stale_policy_hint,
     stop,
 )
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 
 if TYPE_CHECKING:
     from comity.contracts.documents.file_verifier import Kind, Verification
@@ -59,12 +59,12 @@ def verify(
     from comity.contracts.documents.file_verifier import Context, kind_of, verify_file
 
     if statement_path is not None and len(files) > 1:
-        stop("--statement can be used with only one FILE", EXIT_MISUSE)
+        stop("--statement can be used with only one FILE", EXIT_USAGE)
     policy = read_policy(policy_path)
     if against is not None and not is_trust_file(policy):
         stop(
             "--against needs a trust file as --policy: a plain policy does not record when its keys were retired",
-            EXIT_MISUSE,
+            EXIT_USAGE,
         )
     at_s = int(time.time())
     is_prefix = None if against is None else partial(_is_prefix, against)
@@ -112,8 +112,8 @@ def report(found: list[tuple[Path, Verification]], as_json: bool) -> None:
             click.echo(f"  {plain(line)}")
         failed = [check for _, each in found for check in each.checks if _lacks_signers(check)]
         if failed and not any("comity trust update" in check.detail for check in failed):
-            click.echo(renewal("the policy file"), err=True)
-    raise SystemExit(EXIT_HOLDS if all(each.holds for _, each in found) else EXIT_DOES_NOT_HOLD)
+            click.echo(stale_policy_hint("the policy file"), err=True)
+    raise SystemExit(EXIT_OK if all(each.holds for _, each in found) else EXIT_FAILED)
 
 
 def _lacks_signers(check: Check) -> bool:
@@ -127,12 +127,12 @@ def _statement(file: Path, kind: Kind | None, named: Path | None) -> bytes | Non
     """Read the statement that belongs to a proof, or return None if this kind of proof needs no separate one."""
     if kind is None or not kind.needs_statement:
         if named is not None:
-            stop(f"{file}: --statement applies only to a tlog-proof or a single receipt", EXIT_MISUSE)
+            stop(f"{file}: --statement applies only to a tlog-proof or a single receipt", EXIT_USAGE)
         return None
     beside = named or _sibling_statement(file)
     if named is None and (beside == file or not beside.exists()):
         missing = "statement" if beside == file else beside.name
-        stop(f"{file}: no {missing} beside it: name the statement with --statement", EXIT_MISUSE)
+        stop(f"{file}: no {missing} beside it: name the statement with --statement", EXIT_USAGE)
     return read_small_file(beside)
 
 

@@ -11,7 +11,7 @@ from comity.ledger.keys.loader import KeyPlace
 from comity.nodes.cli.connection import gateway_option, open_client, show_receipt, signed_statement
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import stop
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD
+from comity.nodes.exit_status import EXIT_FAILED
 
 _CUSTOMS, _REGISTRAR = "customs", "customs.registrar"
 
@@ -54,13 +54,13 @@ def require_binding(
             stop(
                 f"this needs version {SINCE_VERSION} of the contract governance. Upgrade all nodes, and then: "
                 f"comity governance propose --contract governance={SINCE_VERSION}",
-                EXIT_DOES_NOT_HOLD,
+                EXIT_FAILED,
             )
         values = {each["name"]: each["value"] for each in client.parameters()["parameters"]}
         present = str(values.get("bound_roles", NO_ROLES))
         wanted = extended_roles(present, roles)
         if set(wanted.split(" ")) == set(present.split(" ")):
-            stop(f"nothing to change: bound_roles is already {present}", EXIT_DOES_NOT_HOLD)
+            stop(f"nothing to change: bound_roles is already {present}", EXIT_FAILED)
         payload: dict[str | int, Any] = {
             "title": f"Require binding to this ledger: {wanted}",
             "changes": [{"parameter": {"name": "bound_roles", "from": present, "to": wanted}}],

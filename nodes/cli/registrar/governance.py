@@ -24,7 +24,7 @@ from comity.nodes.cli.keys import KEY, private_key, read_public_key, write_new
 from comity.nodes.cli.offline import read_policy, read_small_file, stop
 from comity.nodes.cli.registrar._require_binding import require_binding
 from comity.nodes.cli.registrar.proposed_changes import membership_signature, proposed_changes
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
@@ -197,7 +197,7 @@ def approve(
         _verify_proposal(client, proposal_id, record, signed_by)
         missing = [line for line in client.governance()["missing"] if f"({proposal_id})" in line]
         if missing and not without_release:
-            stop(f"{missing[0]}; to approve it anyway, add --without-release", EXIT_DOES_NOT_HOLD)
+            stop(f"{missing[0]}; to approve it anyway, add --without-release", EXIT_FAILED)
         payload = named | membership_signature(key, record["changes"])
         signed = signed_statement(key, "governance.approve", registrar, proposal_id, payload, client=client)
         show_receipt(client.submit(signed.raw, wait="final"), as_json)
@@ -211,19 +211,19 @@ def _proposal_reference(record: dict[str, Any], statement: str | None) -> dict[s
     if statement is not None and statement.lower() != record["proposal"]:
         stop(
             f"{record['id']} is not the proposal that you reviewed: expected {statement}, got {record['proposal']}",
-            EXIT_DOES_NOT_HOLD,
+            EXIT_FAILED,
         )
     return {"proposal": bytes.fromhex(record["proposal"])}
 
 
 def _verify_proposal(client: Any, proposal_id: str, record: dict[str, Any], signer: Path | None = None) -> None:
     """Exit with an error unless the proposal's record matches the statement that its proposer signed."""
-    from comity.nodes.cli.registrar.proposal_review import NotWhatWasProposed, check_proposal
+    from comity.nodes.cli.registrar.proposal_review import ProposalMismatch, check_proposal
 
     try:
         check_proposal(client, proposal_id, record, None if signer is None else read_public_key(signer))
-    except NotWhatWasProposed as error:
-        stop(f"{proposal_id}: {error}", EXIT_DOES_NOT_HOLD)
+    except ProposalMismatch as error:
+        stop(f"{proposal_id}: {error}", EXIT_FAILED)
 
 
 def _answer(
@@ -258,16 +258,16 @@ def approve_ahead(proposed: Path, key_path: KeyPlace, registrar: str, signed_by:
     `comity submit`, so the thief has no time to reject or withdraw the proposal. It needs no gateway. Exit status: 0
     success, 1 FILE is not a proposal signed by --signed-by, 2 usage error.
     """
-    from comity.nodes.cli.registrar.proposal_review import NotWhatWasProposed, read_proposed
+    from comity.nodes.cli.registrar.proposal_review import ProposalMismatch, read_proposed
 
     key = private_key(key_path)
     try:
         statement, changes = read_proposed(read_small_file(proposed), read_public_key(signed_by))
-    except NotWhatWasProposed as error:
-        stop(f"{proposed}: {error}", EXIT_DOES_NOT_HOLD)
+    except ProposalMismatch as error:
+        stop(f"{proposed}: {error}", EXIT_FAILED)
     ledger = held_ledger()
     if ledger is not None and is_bound_elsewhere(statement.cti, statement.sub, ledger):
-        stop(f"{proposed}: was signed for another ledger, not the one given with --ledger", EXIT_DOES_NOT_HOLD)
+        stop(f"{proposed}: was signed for another ledger, not the one given with --ledger", EXIT_FAILED)
     payload: dict[str | int, Any] = {"proposal": statement.id}
     payload |= membership_signature(key, changes)
     signed = signed_statement(key, "governance.approve", registrar, statement.sub, payload)
@@ -432,14 +432,14 @@ def policy(
     You need not trust the gateway: every change is verified from the genesis record on. A plain policy covers one
     period only; a trust file (comity trust) covers all. Exit status: 0 success, 1 verification failed.
     """
-    from comity.nodes.cli.registrar.log_key_policy import PolicyRefused, policy_of_decisions
+    from comity.nodes.cli.registrar.log_key_policy import UnprovenPolicy, policy_of_decisions
 
     data = read_policy(known)
     with open_client(gateway, registrar, key_path) as client:
         try:
             text = policy_of_decisions(client, read_small_file(genesis_path), data, authority, further=further)
-        except PolicyRefused as error:
-            stop(str(error), EXIT_DOES_NOT_HOLD)
+        except UnprovenPolicy as error:
+            stop(str(error), EXIT_FAILED)
     write_new(out, text.encode())
     click.echo(f"written to {out}; keep {known}: you need it to verify older proofs")
 
@@ -477,22 +477,22 @@ def membership(proposal_id: str, gateway: str, genesis_path: Path, out: Path) ->
     try:
         genesis = Genesis.decode(read_small_file(genesis_path))
     except LedgerError as error:
-        stop(f"{genesis_path}: is not a genesis record: {error}", EXIT_MISUSE)
+        stop(f"{genesis_path}: is not a genesis record: {error}", EXIT_USAGE)
     with open_client(gateway) as client:
         record = client.proposal(proposal_id)["record"]
         notes = [note.encode() for note in client.membership()["changes"]]
     texts = [change["membership"]["change"] for change in record["changes"] if "membership" in change]
     if not texts:
-        stop(f"{proposal_id} contains no membership change", EXIT_DOES_NOT_HOLD)
+        stop(f"{proposal_id} contains no membership change", EXIT_FAILED)
     if record["state"] not in ("approved", "in_force"):
         stop(
             f"{proposal_id}: expected a proposal that every authority has approved, got {_summary_line(record)}",
-            EXIT_DOES_NOT_HOLD,
+            EXIT_FAILED,
         )
     lines = {each["authority"]: bytes.fromhex(each["membership_signature"]) for each in record["approvals"]}
     try:
         note = signed_change(genesis, notes, texts[0], lines)
     except LedgerError as error:
-        stop(f"{proposal_id}: {error}", EXIT_DOES_NOT_HOLD)
+        stop(f"{proposal_id}: {error}", EXIT_FAILED)
     write_new(out, note)
     click.echo(f"{out}: submit it with: {command('membership', 'submit', out, '--gateway', gateway)}")

@@ -29,7 +29,7 @@ from comity.nodes.membership.member_policy import extra_cosigners, policy_of_mem
 PROOF_WAIT_S = 10.0
 
 
-class PolicyRefused(Exception):
+class UnprovenPolicy(Exception):
     """The gateway's data does not prove the decision. The message names what is missing."""
 
 
@@ -45,7 +45,7 @@ def policy_of_decisions(
         notes = [note.encode() for note in client.membership()["changes"]]
         register = verify_chain(genesis, notes)[-1]
     except LedgerError as error:
-        raise PolicyRefused(f"the genesis record or the membership changes are invalid: {error}") from error
+        raise UnprovenPolicy(f"the genesis record or the membership changes are invalid: {error}") from error
     log_keys = [
         each
         for each in client.governance()["keys"]
@@ -53,14 +53,14 @@ def policy_of_decisions(
     ]
     present = next((each.log_key for each in genesis.authorities if each.name == authority), None)
     if present is None or not log_keys:
-        raise PolicyRefused(
+        raise UnprovenPolicy(
             f"{authority} is not an authority in the genesis record, or the gateway lists no key for it"
         )
     for each in log_keys:
         if each["proposal"] is not None:
             present = _verified_log_key(client, genesis, known_policy, authority, each["proposal"], present)
     if present.hex() != log_keys[-1]["value"]:
-        raise PolicyRefused(
+        raise UnprovenPolicy(
             f"expected the log key {present.hex()} as decided, the gateway shows {log_keys[-1]['value']}"
         )
     try:
@@ -72,18 +72,18 @@ def policy_of_decisions(
             text = format_policy(with_agreed(parse_policy(text.encode()), agreed)).decode()
         return text
     except (ConfigError, LedgerError) as error:
-        raise PolicyRefused(str(error)) from error
+        raise UnprovenPolicy(str(error)) from error
 
 
 def _policy_of_history(client: Any, genesis: Genesis, known: bytes, authority: str, further: bool) -> str | None:
     """Return the policy by the gateway's key history; None if it has none. Raises PolicyRefused, LedgerError."""
     if all(each.name != authority for each in genesis.authorities):
-        raise PolicyRefused(f"{authority} is not an authority in the genesis record")
+        raise UnprovenPolicy(f"{authority} is not an authority in the genesis record")
     found = present_trust(client, TrustFile(genesis, authority))
     if found is None:
         return None
     if authority_of(found, known) is None:
-        raise PolicyRefused("the old policy names no log key that this network ever had")
+        raise UnprovenPolicy("the old policy names no log key that this network ever had")
     log_key = TrustPolicy(found).logs[0].key.public_key
     voters = found.registers[-1].of(Role.VOTER)
     text = policy_of_members(
@@ -97,14 +97,14 @@ def _policy_of_history(client: Any, genesis: Genesis, known: bytes, authority: s
     return format_policy(with_agreed(parse_policy(text.encode()), parse_agreed(agreed[-1].value.decode()))).decode()
 
 
-def _none_agreed(governed: dict[str, Any]) -> PolicyRefused:
+def _none_agreed(governed: dict[str, Any]) -> UnprovenPolicy:
     for each in governed.get("approved", ()):
         if TOPIC in each["topics"]:
-            return PolicyRefused(
+            return UnprovenPolicy(
                 f"{each['id']} is approved, but its extra cosigners take effect at height "
                 f"{each['effect_height']}: repeat the command then"
             )
-    return PolicyRefused("the authorities have agreed on no extra cosigners: omit --further")
+    return UnprovenPolicy("the authorities have agreed on no extra cosigners: omit --further")
 
 
 def _verified_cosigners(client: Any, genesis: Genesis, policy: bytes) -> str:
@@ -115,7 +115,7 @@ def _verified_cosigners(client: Any, genesis: Genesis, policy: bytes) -> str:
         raise _none_agreed(governed)
     text = _change(client, genesis, policy, shown["proposal"], TOPIC)["to"]
     if text != shown["text"]:
-        raise PolicyRefused(f"{shown['proposal']}: proposes different extra cosigners than the gateway shows")
+        raise UnprovenPolicy(f"{shown['proposal']}: proposes different extra cosigners than the gateway shows")
     return str(text)
 
 
@@ -125,7 +125,7 @@ def _verified_log_key(
     """Return the log key with which a proposal replaced `before`, after verifying the decision."""
     fields = _change(client, genesis, policy, proposal_id, f"log_key/{authority}")
     if fields["from"] != before:
-        raise PolicyRefused(f"{proposal_id}: replaces {fields['from'].hex()}, expected {before.hex()}")
+        raise UnprovenPolicy(f"{proposal_id}: replaces {fields['from'].hex()}, expected {before.hex()}")
     key: bytes = fields["to"]
     return key
 
@@ -134,28 +134,28 @@ def _change(client: Any, genesis: Genesis, policy: bytes, proposal_id: str, topi
     """Return the change to `topic` made by a proposal in force, after verifying every authority's statement."""
     record = client.proposal(proposal_id)["record"]
     if record["state"] != "in_force":
-        raise PolicyRefused(f"{proposal_id}: expected a proposal that is in force, got {record['state']}")
+        raise UnprovenPolicy(f"{proposal_id}: expected a proposal that is in force, got {record['state']}")
     approvals = [_verified_statement(client, policy, each["statement"], proposal_id) for each in record["approvals"]]
     if not approvals:
-        raise PolicyRefused(f"{proposal_id}: the gateway shows no statement that approves it")
+        raise UnprovenPolicy(f"{proposal_id}: the gateway shows no statement that approves it")
     proposed, *approved = approvals
     if proposed.kind != "governance.propose" or any(
         each.kind != "governance.approve" or each.payload.get("proposal") != proposed.id for each in approved
     ):
-        raise PolicyRefused(f"{proposal_id}: the statements do not propose and approve the same proposal")
+        raise UnprovenPolicy(f"{proposal_id}: the statements do not propose and approve the same proposal")
     sides = {each.iss.partition("/")[0] for each in approvals}
     missing = [each.name for each in genesis.authorities if not sides & {each.name, each.country.lower()}]
     if missing:
-        raise PolicyRefused(f"{proposal_id}: no statement of {', '.join(missing)} is shown")
+        raise UnprovenPolicy(f"{proposal_id}: no statement of {', '.join(missing)} is shown")
     payload: Any = proposed.payload
     try:
         SCHEMAS_3["propose"].check("", payload)
     except PayloadError as error:
-        raise PolicyRefused(f"{proposal_id}: the proposing statement has an invalid payload: {error}") from error
+        raise UnprovenPolicy(f"{proposal_id}: the proposing statement has an invalid payload: {error}") from error
     for change in map(change_of, payload["changes"]):
         if topic_of(change) == topic:
             return fields_of(change)
-    raise PolicyRefused(f"{proposal_id}: proposes nothing about {topic}")
+    raise UnprovenPolicy(f"{proposal_id}: proposes nothing about {topic}")
 
 
 def _verified_statement(client: Any, policy: bytes, statement_id: str, proposal_id: str) -> Statement:
@@ -167,8 +167,8 @@ def _verified_statement(client: Any, policy: bytes, statement_id: str, proposal_
         why = next(each.detail for each in report.checks if each.verdict is Verdict.FAILS)
         if further:
             why += "; if an extra cosigner has left, use the old policy file without extra cosigners"
-        raise PolicyRefused(f"{proposal_id}: statement {statement_id} is not proved by the old policy: {why}")
+        raise UnprovenPolicy(f"{proposal_id}: statement {statement_id} is not proved by the old policy: {why}")
     statement = parse_statement(raw)
     if statement.sub != proposal_id or statement.id.hex() != statement_id:
-        raise PolicyRefused(f"{proposal_id}: statement {statement_id} is not about this proposal")
+        raise UnprovenPolicy(f"{proposal_id}: statement {statement_id} is not about this proposal")
     return statement

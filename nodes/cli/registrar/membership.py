@@ -36,7 +36,7 @@ from comity.nodes.cli._following import authority_of, present_trust
 from comity.nodes.cli.connection import gateway_option, open_client
 from comity.nodes.cli.keys import KEY, private_key
 from comity.nodes.cli.offline import read_policy, read_small_file
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
@@ -45,7 +45,7 @@ if TYPE_CHECKING:
 _FILE = click.Path(path_type=Path, dir_okay=False)
 RETRY_PAUSE_S = 1.0
 # Temporary refusals, such as no leader or a new validator that is still catching up. The same change may succeed later.
-PASSING = (
+RETRYABLE_REFUSALS = (
     *("no_leader", "not_leader", "leadership_transfer", "halted"),
     *("not_caught_up", "term_not_open", "change_pending", "overloaded"),
 )
@@ -63,7 +63,7 @@ def _genesis(path: Path) -> Genesis:
         data = read_small_file(path)
         return trust_policy(data).genesis if is_trust_file(data) else Genesis.decode(data)
     except LedgerError as error:
-        _stop(f"{path}: is not a genesis record: {error}", EXIT_MISUSE)
+        _stop(f"{path}: is not a genesis record: {error}", EXIT_USAGE)
 
 
 def _change(path: Path) -> tuple[Change, Any, bytes]:
@@ -71,7 +71,7 @@ def _change(path: Path) -> tuple[Change, Any, bytes]:
     try:
         return *split_change(data), data
     except Malformed as error:
-        _stop(f"{path}: {error}", EXIT_MISUSE)
+        _stop(f"{path}: {error}", EXIT_USAGE)
 
 
 def _member(path: Path) -> str:
@@ -79,7 +79,7 @@ def _member(path: Path) -> str:
     try:
         return text_of(read_small_file(path)).strip()
     except NotUnderstood as error:
-        _stop(f"{path}: {error}", EXIT_MISUSE)
+        _stop(f"{path}: {error}", EXIT_USAGE)
 
 
 def _fetch_membership(gateway: str) -> dict[str, Any]:
@@ -90,7 +90,7 @@ def _fetch_membership(gateway: str) -> dict[str, Any]:
 def _register(genesis: Genesis, gateway: str | None, changes: Path | None) -> tuple[Register, list[bytes]]:
     """Verify the signed changes from a gateway or a file. Return the current membership register and the changes."""
     if (gateway is None) == (changes is None):
-        _stop("expected one of --gateway and --changes", EXIT_MISUSE)
+        _stop("expected one of --gateway and --changes", EXIT_USAGE)
     try:
         if gateway is not None:
             notes = [note.encode() for note in _fetch_membership(gateway)["changes"]]
@@ -98,7 +98,7 @@ def _register(genesis: Genesis, gateway: str | None, changes: Path | None) -> tu
             notes = signed_changes_of(read_small_file(changes)) if changes is not None else []
         return verify_chain(genesis, notes)[-1], notes
     except (Malformed, Untrue) as error:
-        _stop(f"{gateway or changes}: the membership changes are invalid: {error}", EXIT_DOES_NOT_HOLD)
+        _stop(f"{gateway or changes}: the membership changes are invalid: {error}", EXIT_FAILED)
 
 
 def _write(path: Path, data: bytes, *, replace: bool = False) -> None:
@@ -106,7 +106,7 @@ def _write(path: Path, data: bytes, *, replace: bool = False) -> None:
     try:
         replace_file(path, data) if replace else write_new_file(path, data)
     except FileExistsError:
-        _stop(f"{path}: already exists; nothing is overwritten", EXIT_MISUSE)
+        _stop(f"{path}: already exists; nothing is overwritten", EXIT_USAGE)
     except OSError as error:
         _stop(f"{path}: {error.strerror or error}", EXIT_UNAVAILABLE)
 
@@ -185,12 +185,12 @@ def propose(
         for verb, signers in ((Verb.TRUST, trust), (Verb.DISTRUST, distrust)):
             steps += [Step(verb, name, signer=signer_key(who, read_small_file(path))) for name, who, path in signers]
         if not steps:
-            _stop("nothing to change: expected --add, --promote, --demote or --remove", EXIT_MISUSE)
+            _stop("nothing to change: expected --add, --promote, --demote or --remove", EXIT_USAGE)
         change = register.change(steps)
     except Malformed as error:
-        _stop(str(error), EXIT_MISUSE)
+        _stop(str(error), EXIT_USAGE)
     except Untrue as error:
-        _stop(str(error), EXIT_DOES_NOT_HOLD)
+        _stop(str(error), EXIT_FAILED)
     _write(out, change.text().encode())
     click.echo(change.text(), nl=False)
     _warn_about_loopback(change)
@@ -200,9 +200,9 @@ def propose(
 def _recovery(register: Register, authority: str, added: list[Step]) -> list[Step]:
     """Return the steps that mark all members of the authority as lost and appoint the new validators."""
     if authority not in register.authorities:
-        _stop(f"--lost {authority}: expected one of {', '.join(register.authorities)}", EXIT_MISUSE)
+        _stop(f"--lost {authority}: expected one of {', '.join(register.authorities)}", EXIT_USAGE)
     if not added:
-        _stop(f"--lost {authority}: expected --add with the `member` file of each new validator", EXIT_MISUSE)
+        _stop(f"--lost {authority}: expected --add with the `member` file of each new validator", EXIT_USAGE)
     gone = [member.name for member in register.members.values() if member.party == authority]
     return [*(Step(Verb.LOST, name) for name in gone), *map(appointed, added)]
 
@@ -229,7 +229,7 @@ def sign(file: Path, genesis_path: Path, key_path: KeyPlace, gateway: str | None
         signed = sign_change(data, private_key(key_path), register)
         signatures = check_signatures(register, *split_change(signed))
     except (Malformed, Untrue) as error:
-        _stop(f"{file}: {error}", EXIT_DOES_NOT_HOLD)
+        _stop(f"{file}: {error}", EXIT_FAILED)
     _write(file, signed, replace=True)
     click.echo(change.text(), nl=False)
     _warn_about_loopback(change)
@@ -294,7 +294,7 @@ def check(file: Path, genesis_path: Path, gateway: str | None, changes: Path | N
         for line in members:
             click.echo(f"  after: {line[:100]}")
         click.echo(f"does not hold: {problem}" if problem else "holds: you can submit it")
-    raise SystemExit(EXIT_DOES_NOT_HOLD if problem else 0)
+    raise SystemExit(EXIT_FAILED if problem else 0)
 
 
 @membership.command("submit")
@@ -325,7 +325,7 @@ def submit(file: Path, gateway: str, wait: int, as_json: bool) -> None:
                 if error.code != "change_refused":
                     raise
                 reply["state"], refused = "refused", str(error.detail or error)
-        if (refused and not refused.startswith(PASSING)) or reply["state"] == "committed":
+        if (refused and not refused.startswith(RETRYABLE_REFUSALS)) or reply["state"] == "committed":
             break
         if reply["state"] != "unanswered" and time.monotonic() >= until_s:
             break
@@ -338,7 +338,7 @@ def submit(file: Path, gateway: str, wait: int, as_json: bool) -> None:
         click.echo(
             f"change {reply['number']} is {reply['state']}" + (f": {reply['detail']}" if reply["detail"] else "")
         )
-    status = {"committed": 0, "refused": EXIT_DOES_NOT_HOLD, "proposed": EXIT_UNAVAILABLE}
+    status = {"committed": 0, "refused": EXIT_FAILED, "proposed": EXIT_UNAVAILABLE}
     raise SystemExit(status.get(reply["state"], EXIT_UNAVAILABLE))
 
 
@@ -398,7 +398,7 @@ def _refuse_replaced_key(genesis: Genesis, gateway: str, authority: str) -> None
                 f"proposal {each['proposal']} has replaced the log key of {authority} that the genesis record names:"
                 f" write the policy with `{_POLICY_COMMAND}`, which verifies that both authorities approved the new "
                 "key",
-                EXIT_DOES_NOT_HOLD,
+                EXIT_FAILED,
             )
 
 
@@ -412,7 +412,7 @@ def _key_history(genesis: Genesis, gateway: str | None, changes: Path | None) ->
         data = b"" if changes is None else read_small_file(changes)
         return first.updated(parse_trust_file(data)) if is_trust_file(data) else None
     except (Malformed, Untrue) as error:
-        _stop(f"{gateway or changes}: {error}", EXIT_DOES_NOT_HOLD)
+        _stop(f"{gateway or changes}: {error}", EXIT_FAILED)
 
 
 def _with_log_key(text: str, history: TrustFile) -> str:
@@ -465,11 +465,11 @@ def policy(
     from comity.nodes.membership.member_policy import policy_of_members
 
     if (authority is None) == (known is None):
-        _stop("expected one of --authority and --policy", EXIT_MISUSE)
+        _stop("expected one of --authority and --policy", EXIT_USAGE)
     if known is not None and majority:
         _stop(
             "--majority needs --authority: with --policy, the new file requires as many validators as the old one",
-            EXIT_MISUSE,
+            EXIT_USAGE,
         )
     genesis = _genesis(genesis_path)
     register, notes = _register(genesis, gateway, changes)
@@ -494,9 +494,9 @@ def policy(
         if history is not None and authority is not None:
             text = _with_log_key(text, replace(history, authority=authority))
     except ConfigError as error:
-        _stop(str(error), EXIT_MISUSE)
+        _stop(str(error), EXIT_USAGE)
     except LedgerError as error:
-        _stop(f"{known}: {error}", EXIT_DOES_NOT_HOLD)
+        _stop(f"{known}: {error}", EXIT_FAILED)
     if out is None:
         click.echo(text, nl=False)
     else:

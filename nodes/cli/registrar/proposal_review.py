@@ -19,7 +19,7 @@ from comity.ledger.errors import LedgerError
 from comity.ledger.statement import Statement, parse_statement, verify_statement
 
 
-class NotWhatWasProposed(Exception):
+class ProposalMismatch(Exception):
     """The proposal differs from what its proposer signed, and must not be approved. The message names the
     difference.
     """
@@ -35,7 +35,7 @@ def check_proposal(client: Any, proposal_id: str, record: dict[str, Any], signer
         payload: Any = statement.payload
         SCHEMAS_3["propose"].check("", payload)
     except (LedgerError, PayloadError) as error:
-        raise NotWhatWasProposed(f"the gateway has no valid proposing statement: {error}") from error
+        raise ProposalMismatch(f"the gateway has no valid proposing statement: {error}") from error
     for what, expected, got in (
         ("id of the statement", record["proposal"], statement.id.hex()),
         ("kind", "governance.propose", statement.kind),
@@ -46,7 +46,7 @@ def check_proposal(client: Any, proposal_id: str, record: dict[str, Any], signer
         ("proposer", statement.iss, record["approvals"][0]["by"] if record["approvals"] else None),
     ):
         if _canonical_json(expected) != _canonical_json(got):
-            raise NotWhatWasProposed(
+            raise ProposalMismatch(
                 f"the gateway shows a different {what} than the proposing statement: try another gateway; "
                 f"expected {expected}, got {got}"
             )
@@ -63,22 +63,22 @@ def _registered_key(client: Any, statement: Statement) -> PublicKey:
     shown = client.participant(statement.iss)["record"]["keys"]
     found = next((each for each in shown if each["kid"] == statement.kid.hex()), None)
     if found is None:
-        raise NotWhatWasProposed(f"{statement.iss} has no key {statement.kid.hex()}, which the statement names")
+        raise ProposalMismatch(f"{statement.iss} has no key {statement.kid.hex()}, which the statement names")
     try:
         return PublicKey.from_canonical_cose_key(bytes.fromhex(found["cose_key"]))
     except (LedgerError, ValueError) as error:
-        raise NotWhatWasProposed(f"the gateway has no valid key for {statement.iss}: {error}") from error
+        raise ProposalMismatch(f"the gateway has no valid key for {statement.iss}: {error}") from error
 
 
 def _check_signature(statement: Statement, key: PublicKey) -> None:
     if key.kid != statement.kid:
-        raise NotWhatWasProposed(
+        raise ProposalMismatch(
             f"{statement.iss} has signed with another key: expected {key.kid.hex()}, got {statement.kid.hex()}"
         )
     try:
         verify_statement(statement, key)
     except LedgerError as error:
-        raise NotWhatWasProposed(f"{statement.iss} has not signed it: {error}") from error
+        raise ProposalMismatch(f"{statement.iss} has not signed it: {error}") from error
 
 
 def read_proposed(raw: bytes, signer: PublicKey) -> tuple[Statement, list[dict[str, Any]]]:
@@ -87,9 +87,9 @@ def read_proposed(raw: bytes, signer: PublicKey) -> tuple[Statement, list[dict[s
         statement = parse_statement(raw)
         payload: Any = statement.payload
         if statement.kind != "governance.propose":
-            raise NotWhatWasProposed(f"expected governance.propose, got {statement.kind}")
+            raise ProposalMismatch(f"expected governance.propose, got {statement.kind}")
         SCHEMAS_3["propose"].check("", payload)
     except (LedgerError, PayloadError) as error:
-        raise NotWhatWasProposed(f"is not a valid proposing statement: {error}") from error
+        raise ProposalMismatch(f"is not a valid proposing statement: {error}") from error
     _check_signature(statement, signer)
     return statement, [change_view(change_of(entry)) for entry in payload["changes"]]

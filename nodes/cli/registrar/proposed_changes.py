@@ -17,7 +17,7 @@ from comity.ledger.parsing.text import NotUnderstood, pem_of, text_of
 from comity.nodes.cli.keys import read_public_key
 from comity.nodes.cli.offline import read_small_file, stop
 from comity.nodes.cli.payload_files import json_payload
-from comity.nodes.exit_status import EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_USAGE
 
 
 def proposed_changes(client: Any, asked: dict[str, Any]) -> list[dict[str, Any]]:
@@ -27,14 +27,14 @@ def proposed_changes(client: Any, asked: dict[str, Any]) -> list[dict[str, Any]]
         stop(
             "--ca: expected --overlap with it, such as 2592000 for 30 days: certificates of the old CA must "
             "stay valid until every machine has one from the new CA",
-            EXIT_MISUSE,
+            EXIT_USAGE,
         )
     changes = _parameter_changes(client, asked["parameters"]) + _contract_changes(
         client, asked["contracts"], asked["release"]
     )
     registrars, replaced = _values(asked["registrar_key"]), _values(asked["replaces"])
     if len(replaced) > len(registrars):
-        stop("--replaces: expected one for each --registrar-key", EXIT_MISUSE)
+        stop("--replaces: expected one for each --registrar-key", EXIT_USAGE)
     changes += (_registrar_change(text, old, asked["overlap"]) for text, old in zip_longest(registrars, replaced))
     changes += _authority_changes(client, _values(asked["log_key"]), _values(asked["ca"]), asked["overlap"])
     changes += _legal_basis_changes(client, asked["bases"])
@@ -45,12 +45,12 @@ def proposed_changes(client: Any, asked: dict[str, Any]) -> list[dict[str, Any]]
     if asked["changes"] is not None:
         more = json_payload(asked["changes"])
         if not isinstance(more, list):
-            stop(f"{asked['changes']}: expected an array of changes, got {type(more).__name__}", EXIT_MISUSE)
+            stop(f"{asked['changes']}: expected an array of changes, got {type(more).__name__}", EXIT_USAGE)
         changes += more
     if not changes:
-        stop("nothing to change: expected --parameter, --contract, --registrar-key or another change", EXIT_MISUSE)
+        stop("nothing to change: expected --parameter, --contract, --registrar-key or another change", EXIT_USAGE)
     if asked["overlap"] and not any(asked[name] for name in ("registrar_key", "log_key", "ca")):
-        stop("--overlap: expected --registrar-key, --log-key or --ca with it", EXIT_MISUSE)
+        stop("--overlap: expected --registrar-key, --log-key or --ca with it", EXIT_USAGE)
     return changes
 
 
@@ -62,7 +62,7 @@ def _values(given: str | tuple[str, ...] | None) -> tuple[str, ...]:
 def _pair(text: str, option: str) -> tuple[str, str]:
     name, equals, value = text.partition("=")
     if not equals or not name or not value:
-        stop(f"--{option}: expected NAME=VALUE, got {text!r}", EXIT_MISUSE)
+        stop(f"--{option}: expected NAME=VALUE, got {text!r}", EXIT_USAGE)
     return name, value
 
 
@@ -74,13 +74,13 @@ def _parameter_changes(client: Any, asked: tuple[str, ...]) -> list[dict[str, An
     for text in asked:
         name, value = _pair(text, "parameter")
         if name not in present:
-            stop(f"--parameter: expected one of {', '.join(present)}, got {name}", EXIT_MISUSE)
+            stop(f"--parameter: expected one of {', '.join(present)}, got {name}", EXIT_USAGE)
         to: int | str = value
         if isinstance(present[name], int):
             try:
                 to = int(value)
             except ValueError:
-                stop(f"--parameter {name}: expected an integer, got {value!r}", EXIT_MISUSE)
+                stop(f"--parameter {name}: expected an integer, got {value!r}", EXIT_USAGE)
         changes.append({"parameter": {"name": name, "from": present[name], "to": to}})
     return changes
 
@@ -89,13 +89,13 @@ def _contract_changes(client: Any, asked: tuple[str, ...], release: str | None) 
     if not asked:
         return []
     if release is None:
-        stop("--contract: expected --release, the first release that can execute it", EXIT_MISUSE)
+        stop("--contract: expected --release, the first release that can execute it", EXIT_USAGE)
     present = {each["name"]: each["version"] for each in client.governance()["contracts"]}
     changes = []
     for text in asked:
         name, version = _pair(text, "contract")
         if not version.isascii() or not version.isdigit():
-            stop(f"--contract {name}: expected a version, got {version!r}", EXIT_MISUSE)
+            stop(f"--contract {name}: expected a version, got {version!r}", EXIT_USAGE)
         fields = {"name": name, "from": present.get(name, 0), "to": int(version), "release": release}
         changes.append({"contract": fields})
     return changes
@@ -108,7 +108,7 @@ def _registrar_change(text: str, replaces: str | None, overlap_s: int) -> dict[s
     except ValueError:
         old = b""
     if len(old) != 32:
-        stop("--replaces: expected the thumbprint of the registrar's old key, 64 hex digits", EXIT_MISUSE)
+        stop("--replaces: expected the thumbprint of the registrar's old key, 64 hex digits", EXIT_USAGE)
     key = read_public_key(Path(file))
     return {"registrar_key": {"authority": authority, "from": old, "key": key.cose_key, "overlap_s": overlap_s}}
 
@@ -126,7 +126,7 @@ def _authority_changes(
             if (each["authority"], each["kind"]) == (authority, kind) and not each["waiting"]
         ]
         if not present:
-            stop(f"--{kind.replace('_', '-')}: {authority} is not an authority of this network", EXIT_MISUSE)
+            stop(f"--{kind.replace('_', '-')}: {authority} is not an authority of this network", EXIT_USAGE)
         to = _log_key(Path(file)) if kind == "log_key" else _ca_sha256(Path(file))
         old = bytes.fromhex(present[-1])
         changes.append({kind: {"authority": authority, "from": old, "to": to, "overlap_s": overlap_s}})
@@ -136,7 +136,7 @@ def _authority_changes(
 def _log_key(path: Path) -> bytes:
     key = read_public_key(path)
     if key.alg != EDDSA:
-        stop(f"{path}: a log key has to be Ed25519: make one with comity keys new --alg eddsa", EXIT_MISUSE)
+        stop(f"{path}: a log key has to be Ed25519: make one with comity keys new --alg eddsa", EXIT_USAGE)
     return key.material
 
 
@@ -146,9 +146,9 @@ def _ca_sha256(path: Path) -> bytes:
     try:
         found = list(certificates_by_sha256(pem_of(read_small_file(path))))
     except ValueError as error:
-        stop(f"{path}: is not a certificate: {error}", EXIT_MISUSE)
+        stop(f"{path}: is not a certificate: {error}", EXIT_USAGE)
     if len(found) != 1:
-        stop(f"{path}: expected only the new CA certificate, got {len(found)}", EXIT_MISUSE)
+        stop(f"{path}: expected only the new CA certificate, got {len(found)}", EXIT_USAGE)
     return found[0]
 
 
@@ -162,7 +162,7 @@ def _legal_basis_changes(client: Any, asked: tuple[str, ...]) -> list[dict[str, 
     for text in asked:
         parts = [part.strip() for part in text.split(";")]
         if len(parts) != 3 or not parts[0] or not parts[1]:
-            stop(f"--legal-basis: expected AGREEMENT;ARTICLE;DATE, got {text!r}", EXIT_MISUSE)
+            stop(f"--legal-basis: expected AGREEMENT;ARTICLE;DATE, got {text!r}", EXIT_USAGE)
         agreement, article = parts[:2]
         if (agreement, article) not in present:
             agreement, article = one_spelling(agreement), one_spelling(article)
@@ -183,9 +183,9 @@ def _further_change(client: Any, path: Path) -> dict[str, Any]:
     try:
         text = agreed_lines(pem_of(data))  # an editor may have saved it in UTF-16
     except LedgerError as error:
-        stop(f"{path}: {error}", EXIT_MISUSE)
+        stop(f"{path}: {error}", EXIT_USAGE)
     except UnicodeEncodeError:
-        stop(f"{path}: {_not_text(data)}", EXIT_MISUSE)
+        stop(f"{path}: {_not_text(data)}", EXIT_USAGE)
     validators = {} if text is None else _validators_by_key(client.membership()["text"])
     for witness in () if text is None else parse_agreed(text).witnesses:
         if witness.key.public_key in validators:
@@ -193,7 +193,7 @@ def _further_change(client: Any, path: Path) -> dict[str, Any]:
             stop(
                 f"{path}: witness {witness.name}: {validator} cosigns every checkpoint with this key as a validator, "
                 "and one key counts once: leave the line out, or name another key",
-                EXIT_MISUSE,
+                EXIT_USAGE,
             )
     present = client.governance().get("further_cosigners")
     change: dict[str, Any] = {} if present is None else {"from": fingerprint(present["text"])}
@@ -225,7 +225,7 @@ def _membership_text(path: Path) -> str:
     try:
         change, _ = split_change(read_small_file(path))
     except LedgerError as error:
-        stop(f"{path}: {error}", EXIT_MISUSE)
+        stop(f"{path}: {error}", EXIT_USAGE)
     return change.text()
 
 

@@ -15,8 +15,8 @@ from typing import NoReturn
 import click
 
 from comity.ledger.atomic_files import PUBLIC_FILE_MODE
-from comity.nodes.cli.keys import write_together
-from comity.nodes.exit_status import EXIT_MISUSE
+from comity.nodes.cli.keys import write_all_or_none
+from comity.nodes.exit_status import EXIT_USAGE
 
 _FOLDER = click.Path(path_type=Path, file_okay=False)
 _JSON = click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
@@ -25,7 +25,7 @@ _PRIVATE = 0o600
 
 def _usage_error(message: str) -> NoReturn:
     click.echo(f"error: {message}", err=True)
-    raise SystemExit(EXIT_MISUSE)
+    raise SystemExit(EXIT_USAGE)
 
 
 def _folder(directory: Path, *names: str) -> None:
@@ -60,7 +60,7 @@ def certificate_ca(directory: Path, authority: str, country: str, as_json: bool)
     except ValueError as error:
         _usage_error(f"--authority: {error}")
     _folder(directory, "ca.pem", "ca.key")
-    write_together(
+    write_all_or_none(
         (directory / "ca.key", ca.key_pem, _PRIVATE), (directory / "ca.pem", ca.certificate_pem, PUBLIC_FILE_MODE)
     )
     digest = certificates.certificate_sha256(ca.certificate_pem).hex()
@@ -110,7 +110,7 @@ def certificate_node(directory: Path, name: str, ca_directory: Path, addresses: 
     _folder(directory, "certificate.pem", "certificate.key")
     now = datetime.datetime.now(datetime.UTC)
     made, key = certificates.issue(ca, name, now, extra_names=addresses)
-    write_together(
+    write_all_or_none(
         (directory / "certificate.key", key, _PRIVATE), (directory / "certificate.pem", made, PUBLIC_FILE_MODE)
     )
     ends = (now + certificates.NODE_LIFETIME).date().isoformat()

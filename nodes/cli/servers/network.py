@@ -20,7 +20,7 @@ import click
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import LedgerError
 from comity.nodes.cli.keys import token_option
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_USAGE
 from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
@@ -55,7 +55,7 @@ _JSON = click.option("--json", "as_json", is_flag=True, help="Print the result a
 
 def _usage_error(message: str) -> NoReturn:
     click.echo(f"error: {message}", err=True)
-    raise SystemExit(EXIT_MISUSE)
+    raise SystemExit(EXIT_USAGE)
 
 
 @click.group()
@@ -374,7 +374,7 @@ def network_agree(
         _usage_error(str(error))
     except Untrue as error:
         click.echo(f"error: {error}", err=True)
-        raise SystemExit(EXIT_DOES_NOT_HOLD) from error
+        raise SystemExit(EXIT_FAILED) from error
     own = ceremony.part.name
     if as_json:
         document = _agreement_json(agreement) | {

@@ -12,7 +12,7 @@ import click
 
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.cli.keys import token_option
-from comity.nodes.exit_status import EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 def _usage_error(message: str) -> NoReturn:
     click.echo(f"error: {message}", err=True)
-    raise SystemExit(EXIT_MISUSE)
+    raise SystemExit(EXIT_USAGE)
 
 
 @click.group()

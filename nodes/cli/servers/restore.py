@@ -9,7 +9,7 @@ from pathlib import Path
 import click
 
 from comity.nodes.cli.offline import policy_option, progress_bar, read_policy, stop
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.shell_commands import command
 
 _HINTS = {
@@ -68,11 +68,11 @@ def restore(archive: Path, config_path: Path, policy_path: Path, as_json: bool) 
                 progress=progress,
             )
     except (ConfigError, Misuse) as error:
-        stop(str(error), EXIT_MISUSE)
+        stop(str(error), EXIT_USAGE)
     except StoreUnavailable as error:
         stop(str(error), EXIT_UNAVAILABLE)
     except LedgerError as error:
-        stop(f"{archive}: {error}{_HINTS.get(getattr(error, 'code', ''), '')}", EXIT_DOES_NOT_HOLD)
+        stop(f"{archive}: {error}{_HINTS.get(getattr(error, 'code', ''), '')}", EXIT_FAILED)
     except OSError as error:
         stop(f"{error.filename or archive}: {error.strerror or error}", EXIT_UNAVAILABLE)
     if as_json:

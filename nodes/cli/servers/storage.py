@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 import click
 
 from comity.nodes.cli.offline import PROGRESS_S, progress_count
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.shell_commands import command
 
 if TYPE_CHECKING:
@@ -106,7 +106,7 @@ def check_command(directory: Path, as_json: bool) -> None:
     except (StoreUnavailable, OSError) as error:
         _stop(str(error), EXIT_UNAVAILABLE)
     except Misuse as error:
-        _stop(str(error), EXIT_MISUSE)
+        _stop(str(error), EXIT_USAGE)
     if as_json:
         click.echo(json.dumps(_as_json(report), indent=2))
     else:
@@ -115,7 +115,7 @@ def check_command(directory: Path, as_json: bool) -> None:
             click.echo(f"the ledger can be repaired: {command('storage', 'repair', directory)}")
         elif report.verdict == "replace":
             click.echo(REPLACE)
-    raise SystemExit(EXIT_HOLDS if report.verdict == "whole" else EXIT_DOES_NOT_HOLD)
+    raise SystemExit(EXIT_OK if report.verdict == "whole" else EXIT_FAILED)
 
 
 @storage.command("repair")
@@ -138,9 +138,9 @@ def repair_command(directory: Path, as_json: bool) -> None:
     except (StoreUnavailable, OSError) as error:
         _stop(str(error), EXIT_UNAVAILABLE)
     except Misuse as error:
-        _stop(str(error), EXIT_MISUSE)
+        _stop(str(error), EXIT_USAGE)
     except (RepairRefused, UnknownDurableState) as error:
-        _stop(str(error), EXIT_DOES_NOT_HOLD)
+        _stop(str(error), EXIT_FAILED)
     if as_json:
         found: dict[str, Any] = {"found": _as_json(report), "repaired": None}
         if done is not None:
@@ -179,7 +179,7 @@ def downgrade(directory: Path) -> None:
     except (StoreUnavailable, OSError) as error:
         _stop(str(error), EXIT_UNAVAILABLE)
     except Misuse as error:
-        _stop(str(error), EXIT_MISUSE)
+        _stop(str(error), EXIT_USAGE)
     except UnknownDurableState as error:
-        _stop(str(error), EXIT_DOES_NOT_HOLD)
+        _stop(str(error), EXIT_FAILED)
     click.echo(f"{directory}: a release without checksums can read it now")

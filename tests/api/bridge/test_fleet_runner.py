@@ -22,7 +22,7 @@ from click.testing import CliRunner
 from comity.contracts.telemetry import check_batch, parse_telemetry
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli import comity
-from comity.nodes.cli.bridges.bridge import _BridgeOutput, low_numbers_kept_free
+from comity.nodes.cli.bridges.bridge import _BridgeOutput, reserve_low_descriptors
 from tests.api.bridge.fleet_runner_support import publish
 from tests.api.bridge.fleets import MRN, START_MS, Mosquitto, mosquitto, vehicle
 from tests.api.conftest import Running
@@ -206,7 +206,7 @@ def test_hundreds_of_trucks_leave_a_low_file_descriptor_for_the_broker_connectio
     before = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(4096, before[1]), before[1]))
     with contextlib.ExitStack() as files:
-        with low_numbers_kept_free():
+        with reserve_low_descriptors():
             outboxes = [files.enter_context((tmp_path / str(number)).open("wb")) for number in range(1100)]
         assert outboxes[-1].fileno() > 1023
         line = files.enter_context(socket.socket())

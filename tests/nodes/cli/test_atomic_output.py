@@ -11,7 +11,7 @@ import pytest
 from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.ledger import cbor
 from comity.ledger.algorithms import PrivateKey
-from comity.nodes.exit_status import EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.api.wco.documents import lodged
 from tests.contracts import large
 from tests.ledger import corridor
@@ -49,15 +49,15 @@ def test_if_one_file_exists_none_is_written(folder: Path, arguments: tuple[str, 
     Path(last).write_text("of yesterday")
     before = sorted(folder.iterdir())
     refused = run(*arguments, last)
-    assert (refused.exit_code, f"{last}: already exists" in refused.output) == (EXIT_MISUSE, True), refused.output
+    assert (refused.exit_code, f"{last}: already exists" in refused.output) == (EXIT_USAGE, True), refused.output
     assert sorted(folder.iterdir()) == before
     Path(last).unlink()
-    assert run(*arguments, last).exit_code == EXIT_HOLDS
+    assert run(*arguments, last).exit_code == EXIT_OK
 
 
 def test_one_name_for_two_files_is_a_usage_error_and_loses_neither(folder: Path) -> None:
     before = sorted(folder.iterdir())
-    assert run(*SPLIT, "./list").exit_code == EXIT_MISUSE
+    assert run(*SPLIT, "./list").exit_code == EXIT_USAGE
     assert sorted(folder.iterdir()) == before
 
 
@@ -67,12 +67,12 @@ def test_a_proof_is_written_with_its_statement_or_not_at_all(folder: Path, monke
     prove = ("proof", "ab" * 32, "--gateway", "http://gateway.x.invalid", "--out")
     Path("a.cose").write_text("another statement")
     refused = run(*prove, "a.tlog-proof")
-    assert (refused.exit_code, "a.cose: already exists" in refused.output) == (EXIT_MISUSE, True), refused.output
+    assert (refused.exit_code, "a.cose: already exists" in refused.output) == (EXIT_USAGE, True), refused.output
     named = run(*prove, "b.cose")
-    assert (named.exit_code, "b.cose" in named.output, "another extension" in named.output) == (EXIT_MISUSE, True, True)
+    assert (named.exit_code, "b.cose" in named.output, "another extension" in named.output) == (EXIT_USAGE, True, True)
     assert not any(Path(name).exists() for name in ("a.tlog-proof", "b.cose"))
     Path("a.cose").write_bytes(corridor.STATEMENT.raw)
-    assert run(*prove, "a.tlog-proof").exit_code == EXIT_HOLDS
+    assert run(*prove, "a.tlog-proof").exit_code == EXIT_OK
 
 
 def test_declarations_are_all_signed_before_any_is_written(folder: Path) -> None:
@@ -83,10 +83,10 @@ def test_declarations_are_all_signed_before_any_is_written(folder: Path) -> None
     together = ("import", "a.xml", "b.xml", *sides, *SIGN, "--open", "--out", "out")
     Path("out").mkdir()
     Path("out/b.cose").write_text("of yesterday")
-    assert run(*together).exit_code == EXIT_MISUSE
+    assert run(*together).exit_code == EXIT_USAGE
     assert [path.name for path in Path("out").iterdir()] == ["b.cose"]
     Path("out/b.cose").unlink()
-    assert run(*together).exit_code == EXIT_HOLDS
+    assert run(*together).exit_code == EXIT_OK
 
 
 def test_a_failed_submit_reports_where_the_signed_statements_are(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:

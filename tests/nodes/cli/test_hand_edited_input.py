@@ -12,7 +12,7 @@ from click.testing import CliRunner
 from comity.ledger import cbor
 from comity.ledger.statement import parse_statement
 from comity.nodes.cli import comity
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
 from tests.nodes.cli_support import run
 
 UCR = "KZ-AGRO-2026/77"
@@ -31,7 +31,7 @@ WRITTEN = json.dumps(PAYLOAD, indent=1, ensure_ascii=False)
 
 @pytest.fixture
 def key(tmp_path: Path) -> Path:
-    assert run("keys", "new", tmp_path / "k").exit_code == EXIT_HOLDS
+    assert run("keys", "new", tmp_path / "k").exit_code == EXIT_OK
     return tmp_path / "k"
 
 
@@ -55,7 +55,7 @@ def sign(key: Path, name: str, data: bytes) -> Any:
 )
 def test_a_payload_is_the_same_in_any_encoding_and_under_any_file_name(key: Path, name: str, data: bytes) -> None:
     result = sign(key, name, data)
-    assert result.exit_code == EXIT_HOLDS, result.output
+    assert result.exit_code == EXIT_OK, result.output
     assert parse_statement((key.parent / "s.cose").read_bytes()).payload == PAYLOAD
 
 
@@ -75,7 +75,7 @@ def test_a_payload_is_the_same_in_any_encoding_and_under_any_file_name(key: Path
 )
 def test_a_payload_error_names_its_line_and_nothing_is_signed(key: Path, old: str, new: str, says: str) -> None:
     result = sign(key, "p.json", WRITTEN.replace(old, new).encode())
-    assert (result.exit_code, says in result.output) == (EXIT_MISUSE, True), result.output
+    assert (result.exit_code, says in result.output) == (EXIT_USAGE, True), result.output
     assert not (key.parent / "s.cose").exists()
 
 
@@ -93,7 +93,7 @@ def test_the_kind_of_a_key_file_is_detected_from_its_content(key: Path) -> None:
 )
 def test_a_list_of_containers_is_the_same_with_any_line_ends(listed: bytes | str) -> None:
     result = CliRunner().invoke(comity, ["identify", "--kind", "container", "-"], input=listed)
-    assert result.exit_code == EXIT_HOLDS, result.output
+    assert result.exit_code == EXIT_OK, result.output
     assert result.output.count("is a container") == 2
 
 
@@ -109,7 +109,7 @@ def test_a_list_of_containers_is_the_same_with_any_line_ends(listed: bytes | str
 )
 def test_an_identifier_is_accepted_as_people_write_it(kind: str, typed: str, spelled: str) -> None:
     result = CliRunner().invoke(comity, ["identify", "--kind", kind, "-"], input=typed)
-    assert result.exit_code == EXIT_HOLDS, result.output
+    assert result.exit_code == EXIT_OK, result.output
     assert f", written {spelled}" in result.output
     assert "is no" not in result.output
     assert "would be" not in result.output
@@ -120,12 +120,12 @@ def test_an_identifier_is_accepted_as_people_write_it(kind: str, typed: str, spe
 def test_no_line_of_a_long_list_is_left_out(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("comity.nodes.cli.declarations.identify.MAX_PIPED_BYTES", 12)
     result = CliRunner().invoke(comity, ["identify", "-"], input="CSQU3054383\nnone\n")
-    assert (result.exit_code, "expected at most 12 bytes" in result.output) == (EXIT_MISUSE, True)
+    assert (result.exit_code, "expected at most 12 bytes" in result.output) == (EXIT_USAGE, True)
 
 
 def test_cyrillic_letters_in_a_container_number_are_diagnosed() -> None:
     result = CliRunner().invoke(comity, ["identify", "--kind", "container", "-"], input="СSQU3054383\n")
-    assert result.exit_code == EXIT_DOES_NOT_HOLD
+    assert result.exit_code == EXIT_FAILED
     assert "got 'С' (cyrillic capital letter es)" in result.output
     assert "would be a container, ISO 6346, written CSQU3054383" in result.output
 
@@ -148,10 +148,10 @@ def test_empty_lines_among_fixes_are_skipped_and_errors_name_their_line(tmp_path
     (tmp_path / "fixes.jsonl").write_bytes(f"{FIX % 1}\r\n\r\n{FIX % 2}\r\n\r\n".encode("utf-8-sig"))
     made = ("--out", tmp_path / "batch", "--payload", tmp_path / "payload")
     result = run("telemetry", "new", tmp_path / "fixes.jsonl", *made, "--json")
-    assert (result.exit_code, json.loads(result.output)["fixes"]) == (EXIT_HOLDS, 2)
+    assert (result.exit_code, json.loads(result.output)["fixes"]) == (EXIT_OK, 2)
     (tmp_path / "fixes.jsonl").write_text(f'{FIX % 1}\n\n{{"at_ms": 2, "lat": 46.65}}\n')
     result = run("telemetry", "new", tmp_path / "fixes.jsonl", *made)
-    assert (result.exit_code, "line 3: lat: expected a whole number, got 46.65" in result.output) == (EXIT_MISUSE, True)
+    assert (result.exit_code, "line 3: lat: expected a whole number, got 46.65" in result.output) == (EXIT_USAGE, True)
     (tmp_path / "fixes.jsonl").write_text((FIX % 1).replace("46650000", '"46650000"'))
     result = run("telemetry", "new", tmp_path / "fixes.jsonl", *made)
     assert "line 1: latitude_udeg: expected a whole number, got '46650000'" in result.output

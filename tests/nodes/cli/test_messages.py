@@ -16,7 +16,7 @@ import pytest
 
 from comity.api.client.errors import Overloaded, ProblemError, Unavailable, UntrueStatement
 from comity.api.gateway.examples import EXAMPLE_STATUS
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.transport.certificates import create_authority, issue
 from tests.ledger import corridor
 from tests.nodes.cli_support import run
@@ -52,7 +52,7 @@ def test_an_invalid_statement_among_several_is_named_before_any_is_sent(tmp_path
     bad = b"\xd2\x84\x41\x00\xa0\x41\x00\x41\x00"
     (tmp_path / "a.cose").write_bytes(good + bad + good)
     shown = run("submit", tmp_path / "a.cose", "--gateway", "http://127.0.0.1:1")
-    assert (shown.exit_code, "a.cose: statement 2: " in shown.output) == (EXIT_MISUSE, True), shown.output
+    assert (shown.exit_code, "a.cose: statement 2: " in shown.output) == (EXIT_USAGE, True), shown.output
 
 
 @pytest.mark.parametrize(
@@ -71,7 +71,7 @@ def test_a_date_in_another_format_gets_an_error_with_the_expected_one(
     command: tuple[str, ...], day: str, says: str
 ) -> None:
     shown = run(*command, "--from", day, "--to", day)
-    assert (shown.exit_code, says in shown.output) == (EXIT_MISUSE, True), shown.output
+    assert (shown.exit_code, says in shown.output) == (EXIT_USAGE, True), shown.output
 
 
 AWAY = "cosigns nothing until its key is back: pkcs11:token=kz;object=log: the token is not there"
@@ -108,7 +108,7 @@ def test_the_status_shows_which_validator_has_a_problem(
 
 @pytest.mark.parametrize(
     ("problem", "status"),
-    [(Overloaded, EXIT_UNAVAILABLE), (Unavailable, EXIT_UNAVAILABLE), (UntrueStatement, EXIT_DOES_NOT_HOLD)],
+    [(Overloaded, EXIT_UNAVAILABLE), (Unavailable, EXIT_UNAVAILABLE), (UntrueStatement, EXIT_FAILED)],
 )
 def test_an_overloaded_gateway_is_not_reported_as_a_refusal(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, problem: type[ProblemError], status: int

@@ -21,7 +21,7 @@ from comity.ledger.tlog.note import Note, format_note
 from comity.nodes.cli import comity
 from comity.nodes.execution import dwell_index as dwell_rows
 from comity.nodes.execution.dwell_index import TooManyIntervals, complete_blocks, measured_in
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.provisioning.rehearsal_network import policy_text
 from tests.nodes.execution.log_index_support import MRNS, WORLD, Ledger, plan
 
@@ -221,7 +221,7 @@ def test_the_command_gives_the_bytes_that_a_validator_gives(archive: tuple[Ledge
     ledger, directory, policy = archive
     for size in (ledger.chain.size, ledger.chain.size - 4):
         result = run("dwell", directory, "--policy", policy, "--json", "--size", size)
-        assert result.exit_code == EXIT_HOLDS
+        assert result.exit_code == EXIT_OK
         assert result.stdout_bytes == kept(ledger, size).replace(b'"o"', b'"comity.example/test"') + b"\n"
     result = run("dwell", directory, "--policy", policy, "--json", "--utc-offset-min", 300)
     assert (
@@ -240,12 +240,12 @@ def test_the_command_gives_the_bytes_that_a_validator_gives(archive: tuple[Ledge
 @pytest.mark.parametrize(
     ("arguments", "status", "says"),
     [
-        (["--size", "100000"], EXIT_MISUSE, "--size: expected at most"),
-        (["--post", "nowhere"], EXIT_MISUSE, "--post: place: character 1"),
-        (["--from", "2026-01-01"], EXIT_MISUSE, "--from and --to must be given together"),
-        (["--from", "2026-01-01", "--to", "2026-12-31"], EXIT_MISUSE, "days: expected 1 to 92, got 365"),
-        (["--from", "2026-02-01", "--to", "2026-01-31"], EXIT_MISUSE, "days: expected 1 to 92, got 0"),
-        (["--from", "yesterday", "--to", "2026-01-31"], EXIT_MISUSE, "expected a day as"),
+        (["--size", "100000"], EXIT_USAGE, "--size: expected at most"),
+        (["--post", "nowhere"], EXIT_USAGE, "--post: place: character 1"),
+        (["--from", "2026-01-01"], EXIT_USAGE, "--from and --to must be given together"),
+        (["--from", "2026-01-01", "--to", "2026-12-31"], EXIT_USAGE, "days: expected 1 to 92, got 365"),
+        (["--from", "2026-02-01", "--to", "2026-01-31"], EXIT_USAGE, "days: expected 1 to 92, got 0"),
+        (["--from", "yesterday", "--to", "2026-01-31"], EXIT_USAGE, "expected a day as"),
     ],
 )
 def test_the_command_explains_usage_errors(
@@ -266,10 +266,10 @@ def test_nothing_is_shown_for_an_archive_that_differs_from_what_was_cosigned(
     at = data.index(b"CNBKT")
     bundle.write_bytes(data[:at] + b"CNTCS" + data[at + 5 :])
     result = run("dwell", directory, "--policy", policy)
-    assert (result.exit_code, result.stdout) == (EXIT_DOES_NOT_HOLD, "")
+    assert (result.exit_code, result.stdout) == (EXIT_FAILED, "")
     assert "the entries hash to" in result.output
     (directory / "checkpoint").write_bytes(b"not one")
-    assert run("dwell", directory, "--policy", policy).exit_code == EXIT_DOES_NOT_HOLD
+    assert run("dwell", directory, "--policy", policy).exit_code == EXIT_FAILED
 
 
 def test_the_metrics_have_each_interval_when_it_ends() -> None:

@@ -21,7 +21,7 @@ from comity.ledger.tlog.note import NoteSignature, parse_note, parse_vkey
 from comity.ledger.tlog.policy import parse_policy
 from comity.nodes.cli import comity
 from comity.nodes.config import ConfigError, load_validator_config
-from comity.nodes.exit_status import EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_USAGE
 from comity.nodes.finality.extra_cosignature_exchange import ExtraCosignatureExchange
 from comity.nodes.finality.extra_cosignatures import CosignatureDraft, ExtraCosignatureCollector
 from comity.nodes.finality.witness_client import WitnessClient, WitnessRequestFailed, WitnessResponse, post
@@ -130,7 +130,7 @@ def test_an_existing_key_is_never_overwritten(folder: Path) -> None:
     prepared(folder)
     before = (folder / "ml-dsa.key").read_bytes()
     again = CliRunner().invoke(comity, ["validator", "ml-dsa-key", str(folder / "validator.toml")])
-    assert again.exit_code == EXIT_MISUSE
+    assert again.exit_code == EXIT_USAGE
     assert "exists already" in again.output
     assert (folder / "ml-dsa.key").read_bytes() == before
 

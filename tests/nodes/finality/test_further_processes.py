@@ -28,7 +28,7 @@ from comity.ledger.tlog.cosignature import SUBTREE_KEYS
 from comity.ledger.tlog.note import COSIGNATURE_V1, Note, format_note, format_vkey, parse_note, parse_vkey
 from comity.ledger.tlog.policy import parse_policy
 from comity.nodes.config import load_validator_config
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE
 from tests.interop import go
 from tests.interop.witness_support import HERE, VKEY, signer_key
 from tests.nodes.cli_support import run, run_light
@@ -290,17 +290,17 @@ async def test_what_both_sides_their_ml_dsa_keys_and_a_witness_signed_verifies_a
             proof = border.prove(first, url, "--further", "--wait", "60")
             for policy in border.policies.values():
                 held = run_light("verify", proof, "--policy", policy)
-                assert held.returncode == EXIT_HOLDS, (authority, held.stdout, held.stderr)
+                assert held.returncode == EXIT_OK, (authority, held.stdout, held.stderr)
         _follow_the_page_of_proofs(border, gateways["kz-kgd"], first)
         whole = proof.read_bytes()
         for what, note in tampered(border, note_of(whole)).items():
             proof.write_bytes(whole.replace(note_of(whole), note))
             refused = run("verify", proof, "--policy", border.policies["cn-gacc"])
-            assert refused.exit_code == EXIT_DOES_NOT_HOLD, (what, refused.output)
+            assert refused.exit_code == EXIT_FAILED, (what, refused.output)
             plain = run("verify", proof, "--policy", border.network.authorities[1].policy)
-            assert plain.exit_code == EXIT_HOLDS, "who does not know the keys ignores their lines"
+            assert plain.exit_code == EXIT_OK, "who does not know the keys ignores their lines"
         plain_proof = border.prove(first, gateways["kz-kgd"])
-        assert run("verify", plain_proof, "--policy", border.policies["kz-kgd"]).exit_code == EXIT_DOES_NOT_HOLD
+        assert run("verify", plain_proof, "--policy", border.policies["kz-kgd"]).exit_code == EXIT_FAILED
         _archives(border, gateways)
         await _without_the_witness(border, gateways)
 
@@ -331,12 +331,12 @@ def _archives(border: Border, gateways: dict[str, str]) -> None:
          "--once")  # fmt: skip
     for each, by in ((archive, policy), (mirror, border.policies["cn-gacc"])):
         held = run_light("audit", each, "--policy", by, "--jobs", "1")
-        assert held.returncode == EXIT_HOLDS, (held.stdout, held.stderr)
+        assert held.returncode == EXIT_OK, (held.stdout, held.stderr)
     note = (archive / "checkpoint").read_bytes()
     for what, changed in tampered(border, note).items():
         (archive / "checkpoint").write_bytes(changed)
         refused = run("audit", archive, "--policy", policy, "--jobs", "1")
-        assert refused.exit_code == EXIT_DOES_NOT_HOLD, (what, refused.output)
+        assert refused.exit_code == EXIT_FAILED, (what, refused.output)
 
 
 async def _without_the_witness(border: Border, gateways: dict[str, str]) -> None:
@@ -367,11 +367,11 @@ async def _without_the_witness(border: Border, gateways: dict[str, str]) -> None
     assert metrics["comity_further_lag_seconds"] > 0
     assert [metrics[f'comity_further_trouble{{cosigner="{name}"}}'] for name in (*BY.values(), "w1")] == [0, 0, 1]
     plain = border.prove(second, url)
-    assert run("verify", plain, "--policy", border.network.authorities[0].policy).exit_code == EXIT_HOLDS
+    assert run("verify", plain, "--policy", border.network.authorities[0].policy).exit_code == EXIT_OK
     border.witness.start(border.log_vkey())
     for authority, gateway in gateways.items():
         proof = border.prove(second, gateway, "--further", "--wait", "60")
-        assert run_light("verify", proof, "--policy", border.policies[authority]).returncode == EXIT_HOLDS
+        assert run_light("verify", proof, "--policy", border.policies[authority]).returncode == EXIT_OK
     assert {each["trouble"] for each in (await cosigners(url)).values()} == {""}
     metrics = await metrics_of(border)
     assert metrics["comity_further_size"] >= size

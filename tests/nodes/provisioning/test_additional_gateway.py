@@ -11,7 +11,7 @@ from comity.api.gateway.enrolments import EnrolmentQueue
 from comity.api.gateway.files.notices import NoticeStore
 from comity.ledger.algorithms import ES256, PrivateKey
 from comity.nodes.config import load_gateway_config
-from comity.nodes.exit_status import EXIT_HOLDS, EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_OK, EXIT_USAGE
 from comity.nodes.transport.certificates import PeerDirectory
 from tests.nodes.cli_support import run
 from tests.nodes.documented_commands_support import documented_commands
@@ -22,14 +22,14 @@ PAGE = Path(__file__).resolve().parents[3] / "docs" / "gateways.md"
 @pytest.fixture
 def border(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     monkeypatch.chdir(tmp_path)
-    assert run("network", "init", "border", "--validators", "1").exit_code == EXIT_HOLDS
+    assert run("network", "init", "border", "--validators", "1").exit_code == EXIT_OK
     return tmp_path / "border"
 
 
 def test_the_documented_command_creates_a_gateway_that_validators_accept(border: Path) -> None:
     words, link = documented_commands(PAGE)
     made = run(*words[1:])
-    assert made.exit_code == EXIT_HOLDS, made.output
+    assert made.exit_code == EXIT_OK, made.output
     assert 'add "kz-kgd-gateway-2" to `gateways` in validator.toml of kz-kgd-1' in made.output
     first, second = (load_gateway_config(border / f"gateways/kz-kgd-gateway-{each}/gateway.toml") for each in (1, 2))
     assert (second.name, second.authority, second.origin) == ("kz-kgd-gateway-2", first.authority, first.origin)
@@ -50,7 +50,7 @@ def test_the_documented_command_creates_a_gateway_that_validators_accept(border:
     (asked,) = EnrolmentQueue(notices=NoticeStore(second.attachments.directory, "kz-kgd")).waiting()
     assert asked.key == person
     # Once more, nothing is written over it.
-    assert run(*words[1:]).exit_code == EXIT_MISUSE
+    assert run(*words[1:]).exit_code == EXIT_USAGE
 
 
 def test_it_gets_the_limits_and_reference_tables_of_the_existing_gateway(border: Path) -> None:
@@ -69,7 +69,7 @@ def test_it_gets_the_limits_and_reference_tables_of_the_existing_gateway(border:
     )
     options = ("--name", "g2", "--like", like, "--ca", border / "authorities/kz-kgd")
     made = run("gateway", "init", border / "elsewhere/g2", *options)
-    assert made.exit_code == EXIT_HOLDS, made.output
+    assert made.exit_code == EXIT_OK, made.output
     first, second = (load_gateway_config(each) for each in (like, border / "elsewhere/g2/gateway.toml"))
     assert (second.console, second.cors_origins, second.limits) == (False, ("https://a.example",), first.limits)
     assert (second.limits.in_flight_max_statements, second.limits.page_items) == (100, 50)
@@ -86,5 +86,5 @@ def test_a_ca_that_its_validators_do_not_trust_is_refused(border: Path) -> None:
     like = border / "gateways/kz-kgd-gateway-1/gateway.toml"
     options = ("--name", "g2", "--like", like, "--ca", border / "authorities/cn-gacc")
     refused = run("gateway", "init", border / "g2", *options)
-    assert (refused.exit_code, "is not the CA of kz-kgd" in refused.output) == (EXIT_MISUSE, True)
+    assert (refused.exit_code, "is not the CA of kz-kgd" in refused.output) == (EXIT_USAGE, True)
     assert not (border / "g2").exists()

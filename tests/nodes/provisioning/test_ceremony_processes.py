@@ -14,7 +14,7 @@ from comity.api.proto import validator_pb2
 from comity.ledger.merkle import leaf_hash
 from comity.ledger.tlog.policy import parse_policy
 from comity.ledger.tlog.proof import parse_proof, verify_proof
-from comity.nodes.exit_status import EXIT_HOLDS
+from comity.nodes.exit_status import EXIT_OK
 from comity.nodes.provisioning.rehearsal_network import load_network
 from tests.nodes.cli_support import run
 from tests.nodes.documented_commands_support import CEREMONY, PAGES, documented_commands, free_base_port
@@ -46,7 +46,7 @@ def follow_the_page(root: Path, monkeypatch: pytest.MonkeyPatch) -> int:
             arguments.append(read_out[other] if before == "--fingerprint" else addresses.get(word, word))
         monkeypatch.chdir(root / side)
         result = run(*arguments[1:])
-        assert result.exit_code == EXIT_HOLDS, (arguments, result.output)
+        assert result.exit_code == EXIT_OK, (arguments, result.output)
         if words[2] == "part":
             shutil.copy(root / side / side / f"{side}.part", root / other)
         elif words[2] == "terms":

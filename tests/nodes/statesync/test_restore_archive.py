@@ -29,7 +29,7 @@ from comity.nodes.config import ValidatorConfig, load_validator_config
 from comity.nodes.data_files import DataFiles
 from comity.nodes.environment import Environment
 from comity.nodes.execution.log_index import LogIndex
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
 from comity.nodes.membership.active_keys import read_active_keys
 from comity.nodes.membership.identity import load_identity
 from comity.nodes.membership.member_policy import policy_of_members
@@ -128,7 +128,7 @@ def test_what_is_restored_is_the_ledger_of_an_honest_validator_key_by_key(corrid
     config = newcomer(corridor, tmp_path / "new")
     policy = corridor.network.authorities[0].policy
     result = run("restore", corridor.archive, "--config", config.path, "--policy", policy, "--json")
-    assert result.exit_code == EXIT_HOLDS, result.output
+    assert result.exit_code == EXIT_OK, result.output
     shown = json.loads(result.stdout)
     assert (shown["size"], shown["height"]) == (len(corridor.entries), corridor.height)
     store = open_checksummed(config.data / "ledger")
@@ -155,7 +155,7 @@ def refused(corridor: Corridor, tmp_path: Path, archive: Path, policy: bytes | N
     before = sorted(config.data.iterdir())
     (tmp_path / "p").write_bytes(policy or corridor.policy)
     result = run("restore", archive, "--config", config.path, "--policy", tmp_path / "p")
-    assert result.exit_code == EXIT_DOES_NOT_HOLD, result.output
+    assert result.exit_code == EXIT_FAILED, result.output
     assert sorted(each for each in config.data.iterdir() if each.name != "restored") == before
     return result.output
 
@@ -287,15 +287,15 @@ def test_a_validator_that_has_started_or_has_a_ledger_or_is_of_another_network_i
 ) -> None:
     config = newcomer(corridor, tmp_path / "new")
     options = ("--config", config.path, "--policy", corridor.network.authorities[0].policy)
-    assert run("restore", corridor.archive, *options).exit_code == EXIT_HOLDS
+    assert run("restore", corridor.archive, *options).exit_code == EXIT_OK
     again = run("restore", corridor.archive, *options)
-    assert (again.exit_code, "has a ledger already" in again.output) == (EXIT_MISUSE, True)
+    assert (again.exit_code, "has a ledger already" in again.output) == (EXIT_USAGE, True)
     (config.data / "first-start").unlink()
     started = run("restore", corridor.archive, *options)
-    assert (started.exit_code, "has started before" in started.output) == (EXIT_MISUSE, True)
+    assert (started.exit_code, "has started before" in started.output) == (EXIT_USAGE, True)
     other = init_network(tmp_path / "other", origin=ORIGIN, authorities=AUTHORITIES)
     elsewhere = run("restore", corridor.archive, "--config", other.validators[0].config, *options[2:])
-    assert (elsewhere.exit_code, "of another network" in elsewhere.output) == (EXIT_MISUSE, True)
+    assert (elsewhere.exit_code, "of another network" in elsewhere.output) == (EXIT_USAGE, True)
 
 
 def test_an_archive_cosigned_by_new_members_is_restored_if_the_folder_has_their_membership_changes(
@@ -355,10 +355,10 @@ async def test_a_restored_validator_serves_alone_and_then_catches_up_and_takes_p
             async with gateway_of(processes, "kz-kgd") as url:
                 signed = ("--as", "kz-kgd/registrar", "--key", registrar)
                 exported = run("mirror", tmp_path / "mine", "--gateway", url, "--policy", policy, *signed, "--once")
-                assert exported.exit_code == EXIT_HOLDS, exported.output
+                assert exported.exit_code == EXIT_OK, exported.output
             made = operators.make("kz-kgd-2", like="kz-kgd-1")
             restored = run("restore", tmp_path / "mine", "--config", made.config, "--policy", policy)
-            assert restored.exit_code == EXIT_HOLDS, restored.output
+            assert restored.exit_code == EXIT_OK, restored.output
             processes.kill("cn-gacc-1", "kz-kgd-1")
             processes.start("kz-kgd-2")
             # Nobody else is there, and no change has let it in: it has what was final.

@@ -20,7 +20,7 @@ from comity.contracts.declaration.record import Content, Recognition
 from comity.contracts.escort.record import Seal
 from comity.nodes.cli import comity
 from comity.nodes.cli.archives.lookup import KINDS
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
 from tests.api.client.http_support import signer
 from tests.api.conftest import Running
 from tests.api.gateway.routes.records_http_support import mrns
@@ -268,7 +268,7 @@ async def test_the_command_shows_the_matches_and_its_exit_status_says_whether_th
     ):
         within = await asyncio.to_thread(find, BOX, *days, "--json")
         assert [each["key"] for each in json.loads(within.stdout)["found"]] == keys
-    assert (found.exit_code, nothing.exit_code, wrong.exit_code) == (EXIT_HOLDS, EXIT_DOES_NOT_HOLD, EXIT_DOES_NOT_HOLD)
+    assert (found.exit_code, nothing.exit_code, wrong.exit_code) == (EXIT_OK, EXIT_FAILED, EXIT_FAILED)
     lines = found.stdout.splitlines()
     assert lines.pop(1).startswith("  from 1970-01-01 00:00:00 UTC, started since 1970-")
     assert lines[:4] == [
@@ -282,7 +282,7 @@ async def test_the_command_shows_the_matches_and_its_exit_status_says_whether_th
     assert f"nothing that {OFFICER} may see mentions CBHU3202732" in nothing.output
     assert "expected check digit 3" in wrong.output
     unsigned = await asyncio.to_thread(CliRunner().invoke, comity, ["find", BOX, "--gateway", running.url])
-    assert (unsigned.exit_code, "identify yourself with --as and --key" in unsigned.output) == (EXIT_MISUSE, True)
+    assert (unsigned.exit_code, "identify yourself with --as and --key" in unsigned.output) == (EXIT_USAGE, True)
 
 
 async def test_next_is_only_there_where_the_caller_may_see_more(running: Running) -> None:

@@ -14,7 +14,7 @@ from comity.api.gateway.access import AccessControl, Principal
 from comity.api.gateway.lookup import LookupPosition, look_up, parse_queries
 from comity.nodes.cli.archives import archive_lookup
 from comity.nodes.execution.log_index import LogIndex
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.contracts import corridor as c
 from tests.contracts.crossings import POLICY, RealLedger, crossed
 from tests.ledger.corridor import ORIGIN
@@ -34,7 +34,7 @@ class Validators:
 
     async def find(self, kind: str, identifier: str, after: bytes, limit: int) -> Any:
         found, more = self.index.find(kind, identifier, limit=limit, after=after)
-        return archive_lookup.PageOfArchive(found, more, self.chain.size)  # type: ignore[arg-type]
+        return archive_lookup.ArchiveMatchPage(found, more, self.chain.size)  # type: ignore[arg-type]
 
     async def records(self, keys: Iterable[str]) -> dict[str, bytes]:
         return {key: value for key in keys if (value := self.chain.state.get(key)) is not None}
@@ -78,7 +78,7 @@ def test_every_identifier_finds_what_it_finds_over_a_gateway(
         expected = validators.answer(text)
         found = run("find", text, *options, "--json")
         assert expected, text
-        assert (found.exit_code, json.loads(found.stdout)) == (EXIT_HOLDS, {"found": expected, "more": False}), text
+        assert (found.exit_code, json.loads(found.stdout)) == (EXIT_OK, {"found": expected, "more": False}), text
     by_kind = run("find", numbers[0], *options, "--kind", "number", "--json")
     assert json.loads(by_kind.stdout)["found"] == validators.answer(numbers[0], "number")
     assert len(validators.answer(c.UCR)) == 2, "the declaration and its movement"
@@ -90,23 +90,23 @@ def test_the_light_install_finds_by_days_and_writes_certificates(
     options: tuple[str | Path, ...], tmp_path: Path
 ) -> None:
     found = run_light("find", c.MRN, *options, "--out", tmp_path / "court", "--from", "2020-01-01")
-    assert found.returncode == EXIT_HOLDS, found.stderr
+    assert found.returncode == EXIT_OK, found.stderr
     assert f"escort/{c.MRN}: " in found.stdout
     assert " since 20" in found.stdout
     certificate = tmp_path / "court" / f"{c.MRN}.crossing"
-    assert run("verify", certificate, *options[2:]).exit_code == EXIT_HOLDS
-    assert run("find", c.MRN, *options, "--to", "2020-01-01").exit_code == EXIT_DOES_NOT_HOLD
+    assert run("verify", certificate, *options[2:]).exit_code == EXIT_OK
+    assert run("find", c.MRN, *options, "--to", "2020-01-01").exit_code == EXIT_FAILED
 
 
 def test_invalid_queries_and_invalid_archives_give_errors(options: tuple[str | Path, ...], tmp_path: Path) -> None:
     archive, policy = options[:2], options[2:]
     for arguments in ((), archive, (*options, "--gateway", "http://x.invalid"), (*options, "--as", "kz/auditor")):
-        assert run("find", c.MRN, *arguments).exit_code == EXIT_MISUSE, arguments
-    assert run("find", "???", *options).exit_code == EXIT_MISUSE
-    assert run("find", c.UCR, "--kind", "container", *options).exit_code == EXIT_MISUSE
+        assert run("find", c.MRN, *arguments).exit_code == EXIT_USAGE, arguments
+    assert run("find", "???", *options).exit_code == EXIT_USAGE
+    assert run("find", c.UCR, "--kind", "container", *options).exit_code == EXIT_USAGE
     nothing = run("find", "kz/carrier/nobody", *options)
-    assert (nothing.exit_code, nothing.stdout) == (EXIT_DOES_NOT_HOLD, "")
+    assert (nothing.exit_code, nothing.stdout) == (EXIT_FAILED, "")
     assert "mentions kz/carrier/nobody" in nothing.stderr
     assert run("find", c.MRN, "--archive", tmp_path / "none", *policy).exit_code == EXIT_UNAVAILABLE
     (tmp_path / "empty").mkdir()
-    assert run("find", c.MRN, "--archive", tmp_path / "empty", *policy).exit_code == EXIT_DOES_NOT_HOLD
+    assert run("find", c.MRN, "--archive", tmp_path / "empty", *policy).exit_code == EXIT_FAILED

@@ -16,7 +16,7 @@ from comity.ledger.evidence.bundle import Claim, decode_evidence
 from comity.ledger.tlog.checkpoint import Checkpoint
 from comity.ledger.tlog.entry import Genesis
 from comity.nodes.cli import comity, offline
-from comity.nodes.cli.archives.audit import this_program
+from comity.nodes.cli.archives.audit import program_id
 from tests.ledger.archives import edit, entries_of, flip, write_archive
 from tests.ledger.toy import ORIGIN, Replay, World
 
@@ -196,17 +196,17 @@ def test_a_saved_audit_of_another_program_or_a_missing_one_is_a_usage_error_with
     assert run(tmp_path, world, "--since", tmp_path / "none").exit_code == 2
     assert run(tmp_path, world, "--since", tmp_path / "missing").exit_code == 3
     assert run(tmp_path, world, "--save", tmp_path / "no" / "where").exit_code == 3
-    monkeypatch.setattr("comity.nodes.cli.archives.audit.this_program", lambda: "comity 9 0")
+    monkeypatch.setattr("comity.nodes.cli.archives.audit.program_id", lambda: "comity 9 0")
     result = run(tmp_path, world, "--since", state)
     assert result.exit_code == 2
     assert "audit from the beginning" in result.output
 
 
 def test_the_program_id_includes_a_digest_of_its_rules() -> None:
-    name, release, digest = this_program().split(" ")
+    name, release, digest = program_id().split(" ")
     assert (name, len(digest)) == ("comity", 32)
     assert release[0].isdigit()
-    assert this_program() == this_program()
+    assert program_id() == program_id()
 
 
 def test_history_rewritten_between_two_audits_is_reported_with_evidence(tmp_path: Path, world: World) -> None:

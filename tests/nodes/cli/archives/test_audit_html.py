@@ -10,9 +10,9 @@ import pytest
 from comity.contracts.queries.audit_figures import Figures, Times
 from comity.contracts.queries.dwell import INTERVALS
 from comity.ledger.audit.report import AuditReport, Check, Fault
-from comity.nodes.cli.archives.audit_html import MAX_BARS, Heading, audit_page
+from comity.nodes.cli.archives.audit_html import MAX_BARS, AuditPageHeader, audit_page
 
-HEADING = Heading("archive", "kz.policy", "00" * 32, "comity 0.1.0 test")
+HEADING = AuditPageHeader("archive", "kz.policy", "00" * 32, "comity 0.1.0 test")
 HOSTILE = "</td><script>alert(1)</script><img src=x onerror=alert(2)>\x00\x1b[2J\ud800&lt;"
 
 
@@ -98,7 +98,7 @@ def test_text_from_an_archive_is_escaped() -> None:
             membership=((HOSTILE,),),
         ),
         figures,
-        Heading(HOSTILE, HOSTILE, "", HOSTILE),
+        AuditPageHeader(HOSTILE, HOSTILE, "", HOSTILE),
     )
     shape = Shape(page)
     assert not {"script", "img", "iframe", "object", "link"} & set(shape.tags)

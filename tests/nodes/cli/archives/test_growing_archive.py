@@ -11,7 +11,7 @@ import pytest
 from comity.ledger.archive import entries, proofs
 from comity.ledger.archive.export import export_archive
 from comity.ledger.merkle import leaf_hash
-from comity.nodes.exit_status import EXIT_HOLDS, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_OK, EXIT_UNAVAILABLE
 from tests.ledger.toy import World
 from tests.nodes.cli_support import run
 
@@ -46,8 +46,8 @@ def test_a_proof_is_built_from_the_extended_archive(
     monkeypatch.setattr(proofs.ArchiveFolder, "tile", tile)
     statement, policy = leaf_hash(world.chain.entry(6)).hex(), ("--policy", tmp_path / "a.policy")
     made = run("proof", statement, "--archive", tmp_path / "archive", *policy, "--out", tmp_path / "a.tlog-proof")
-    assert made.exit_code == EXIT_HOLDS, made.output
-    assert run("verify", tmp_path / "a.tlog-proof", *policy).exit_code == EXIT_HOLDS
+    assert made.exit_code == EXIT_OK, made.output
+    assert run("verify", tmp_path / "a.tlog-proof", *policy).exit_code == EXIT_OK
 
 
 def test_an_archive_that_grew_gives_no_figures_and_is_not_reported_as_invalid(

@@ -10,7 +10,7 @@ import pytest
 
 from comity.api.gateway.models import TradeFigure
 from comity.contracts.queries.trade import Trade, document
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.contracts import corridor as c
 from tests.contracts.crossings import CROSSED, DECLARED, POLICY, RealLedger, Step
 from tests.ledger.corridor import ORIGIN
@@ -44,7 +44,7 @@ def test_an_archive_gives_the_figures_of_a_validator_at_every_size(
     for size in (sizes[0] - 1, *sizes, max(said)):
         whole = max(each for each in said if each <= size)
         found = run("trade", folder / "archive", *options, "--size", size)
-        assert found.exit_code == EXIT_HOLDS, found.output
+        assert found.exit_code == EXIT_OK, found.output
         expected = document(ORIGIN, whole, month, month, [each._asdict() for each in said[whole]])
         assert json.loads(found.stdout) == expected
     assert Trade._fields == tuple(TradeFigure.model_fields), "in the order in which a gateway spells them"
@@ -55,7 +55,7 @@ def test_the_light_install_shows_tonnes_of_the_year_of_the_last_block(
 ) -> None:
     _, folder, said = book
     found = run_light("trade", folder / "archive", "--policy", folder / "a.policy")
-    assert found.returncode == EXIT_HOLDS, found.stderr
+    assert found.returncode == EXIT_OK, found.stderr
     last = said[max(said)][0]
     row = next(line.split() for line in found.stdout.splitlines() if line.startswith(last.month))
     tonnes = f"{last.declared_g / 1e6:,.3f}"
@@ -66,7 +66,7 @@ def test_an_invalid_archive_gives_no_figures(book: tuple[Book, Path, dict[int, l
     _, folder, _ = book
     policy = ("--policy", folder / "a.policy")
     for options in (("--from", "2026-01"), ("--from", "2026-02", "--to", "2026-01"), ("--size", 10**6)):
-        assert run("trade", folder / "archive", *policy, *options).exit_code == EXIT_MISUSE
+        assert run("trade", folder / "archive", *policy, *options).exit_code == EXIT_USAGE
     assert run("trade", tmp_path / "none", *policy).exit_code == EXIT_UNAVAILABLE
     for path in (folder / "archive").rglob("*"):
         if path.is_file():
@@ -77,7 +77,7 @@ def test_an_invalid_archive_gives_no_figures(book: tuple[Book, Path, dict[int, l
                 data.replace(b"kz/declarant/agro", b"kz/declarant/agra") if "entries" in str(path) else data
             )
     altered = run("trade", tmp_path / "altered", *policy)
-    assert (altered.exit_code, altered.stdout) == (EXIT_DOES_NOT_HOLD, "")
+    assert (altered.exit_code, altered.stdout) == (EXIT_FAILED, "")
 
 
 def test_goods_are_grouped_by_code_and_country_with_trucks_and_unsealed_values(tmp_path: Path) -> None:

@@ -11,7 +11,7 @@ import pytest
 
 from comity.api.bridge import recording
 from comity.nodes.cli.bridges.bridge import _BridgeOutput
-from comity.nodes.cli.bridges.recordings import write_made_up
+from comity.nodes.cli.bridges.recordings import write_synthetic_recording
 from comity.nodes.exit_status import EXIT_UNAVAILABLE
 from comity.nodes.terminal import escaping_streams
 
@@ -41,6 +41,6 @@ def test_a_partial_recording_is_removed(
         maps={"a": SimpleNamespace(metres=lambda _: (0, 0))}, rules=rules, trucks=(), interface="", path=Path("a.toml")
     )
     with pytest.raises(ends) as ended:
-        write_made_up(config, tmp_path / "a.jsonl", (), 1, 1)
+        write_synthetic_recording(config, tmp_path / "a.jsonl", (), 1, 1)
     assert not list(tmp_path.iterdir())
     assert not isinstance(ended.value, SystemExit) or ended.value.code == EXIT_UNAVAILABLE

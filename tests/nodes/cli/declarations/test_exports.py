@@ -10,7 +10,7 @@ import pytest
 
 from comity.api.history import History, RecordedStatement, authorities_of, read_archive
 from comity.ledger.errors import Untrue
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.api import tales
 from tests.contracts import corridor as c
 from tests.ledger.archives import write_archive
@@ -49,9 +49,9 @@ def test_the_history_of_a_subject_is_its_entries_with_their_block_times(archive:
 
 def test_a_movement_is_exported_as_epcis_and_again_as_the_same_bytes(archive: Path, tmp_path: Path) -> None:
     document = ("export", archive, "--policy", policy_of(archive), "--format", "epcis", "--movement", c.MRN)
-    assert run(*document, "--out", tmp_path / "a.jsonld").exit_code == EXIT_HOLDS
+    assert run(*document, "--out", tmp_path / "a.jsonld").exit_code == EXIT_OK
     printed = run(*document)
-    assert printed.exit_code == EXIT_HOLDS, printed.output
+    assert printed.exit_code == EXIT_OK, printed.output
     assert printed.stdout_bytes == (tmp_path / "a.jsonld").read_bytes()
     events = json.loads(printed.stdout)["epcisBody"]["eventList"]
     assert len({event["comity:entry"] for event in events}) == len(tales.ESCORT)
@@ -59,14 +59,14 @@ def test_a_movement_is_exported_as_epcis_and_again_as_the_same_bytes(archive: Pa
 
 def test_a_declarations_notifications_are_exported_as_wco_responses(archive: Path) -> None:
     result = run("export", archive, "--policy", policy_of(archive), "--format", "wco", "--declaration", c.UCR)
-    assert result.exit_code == EXIT_HOLDS, result.output
+    assert result.exit_code == EXIT_OK, result.output
     assert [e.tag.partition("}")[2] for e in ElementTree.fromstring(result.stdout)].count("Response") == 4
 
 
 def test_documents_are_written_on_the_light_install(archive: Path) -> None:
     document = ("export", archive, "--policy", policy_of(archive), "--format", "epcis", "--movement", c.MRN)
     done = run_light(*document)
-    assert done.returncode == EXIT_HOLDS, done.stderr
+    assert done.returncode == EXIT_OK, done.stderr
 
 
 def test_an_altered_archive_is_not_exported_from(archive: Path) -> None:
@@ -78,7 +78,7 @@ def test_an_altered_archive_is_not_exported_from(archive: Path) -> None:
     with pytest.raises(Untrue):
         read_archive(archive, policy_of(archive).read_bytes(), c.MRN)
     result = run("export", archive, "--policy", policy_of(archive), "--format", "epcis", "--movement", c.MRN)
-    assert result.exit_code == EXIT_DOES_NOT_HOLD
+    assert result.exit_code == EXIT_FAILED
     assert "not those of its checkpoint" in result.output
 
 
@@ -86,20 +86,20 @@ def test_an_archive_that_is_not_final_under_the_policy_is_not_exported_from(arch
     stranger = archive.with_name("stranger.policy")
     stranger.write_bytes(World(seed="stranger").policy())
     result = run("export", archive, "--policy", stranger, "--format", "epcis", "--movement", c.MRN)
-    assert result.exit_code == EXIT_DOES_NOT_HOLD
+    assert result.exit_code == EXIT_FAILED
 
 
 @pytest.mark.parametrize(
     ("options", "status"),
     [
-        (("--format", "epcis"), EXIT_MISUSE),
-        (("--format", "wco", "--movement", c.MRN), EXIT_MISUSE),
-        (("--format", "epcis", "--movement", "19GBCKKCQSXV2FGVA9"), EXIT_MISUSE),
-        (("--format", "epcis", "--movement", c.MRN, "--gateway", "http://127.0.0.1:1"), EXIT_MISUSE),
-        (("--movement", c.MRN), EXIT_MISUSE),
-        ((), EXIT_MISUSE),
-        (("--format", "epcis", "--movement", c.make_mrn(2)), EXIT_DOES_NOT_HOLD),
-        (("--format", "wco", "--declaration", "NONE"), EXIT_DOES_NOT_HOLD),
+        (("--format", "epcis"), EXIT_USAGE),
+        (("--format", "wco", "--movement", c.MRN), EXIT_USAGE),
+        (("--format", "epcis", "--movement", "19GBCKKCQSXV2FGVA9"), EXIT_USAGE),
+        (("--format", "epcis", "--movement", c.MRN, "--gateway", "http://127.0.0.1:1"), EXIT_USAGE),
+        (("--movement", c.MRN), EXIT_USAGE),
+        ((), EXIT_USAGE),
+        (("--format", "epcis", "--movement", c.make_mrn(2)), EXIT_FAILED),
+        (("--format", "wco", "--declaration", "NONE"), EXIT_FAILED),
     ],
     ids=str,
 )

@@ -11,7 +11,7 @@ from comity.api.attachments.envelope import EnvelopePrivateKey
 from comity.ledger import cbor
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.statement import MAX_STATEMENT_BYTES, parse_statement
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
 from tests.api.wco.importer_support import many
 from tests.contracts import large
 from tests.nodes.cli_support import run
@@ -36,7 +36,7 @@ def payload(tmp_path: Path) -> Path:
 
 def signed(payload: Path, key: Path, out: Path) -> Path:
     arguments = ("--as", WHO, "--key", key, "--kind", "declaration.lodge", "--about", large.UCR, "--payload", payload)
-    assert run("sign", *arguments, "--out", out).exit_code == EXIT_HOLDS
+    assert run("sign", *arguments, "--out", out).exit_code == EXIT_OK
     return out
 
 
@@ -44,12 +44,12 @@ def test_a_document_of_999_items_is_imported_into_a_statement_and_its_goods_list
     document, out = tmp_path / "parcels.xml", tmp_path / "out"
     document.write_bytes(many(999, "男式涤纶填充夹克，带拉链和可拆卸风帽，适用于冬季户外作业。" * 10))
     done = run("import", document, *SIDES, "--out", out, "--key", key, "--as", WHO, "--open")
-    assert done.exit_code == EXIT_HOLDS, done.output
+    assert done.exit_code == EXIT_OK, done.output
     assert "999 goods items do not fit into a statement" in done.output
     statement = out / "parcels.cose"
     assert statement.stat().st_size < MAX_STATEMENT_BYTES // 16
     shown = run("goods", "show", out / "parcels.goods", "--statement", statement)
-    assert shown.exit_code == EXIT_HOLDS, shown.output
+    assert shown.exit_code == EXIT_OK, shown.output
     assert "999 items" in shown.output
     assert "男式涤纶" in shown.output
 
@@ -63,7 +63,7 @@ def test_a_payload_is_split_and_its_list_read_beside_the_statement(payload: Path
     assert json.loads(shown.stdout)["goods"] == large.items(300)
     other = tmp_path / "other.goods"
     other.write_bytes(goods.read_bytes()[:-1] + b"\x01")
-    assert run("goods", "show", other, "--statement", statement).exit_code == EXIT_DOES_NOT_HOLD
+    assert run("goods", "show", other, "--statement", statement).exit_code == EXIT_FAILED
 
 
 @pytest.mark.parametrize("count", [60, 300])
@@ -72,7 +72,7 @@ def test_signing_a_large_declaration_unsplit_suggests_goods_split(count: int, ke
     path.write_bytes(cbor.encode({"home": "kz-kgd", "partner": "cn-gacc", "content": large.content(count=count)}))
     arguments = ("--as", WHO, "--key", key, "--kind", "declaration.lodge", "--about", large.UCR, "--payload", path)
     done = run("sign", *arguments, "--out", tmp_path / "no.cose")
-    assert done.exit_code == EXIT_MISUSE
+    assert done.exit_code == EXIT_USAGE
     assert "`comity goods split` moves its goods to a separate list" in done.output
 
 
@@ -80,13 +80,13 @@ def test_a_payload_without_goods_is_a_usage_error(tmp_path: Path) -> None:
     path = tmp_path / "empty.json"
     path.write_text('{"content": {}}')
     split = ("goods", "split", "--payload", path, "--out", tmp_path / "a", "--list", tmp_path / "b", "--about")
-    assert run(*split, large.UCR).exit_code == EXIT_MISUSE
+    assert run(*split, large.UCR).exit_code == EXIT_USAGE
     path.write_text('{"content": {"goods": null}}')
     done = run(*split, large.UCR)
-    assert (done.exit_code, "content.goods: expected an array" in done.output) == (EXIT_MISUSE, True), done.output
+    assert (done.exit_code, "content.goods: expected an array" in done.output) == (EXIT_USAGE, True), done.output
     path.write_bytes(cbor.encode({"content": large.content(count=60)}))
     done = run(*split, "no such ucr")
-    assert (done.exit_code, "error: --about: " in done.output) == (EXIT_MISUSE, True), done.output
+    assert (done.exit_code, "error: --about: " in done.output) == (EXIT_USAGE, True), done.output
 
 
 def test_private_fields_of_a_large_declaration_are_sealed_and_opened_with_its_list(
@@ -100,7 +100,7 @@ def test_private_fields_of_a_large_declaration_are_sealed_and_opened_with_its_li
     out, envelope = tmp_path / "sealed.cbor", tmp_path / "lodge.envelope"
     files = ("--out", out, "--envelope", envelope, "--openings", tmp_path / "openings")
     done = run("envelope", "seal", "--payload", payload, "--about", large.UCR, "--hide", "all", *seal_to, *files)
-    assert done.exit_code == EXIT_HOLDS, done.output
+    assert done.exit_code == EXIT_OK, done.output
     goods = tmp_path / "lodge.goods"
     assert f"300 goods items are in {goods}" in done.output
     statement = signed(out, key, tmp_path / "lodge.cose")
@@ -109,7 +109,7 @@ def test_private_fields_of_a_large_declaration_are_sealed_and_opened_with_its_li
     shown = run(*opened, "--goods-list", goods)
     assert json.loads(shown.stdout)["content"]["goods"] == large.items(300)
     without = run(*opened)
-    assert without.exit_code == EXIT_DOES_NOT_HOLD
+    assert without.exit_code == EXIT_FAILED
     assert "the goods stand in a list" in without.output
 
 
@@ -131,5 +131,5 @@ def test_invalid_content_is_not_sealed(tmp_path: Path) -> None:
         f"a={tmp_path}/a.pub",
         *files,
     )
-    assert done.exit_code == EXIT_MISUSE
+    assert done.exit_code == EXIT_USAGE
     assert "content.consignee: expected text" in done.output

@@ -12,7 +12,7 @@ import pytest
 from comity.contracts.payloads import validate_payload
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.statement import parse_statement
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.api.wco.documents import lodged, request
 from tests.nodes.cli_support import run, run_light
 
@@ -40,7 +40,7 @@ def reports(*arguments: str | Path) -> tuple[int, list[dict[str, Any]]]:
 
 def test_a_ready_document_exits_with_0_and_prints_the_counts_of_values(document: Path) -> None:
     result = run("import", document, *SIDES)
-    assert result.exit_code == EXIT_HOLDS, result.output
+    assert result.exit_code == EXIT_OK, result.output
     assert "wheat.xml: ready: declaration.lodge about KZ-AGRO-2026/77" in result.output
     assert "34 values: 7 field, 1 subject, 5 commercial" in result.output
 
@@ -55,7 +55,7 @@ def test_the_full_report_names_every_element(document: Path) -> None:
 def test_a_document_that_is_not_ready_exits_with_1_and_names_element_and_line(document: Path) -> None:
     document.write_bytes(lodged(("CSQU3054383", "CSQU3054384")))
     result = run("import", document, *SIDES)
-    assert result.exit_code == EXIT_DOES_NOT_HOLD
+    assert result.exit_code == EXIT_FAILED
     assert "NOT READY" in result.output
     assert "TransportEquipment/ID, line 8: content.containers[0]: container: character 11" in result.output
 
@@ -64,7 +64,7 @@ def test_a_file_that_is_not_xml_is_refused_and_the_others_are_imported(document:
     bad = tmp_path / "bad.xml"
     bad.write_bytes(b"<!DOCTYPE a><a/>")
     status, (first, second) = reports(document, bad, *SIDES)
-    assert status == EXIT_DOES_NOT_HOLD
+    assert status == EXIT_FAILED
     assert (first["ready"], second["ready"], second["refused"]) == (True, False, "doctype")
 
 
@@ -73,7 +73,7 @@ def test_only_ready_documents_are_signed(document: Path, key: Path, tmp_path: Pa
     bad.write_bytes(lodged(("CSQU3054383", "CSQU3054384")))
     out = tmp_path / "out"
     sign = ("--out", out, "--key", key, "--as", "kz/declarant/astyk", "--open")
-    assert run("import", document, bad, *SIDES, *sign).exit_code == EXIT_DOES_NOT_HOLD
+    assert run("import", document, bad, *SIDES, *sign).exit_code == EXIT_FAILED
     assert sorted(path.name for path in out.iterdir()) == [
         "bad.report.json",
         "wheat.cose",
@@ -89,7 +89,7 @@ def test_only_ready_documents_are_signed(document: Path, key: Path, tmp_path: Pa
     validate_payload(statement.kind, {str(name): value for name, value in statement.payload.items()})
     assert json.loads((out / "wheat.report.json").read_text())["statement"] == statement.id_hex
     again = run("import", document, *SIDES, *sign)
-    assert again.exit_code == EXIT_MISUSE
+    assert again.exit_code == EXIT_USAGE
     assert "nothing is overwritten" in again.output
 
 
@@ -98,7 +98,7 @@ def test_commercial_fields_are_signed_unsealed_only_with_the_open_option(
 ) -> None:
     out = tmp_path / "out"
     result = run("import", document, *SIDES, "--out", out, "--key", key, "--as", "kz/declarant/astyk")
-    assert result.exit_code == EXIT_MISUSE
+    assert result.exit_code == EXIT_USAGE
     assert "consignor, consignee, goods/0/description, goods/0/value" in result.output
     assert not list(tmp_path.rglob("*.cose"))
 
@@ -107,10 +107,10 @@ def test_the_payload_file_is_what_sign_takes(document: Path, key: Path, tmp_path
     phyto = tmp_path / "phyto.pdf"
     phyto.write_bytes(b"a certificate")
     out = tmp_path / "out"
-    assert run("import", document, *SIDES, "--out", out, "--document", f"PH-77={phyto}").exit_code == EXIT_HOLDS
+    assert run("import", document, *SIDES, "--out", out, "--document", f"PH-77={phyto}").exit_code == EXIT_OK
     about = ("--kind", "declaration.lodge", "--about", "KZ-AGRO-2026/77", "--payload", out / "wheat.payload.json")
     signed = run("sign", "--key", key, "--as", "kz/declarant/astyk", *about, "--out", tmp_path / "wheat.cose")
-    assert signed.exit_code == EXIT_HOLDS, signed.output
+    assert signed.exit_code == EXIT_OK, signed.output
     content: Any = parse_statement((tmp_path / "wheat.cose").read_bytes()).payload["content"]
     assert content["documents"][0]["sha256"] == hashlib.sha256(b"a certificate").digest()
 
@@ -134,10 +134,10 @@ def test_each_document_gets_the_hash_of_its_own_file(document: Path, tmp_path: P
     waybill.write_bytes(b"a waybill")
 
     twice = run("import", document, *SIDES, "--document", f"1={invoice}", "--document", f"1={waybill}")
-    assert (twice.exit_code, "1 is given twice" in twice.output) == (EXIT_MISUSE, True)
+    assert (twice.exit_code, "1 is given twice" in twice.output) == (EXIT_USAGE, True)
 
     status, (report,) = reports(document, *SIDES, "--document", f"1={invoice}")
-    assert status == EXIT_DOES_NOT_HOLD
+    assert status == EXIT_FAILED
     assert [each["message"] for each in report["problems"]] == [
         "the file given for 1 matches N380/1 and N730/1: give one for each, by these names"
     ]
@@ -146,7 +146,7 @@ def test_each_document_gets_the_hash_of_its_own_file(document: Path, tmp_path: P
             document, *SIDES, "--document", f"N380/1={invoice}", "--document", f"{name}={waybill}"
         )
         kept = {each["kind"]: each["sha256"]["hex"] for each in report["payload"]["content"]["documents"]}
-        assert status == EXIT_HOLDS
+        assert status == EXIT_OK
         assert kept == {
             "N380": hashlib.sha256(b"an invoice").hexdigest(),
             "N730": hashlib.sha256(b"a waybill").hexdigest(),
@@ -160,10 +160,10 @@ def test_several_declarations_share_the_files_that_are_given(tmp_path: Path) -> 
     file.write_bytes(b"a certificate")
     both = ("--document", f"PH-77={file}", "--document", f"PH-78={file}")
     status, found = reports(one, other, *SIDES, *both)
-    assert status == EXIT_HOLDS
+    assert status == EXIT_OK
     assert [each["payload"]["content"]["documents"][0]["number"] for each in found] == ["PH-77", "PH-78"]
     status, found = reports(one, other, *SIDES, *both, "--document", f"PH-79={file}")
-    assert status == EXIT_DOES_NOT_HOLD
+    assert status == EXIT_FAILED
     for report in found:
         assert [each["message"] for each in report["problems"]] == [
             "a file is given for document PH-79, which is not declared"
@@ -175,9 +175,9 @@ def test_the_fields_option_overrides_the_documents_values(document: Path, tmp_pa
     fields = tmp_path / "fields.json"
     fields.write_text('{"content": {"containers": ["CBHU3202732"]}}')
     status, (report,) = reports(document, *SIDES, "--fields", fields)
-    assert (status, report["payload"]["content"]["containers"]) == (EXIT_HOLDS, ["CBHU3202732"])
+    assert (status, report["payload"]["content"]["containers"]) == (EXIT_OK, ["CBHU3202732"])
     fields.write_text('{"content": 1.5}')
-    assert run("import", document, *SIDES, "--fields", fields).exit_code == EXIT_MISUSE
+    assert run("import", document, *SIDES, "--fields", fields).exit_code == EXIT_USAGE
 
 
 def test_a_cancellation_asks_for_invalidation_of_the_ucr_that_is_given(tmp_path: Path) -> None:
@@ -185,7 +185,7 @@ def test_a_cancellation_asks_for_invalidation_of_the_ucr_that_is_given(tmp_path:
     path.write_bytes(request("INV", "<Amendment><ChangeReasonCode>1</ChangeReasonCode></Amendment>"))
     status, (report,) = reports(path, "--ucr", "KZ-AGRO-2026/77")
     assert (status, report["kind"], report["payload"]) == (
-        EXIT_HOLDS,
+        EXIT_OK,
         "declaration.request_invalidation",
         {"reason": "reason code 1"},
     )
@@ -202,11 +202,11 @@ def test_a_cancellation_asks_for_invalidation_of_the_ucr_that_is_given(tmp_path:
     ids=lambda options: options[0],
 )
 def test_conflicting_options_are_a_usage_error(document: Path, options: tuple[str, ...]) -> None:
-    assert run("import", document, *SIDES, *options).exit_code == EXIT_MISUSE
+    assert run("import", document, *SIDES, *options).exit_code == EXIT_USAGE
 
 
 def test_one_ucr_for_two_documents_is_a_usage_error(document: Path) -> None:
-    assert run("import", document, document, *SIDES, "--ucr", "X").exit_code == EXIT_MISUSE
+    assert run("import", document, document, *SIDES, "--ucr", "X").exit_code == EXIT_USAGE
 
 
 def test_a_missing_file_exits_with_3(tmp_path: Path) -> None:
@@ -215,7 +215,7 @@ def test_a_missing_file_exits_with_3(tmp_path: Path) -> None:
 
 def test_documents_are_imported_on_the_light_install_and_only_schemas_need_an_extra(document: Path) -> None:
     done = run_light("import", document, *SIDES)
-    assert done.returncode == EXIT_HOLDS, done.stderr
+    assert done.returncode == EXIT_OK, done.stderr
     with_schemas = run_light("import", document, *SIDES, "--xsd", document.parent)
     assert with_schemas.returncode == EXIT_UNAVAILABLE
     assert "comity[wco]" in with_schemas.stderr

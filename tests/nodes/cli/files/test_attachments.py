@@ -16,7 +16,7 @@ from comity.api.client.attachment_mirror import Mirrored
 from comity.api.client.exchange import NotAuthenticated, ProblemError, Unreachable
 from comity.ledger.keys.token import KeyUnavailable
 from comity.nodes.cli.files import attachments
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE
 
 COMMAND = ["mirror", "--from", "http://a", "--to", "http://b", "--as", "kz/officer", "--key", "none"]
 
@@ -52,7 +52,7 @@ def test_follow_survives_an_outage_and_resumes(tmp_path: Path, monkeypatch: pyte
     )
     assert rounds.began == [(7, []), (20, [9, 8]), (20, [9, 8]), (30, [])]
     assert "no answer; retrying" in result.output
-    assert result.exit_code == EXIT_DOES_NOT_HOLD
+    assert result.exit_code == EXIT_FAILED
 
 
 def test_follow_waits_for_an_unavailable_hardware_token(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -60,7 +60,7 @@ def test_follow_waits_for_an_unavailable_hardware_token(monkeypatch: pytest.Monk
     rounds = Rounds(monkeypatch, away, Mirrored(20), NotAuthenticated("token_untrusted", {"status": 401}))
     result = CliRunner().invoke(attachments.attachment, [*COMMAND, "--follow"])
     assert "the token is not there; retrying" in result.output
-    assert (len(rounds.began), result.exit_code) == (3, EXIT_DOES_NOT_HOLD)
+    assert (len(rounds.began), result.exit_code) == (3, EXIT_FAILED)
 
 
 def test_a_proxys_error_is_not_treated_as_a_gateways_refusal(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -76,7 +76,7 @@ def test_missing_files_are_saved_between_two_runs(tmp_path: Path, monkeypatch: p
     command = [*COMMAND, "--position", str(tmp_path / "position")]
     rounds = Rounds(monkeypatch, Mirrored(20, waiting=[9, 8]), Unreachable("no answer"), Mirrored(21))
     statuses = [CliRunner().invoke(attachments.attachment, command).exit_code for _ in range(3)]
-    assert statuses == [EXIT_DOES_NOT_HOLD, EXIT_UNAVAILABLE, EXIT_HOLDS]
+    assert statuses == [EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_OK]
     assert rounds.began == [(0, []), (20, [9, 8]), (20, [9, 8])]
 
 
@@ -89,5 +89,5 @@ def test_a_fetched_track_is_readable_only_by_its_owner(tmp_path: Path, monkeypat
     out = tmp_path / "track"
     signer = ["--gateway", "http://a", "--as", "kz/officer", "--key", "none"]
     result = CliRunner().invoke(attachments.attachment, ["get", "0" * 64, *signer, "--out", str(out)])
-    assert result.exit_code == EXIT_HOLDS, result.output
+    assert result.exit_code == EXIT_OK, result.output
     assert out.stat().st_mode & 0o777 == 0o600

@@ -14,7 +14,7 @@ from comity.contracts.telemetry import Fix, batch_payload, encode_telemetry
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.cbor import encode
 from comity.ledger.statement import sign_statement
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.contracts.corridor import MRN, UCR, content
 from tests.contracts.corridor import plan as plan_payload
 from tests.ledger.tlog.proof_check_support import POLICY, proof_of
@@ -34,7 +34,7 @@ def sealed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """A declaration sealed by the command itself, with its keys, statement, proof and policy."""
     monkeypatch.chdir(tmp_path)
     for name in ("kz", "cn"):
-        assert run("envelope", "new-key", name).exit_code == EXIT_HOLDS
+        assert run("envelope", "new-key", name).exit_code == EXIT_OK
     payload = {"home": "kz-kgd", "partner": "cn-gacc", "content": content()}
     Path("payload.json").write_text(json.dumps(payload))
     done = run(
@@ -42,7 +42,7 @@ def sealed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
         *("--seal-to", "kz-kgd=kz.pub", "--seal-to", "cn-gacc=cn.pub"),
         *("--out", "payload.cbor", "--envelope", "envelope", "--openings", "openings", "--json"),
     )
-    assert done.exit_code == EXIT_HOLDS, done.output
+    assert done.exit_code == EXIT_OK, done.output
     assert json.loads(done.stdout)["fields"] == ["consignee", "consignor", "goods/0/description"]
     from comity.ledger.cbor import decode
 
@@ -55,22 +55,22 @@ def sealed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 def test_an_authority_opens_and_a_third_party_verifies_on_the_light_install(sealed: Path) -> None:
     opened = run_light("envelope", "open", "envelope", "--key", "cn", "--statement", "lodge.cose", "--json")
-    assert opened.returncode == EXIT_HOLDS, opened.stderr
+    assert opened.returncode == EXIT_OK, opened.stderr
     assert json.loads(opened.stdout)["content"] == content()
     made = run(
         *("disclosure", "new", "--statement", "lodge.cose", "--proof", "lodge.tlog-proof", "--openings", "openings"),
         *("--field", "consignee", "--out", "shown"),
     )
-    assert made.exit_code == EXIT_HOLDS, made.output
+    assert made.exit_code == EXIT_OK, made.output
     verified = run_light("disclosure", "verify", "shown", "--policy", "policy", "--json")
-    assert verified.returncode == EXIT_HOLDS, verified.stderr
+    assert verified.returncode == EXIT_OK, verified.stderr
     assert json.loads(verified.stdout)["fields"] == {"consignee": "Tacheng Flour Mill"}
 
 
 def test_private_files_are_readable_by_their_owner_alone_and_nothing_is_overwritten(sealed: Path) -> None:
     for name in ("kz", "openings"):
         assert Path(name).stat().st_mode & 0o777 == 0o600
-    assert run("envelope", "new-key", "kz").exit_code == EXIT_MISUSE
+    assert run("envelope", "new-key", "kz").exit_code == EXIT_USAGE
     assert "nothing is overwritten" in run("envelope", "new-key", "kz").output
 
 
@@ -78,14 +78,14 @@ def test_an_envelope_for_another_statement_or_key_exits_with_1(sealed: Path) -> 
     other = signed("declaration.lodge", UCR, {"content": content()})
     Path("other.cose").write_bytes(other)
     result = run("envelope", "open", "envelope", "--key", "cn", "--statement", "other.cose")
-    assert (result.exit_code, "envelope_not_expected" in result.output) == (EXIT_DOES_NOT_HOLD, True)
+    assert (result.exit_code, "envelope_not_expected" in result.output) == (EXIT_FAILED, True)
     data = Path("envelope").read_bytes()
     Path("changed").write_bytes(data[:-1] + bytes([data[-1] ^ 1]))
     result = run("envelope", "open", "changed", "--key", "cn", "--statement", "lodge.cose")
-    assert (result.exit_code, "envelope_of_another" in result.output) == (EXIT_DOES_NOT_HOLD, True)
-    assert run("envelope", "new-key", "stranger").exit_code == EXIT_HOLDS
+    assert (result.exit_code, "envelope_of_another" in result.output) == (EXIT_FAILED, True)
+    assert run("envelope", "new-key", "stranger").exit_code == EXIT_OK
     result = run("envelope", "open", "envelope", "--key", "stranger", "--statement", "lodge.cose")
-    assert (result.exit_code, "not_for_this_key" in result.output) == (EXIT_DOES_NOT_HOLD, True)
+    assert (result.exit_code, "not_for_this_key" in result.output) == (EXIT_FAILED, True)
     result = run("envelope", "open", "envelope", "--key", "none", "--statement", "lodge.cose")
     assert result.exit_code == EXIT_UNAVAILABLE
 
@@ -100,14 +100,14 @@ def test_a_commitment_to_an_invalid_value_is_detected_when_the_envelope_is_opene
     Path("bad.envelope").write_bytes(bad.envelope.encode())
     Path("bad.cose").write_bytes(signed("declaration.lodge", UCR, {"content": bad.content}))
     result = run("envelope", "open", "bad.envelope", "--key", "kz", "--statement", "bad.cose")
-    assert (result.exit_code, "revealed_content_refused" in result.output) == (EXIT_DOES_NOT_HOLD, True)
+    assert (result.exit_code, "revealed_content_refused" in result.output) == (EXIT_FAILED, True)
     swapped = seal_content(UCR, content(), ["consignee"], keys)
     Path("bad.cose").write_bytes(
         signed("declaration.lodge", UCR, {"content": {**bad.content, "envelope_sha256": swapped.envelope.sha256}})
     )
     Path("bad.envelope").write_bytes(swapped.envelope.encode())
     result = run("envelope", "open", "bad.envelope", "--key", "kz", "--statement", "bad.cose")
-    assert (result.exit_code, "commitment_differs" in result.output) == (EXIT_DOES_NOT_HOLD, True)
+    assert (result.exit_code, "commitment_differs" in result.output) == (EXIT_FAILED, True)
 
 
 def test_another_declarations_envelope_with_copied_commitments_is_refused(sealed: Path) -> None:
@@ -117,7 +117,7 @@ def test_another_declarations_envelope_with_copied_commitments_is_refused(sealed
     payload = parse_statement(Path("lodge.cose").read_bytes()).payload
     Path("copied.cose").write_bytes(signed("declaration.lodge", "KZ26-COPIED", payload))
     result = run("envelope", "open", "envelope", "--key", "kz", "--statement", "copied.cose")
-    assert (result.exit_code, "envelope_of_another" in result.output) == (EXIT_DOES_NOT_HOLD, True)
+    assert (result.exit_code, "envelope_of_another" in result.output) == (EXIT_FAILED, True)
     assert "Tacheng" not in result.output
 
 
@@ -133,7 +133,7 @@ def test_an_invalid_statement_exits_with_1_without_a_traceback(sealed: Path) -> 
         Path("forged.cose").write_bytes(signed("declaration.lodge", UCR, {"content": forged}))
         Path("forged").write_bytes(envelope.encode())
         result = run("envelope", "open", "forged", "--key", "kz", "--statement", "forged.cose")
-        assert (result.exit_code, "content_refused" in result.output) == (EXIT_DOES_NOT_HOLD, True), result.output
+        assert (result.exit_code, "content_refused" in result.output) == (EXIT_FAILED, True), result.output
 
 
 def test_control_characters_in_sealed_fields_are_escaped(sealed: Path) -> None:
@@ -145,7 +145,7 @@ def test_control_characters_in_sealed_fields_are_escaped(sealed: Path) -> None:
     Path("made").write_bytes(made.envelope.encode())
     Path("made.cose").write_bytes(signed("declaration.lodge", UCR, {"content": made.content}))
     result = run("envelope", "open", "made", "--key", "kz", "--statement", "made.cose")
-    assert result.exit_code == EXIT_HOLDS, result.output
+    assert result.exit_code == EXIT_OK, result.output
     assert "Астык \\u009b2J\\u202e\\u007f" in result.stdout
     assert result.stdout.replace("\n", "").isprintable()
 
@@ -176,7 +176,7 @@ def test_an_impossible_seal_exits_with_2_and_writes_nothing(sealed: Path, what: 
     before = sorted(path.name for path in sealed.iterdir())
     out = ("--out", "p", "--envelope", "e", "--openings", "o")
     result = run("envelope", "seal", "--payload", "payload.json", "--about", UCR, *options, *out)
-    assert result.exit_code == EXIT_MISUSE, result.output
+    assert result.exit_code == EXIT_USAGE, result.output
     assert sorted(path.name for path in sealed.iterdir()) == before
 
 
@@ -184,22 +184,22 @@ def test_fields_sealed_to_one_side_only_are_not_written(sealed: Path) -> None:
     out = ("--out", "p", "--envelope", "e", "--openings", "o")
     seal = ("envelope", "seal", "--payload", "payload.json", "--about", UCR, "--hide", "consignee", *out)
     result = run(*seal, "--seal-to", "kz-kgd=kz.pub")
-    assert (result.exit_code, "no key of cn-gacc" in result.output) == (EXIT_MISUSE, True)
+    assert (result.exit_code, "no key of cn-gacc" in result.output) == (EXIT_USAGE, True)
     result = run(*seal, "--seal-to", "cn-gacc=cn.pub", "--seal-to", "another=kz.pub")
-    assert (result.exit_code, "no key of kz-kgd" in result.output) == (EXIT_MISUSE, True)
+    assert (result.exit_code, "no key of kz-kgd" in result.output) == (EXIT_USAGE, True)
     assert not any(Path(name).exists() for name in "peo")
 
 
 def test_an_impossible_disclosure_writes_no_file(sealed: Path) -> None:
     common = ("disclosure", "new", "--statement", "lodge.cose", "--proof", "lodge.tlog-proof", "--out", "shown")
-    assert run(*common, "--openings", "openings", "--field", "value").exit_code == EXIT_MISUSE
+    assert run(*common, "--openings", "openings", "--field", "value").exit_code == EXIT_USAGE
     from comity.contracts.declaration.commitments import Opening
 
     Path("others").write_bytes(encode_openings([Opening("consignee", bytes(16), "x")]))
-    assert run(*common, "--openings", "others", "--field", "consignee").exit_code == EXIT_DOES_NOT_HOLD
+    assert run(*common, "--openings", "others", "--field", "consignee").exit_code == EXIT_FAILED
     assert not Path("shown").exists()
     Path("shown").write_bytes(b"no disclosure")
-    assert run("disclosure", "verify", "shown", "--policy", "policy").exit_code == EXIT_DOES_NOT_HOLD
+    assert run("disclosure", "verify", "shown", "--policy", "policy").exit_code == EXIT_FAILED
 
 
 def test_a_batch_is_made_and_verified_against_its_statement_and_no_other(
@@ -219,17 +219,17 @@ def test_a_batch_is_made_and_verified_against_its_statement_and_no_other(
     Path("policy").write_bytes(POLICY)
     proven = ("--proof", "p.tlog-proof", "--policy", "policy")
     held = run_light("telemetry", "verify", "batch", "--statement", "p.cose", *proven, "--json")
-    assert held.returncode == EXIT_HOLDS, held.stderr
+    assert held.returncode == EXIT_OK, held.stderr
     assert json.loads(held.stdout) | {"top_speed_mm_s": 5, "on_ledger": True, "fixes": 2} == json.loads(held.stdout)
     Path("p.tlog-proof").write_bytes(proof_of(statement, BOTH[:1]))
     result = run("telemetry", "verify", "batch", "--statement", "p.cose", *proven)
-    assert (result.exit_code, "quorum" in result.output) == (EXIT_DOES_NOT_HOLD, True)
+    assert (result.exit_code, "quorum" in result.output) == (EXIT_FAILED, True)
     Path("other").write_bytes(encode_telemetry([Fix(1, 1, 2, 1)]))
-    assert run("telemetry", "verify", "other", "--statement", "p.cose").exit_code == EXIT_DOES_NOT_HOLD
-    assert run("telemetry", "verify", "batch", "--statement", "p.cose", "--policy", "policy").exit_code == EXIT_MISUSE
+    assert run("telemetry", "verify", "other", "--statement", "p.cose").exit_code == EXIT_FAILED
+    assert run("telemetry", "verify", "batch", "--statement", "p.cose", "--policy", "policy").exit_code == EXIT_USAGE
     Path("fixes").write_text('{"at_ms": 1}\n')
     again = run("telemetry", "new", "fixes", "--out", "b", "--payload", "q")
-    assert (again.exit_code, "line 1" in again.output) == (EXIT_MISUSE, True)
+    assert (again.exit_code, "line 1" in again.output) == (EXIT_USAGE, True)
 
 
 def test_a_batch_is_checked_against_the_corridor_of_its_movements_plan(
@@ -248,7 +248,7 @@ def test_a_batch_is_checked_against_the_corridor_of_its_movements_plan(
         Path(f"{name}.cose").write_bytes(signed("escort.position", mrn, {"batch": batch_payload(raw)}))
         verify = ("telemetry", "verify", name, "--statement", f"{name}.cose", "--plan", "plan.cose")
         result = run(*verify, "--place", "CNBKT=46700000,82900000", "--json")
-        assert result.exit_code == (EXIT_DOES_NOT_HOLD if outside else EXIT_HOLDS), result.output
+        assert result.exit_code == (EXIT_FAILED if outside else EXIT_OK), result.output
         shown = json.loads(result.stdout)
         assert (shown["holds"], shown["fixes_outside"], shown["corridor_m"]) == (
             not outside,
@@ -256,12 +256,12 @@ def test_a_batch_is_checked_against_the_corridor_of_its_movements_plan(
             plan["corridor_m"],
         )
         unknown = run(*verify)
-        assert (unknown.exit_code, "position of CNBKT is not known" in unknown.output) == (EXIT_MISUSE, True)
-        assert run(*verify, "--place", "CNBKT=46.7,82.9").exit_code == EXIT_MISUSE
-        assert run(*verify, "--place=CNBKT=46700000,82900000", "--place=CNBKT=1,1").exit_code == EXIT_MISUSE
+        assert (unknown.exit_code, "position of CNBKT is not known" in unknown.output) == (EXIT_USAGE, True)
+        assert run(*verify, "--place", "CNBKT=46.7,82.9").exit_code == EXIT_USAGE
+        assert run(*verify, "--place=CNBKT=46700000,82900000", "--place=CNBKT=1,1").exit_code == EXIT_USAGE
     Path("other.cose").write_bytes(signed("escort.plan", "19GBCKKCQSXV2FGVA8", plan))
     other = run("telemetry", "verify", "inside", "--statement", "inside.cose", "--plan", "other.cose")
-    assert (other.exit_code, "expected the escort.plan of" in other.output) == (EXIT_DOES_NOT_HOLD, True)
+    assert (other.exit_code, "expected the escort.plan of" in other.output) == (EXIT_FAILED, True)
 
 
 def test_without_a_choice_of_fields_prices_and_personal_details_are_sealed(sealed):

@@ -10,7 +10,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.contracts import corridor as c
 from tests.contracts.crossings import POLICY, RealLedger, crossed
 from tests.ledger import corridor
@@ -36,11 +36,11 @@ def policy_of(archive: Path) -> tuple[str, Path]:
 def test_a_certificate_is_made_from_an_archive_and_verifies_on_the_light_install(archive: Path, tmp_path: Path) -> None:
     out = tmp_path / "a.crossing"
     done = run_light("crossing", "make", archive, "--movement", c.MRN, *policy_of(archive), "--out", out)
-    assert done.returncode == EXIT_HOLDS, done.stderr
+    assert done.returncode == EXIT_OK, done.stderr
     assert "is discharged; custody has been with cn-gacc" in done.stdout
     assert out.stat().st_mode & 0o077 == 0
     verified = run_light("verify", out, *policy_of(archive))
-    assert verified.returncode == EXIT_HOLDS, verified.stdout
+    assert verified.returncode == EXIT_OK, verified.stdout
     for line in ("crossing: holds", "5 inclusion", "8 story", "not checked:", "left out"):
         assert line in verified.stdout
     assert "9 record" not in verified.stdout
@@ -59,10 +59,10 @@ def test_make_and_verify_print_json(archive: Path, tmp_path: Path) -> None:
 def test_without_declarations_none_of_their_content_is_in_the_file(archive: Path, tmp_path: Path) -> None:
     out = tmp_path / "a.crossing"
     arguments = ("--movement", c.MRN, *policy_of(archive), "--out", out, "--without-declarations")
-    assert run("crossing", "make", archive, *arguments).exit_code == EXIT_HOLDS
+    assert run("crossing", "make", archive, *arguments).exit_code == EXIT_OK
     assert b"Tacheng" not in out.read_bytes()
     result = run("verify", out, *policy_of(archive))
-    assert result.exit_code == EXIT_HOLDS
+    assert result.exit_code == EXIT_OK
     assert f"declarations {c.UCR}" in result.output
 
 
@@ -72,7 +72,7 @@ def test_a_tampered_certificate_exits_with_1_and_names_the_check(archive: Path, 
     out.chmod(0o600)
     out.write_bytes(out.read_bytes().replace(b"HS00000001", b"HS00000002"))
     result = run("verify", out, *policy_of(archive))
-    assert result.exit_code == EXIT_DOES_NOT_HOLD
+    assert result.exit_code == EXIT_FAILED
     assert "5 inclusion  fails" in result.output
 
 
@@ -82,24 +82,24 @@ def test_an_altered_archive_or_one_of_another_log_gives_no_certificate(archive: 
     whole = bundle.read_bytes()
     bundle.write_bytes(whole.replace(b"kz/truck/t-001", b"kz/truck/t-009"))
     altered = run("crossing", "make", archive, *policy_of(archive), *arguments)
-    assert altered.exit_code == EXIT_DOES_NOT_HOLD
+    assert altered.exit_code == EXIT_FAILED
     assert "not those of its checkpoint" in altered.output
     bundle.write_bytes(whole)
     stranger = tmp_path / "stranger.policy"
     stranger.write_bytes(corridor.policy_text("kz").replace(b"group both all", b"group both any"))
-    assert run("crossing", "make", archive, "--policy", stranger, *arguments).exit_code == EXIT_HOLDS
-    assert run("verify", tmp_path / "a.crossing", *policy_of(archive)).exit_code == EXIT_HOLDS
+    assert run("crossing", "make", archive, "--policy", stranger, *arguments).exit_code == EXIT_OK
+    assert run("verify", tmp_path / "a.crossing", *policy_of(archive)).exit_code == EXIT_OK
 
 
 @pytest.mark.parametrize(
     ("source", "mrn", "more", "status"),
     [
-        (("archive",), c.make_mrn(7), (), EXIT_DOES_NOT_HOLD),
-        (("archive",), "19GBCKKCQSXV2FGVA9", (), EXIT_MISUSE),
+        (("archive",), c.make_mrn(7), (), EXIT_FAILED),
+        (("archive",), "19GBCKKCQSXV2FGVA9", (), EXIT_USAGE),
         (("nowhere",), c.MRN, (), EXIT_UNAVAILABLE),
-        ((), c.MRN, (), EXIT_MISUSE),
-        (("archive", "--gateway", "http://127.0.0.1:1"), c.MRN, (), EXIT_MISUSE),
-        (("archive",), c.MRN, ("--as", "kz/truck/t-001"), EXIT_MISUSE),
+        ((), c.MRN, (), EXIT_USAGE),
+        (("archive", "--gateway", "http://127.0.0.1:1"), c.MRN, (), EXIT_USAGE),
+        (("archive",), c.MRN, ("--as", "kz/truck/t-001"), EXIT_USAGE),
         (("--gateway", "http://127.0.0.1:1"), c.MRN, (), EXIT_UNAVAILABLE),
     ],
     ids=["unknown movement", "no mrn", "no archive", "no source", "two sources", "signer", "no gateway"],
@@ -124,12 +124,12 @@ def test_a_gateway_that_hands_out_the_certificate_of_another_movement_is_refused
         yield SimpleNamespace(certificate=lambda *_, **__: book.certificate())
 
     monkeypatch.setattr("comity.nodes.cli.proofs.crossing.open_client", lying)
-    for mrn, status in ((c.MRN, EXIT_HOLDS), (c.make_mrn(7), EXIT_DOES_NOT_HOLD)):
+    for mrn, status in ((c.MRN, EXIT_OK), (c.make_mrn(7), EXIT_FAILED)):
         out = archive.with_name(f"{mrn}.crossing")
         arguments = ("--gateway", "http://127.0.0.1:1", "--movement", mrn, *policy_of(archive), "--out", out)
         result = run("crossing", "make", *arguments)
         assert result.exit_code == status, result.output
-        assert out.exists() is (status == EXIT_HOLDS)
+        assert out.exists() is (status == EXIT_OK)
     assert "certificate of another movement" in result.output
 
 
@@ -137,7 +137,7 @@ def test_only_a_valid_certificate_is_printed(archive: Path, tmp_path: Path) -> N
     out = tmp_path / "a.crossing"
     run("crossing", "make", archive, "--movement", c.MRN, *policy_of(archive), "--out", out)
     printed = run("crossing", "pdf", out, *policy_of(archive), "--out", tmp_path / "a.pdf")
-    assert printed.exit_code == EXIT_HOLDS, printed.output
+    assert printed.exit_code == EXIT_OK, printed.output
     assert (tmp_path / "a.pdf").read_bytes().startswith(b"%PDF-")
     both = ("--language", "ru", "--language", "zh")
     assert run("crossing", "pdf", out, *policy_of(archive), *both, "--out", tmp_path / "both.pdf").exit_code == 0
@@ -145,7 +145,7 @@ def test_only_a_valid_certificate_is_printed(archive: Path, tmp_path: Path) -> N
     assert (three.exit_code, (tmp_path / "3.pdf").exists()) == (2, False)
     out.write_bytes(out.read_bytes().replace(b"HS00000001", b"HS00000002"))
     refused = run("crossing", "pdf", out, *policy_of(archive), "--out", tmp_path / "b.pdf")
-    assert refused.exit_code == EXIT_DOES_NOT_HOLD
+    assert refused.exit_code == EXIT_FAILED
     assert "5 inclusion" in refused.output
     assert not (tmp_path / "b.pdf").exists()
 

@@ -15,7 +15,7 @@ from comity.contracts.documents.pass_code import code_of
 from comity.ledger.parsing.codes import RUSSIAN_KEYS
 from comity.nodes.cli import comity
 from comity.nodes.cli.proofs.crossing_pass import QR_SCALE
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.contracts.proving import AT_S, POLICY, signed, started
 from tests.nodes.cli_support import run_light
 
@@ -44,7 +44,7 @@ def run(*arguments: str) -> Result:
 
 def test_a_valid_pass_that_matches_the_truck_exits_with_0(gate: Path) -> None:
     result = run("pass", "verify", "a.pass", "--policy", "kz.policy", "--at", AT, *SEEN)
-    assert result.exit_code == EXIT_HOLDS, result.output
+    assert result.exit_code == EXIT_OK, result.output
     assert "holds" in result.output
     assert "not checked:" in result.output
 
@@ -62,20 +62,20 @@ def test_a_valid_pass_that_matches_the_truck_exits_with_0(gate: Path) -> None:
 )
 def test_an_invalid_pass_exits_with_1_and_gives_the_reason(gate: Path, arguments: tuple[str, ...], says: str) -> None:
     result = run("pass", "verify", "a.pass", "--policy", "kz.policy", *arguments)
-    assert result.exit_code == EXIT_DOES_NOT_HOLD
+    assert result.exit_code == EXIT_FAILED
     assert says in result.output
 
 
 @pytest.mark.parametrize(
     ("arguments", "status", "says"),
     [
-        (("verify", "a.pass", "--policy", "kz.policy", "--at", "noon"), EXIT_MISUSE, "expected a time"),
-        (("verify", "a.pass", "--policy", "kz.policy", "--at", "2026-11-22T14:05:00"), EXIT_MISUSE, "with its zone"),
-        (("verify", "a.pass", "--policy", "kz.policy", "--seal", "S", "--no-seals"), EXIT_MISUSE, "exclude"),
+        (("verify", "a.pass", "--policy", "kz.policy", "--at", "noon"), EXIT_USAGE, "expected a time"),
+        (("verify", "a.pass", "--policy", "kz.policy", "--at", "2026-11-22T14:05:00"), EXIT_USAGE, "with its zone"),
+        (("verify", "a.pass", "--policy", "kz.policy", "--seal", "S", "--no-seals"), EXIT_USAGE, "exclude"),
         (("verify", "none.pass", "--policy", "kz.policy"), EXIT_UNAVAILABLE, "No such file"),
-        (("show", "kz.policy"), EXIT_DOES_NOT_HOLD, "tag 98"),
-        (("show", "a.pass", "--qr", "a.gif"), EXIT_MISUSE, ".svg or .png"),
-        (("show", "a.pass", "--qr", "kz.policy"), EXIT_MISUSE, ".svg or .png"),
+        (("show", "kz.policy"), EXIT_FAILED, "tag 98"),
+        (("show", "a.pass", "--qr", "a.gif"), EXIT_USAGE, ".svg or .png"),
+        (("show", "a.pass", "--qr", "kz.policy"), EXIT_USAGE, ".svg or .png"),
     ],
 )
 def test_usage_errors_and_missing_files_have_their_own_exit_statuses(
@@ -98,7 +98,7 @@ def test_a_typing_mistake_is_not_reported_as_a_different_truck(gate: Path, optio
     result = run("pass", "verify", "a.pass", "--policy", "kz.policy", "--at", AT, option, typed)
     assert says in result.output
     assert "pass is for other" not in result.output
-    assert result.exit_code == EXIT_MISUSE
+    assert result.exit_code == EXIT_USAGE
 
 
 def test_a_container_number_is_accepted_as_it_is_painted(gate: Path) -> None:
@@ -107,7 +107,7 @@ def test_a_container_number_is_accepted_as_it_is_painted(gate: Path) -> None:
         for each in SEEN
     ]
     result = run("pass", "verify", "a.pass", "--policy", "kz.policy", "--at", AT, *painted)
-    assert result.exit_code == EXIT_HOLDS, result.output
+    assert result.exit_code == EXIT_OK, result.output
 
 
 @pytest.mark.parametrize("command", [("pass", "verify"), ("pass", "show"), ("verify",)])
@@ -118,12 +118,12 @@ def test_a_scanner_with_a_russian_keyboard_layout_gives_no_verdict(gate: Path, c
     result = run(*command, "scanned.txt", *policy)
     assert "switch the keyboard to English and scan again" in result.output
     assert "DOES NOT HOLD" not in result.output
-    assert result.exit_code == EXIT_MISUSE
+    assert result.exit_code == EXIT_USAGE
 
 
 def test_show_prints_the_pass_and_marks_it_as_not_verified(gate: Path) -> None:
     result = run("pass", "show", "a.pass")
-    assert result.exit_code == EXIT_HOLDS
+    assert result.exit_code == EXIT_OK
     assert "NOT VERIFIED" in result.output
     assert FACTS.vehicle in result.output
     shown = json.loads(run("pass", "show", "a.pass", "--json").stdout)
@@ -133,13 +133,13 @@ def test_show_prints_the_pass_and_marks_it_as_not_verified(gate: Path) -> None:
 @pytest.mark.parametrize("suffix", ["svg", "png"])
 def test_the_qr_code_contains_the_pass_and_nothing_is_overwritten(gate: Path, suffix: str) -> None:
     result = run("pass", "show", "a.pass", "--qr", f"a.{suffix}")
-    assert result.exit_code == EXIT_HOLDS, result.output
+    assert result.exit_code == EXIT_OK, result.output
     assert "QR code of version" in result.output
     code = segno.make_qr(code_of((gate / "a.pass").read_bytes()), mode="alphanumeric", error="l")
     drawn = BytesIO()
     code.save(drawn, kind=suffix, scale=QR_SCALE)
     assert (gate / f"a.{suffix}").read_bytes() == drawn.getvalue()
-    assert run("pass", "show", "a.pass", "--qr", f"a.{suffix}").exit_code != EXIT_HOLDS
+    assert run("pass", "show", "a.pass", "--qr", f"a.{suffix}").exit_code != EXIT_OK
     shown = run("pass", "show", "a.pass", "--json", "--qr", f"b.{suffix}")
     assert json.loads(shown.stdout)["file"] == "a.pass"
     assert f"b.{suffix}: QR code of version" in shown.stderr
@@ -147,15 +147,15 @@ def test_the_qr_code_contains_the_pass_and_nothing_is_overwritten(gate: Path, su
 
 def test_what_a_scanner_types_is_shown_and_verified_as_the_pass_is(gate: Path) -> None:
     (gate / "scanned.txt").write_text(code_of((gate / "a.pass").read_bytes()) + "\n")
-    assert run("pass", "verify", "scanned.txt", "--policy", "kz.policy", "--at", AT, *SEEN).exit_code == EXIT_HOLDS
+    assert run("pass", "verify", "scanned.txt", "--policy", "kz.policy", "--at", AT, *SEEN).exit_code == EXIT_OK
     assert FACTS.vehicle in run("pass", "show", "scanned.txt").output
 
 
 def test_verify_detects_a_pass_and_works_on_the_light_install(gate: Path) -> None:
     result = run_light("pass", "verify", "a.pass", "--policy", "kz.policy", "--at", AT, *SEEN, "--json")
-    assert result.returncode == EXIT_HOLDS, result.stderr
+    assert result.returncode == EXIT_OK, result.stderr
     found = json.loads(result.stdout)["proofs"][0]
     assert (found["kind"], found["holds"], found["vehicle"]) == ("pass", True, FACTS.vehicle)
     expired = run_light("verify", "a.pass", "--policy", "kz.policy")
-    assert expired.returncode == EXIT_DOES_NOT_HOLD
+    assert expired.returncode == EXIT_FAILED
     assert "pass: DOES NOT HOLD" in expired.stdout

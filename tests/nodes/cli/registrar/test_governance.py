@@ -17,7 +17,7 @@ from comity.ledger.tlog.note import COSIGNATURE_V1, VerifierKey, format_vkey
 from comity.nodes.cli import comity
 from comity.nodes.cli.registrar import governance as commands
 from comity.nodes.cli.registrar.governance import _summary_line
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.contracts.governing import genesis
 from tests.ledger.loose_keys import spelled_loosely
 
@@ -51,16 +51,16 @@ def test_invalid_options_are_a_usage_error_that_names_what_is_expected(signer: l
         (["--membership", str(changes)], "change"),
     ):
         result = run(*propose, *extra)
-        assert (result.exit_code, said in result.output) == (EXIT_MISUSE, True), (extra, result.output)
+        assert (result.exit_code, said in result.output) == (EXIT_USAGE, True), (extra, result.output)
 
 
 def test_a_payload_that_its_schema_refuses_is_not_sent(signer: list[str], tmp_path: Path) -> None:
     changes = tmp_path / "changes.json"
     changes.write_text('[{"parameter": {"name": "corridor_m", "from": 2000}}]')
     result = run("propose", PROPOSAL, *signer, "--title", "t", "--changes", str(changes))
-    assert result.exit_code == EXIT_MISUSE
+    assert result.exit_code == EXIT_USAGE
     assert "payload_field_missing" in result.output
-    assert run("propose", "no-slash", *signer, "--title", "t", "--changes", str(changes)).exit_code == EXIT_MISUSE
+    assert run("propose", "no-slash", *signer, "--title", "t", "--changes", str(changes)).exit_code == EXIT_USAGE
 
 
 @pytest.mark.parametrize(
@@ -69,7 +69,7 @@ def test_a_payload_that_its_schema_refuses_is_not_sent(signer: list[str], tmp_pa
 def test_malformed_changes_are_refused_by_their_schema(signer: list[str], tmp_path: Path, changes: str) -> None:
     (tmp_path / "changes.json").write_text(changes)
     result = run("propose", PROPOSAL, *signer, "--title", "t", "--changes", str(tmp_path / "changes.json"))
-    assert (result.exit_code, "changes[0]" in result.output) == (EXIT_MISUSE, True), result.output
+    assert (result.exit_code, "changes[0]" in result.output) == (EXIT_USAGE, True), result.output
 
 
 def test_an_unreachable_gateway_exits_as_unavailable(signer: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
@@ -151,10 +151,10 @@ def test_approve_refuses_an_unreviewed_proposal_or_a_contract_that_the_release_l
 ) -> None:
     show(monkeypatch, Shown(proposing(LACKING), LACKING))
     lacking = run("approve", PROPOSAL, *signer)
-    assert (lacking.exit_code, "--without-release" in lacking.output) == (EXIT_DOES_NOT_HOLD, True)
+    assert (lacking.exit_code, "--without-release" in lacking.output) == (EXIT_FAILED, True)
     other = run("approve", PROPOSAL, *signer, "--without-release", "--proposal", "cd" * 32)
     assert (other.exit_code, "is not the proposal that you reviewed" in other.output) == (
-        EXIT_DOES_NOT_HOLD,
+        EXIT_FAILED,
         True,
     )
 
@@ -176,7 +176,7 @@ def test_a_validator_is_not_proposed_as_an_extra_cosigner(
         lines.write_text(f"witness notary {vkey} https://notary.invalid/\n")
         result = run(*propose, "--out", str(tmp_path / "proposal"))
         assert (f"{member.name} cosigns every checkpoint" in result.output) is refused, result.output
-        assert (result.exit_code == EXIT_MISUSE) is refused, result.output
+        assert (result.exit_code == EXIT_USAGE) is refused, result.output
 
 
 @pytest.mark.parametrize("encoding", ["utf-16", "cp1251"])
@@ -196,7 +196,7 @@ def test_the_file_of_extra_cosigners_may_be_saved_by_any_editor(
     assert json.loads(result.output) == {"id": parse_statement(out.read_bytes()).id_hex, "file": str(out)}
     lines.write_bytes(f"witness нотариус {vkey} https://notary.invalid/\n".encode("cp1251"))
     refused = run(*propose)
-    assert (refused.exit_code, f"{lines}: line 1: " in refused.output) == (EXIT_MISUSE, True), refused.output
+    assert (refused.exit_code, f"{lines}: line 1: " in refused.output) == (EXIT_USAGE, True), refused.output
 
 
 def test_a_new_log_key_of_another_kind_is_refused_with_a_command_that_makes_the_right_one(
@@ -208,7 +208,7 @@ def test_a_new_log_key_of_another_kind_is_refused_with_a_command_that_makes_the_
     show(monkeypatch, shown)
     (tmp_path / "log.pub").write_bytes(PrivateKey.generate(ES256).public.cose_key)
     result = run("propose", PROPOSAL, *signer, "--title", "t", "--log-key", f"kz-kgd={tmp_path / 'log.pub'}")
-    assert result.exit_code == EXIT_MISUSE
+    assert result.exit_code == EXIT_USAGE
     named = result.output.strip().partition("comity ")[2].split()
     assert CliRunner().invoke(comity, [*named, str(tmp_path / "log-2.key")]).exit_code == 0, named
 
@@ -221,7 +221,7 @@ def test_nothing_is_approved_whose_proposer_is_shown_with_a_key_of_two_thumbprin
     monkeypatch.setattr(shown, "participant", lambda _: {"record": {"keys": [key]}})
     show(monkeypatch, shown)
     result = run("approve", PROPOSAL, *signer, "--without-release")
-    assert (result.exit_code, "one spelling" in result.output) == (EXIT_DOES_NOT_HOLD, True), result.output
+    assert (result.exit_code, "one spelling" in result.output) == (EXIT_FAILED, True), result.output
 
 
 WIDER = [{"parameter": {"name": "corridor_m", "from": 2_000, "to": 3_000}}]
@@ -268,7 +268,7 @@ def test_nothing_is_signed_if_the_gateway_shows_a_different_proposal(
         run("approve", PROPOSAL, *signer, "--without-release"),
         run("show", PROPOSAL, *signer),
     ):
-        assert (result.exit_code, f"shows a different {different} than" in result.output) == (EXIT_DOES_NOT_HOLD, True)
+        assert (result.exit_code, f"shows a different {different} than" in result.output) == (EXIT_FAILED, True)
 
 
 def test_what_was_proposed_is_shown_as_it_was_proposed(signer: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
@@ -286,7 +286,7 @@ def test_no_membership_change_is_written_without_every_approval(
     out = tmp_path / "change.note"
     files = ["--genesis", str(tmp_path / "genesis.cbor"), "--out", str(out)]
     result = run("membership", PROPOSAL, "--gateway", NOBODY, *files)
-    assert (result.exit_code, "every authority has approved" in result.output) == (EXIT_DOES_NOT_HOLD, True)
+    assert (result.exit_code, "every authority has approved" in result.output) == (EXIT_FAILED, True)
     assert not out.exists()
 
 
@@ -306,7 +306,7 @@ def test_a_proposal_that_its_proposer_has_not_signed_is_not_approved(
     show(monkeypatch, Shown(raw, WIDER))
     monkeypatch.setattr(commands, "signed_statement", lambda *_: pytest.fail("nothing may be signed"))
     result = run("approve", PROPOSAL, *signer, "--without-release")
-    assert (result.exit_code, said in result.output) == (EXIT_DOES_NOT_HOLD, True), result.output
+    assert (result.exit_code, said in result.output) == (EXIT_FAILED, True), result.output
 
 
 def test_with_signed_by_the_gateways_key_of_the_proposer_is_ignored(
@@ -322,7 +322,7 @@ def test_with_signed_by_the_gateways_key_of_the_proposer_is_ignored(
     show(monkeypatch, shown)
     monkeypatch.setattr(commands, "signed_statement", lambda *_: pytest.fail("nothing may be signed"))
     result = run("approve", PROPOSAL, *signer, "--without-release", "--signed-by", str(tmp_path / "proposer.pub"))
-    assert (result.exit_code, "with another key" in result.output) == (EXIT_DOES_NOT_HOLD, True), result.output
+    assert (result.exit_code, "with another key" in result.output) == (EXIT_FAILED, True), result.output
 
 
 # --- signed ahead ----------------------------------------------------------------------------------------------------
@@ -363,7 +363,7 @@ def test_approve_ahead_refuses_anything_but_a_signed_proposal(
 ) -> None:
     (tmp_path / "proposal.cose").write_bytes(raw)
     result = run("approve-ahead", str(tmp_path / "proposal.cose"), *deputy)
-    assert (result.exit_code, said in result.output) == (EXIT_DOES_NOT_HOLD, True), result.output
+    assert (result.exit_code, said in result.output) == (EXIT_FAILED, True), result.output
     assert not (tmp_path / "approval.cose").exists()
 
 

@@ -24,7 +24,7 @@ from comity.ledger.tlog.signed_changes import sign_change
 from comity.nodes.cli import comity
 from comity.nodes.cli.registrar import membership as command
 from comity.nodes.config import load_validator_config
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from comity.nodes.provisioning.new_validator import ValidatorAddresses, make_new_validator
 from comity.nodes.provisioning.rehearsal_network import Network, init_network
 
@@ -96,7 +96,7 @@ def check(office: Office, data: bytes, changes: Path, *more: str) -> Result:
 def test_a_change_that_both_have_signed_can_be_submitted(office: Office) -> None:
     result = check(office, office.note(office.register.change([office.add]), *office.keys), office.chain(), "--json")
     report = json.loads(result.output)
-    assert (result.exit_code, report["holds"], report["missing"]) == (EXIT_HOLDS, True, [])
+    assert (result.exit_code, report["holds"], report["missing"]) == (EXIT_OK, True, [])
     assert sum(line.startswith("observer kz-kgd-3 kz-kgd 127.0.0.1:7100 ") for line in report["members_after"]) == 1
     assert len(report["members_after"]) == 5
 
@@ -106,7 +106,7 @@ def test_a_change_that_somebody_has_not_signed_names_who_is_missing(office: Offi
     note = office.note(office.register.change([office.add]), *signed)
     result = check(office, note, office.chain())
     missing = ", ".join(name for name in office.keys if name not in signed)
-    assert result.exit_code == EXIT_DOES_NOT_HOLD
+    assert result.exit_code == EXIT_FAILED
     assert f"signed by {', '.join(signed) or 'nobody'}; missing {missing}\n" in result.output
     assert "does not hold: " in result.output
     assert "holds: you can submit it" not in result.output
@@ -124,7 +124,7 @@ def test_a_change_that_reuses_a_removed_key_is_neither_signed_nor_valid(office: 
     signed = run("sign", file, "--genesis", office.genesis_path, "--key", key)
     checked = check(office, office.note(change, *office.keys), office.chain())
     for result in (signed, checked):
-        assert result.exit_code == EXIT_DOES_NOT_HOLD
+        assert result.exit_code == EXIT_FAILED
         assert "its key is the cosigner key of kz-kgd-2: make one for it" in result.output
     assert file.read_bytes() == change.text().encode()
 
@@ -133,7 +133,7 @@ def test_a_change_that_was_already_applied_is_invalid(office: Office) -> None:
     note = office.note(office.register.change([office.add]), *office.keys)
     result = check(office, note, office.chain(office.add), "--json")
     report = json.loads(result.output)
-    assert (result.exit_code, report["holds"]) == (EXIT_DOES_NOT_HOLD, False)
+    assert (result.exit_code, report["holds"]) == (EXIT_FAILED, False)
     assert report["signed"] == list(office.keys)
     assert report["problem"]
 
@@ -141,7 +141,7 @@ def test_a_change_that_was_already_applied_is_invalid(office: Office) -> None:
 def test_a_change_with_an_altered_line_is_signed_by_nobody(office: Office) -> None:
     note = office.note(office.register.change([office.add]), *office.keys)
     result = check(office, note.replace(b"127.0.0.1:7100", b"127.0.0.1:7101"), office.chain())
-    assert result.exit_code == EXIT_DOES_NOT_HOLD
+    assert result.exit_code == EXIT_FAILED
     assert "holds: you can submit it" not in result.output
 
 
@@ -149,7 +149,7 @@ def test_invalid_earlier_changes_are_refused(office: Office) -> None:
     note = office.note(office.register.change([office.add]), *office.keys)
     one_side = office.file("one.notes", office.note(office.register.change([office.add]), "kz-kgd"))
     result = check(office, note, one_side)
-    assert result.exit_code == EXIT_DOES_NOT_HOLD
+    assert result.exit_code == EXIT_FAILED
     assert "the membership changes are invalid" in result.output
     assert "cn-gacc" in result.output
 
@@ -157,9 +157,9 @@ def test_invalid_earlier_changes_are_refused(office: Office) -> None:
 def test_check_needs_a_source_for_the_current_membership(office: Office) -> None:
     file = office.file("b.change", office.note(office.register.change([office.add]), *office.keys))
     result = run("check", file, "--genesis", office.genesis_path)
-    assert (result.exit_code, "expected one of --gateway and --changes" in result.output) == (EXIT_MISUSE, True)
+    assert (result.exit_code, "expected one of --gateway and --changes" in result.output) == (EXIT_USAGE, True)
     result = run("check", office.genesis_path, "--genesis", office.genesis_path, "--changes", office.chain())
-    assert result.exit_code == EXIT_MISUSE
+    assert result.exit_code == EXIT_USAGE
 
 
 # --- policy ----------------------------------------------------------------------------------------------------------
@@ -172,7 +172,7 @@ def policy(office: Office, changes: Path, authority: str = "kz-kgd", *more: str 
 def test_without_changes_the_policy_equals_the_initial_one(office: Office) -> None:
     for authority in office.network.authorities:
         result = policy(office, office.chain(), authority.name)
-        assert result.exit_code == EXIT_HOLDS
+        assert result.exit_code == EXIT_OK
         assert parse_policy(result.output.encode()) == parse_policy(authority.policy.read_bytes())
 
 
@@ -181,7 +181,7 @@ def test_the_policy_names_only_current_voters(office: Office) -> None:
 
     def names(*steps: Step) -> set[str]:
         result = policy(office, office.chain(*steps))
-        assert result.exit_code == EXIT_HOLDS
+        assert result.exit_code == EXIT_OK
         return {witness.name for witness in parse_policy(result.output.encode()).witnesses}
 
     at_first = {member.name for member in office.register.of(Role.VOTER)}
@@ -205,18 +205,18 @@ def test_a_policy_with_a_log_key_that_was_replaced_is_not_written(
         "policy", "--genesis", office.genesis_path, "--gateway", "http://x", "--authority", "kz-kgd", "--out", out
     )
     if replaced:
-        assert result.exit_code == EXIT_DOES_NOT_HOLD
+        assert result.exit_code == EXIT_FAILED
         assert "kz-kgd/7" in result.output
         assert "comity governance policy" in result.output
     else:
-        assert result.exit_code == EXIT_HOLDS, result.output
+        assert result.exit_code == EXIT_OK, result.output
     assert out.exists() != replaced
 
 
 def test_the_policy_of_an_unknown_authority_is_a_usage_error_and_writes_nothing(office: Office) -> None:
     out = office.directory / "nobody.policy"
     result = policy(office, office.chain(), "fr-dgddi", "--out", out)
-    assert (result.exit_code, out.exists()) == (EXIT_MISUSE, False)
+    assert (result.exit_code, out.exists()) == (EXIT_USAGE, False)
     assert "'fr-dgddi' is no authority of the genesis record" in result.output
 
 
@@ -294,14 +294,14 @@ def submit(office: Office, gateway: Gateway, *more: str) -> tuple[Result, bytes]
 def test_a_temporary_refusal_is_retried_with_the_same_bytes(office: Office, gateway: Gateway, passing: Answer) -> None:
     gateway.answers = [passing, passing, COMMITTED]
     result, note = submit(office, gateway, "--wait", "600")
-    assert (result.exit_code, result.output) == (EXIT_HOLDS, "change 1 is committed\n")
+    assert (result.exit_code, result.output) == (EXIT_OK, "change 1 is committed\n")
     assert gateway.taken == [note] * 3
 
 
 def test_a_briefly_unreachable_gateway_is_retried(office: Office, gateway: Gateway) -> None:
     gateway.answers = [None] * 3 + [UNREACHABLE] * 3 + [COMMITTED]
     result, note = submit(office, gateway, "--wait", "600")
-    assert (result.exit_code, result.output) == (EXIT_HOLDS, "change 1 is committed\n")
+    assert (result.exit_code, result.output) == (EXIT_OK, "change 1 is committed\n")
     assert gateway.taken == [note] * 7
 
 
@@ -315,7 +315,7 @@ def test_without_wait_an_unreachable_gateway_is_reported_at_once(office: Office,
 def test_a_permanent_refusal_is_not_retried(office: Office, gateway: Gateway) -> None:
     gateway.answers = [refusal("authority_without_voter: kz-kgd would have none")]
     result, _ = submit(office, gateway, "--wait", "600")
-    assert (result.exit_code, len(gateway.taken)) == (EXIT_DOES_NOT_HOLD, 1)
+    assert (result.exit_code, len(gateway.taken)) == (EXIT_FAILED, 1)
     assert "error: refused: authority_without_voter: kz-kgd would have none" in result.output
 
 
@@ -326,14 +326,14 @@ def test_without_wait_a_temporary_refusal_is_reported_at_once(office: Office, ga
     assert json.loads(result.output) == PROPOSED[1]
     gateway.answers = [refusal("no_leader: nobody leads at the moment")]
     result, _ = submit(office, gateway)
-    assert (result.exit_code, len(gateway.taken)) == (EXIT_DOES_NOT_HOLD, 2)
+    assert (result.exit_code, len(gateway.taken)) == (EXIT_FAILED, 2)
 
 
 def test_a_file_that_is_not_a_change_is_not_submitted(office: Office, gateway: Gateway) -> None:
     result = run("submit", office.file("d.change", b"add kz-kgd-3\n"), "--gateway", gateway.url, "--wait", "600")
-    assert (result.exit_code, gateway.taken) == (EXIT_MISUSE, [])
+    assert (result.exit_code, gateway.taken) == (EXIT_USAGE, [])
 
 
 def test_every_reason_for_which_raft_drops_a_change_is_retried() -> None:
     of_others = {"uncommitted_limit", "too_many_reads", "leader_changed", "no_answer"}  # of statements and of reads
-    assert {reason.value for reason in DropReason} - of_others <= set(command.PASSING)
+    assert {reason.value for reason in DropReason} - of_others <= set(command.RETRYABLE_REFUSALS)

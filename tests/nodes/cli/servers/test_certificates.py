@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from comity.nodes.exit_status import EXIT_HOLDS, EXIT_MISUSE
+from comity.nodes.exit_status import EXIT_OK, EXIT_USAGE
 from tests.nodes.cli_support import run
 
 PLACES = ("https://gateway.example.kz", "gateway.example.kz:8443", "шлюз.қаз", "gateway example", "")
@@ -15,7 +15,7 @@ PLACES = ("https://gateway.example.kz", "gateway.example.kz:8443", "шлюз.қ�
 @pytest.fixture
 def authority(tmp_path: Path) -> Path:
     made = run("certificate", "ca", tmp_path / "authority", "--authority", "kz-kgd", "--country", "KZ")
-    assert made.exit_code == EXIT_HOLDS, made.output
+    assert made.exit_code == EXIT_OK, made.output
     return tmp_path / "authority"
 
 
@@ -23,7 +23,7 @@ def test_a_certificate_accepts_names_and_addresses_but_not_urls(authority: Path,
     node = ("certificate", "node", tmp_path / "node", "--name", "kz-kgd-gateway-1", "--ca", authority)
     for place in PLACES:
         refused = run(*node, "--address", place)
-        assert (refused.exit_code, "expected a host name or an IP address" in refused.output) == (EXIT_MISUSE, True)
+        assert (refused.exit_code, "expected a host name or an IP address" in refused.output) == (EXIT_USAGE, True)
     assert not (tmp_path / "node").exists()
     good = (
         "gateway.example.kz",
@@ -33,12 +33,12 @@ def test_a_certificate_accepts_names_and_addresses_but_not_urls(authority: Path,
         "xn--k1afg2e.xn--80ao21a",
         "gateway_1",
     )
-    assert run(*node, *(word for each in good for word in ("--address", each))).exit_code == EXIT_HOLDS
+    assert run(*node, *(word for each in good for word in ("--address", each))).exit_code == EXIT_OK
 
 
 def test_a_name_that_a_certificate_cannot_contain_is_a_usage_error(tmp_path: Path) -> None:
     refused = run("certificate", "ca", tmp_path / "ca", "--authority", "k" * 65, "--country", "KZ")
-    assert (refused.exit_code, "--authority: " in refused.output) == (EXIT_MISUSE, True), refused.output
+    assert (refused.exit_code, "--authority: " in refused.output) == (EXIT_USAGE, True), refused.output
     assert not (tmp_path / "ca").exists()
 
 
@@ -48,12 +48,12 @@ def test_no_gateway_is_created_at_a_host_that_its_certificate_cannot_name(tmp_pa
     for place in PLACES[:1] + PLACES[2:3]:
         for arguments in ((*part, "--gateway", f"{place}:8080"), (*init, "--host", place)):
             refused = run(*arguments)
-            assert (refused.exit_code, "expected a host name" in refused.output) == (EXIT_MISUSE, True), refused.output
+            assert (refused.exit_code, "expected a host name" in refused.output) == (EXIT_USAGE, True), refused.output
     assert list(tmp_path.iterdir()) == []
-    assert run(*init).exit_code == EXIT_HOLDS
+    assert run(*init).exit_code == EXIT_OK
     like = tmp_path / "border/gateways/kz-kgd-gateway-1/gateway.toml"
     options = ("--name", "g2", "--like", like, "--ca", tmp_path / "border/authorities/kz-kgd", "--base-port", "7000")
     for place in PLACES[:1] + PLACES[2:3]:
         refused = run("gateway", "init", tmp_path / "g2", *options, "--host", place)
-        assert (refused.exit_code, "expected a host name" in refused.output) == (EXIT_MISUSE, True), refused.output
+        assert (refused.exit_code, "expected a host name" in refused.output) == (EXIT_USAGE, True), refused.output
     assert not (tmp_path / "g2").exists()

@@ -9,7 +9,7 @@ import pytest
 from click.testing import Result
 
 from comity.nodes.config import load_gateway_config
-from comity.nodes.exit_status import EXIT_DOES_NOT_HOLD, EXIT_HOLDS, EXIT_MISUSE, EXIT_UNAVAILABLE
+from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.nodes.cli_support import run
 from tests.nodes.parts import side
 from tests.nodes.provisioning.node_folders_support import tree
@@ -24,10 +24,10 @@ def exchanged(tmp_path: Path) -> Path:
         folder = tmp_path / name
         nodes = ("--validator", f"{host}:7000", "--gateway", f"{host}:7010")
         made = run("network", "part", folder, "--authority", f"{name}:{country}", *nodes, "--json")
-        assert made.exit_code == EXIT_HOLDS, made.output
+        assert made.exit_code == EXIT_OK, made.output
         Path(json.loads(made.output)["part"]).rename(tmp_path / f"{name}.part")
         (folder / f"{name}.part").write_bytes((tmp_path / f"{name}.part").read_bytes())
-    assert run("network", "terms", tmp_path / "border.terms", "--origin", ORIGIN, "--majority").exit_code == EXIT_HOLDS
+    assert run("network", "terms", tmp_path / "border.terms", "--origin", ORIGIN, "--majority").exit_code == EXIT_OK
     return tmp_path
 
 
@@ -53,7 +53,7 @@ def test_both_sides_see_the_same_network_and_compare_fingerprints_before_anythin
         assert read_out(exchanged, name) in shown[name]
         assert read_out(exchanged, other) not in shown[name]
         made = agree(exchanged, name, "--fingerprint", read_out(exchanged, other))
-        assert made.exit_code == EXIT_HOLDS, made.output
+        assert made.exit_code == EXIT_OK, made.output
         assert f"comity validator run --config {exchanged / name / 'validators' / f'{name}-1'}" in made.output
 
 
@@ -89,10 +89,10 @@ def test_an_invalid_file_is_named(exchanged: Path) -> None:
     part = exchanged / "cn-gacc.part"
     kept = part.read_bytes()
     for data, status, says in (
-        (kept.replace(b"198.51.100.11", b"198.51.100.12"), EXIT_DOES_NOT_HOLD, "the file was altered"),
-        (kept[:-20], EXIT_MISUSE, "cn-gacc.part: "),
-        (b"\x1b]0;owned\x07", EXIT_MISUSE, "is not a network part"),
-        (side("kz-kgd").file, EXIT_DOES_NOT_HOLD, "two different parts of kz-kgd"),
+        (kept.replace(b"198.51.100.11", b"198.51.100.12"), EXIT_FAILED, "the file was altered"),
+        (kept[:-20], EXIT_USAGE, "cn-gacc.part: "),
+        (b"\x1b]0;owned\x07", EXIT_USAGE, "is not a network part"),
+        (side("kz-kgd").file, EXIT_FAILED, "two different parts of kz-kgd"),
     ):
         part.write_bytes(data)
         result = agree(exchanged, "kz-kgd")
@@ -113,7 +113,7 @@ def test_a_file_changed_by_a_mail_program_is_diagnosed(
     path = exchanged / name
     path.write_bytes(path.read_text().replace("\n", line_end).encode(codec))
     result = agree(exchanged, "kz-kgd")
-    assert result.exit_code == EXIT_MISUSE
+    assert result.exit_code == EXIT_USAGE
     assert f"{path}: an editor or a mail program has changed the file" in " ".join(result.output.split()).replace(
         "bad_terms: ", ""
     ).replace("bad_part: ", "")
@@ -134,20 +134,20 @@ def test_whitespace_changed_by_a_mail_program_is_diagnosed(exchanged: Path, name
     ):
         path.write_bytes(changed)
         result = agree(exchanged, "kz-kgd")
-        assert (result.exit_code, says in result.output) == (EXIT_MISUSE, True), result.output
+        assert (result.exit_code, says in result.output) == (EXIT_USAGE, True), result.output
 
 
 def test_terms_are_needed_once(exchanged: Path) -> None:
     part, terms = exchanged / "cn-gacc.part", exchanged / "border.terms"
     without = run("network", "agree", exchanged / "kz-kgd", part)
-    assert without.exit_code == EXIT_MISUSE
+    assert without.exit_code == EXIT_USAGE
     assert "expected the terms" in without.output
     # Giving one's own part, or a file twice, changes nothing.
     twice = run("network", "agree", exchanged / "kz-kgd", part, terms, exchanged / "kz-kgd.part", terms)
     assert twice.output.partition("\nand with")[0] == agree(exchanged, "kz-kgd").output.partition("\nand with")[0]
     (exchanged / "other.terms").write_text(terms.read_text().replace("majority", "any"))
     other = run("network", "agree", exchanged / "kz-kgd", part, terms, exchanged / "other.terms")
-    assert other.exit_code == EXIT_DOES_NOT_HOLD
+    assert other.exit_code == EXIT_FAILED
     assert "two different terms" in other.output
 
 
@@ -155,7 +155,7 @@ def test_text_direction_marks_in_a_logs_name_are_escaped(exchanged: Path) -> Non
     terms = exchanged / "border.terms"
     terms.write_text(terms.read_text().replace("bakhty", "b\u202ekhty"))
     shown = agree(exchanged, "kz-kgd")
-    assert shown.exit_code == EXIT_HOLDS
+    assert shown.exit_code == EXIT_OK
     assert r"comity.example/b\u202ekhty-baketu" in shown.output
     assert "\u202e" not in shown.output
 
@@ -177,11 +177,11 @@ def test_mistyped_options_create_nothing(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, arguments: tuple[str, ...]
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    assert run("network", *arguments).exit_code == EXIT_MISUSE
+    assert run("network", *arguments).exit_code == EXIT_USAGE
     assert tree(tmp_path) == {}
 
 
 def test_terms_are_never_overwritten(exchanged: Path) -> None:
     kept = (exchanged / "border.terms").read_bytes()
-    assert run("network", "terms", exchanged / "border.terms", "--origin", "another").exit_code == EXIT_MISUSE
+    assert run("network", "terms", exchanged / "border.terms", "--origin", "another").exit_code == EXIT_USAGE
     assert (exchanged / "border.terms").read_bytes() == kept
