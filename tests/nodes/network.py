@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
+import os
 import secrets
 import signal
 import subprocess
@@ -39,6 +40,13 @@ sys.exit(run_validator(load_validator_config(sys.argv[1])))
 """
 
 
+def sources_in(program: Path | None) -> dict[str, Any]:
+    """Return the subprocess arguments that run another checkout. `comity` is imported before the working directory is
+    on the path, so the path has to name the checkout too.
+    """
+    return {} if program is None else {"cwd": program, "env": os.environ | {"PYTHONPATH": str(program)}}
+
+
 class Processes:
     """The validators of a network, each a process of its own."""
 
@@ -57,7 +65,10 @@ class Processes:
         for name in names or [each.name for each in self.network.validators]:
             with self.log(name).open("ab") as log:
                 self.running[name] = subprocess.Popen(
-                    [sys.executable, "-c", RUN, str(self.validator(name).config)], stderr=log, stdout=log, cwd=program
+                    [sys.executable, "-c", RUN, str(self.validator(name).config)],
+                    stderr=log,
+                    stdout=log,
+                    **sources_in(program),
                 )
 
     def kill(self, *names: str) -> None:

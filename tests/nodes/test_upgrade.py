@@ -31,7 +31,17 @@ from comity.nodes.proto import peer_pb2
 from comity.nodes.protocol_versions import SUPPORTED_VERSIONS, ProtocolFeature, VersionRange
 from comity.nodes.provisioning.rehearsal_network import Network, init_network, load_network
 from comity.nodes.validator import Validator
-from tests.nodes.network import AUTHORITIES, ORIGIN, PATIENCE_S, Client, Processes, Signer, until, wait_ready
+from tests.nodes.network import (
+    AUTHORITIES,
+    ORIGIN,
+    PATIENCE_S,
+    Client,
+    Processes,
+    Signer,
+    sources_in,
+    until,
+    wait_ready,
+)
 from tests.unpacking import take_out
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -50,12 +60,12 @@ class Release(NamedTuple):
     checksums: bool
 
 
-def sources(commit: str, directory: Path) -> Path:
+def sources(commit: str, directory: Path, *more: str) -> Path:
     """What an earlier release ran, from the history of this checkout."""
     if find_spec("plyvel") is None:
         pytest.skip("earlier releases need plyvel, which has no wheel for this Python")
     archive = subprocess.run(
-        ["git", "archive", commit, "ledger", "consensus", "contracts", "api", "nodes"],
+        ["git", "archive", commit, "ledger", "consensus", "contracts", "api", "nodes", *more],
         cwd=ROOT,
         capture_output=True,
         check=False,
@@ -80,12 +90,23 @@ def released(tmp_path: Path) -> Release:
     return Release(sources("52e1408669bc798099d7224ee9cc4d8d50de3891", tmp_path / "program"), 4, True, True)
 
 
+@pytest.fixture
+def second_release(tmp_path: Path) -> Release:
+    """Release 0.2.0, which wrote stored format 2."""
+    program = sources("3ab2e4ef", tmp_path / "program", "comity")
+    # What its own `.pth` file does.
+    (program / "sitecustomize.py").write_text("import comity.old_names; comity.old_names.install()")
+    command = [sys.executable, "-c", "import nodes.validator; print(nodes.validator.__file__)"]
+    assert subprocess.check_output(command, **sources_in(program), text=True).startswith(str(program))
+    return Release(program, 5, True, True)
+
+
 @asynccontextmanager
 async def network_of(program: Path, directory: Path) -> AsyncIterator[Processes]:
     """A network made and run by another release; killed at the end."""
     options = json.dumps({"origin": ORIGIN, "authorities": AUTHORITIES})
     command = [sys.executable, "-c", MAKE, str(directory), options]
-    await asyncio.to_thread(subprocess.run, command, cwd=program, check=True, timeout=60)
+    await asyncio.to_thread(subprocess.run, command, **sources_in(program), check=True, timeout=60)
     processes = Processes(load_network(directory))
     processes.start(program=program)
     try:
@@ -216,8 +237,8 @@ async def gateways_of(network: Network, programs: dict[str, Path]) -> AsyncItera
         for gateway in network.gateways:
             command = (sys.executable, "-m", "nodes.cli", "gateway", "run", "--config", str(gateway.config))
             with gateway.config.with_name("log.jsonl").open("ab") as log:
-                cwd = programs[gateway.authority]
-                running.append(await asyncio.create_subprocess_exec(*command, cwd=cwd, stdout=log, stderr=log))
+                checkout = sources_in(programs[gateway.authority])
+                running.append(await asyncio.create_subprocess_exec(*command, **checkout, stdout=log, stderr=log))
             clients[gateway.authority] = AsyncClient(f"http://{gateway.http_address}")
         yield clients
     finally:
@@ -278,6 +299,13 @@ async def upgraded_and_one_put_back(before: Release, directory: Path) -> None:
         assert set(processes.stop().values()) == {0}
         for name in names:
             assert [event for event in processes.events(name) if event["level"] == "error"] == []
+
+
+@pytest.mark.processes
+async def test_the_second_release_is_upgraded_and_rolled_back_the_same_way(
+    second_release: Release, tmp_path: Path
+) -> None:
+    await upgraded_and_one_put_back(second_release, tmp_path / "net")
 
 
 @pytest.mark.processes
