@@ -1,6 +1,4 @@
-"""The parts of which every contract is made: tables, payload schemas, outcomes, and the state that they write.
+"""Building blocks of every contract: transition tables, payload schemas, outcomes and access to the state.
 
-Promises: the same statement on the same state always has the same outcome.
-
-Does not: know any single contract.
+The same statement applied to the same state always has the same outcome. This package depends on no specific contract.
 """

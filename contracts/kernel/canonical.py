@@ -1,27 +1,28 @@
-"""The one spelling of a text by which something is found again, as the article of an agreement.
+"""Computes the canonical form of text that is used as a lookup key, such as the article of an agreement.
 
-`4`, `4 ` and a full-width 4 look the same, and would be three articles. So a name is taken in one spelling only: usual
-forms of characters (Unicode NFKC, but `№` stays), single blanks, none at the ends, and nothing invisible.
+`4`, `4 ` and a full-width 4 look the same but would be three different articles. A name is therefore accepted only in
+canonical form: Unicode NFKC (except that `№` is kept), single spaces, no leading or trailing space, and no invisible
+characters.
 
-Promises: every validator judges a name alike, whichever Unicode its Python knows. So a character that Unicode 3.2 does
-not have is in no name: a newer Python may normalise it in another way.
+Every validator gets the same result, whichever Unicode version its Python has. For that reason, characters added after
+Unicode 3.2 are not allowed: a newer Python might normalise them differently.
 """
 
 from __future__ import annotations
 
 from unicodedata import normalize, ucd_3_2_0
 
-# On every keyboard where agreements are numbered with it, and like nothing else.
+# Exempt from NFKC: it is on the keyboards of the countries that use it, and resembles no other character.
 _NUMBER_SIGN = "№"
-# Invisible, though Unicode 3.2 counts them as signs and marks: the soft hyphen, the joiner, the variation selectors.
+# Invisible, although Unicode 3.2 classes them as punctuation or marks: soft hyphen, joiner, variation selectors.
 _INVISIBLE = frozenset("\u00ad\u034f") | frozenset(map(chr, range(0xFE00, 0xFE10)))
 
 
 def one_spelling(text: str) -> str:
-    """How this name is written; empty if nothing of it can be in a name."""
+    """Return the canonical form of a name, or an empty string if it has no allowed characters."""
     known = "".join(map(_visible, text))
-    usual = _NUMBER_SIGN.join(normalize("NFKC", part) for part in known.split(_NUMBER_SIGN))
-    return " ".join(part for part in usual.split(" ") if part)
+    normalised = _NUMBER_SIGN.join(normalize("NFKC", part) for part in known.split(_NUMBER_SIGN))
+    return " ".join(part for part in normalised.split(" ") if part)
 
 
 def _visible(character: str) -> str:

@@ -18,7 +18,7 @@ TYPE_PATTERN = "[1-4A-HK-NP][0-9A-Z][A-Z][0-9A-Z]"
 _match = re.compile(TYPE_PATTERN, re.ASCII).fullmatch
 _SHORT = "12"
 _HIGH = "5"  # 9 feet 6 inches
-# By the letter of the type, as short and as long.
+# Typical tare by type letter: (short container, long container).
 _USUAL_G = {
     "R": (3_200_000, 5_000_000),  # refrigerated
     "H": (3_200_000, 5_000_000),  # refrigerated or heated from outside
@@ -26,7 +26,7 @@ _USUAL_G = {
     "P": (3_000_000, 5_600_000),  # platform and flat rack
     "T": (4_200_000, 7_000_000),  # tank
     "K": (4_200_000, 7_000_000),  # tank, since the edition of 2022
-    "N": (4_200_000, 7_000_000),  # tank for what is not dangerous
+    "N": (4_200_000, 7_000_000),  # tank for non-dangerous goods
 }
 _DRY_G = (2_400_000, 4_000_000)
 _DRY_HIGH_G = 4_200_000
@@ -34,7 +34,7 @@ _DRY_45_FEET_G = 5_000_000
 
 
 def parse_container_type(text: str) -> str:
-    """`22G1`, `45R1`, `L5G1`."""
+    """Validate an ISO 6346 size and type code, such as `22G1`, `45R1` or `L5G1`."""
     if not _match(text):
         raise IdentifierError("container type", 1, "a size and type code of ISO 6346, as 22G1 or 45R1", repr(text[:20]))
     return text
@@ -42,7 +42,7 @@ def parse_container_type(text: str) -> str:
 
 @lru_cache(256)
 def usual_tare_g(code: str) -> int:
-    """The mass of such a container without goods."""
+    """Return the typical empty mass, in grams, of a container with this size and type code."""
     length, height, letter = code[0], code[1], code[2]
     long = length not in _SHORT
     if letter in _USUAL_G:

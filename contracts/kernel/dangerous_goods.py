@@ -1,9 +1,8 @@
-"""Dangerous goods as the transport documents name them: UN number, class and packing group.
+"""Validates how transport documents identify dangerous goods: UN number, class and packing group.
 
-The forms follow the UN Model Regulations (ST/SG/AC.10/1): four digits; a class, or a class and its division, for
-explosives with the compatibility group.
-
-Does not: know whether a number exists or fits the class. The operator's tables do.
+The formats follow the UN Model Regulations (ST/SG/AC.10/1): four digits; a class, or a class and its division, with the
+compatibility group for explosives. Whether a number exists or matches the class is left to the operator's reference
+tables.
 """
 
 from __future__ import annotations
@@ -19,14 +18,14 @@ _match_class = re.compile(CLASS_PATTERN, re.ASCII).fullmatch
 
 
 def parse_un_number(text: str) -> str:
-    """`1203`: the four digits, without UN before them."""
+    """Validate a UN number: four digits without the `UN` prefix, such as `1203`."""
     if not _match_number(text):
         raise IdentifierError("UN number", 1, "four digits", repr(text[:20]))
     return text
 
 
 def parse_danger_class(text: str) -> str:
-    """`3`, `2.1`, `1.4S`."""
+    """Validate a class of dangerous goods, such as `3`, `2.1` or `1.4S`."""
     if not _match_class(text):
         raise IdentifierError("class of dangerous goods", 1, "a class as 3, 2.1 or 1.4S", repr(text[:20]))
     return text

@@ -1,13 +1,13 @@
-"""The calendar of deadlines: finds what is due next without listing keys.
+"""The deadline index: finds the next due record without listing state keys.
 
-It has four levels. `due` has the hours (since 1970) in which something is due, `due/<hour>` the minutes,
-`due/<hour>/<minute>` the seconds, and `due/<hour>/<minute>/<second>` the keys of the records. Every list is in
-ascending order; the keys of one second are in the order in which they were set.
+It has four levels. `due` lists the hours (since 1970) that have deadlines, `due/<hour>` the minutes,
+`due/<hour>/<minute>` the seconds, and `due/<hour>/<minute>/<second>` the record keys. Every list is in ascending order;
+the keys of one second are in insertion order.
 
-Promises: an entry is removed when its deadline is lifted. So the first entry is always a real deadline, and no block is
-proposed for nothing. A second has only as many keys as fit into a record of the state; others move to the next second
-with room. Without this limit, somebody who plans movements could make so many due together that the state refuses the
-list, and every validator stops.
+Guarantees: an entry is removed when its deadline is cancelled, so the first entry is always a live deadline and no
+block is proposed needlessly. One second has only as many keys as fit in a state value; the rest move to the next second
+with room. Without this limit, a participant could make so many movements due at once that the list would exceed the
+state's size limit and halt every validator.
 """
 
 from __future__ import annotations
@@ -20,19 +20,19 @@ from comity.contracts.kernel.working_set import Row, StateView, Working
 from comity.ledger.state.statemap import MAX_STATE_KEY_BYTES, MAX_STATE_VALUE_BYTES
 
 ROOT = "due"
-# What stands before an array, or before a text of at most `MAX_STATE_KEY_BYTES`.
+# Maximum size of the CBOR header of an array, and of a string of at most `MAX_STATE_KEY_BYTES`.
 _ARRAY_HEAD_BYTES, _TEXT_HEAD_BYTES = 5, 3
 
 
 def ceil_s(time_ms: int) -> int:
-    """The whole second at which a deadline at `time_ms` falls due: never before it."""
+    """Round a time in milliseconds up to whole seconds, so that a deadline never fires early."""
     return -(-time_ms // 1000)
 
 
 def _levels(due_s: int) -> Iterator[tuple[str, int]]:
-    """The lists above a second, from below: the key of each and the element of it that leads to the second.
+    """Yield the state key and the element of each index level above a second, from the bottom up.
 
-    The caller seldom needs more than the first.
+    The caller rarely needs more than the first.
     """
     minutes, second = divmod(due_s, 60)
     hours, minute = divmod(minutes, 60)
@@ -52,7 +52,7 @@ def _row(working: Working, key: str) -> Row:
 
 
 def _without(row: Row, value: int | str) -> Row:
-    """The row without a value that stands in it once; the row if it does not."""
+    """Return the row without the first occurrence of `value`, or unchanged if it is absent."""
     try:
         at = row.index(value)
     except ValueError:
@@ -61,7 +61,7 @@ def _without(row: Row, value: int | str) -> Row:
 
 
 def _has_room(due: Row, record_key: str) -> bool:
-    """Whether the state takes a list of these keys and one more, whatever stands before each of them."""
+    """Return whether the list still fits in a state value with one more key, assuming the largest CBOR headers."""
     keys = len(due) + 1
     if keys * (_TEXT_HEAD_BYTES + MAX_STATE_KEY_BYTES) < MAX_STATE_VALUE_BYTES:
         return True
@@ -70,9 +70,9 @@ def _has_room(due: Row, record_key: str) -> bool:
 
 
 def set_deadline(working: Working, due_s: int, record_key: str) -> int:
-    """Let `record_key` fall due at `due_s`, or in the first second after it that has room; returns which.
+    """Schedule `record_key` at `due_s`, or at the first later second with room, and return that second.
 
-    It must not be due then already.
+    The key must not be scheduled for that second already.
     """
     key = _second_key(due_s)
     due = _row(working, key)
@@ -93,19 +93,19 @@ def set_deadline(working: Working, due_s: int, record_key: str) -> int:
 
 
 def lift_deadline(working: Working, due_s: int, record_key: str) -> None:
-    """Take back what `set_deadline` did."""
-    _leave(working, due_s, _without(_row(working, _second_key(due_s)), record_key))
+    """Cancel a deadline that `set_deadline` scheduled."""
+    _set_due_keys(working, due_s, _without(_row(working, _second_key(due_s)), record_key))
 
 
 def take_due(working: Working, due_s: int) -> tuple[str, ...]:
-    """The keys of the records that fall due in a second, whose deadlines are lifted, all at once."""
+    """Remove all deadlines of one second and return their record keys."""
     keys = due_at(working, due_s)
-    _leave(working, due_s, ())
+    _set_due_keys(working, due_s, ())
     return keys
 
 
-def _leave(working: Working, due_s: int, left: Row) -> None:
-    """Let nothing but these keys fall due in a second."""
+def _set_due_keys(working: Working, due_s: int, left: Row) -> None:
+    """Replace the keys that are due in one second, and prune index levels that become empty."""
     working.put(_second_key(due_s), left or None)
     if left:
         return
@@ -117,7 +117,7 @@ def _leave(working: Working, due_s: int, left: Row) -> None:
 
 
 def first_deadline_s(working: Working) -> int | None:
-    """The earliest second at which something falls due."""
+    """Return the earliest second that has a deadline, or None."""
     hours = working.row(ROOT)
     if not hours:
         return None
@@ -127,7 +127,7 @@ def first_deadline_s(working: Working) -> int | None:
 
 
 def first_due_s(working: Working, time_ms: int) -> int | None:
-    """The earliest second at which something fell due by `time_ms`. Nearly always its hour tells that nothing did."""
+    """Return the earliest deadline that has passed at `time_ms`, or None. Usually only the list of hours is read."""
     hours = working.row(ROOT)
     if not hours or int(hours[0]) * 3_600_000 > time_ms:
         return None
@@ -136,11 +136,11 @@ def first_due_s(working: Working, time_ms: int) -> int | None:
 
 
 def due_at(working: Working, due_s: int) -> tuple[str, ...]:
-    """The keys of the records that fall due in a second."""
+    """Return the keys of the records that are due in one second."""
     return tuple(str(value) for value in _row(working, _second_key(due_s)))
 
 
 def next_deadline_ms(state: StateView) -> int | None:
-    """When the next deadline falls due, read from the state between two blocks."""
+    """Return the time of the next deadline, or None. Reads the state between two blocks."""
     due_s = first_deadline_s(Working(state))
     return None if due_s is None else due_s * 1000

@@ -1,11 +1,10 @@
-"""Changes a few fields of a frozen record: what `dataclasses.replace` does, five times as fast.
+"""A replacement for `dataclasses.replace` on frozen records that is five times as fast.
 
-A movement has about thirty fields, and every statement makes a new one in which two or three differ. A frozen class
-sets each field through `object.__setattr__`, which is slow. Here the fields are set on a *draft*, whose class has the
-same slots but is not frozen. When it is complete, its class is changed to the frozen one. Nobody else ever sees a
-draft.
+A movement has about thirty fields, and every statement creates a copy in which two or three differ. A frozen class sets
+each field through `object.__setattr__`, which is slow. Here the fields are set on a *draft*, whose class has the same
+slots but is not frozen. The finished draft is then given the frozen class. Drafts never leave this module.
 
-Does not: support classes that do more in their constructor than take their fields; `amender` refuses those.
+Classes with `__post_init__` or with fields excluded from `__init__` are not supported; `amender` refuses them.
 """
 
 from __future__ import annotations
@@ -19,10 +18,10 @@ R = TypeVar("R")
 
 
 def amender(kind: type[R]) -> Callable[[R, dict[str, Any]], R]:
-    """Return the function that makes a record of `kind` from one and the fields that change; `kind` has slots."""
+    """Return a function that copies a record of `kind` with some fields changed. `kind` must have slots."""
     names = tuple(each.name for each in fields(kind))  # type: ignore[arg-type]
     if hasattr(kind, "__post_init__") or not all(each.init for each in fields(kind)):  # type: ignore[arg-type]
-        raise TypeError(f"{kind.__name__} does more than take its fields")
+        raise TypeError(f"{kind.__name__} is not supported: it has __post_init__ or a field with init=False")
     values_of = attrgetter(*names)
     position = {name: number for number, name in enumerate(names)}
     draft_of = make_dataclass(f"{kind.__name__}Draft", names, slots=True)
@@ -39,6 +38,6 @@ def amender(kind: type[R]) -> Callable[[R, dict[str, Any]], R]:
 
 
 def amended(record: R, **changes: Any) -> R:
-    """Return a record with other values in some fields: by what its class has for it, or else by `replace`."""
+    """Return a copy of a record with some fields changed, using its own `amended` method if it has one."""
     own: Callable[..., R] | None = getattr(record, "amended", None)
     return replace(record, **changes) if own is None else own(**changes)  # type: ignore[type-var]

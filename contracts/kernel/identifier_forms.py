@@ -1,9 +1,8 @@
-"""The forms of the identifiers as patterns for JSON Schema, one for each function that parses them.
+"""JSON Schema patterns for identifiers, one for each parser.
 
-Promises: a pattern allows everything that the parser accepts. It is written for ECMA 262 and Python alike, with all
-character sets written out, because readers of a schema have nothing else.
-
-Does not: check digits, dates or limits of a sum. The parser decides.
+A pattern allows everything that its parser accepts. It is valid in both ECMA 262 and Python, and spells out all
+character sets so that the schema is self-contained. Check digits, dates and numeric ranges are checked only by the
+parser.
 """
 
 from __future__ import annotations

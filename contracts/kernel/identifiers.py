@@ -1,11 +1,11 @@
-"""The identifiers of customs (UCR, MRN, container, seal, tariff code ...): parses and validates them.
+"""Parses and validates customs identifiers: UCR, MRN, container, seal, tariff code and others.
 
-Promises: each `parse_*` accepts only the canonical form, so that one thing has one key on the ledger: no lower case, no
-spaces, no missing separators. The result is a frozen value whose `str()` is the parsed text. Otherwise
-`IdentifierError` says which character is wrong.
+Each `parse_*` function accepts only the canonical form (no lower case, spaces or missing separators), so that one thing
+has one key on the ledger. The result is a frozen value whose `str()` is the parsed text. Otherwise `IdentifierError`
+reports which character is wrong.
 
-Does not: know whether a customs office, a tariff line or a container exists. It checks forms and check digits only; the
-operator's tables have the rest.
+Only formats and check digits are checked. Whether a customs office, tariff line or container exists is left to the
+operator's reference tables.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ PARTICIPANT_CHARS = PARTICIPANT_FIRST_CHARS | frozenset("./_-")
 
 
 class IdentifierError(ValueError):
-    """Text that is no identifier of its kind: which character (counted from 1), what was expected, what stood there."""
+    """Text is not a valid identifier. Carries the position (counted from 1), what was expected and what was found."""
 
     def __init__(self, kind: str, position: int, expected: str, got: str) -> None:
         super().__init__(f"{kind}: character {position}: expected {expected}, got {got}")
@@ -48,8 +48,8 @@ class IdentifierError(ValueError):
         self.got = got
 
 
-def _shown(text: str, index: int) -> str:
-    """A character as people see it, and what it is called where it only looks like a Latin letter or a blank."""
+def _describe_char(text: str, index: int) -> str:
+    """Format a character for an error message. Non-ASCII characters get their Unicode name, to expose lookalikes."""
     if index >= len(text):
         return "the end"
     character = text[index]
@@ -61,14 +61,16 @@ def _expect_length(kind: str, text: str, length: int) -> None:
     if len(text) < length:
         raise IdentifierError(kind, len(text) + 1, f"{length} characters", f"{len(text)}")
     if len(text) > length:
-        raise IdentifierError(kind, length + 1, f"the end after {length} characters", _shown(text, length))
+        raise IdentifierError(kind, length + 1, f"the end after {length} characters", _describe_char(text, length))
 
 
 def _expect_length_within(kind: str, text: str, longest: int) -> None:
     if not text:
         raise IdentifierError(kind, 1, f"1 to {longest} characters", "the end")
     if len(text) > longest:
-        raise IdentifierError(kind, longest + 1, f"the end after at most {longest} characters", _shown(text, longest))
+        raise IdentifierError(
+            kind, longest + 1, f"the end after at most {longest} characters", _describe_char(text, longest)
+        )
 
 
 def _expect_chars(kind: str, text: str, start: int, stop: int, allowed: frozenset[str], expected: str) -> None:
@@ -76,7 +78,7 @@ def _expect_chars(kind: str, text: str, start: int, stop: int, allowed: frozense
         return
     for index in range(start, stop):
         if index >= len(text) or text[index] not in allowed:
-            raise IdentifierError(kind, index + 1, expected, _shown(text, index))
+            raise IdentifierError(kind, index + 1, expected, _describe_char(text, index))
 
 
 def _iso6346_values() -> dict[str, int]:
@@ -94,13 +96,12 @@ ISO6346_VALUES = _iso6346_values()
 
 
 def iso6346_check_digit(text: str) -> int:
-    """Sum of value times 2^position, modulo 11, 10 counted as 0. For containers (10 places) and MRNs (17 places).
+    """Compute the ISO 6346 check digit of a container number (10 characters) or an MRN (17 characters).
 
-    What it catches: 2^position is never 0 modulo 11, so one changed character changes the sum by (new - old) times
-    2^position, and two neighbours that change places change it by their difference times 2^position. It is not caught
-    where the two values are equal modulo 11 (a digit and letters, such as 1, B, L and V, or letters alone: A, K and U),
-    and where the sum goes from 0 to 10 or back, since both are written 0: the known weakness, for which owners avoid
-    serial numbers whose sum is 10.
+    It is the sum of value times 2^position, modulo 11, with 10 written as 0. Since 2^position is never 0 modulo 11, a
+    changed character or two swapped neighbours change the sum. The error goes undetected when the two values are equal
+    modulo 11 (such as 1, B, L and V, or A, K and U), or when the sum changes between 0 and 10. Because of this known
+    weakness, owners avoid serial numbers whose sum is 10.
     """
     return sum(ISO6346_VALUES[char] << index for index, char in enumerate(text)) % 11 % 10
 
@@ -110,7 +111,7 @@ def _expect_check_digit(kind: str, text: str) -> None:
     _expect_chars(kind, text, index, len(text), DIGITS, "a digit")
     digit = iso6346_check_digit(text[:index])
     if int(text[index]) != digit:
-        raise IdentifierError(kind, index + 1, f"check digit {digit}", _shown(text, index))
+        raise IdentifierError(kind, index + 1, f"check digit {digit}", _describe_char(text, index))
 
 
 def _expect_date(kind: str, start: int, year: int, month: int, day: int) -> datetime.date:
@@ -129,7 +130,7 @@ class Ucr:
 
 
 def parse_ucr(text: str) -> Ucr:
-    """Unique consignment reference: 1 to 35 of `A-Z0-9-/`."""
+    """Parse a unique consignment reference: 1 to 35 characters of `A-Z0-9-/`."""
     _expect_length_within("ucr", text, MAX_UCR_CHARS)
     _expect_chars("ucr", text, 0, len(text), UCR_CHARS, "A-Z, 0-9, - or /")
     return Ucr(text)
@@ -148,14 +149,14 @@ class KzNumber:
 
 
 def parse_kz_number(text: str) -> KzNumber:
-    """`NNNNN/ddmmyy/NNNNNNN`, or the transit and express form `398NNNNN/yymmdd/NNNNNNN`."""
+    """Parse a Kazakh declaration number: `NNNNN/ddmmyy/NNNNNNN`, or `398NNNNN/yymmdd/NNNNNNN` (transit, express)."""
     kind = "kz number"
     transit = text.find("/") == 8
     office_digits = 8 if transit else 5
     _expect_chars(kind, text, 0, office_digits, DIGITS, "a digit")
     if transit and not text.startswith("398"):
         index = next(index for index, char in enumerate("398") if text[index] != char)
-        raise IdentifierError(kind, index + 1, "398 and a customs office", _shown(text, index))
+        raise IdentifierError(kind, index + 1, "398 and a customs office", _describe_char(text, index))
     date_at = office_digits + 1
     _expect_chars(kind, text, office_digits, date_at, frozenset("/"), "/")
     _expect_chars(kind, text, date_at, date_at + 6, DIGITS, "a digit")
@@ -180,7 +181,7 @@ class CnNumber:
 
 
 def parse_cn_number(text: str) -> CnNumber:
-    """18 digits: office 4, year 4, `1` import or `0` export, serial 9."""
+    """Parse a Chinese declaration number of 18 digits: office (4), year (4), `1` import or `0` export, serial (9)."""
     kind = "cn number"
     _expect_chars(kind, text, 0, min(len(text), 18), DIGITS, "a digit")
     _expect_length(kind, text, 18)
@@ -192,7 +193,7 @@ def parse_cn_number(text: str) -> CnNumber:
 
 @dataclass(frozen=True, slots=True)
 class Mrn:
-    """`procedure` is the 17th character where it is a letter: the procedure identifier of the phase-5 form."""
+    """A movement reference number. `procedure` is the 17th character if that is a letter (the phase-5 form)."""
 
     year: int
     country: str
@@ -205,12 +206,12 @@ class Mrn:
 
     @property
     def form(self) -> str:
-        """`phase_5` with a procedure identifier; `transition` where the identifier runs through the 17th character."""
+        """`phase_5` if the number has a procedure identifier, otherwise `transition`."""
         return "transition" if self.procedure is None else "phase_5"
 
 
 def parse_mrn(text: str) -> Mrn:
-    """Movement reference number: year 2, country 2, 12 characters, one of `A-Z0-9`, check digit."""
+    """Parse a movement reference number: year (2), country (2), 13 characters of `A-Z0-9`, check digit."""
     _expect_chars("mrn", text, 0, 2, DIGITS, "a digit of the year")
     _expect_chars("mrn", text, 2, 4, UPPER, "a letter of the country code")
     _expect_chars("mrn", text, 4, min(len(text), 17), UPPER_OR_DIGIT, "A-Z or 0-9")
@@ -232,7 +233,7 @@ class Container:
 
 
 def parse_container(text: str) -> Container:
-    """ISO 6346: owner 3 letters, category U, J, Z or R, serial 6 digits, check digit."""
+    """Parse an ISO 6346 container number: owner (3 letters), category U, J, Z or R, serial (6 digits), check digit."""
     kind = "container"
     _expect_chars(kind, text, 0, 3, UPPER, "a letter of the owner code")
     _expect_chars(kind, text, 3, 4, frozenset("UJZR"), "category U, J, Z or R")
@@ -251,7 +252,7 @@ class SealNumber:
 
 
 def parse_seal(text: str) -> SealNumber:
-    """The number on a seal: 1 to 20 of `A-Z0-9-/`. Its ISO 17712 class stands in a field of its own."""
+    """Parse a seal number: 1 to 20 characters of `A-Z0-9-/`. The ISO 17712 class is a separate field."""
     _expect_length_within("seal", text, MAX_SEAL_CHARS)
     _expect_chars("seal", text, 0, len(text), SEAL_CHARS, "A-Z, 0-9, - or /")
     return SealNumber(text)
@@ -259,7 +260,7 @@ def parse_seal(text: str) -> SealNumber:
 
 @dataclass(frozen=True, slots=True)
 class SealClass:
-    """How much force a mechanical seal withstands (ISO 17712)."""
+    """The strength class of a mechanical seal (ISO 17712)."""
 
     letter: str
 
@@ -272,7 +273,7 @@ class SealClass:
 
 
 def parse_seal_class(text: str) -> SealClass:
-    """ISO 17712: `I` indicative, `S` security, `H` high security."""
+    """Parse an ISO 17712 seal class: `I` indicative, `S` security, `H` high security."""
     kind = "seal class"
     _expect_chars(kind, text, 0, 1, frozenset(SEAL_CLASSES), "I (indicative), S (security) or H (high security)")
     _expect_length(kind, text, 1)
@@ -281,7 +282,7 @@ def parse_seal_class(text: str) -> SealClass:
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """`code` is a UN/LOCODE, or `CC/NAME` with a position where the place has none."""
+    """A location. `code` is a UN/LOCODE or, for a place without one, `CC/NAME` with a position."""
 
     country: str
     code: str
@@ -293,7 +294,9 @@ class Place:
 
 
 def parse_place(text: str) -> Place:
-    """A UN/LOCODE (`CNBKT`), or a local post and its position in micro-degrees (`KZ/BAKHTY@46660000,82750000`)."""
+    """Parse a UN/LOCODE (`CNBKT`), or a local post with its position in micro-degrees
+    (`KZ/BAKHTY@46660000,82750000`).
+    """
     kind = "place"
     _expect_chars(kind, text, 0, 2, UPPER, "a letter of the country code")
     if text[2:3] != "/":
@@ -329,7 +332,7 @@ def _micro_degrees(kind: str, text: str, start: int, stop: int, limit: int) -> i
 
 @dataclass(frozen=True, slots=True)
 class HsCode:
-    """`national` where the chapter (98, 99) has a meaning only in one country."""
+    """A Harmonized System tariff code. `national` is true for chapters 98 and 99, which each country defines itself."""
 
     code: str
 
@@ -361,7 +364,7 @@ class HsCode:
 
 
 def parse_hs(text: str) -> HsCode:
-    """Six digits of the Harmonized System, or a national code of ten that begins with them. Chapter 77 is reserved."""
+    """Parse a six-digit Harmonized System code, or a ten-digit national extension of one. Chapter 77 is reserved."""
     kind = "hs"
     _expect_chars(kind, text, 0, min(len(text), 10), DIGITS, "a digit")
     if len(text) != 6:
@@ -391,7 +394,7 @@ def _is_plate_char(char: str) -> bool:
 
 
 def parse_vehicle(text: str) -> Vehicle:
-    """`KZ/123ABC02` (country and plate), or `fleet/BKT-0001`."""
+    """Parse a vehicle id: country and plate (`KZ/123ABC02`), or a fleet number (`fleet/BKT-0001`)."""
     kind = "vehicle"
     if text.startswith("fleet/"):
         fleet_id = text[6:]
@@ -406,13 +409,13 @@ def parse_vehicle(text: str) -> Vehicle:
         raise IdentifierError(kind, 4, f"a plate of 1 to {MAX_PLATE_CHARS} characters", f"{len(plate)}")
     for index, char in enumerate(plate):
         if not _is_plate_char(char):
-            raise IdentifierError(kind, index + 4, "A-Z, 0-9 or a Chinese character", _shown(text, index + 3))
+            raise IdentifierError(kind, index + 4, "A-Z, 0-9 or a Chinese character", _describe_char(text, index + 3))
     return Vehicle(text[:2], plate, None)
 
 
 @dataclass(frozen=True, slots=True)
 class Mass:
-    """Whole grams: what is hashed has no fractions."""
+    """A mass in whole grams, because hashed data contains no fractions."""
 
     grams: int
 
@@ -421,7 +424,7 @@ class Mass:
 
 
 def parse_mass(text: str) -> Mass:
-    """Whole grams in decimal, from 1 up, without leading zeros: 33 t are `33000000`."""
+    """Parse a positive mass in whole grams without leading zeros: 33 t is `33000000`."""
     kind = "mass"
     longest = len(str(MAX_MASS_G))
     _expect_length_within(kind, text, longest)
@@ -438,7 +441,7 @@ class ParticipantId:
 
     @property
     def namespace(self) -> str:
-        """What stands before the first slash: the name or country of the authority that may enrol it."""
+        """The part before the first slash: the name or country of the authority that may enrol the participant."""
         return self.text.partition("/")[0]
 
     def __str__(self) -> str:
@@ -446,7 +449,7 @@ class ParticipantId:
 
 
 def parse_participant_id(text: str) -> ParticipantId:
-    """1 to 64 of `a-z0-9./_-`, beginning with a letter or digit."""
+    """Parse a participant id: 1 to 64 characters of `a-z0-9./_-`, starting with a letter or digit."""
     kind = "participant id"
     _expect_length_within(kind, text, MAX_PARTICIPANT_ID_CHARS)
     _expect_chars(kind, text, 0, 1, PARTICIPANT_FIRST_CHARS, "a-z or 0-9")
@@ -455,14 +458,14 @@ def parse_participant_id(text: str) -> ParticipantId:
 
 
 def parse_country(text: str) -> str:
-    """ISO 3166-1 alpha-2, form only."""
+    """Validate the format of an ISO 3166-1 alpha-2 country code."""
     _expect_chars("country", text, 0, min(len(text), 2), UPPER, "a letter")
     _expect_length("country", text, 2)
     return text
 
 
 def parse_date(text: str) -> datetime.date:
-    """`YYYY-MM-DD`."""
+    """Parse a date in the form `YYYY-MM-DD`."""
     kind = "date"
     for start, stop in ((0, 4), (5, 7), (8, 10)):
         _expect_chars(kind, text, start, stop, DIGITS, "a digit")
@@ -472,17 +475,17 @@ def parse_date(text: str) -> datetime.date:
     return _expect_date(kind, 0, int(text[:4]), int(text[5:7]), int(text[8:]))
 
 
-# Which form a national declaration number has, by the country of the authority that gives it.
+# Parser of national declaration numbers, by the country of the issuing authority.
 NATIONAL_NUMBERS: dict[str, Callable[[str], object]] = {"CN": parse_cn_number, "KZ": parse_kz_number}
 
 
 def parse_national_number(country: str, text: str) -> None:
-    """The number of a declaration in `country`; where no form is registered, that of a UCR."""
+    """Validate a declaration number issued by `country`. Countries without a known format use the UCR format."""
     NATIONAL_NUMBERS.get(country, parse_ucr)(text)
 
 
 def parse_declaration_number(text: str) -> object:
-    """The number of a declaration in the form of some country: which one, the contract knows."""
+    """Parse a declaration number in any known format. The contract later checks that the format matches the country."""
     for parse in NATIONAL_NUMBERS.values():
         try:
             return parse(text)

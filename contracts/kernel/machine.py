@@ -1,18 +1,18 @@
-"""The parts of a contract: its records, its tables of transitions, and the terms that their rows use.
+"""The types from which a contract is defined: records, state machines, transitions, guards and deadlines.
 
-A contract is a declaration. `Contract` names its records, the subject that finds a record, the state machines that
-change it, the payload of every event, and its deadlines. Everything else is made from this declaration: what validators
-execute (`contracts.execute`), the check for signers (`contracts.payloads`), the reference, the schemas, the diagrams,
-and the look-up over HTTP. `contracts.catalogue` lists all contracts.
+A contract is declarative. `Contract` names its record type, the subject that identifies a record, the state machines
+that change it, the payload of every event, and its deadlines. Everything else is derived from this definition:
+execution on validators (`contracts.execute`), the check before signing (`contracts.payloads`), the reference, the
+schemas, the diagrams and the HTTP lookup. `contracts.catalogue` lists all contracts.
 
-A machine is a dict from (state, event) to a `Transition`. If a key is missing, the event is refused in that state. A
-row names who may send the event (pairs of a role and a side), the guards in the order in which they are asked, the
-effect, and the states that may follow. A guard answers with an outcome or None, and declares beforehand which outcomes
-are possible (`refuses`). An effect cannot refuse.
+A machine maps (state, event) to a `Transition`, also called a row. An event without a row is rejected in that state. A
+row names the allowed senders (pairs of a role and a side), the guards in evaluation order, the effect and the possible
+next states. A guard returns an outcome or None, and declares its possible outcomes with `refuses`. An effect cannot
+reject.
 
-The texts for people are beside the thing itself: the first sentence of the docstring of a guard or a side,
-`Schema.meaning` of an event, `Machine.states` of a state. `contracts.kernel.contract_validation` refuses a contract in
-which one of them is missing.
+Documentation lives with the definition: the first paragraph of a guard's or side's docstring, `Schema.meaning` for an
+event and `Machine.states` for a state. `contracts.kernel.contract_validation` refuses a contract that lacks any of
+them.
 """
 
 from __future__ import annotations
@@ -27,9 +27,9 @@ from comity.contracts.kernel.schema import Schema
 from comity.contracts.kernel.working_set import Record, Working
 from comity.ledger.statement import Statement
 
-# The state of what is not there yet.
+# The state of a record that does not exist yet.
 ABSENT = "-"
-# In the place of whoever brought a record to its state, where nobody did.
+# Stored instead of a participant id when a deadline caused the transition.
 DEADLINE = "deadline"
 
 REGISTRAR = "customs.registrar"
@@ -45,7 +45,7 @@ ROLES = (REGISTRAR, OFFICER, SYSTEM, DECLARANT, CARRIER, TERMINAL, TRUCK, ESEAL,
 
 
 class ContractBug(Exception):
-    """A contract did what its own table does not say. The validator must stop before it cosigns."""
+    """A contract violated its own transition table. The validator must halt before it cosigns."""
 
 
 class IssuerKey(Protocol):
@@ -73,19 +73,19 @@ class Issuer(Protocol):
 
 @dataclass(slots=True)
 class Context:
-    """One statement on its way through a contract. `record` is the subject's, None where there is none."""
+    """The input of guards and effects for one statement. `record` is the subject's record, or None if it has none."""
 
     working: Working
     parameters: Parameters
     time_ms: int
-    height: int  # of the block that the statement is in
+    height: int  # of the block that contains the statement
     statement: Statement
     payload: Mapping[str, Any]  # checked against the schema of its kind
     issuer: Issuer
     record: Any = None
-    # What a guard says beside its outcome: which field, what was expected, what got. For people; no state has it.
+    # A guard's explanation of a rejection: the field, what was expected, what was found. Never stored in the state.
     detail: str | None = None
-    # What one guard has looked up of other records, so that the next one and the effect need not.
+    # Other records that a guard has loaded, cached for later guards and the effect.
     looked_up: Any = None
 
 
@@ -97,7 +97,7 @@ _REFUSALS: dict[Guard, tuple[Outcome, ...]] = {}
 
 
 def refuses(*outcomes: Outcome) -> Callable[[Guard], Guard]:
-    """Say of a guard which outcomes it can answer with, in the order in which it looks for them."""
+    """Declare the outcomes that a guard can return, in the order in which it checks for them."""
 
     def declare(guard: Guard) -> Guard:
         _REFUSALS[guard] = outcomes
@@ -107,13 +107,15 @@ def refuses(*outcomes: Outcome) -> Callable[[Guard], Guard]:
 
 
 def refusals(guard: Guard) -> tuple[Outcome, ...]:
-    """What a guard said that it can answer with; nothing if it never said."""
+    """Return the outcomes that a guard declared with `refuses`, or an empty tuple."""
     return _REFUSALS.get(guard, ())
 
 
 @dataclass(frozen=True, slots=True)
 class Who:
-    """A role, and the side on which its holder must stand; the side's name is that of its function."""
+    """An allowed sender: a role, and a predicate for the side that the sender must be on. The side takes its function's
+    name.
+    """
 
     role: str
     side: Side
@@ -132,14 +134,13 @@ Transitions = dict[tuple[str, str], Transition]
 
 @dataclass(frozen=True, slots=True)
 class Machine:
-    """A table, how to find the state of a record in it (or why there is none), and the outcome of a missing key.
+    """A state machine: its transition table, how to get a record's state, and the outcome when no row matches.
 
-    `corrections` are events that take a decision back: they lead to where the decision came from, also out of an end.
+    `corrections` are events that revert a decision: they return to the earlier state, even from a final one.
 
-    `states` says of each state what it means. `begins` are those in which the machine stands without a row having
-    brought it there, if it does not begin with `ABSENT`; `ends` those that nothing leaves. `by_itself` says of pairs of
-    states why a record goes from the one to the other without an event of this machine: at a height, or through another
-    machine or record.
+    `states` describes each state. `begins` are the initial states, if the machine does not start in `ABSENT`; `ends`
+    are the final states. `by_itself` explains transitions that happen without an event of this machine: at a block
+    height, or through another machine or record.
     """
 
     name: str
@@ -150,13 +151,13 @@ class Machine:
     ends: tuple[str, ...] = ()
     begins: tuple[str, ...] = (ABSENT,)
     by_itself: Mapping[tuple[str, str], str] = field(default_factory=dict)
-    no_state: tuple[Outcome, ...] = ()  # what `state_of` can answer in the place of a state
+    no_state: tuple[Outcome, ...] = ()  # outcomes that `state_of` can return instead of a state
     corrections: tuple[str, ...] = ()
 
 
 @dataclass(slots=True)
 class Lapse:
-    """A deadline that has passed, on its way through a contract."""
+    """The input of a deadline's effect: the record whose deadline has passed, and the current block."""
 
     working: Working
     parameters: Parameters
@@ -169,7 +170,7 @@ class Lapse:
 
 @dataclass(frozen=True, slots=True)
 class DeadlineRule:
-    """What the passing of its deadline does to a record in a state. The kernel lifts the deadline before `effect`."""
+    """What happens to a record when its deadline passes. The kernel cancels the deadline before calling `effect`."""
 
     to: str
     reason: str
@@ -178,10 +179,10 @@ class DeadlineRule:
 
 @dataclass(frozen=True, slots=True)
 class Deadlines:
-    """By state of a machine, what falls due in it; `due_s` is the second at which a record does, if it does.
+    """A contract's deadline rules, by state of one machine. `due_s` returns a record's deadline, or None.
 
-    Effects set and lift deadlines under the record's own key (`contracts.kernel.deadlines`); the kernel fires them as
-    soon as the time of a block has reached them, before any of its statements.
+    Effects set and cancel deadlines under the record's own key (`contracts.kernel.deadlines`). The kernel fires them in
+    the first block whose time has reached them, before that block's statements.
     """
 
     machine: str
@@ -191,7 +192,9 @@ class Deadlines:
 
 @dataclass(frozen=True, slots=True)
 class Subject:
-    """What statements of a contract are about: how it is spelled (IdentifierError if not so), and what it is called."""
+    """The kind of identifier that a contract's statements are about: its parser (raises IdentifierError) and its
+    name.
+    """
 
     parse: Callable[[str], object]
     noun: str
@@ -202,10 +205,10 @@ R = TypeVar("R", bound=Record)
 
 @dataclass(frozen=True, slots=True)
 class RecordType(Generic[R]):
-    """The records of a contract, under `<name>/<subject>`.
+    """How a contract's records, stored under `<name>/<subject>`, are loaded and shown.
 
-    `view` shows one as plain data for people and programs outside. `visible_to` names the participants whose own it is:
-    customs and auditors see every record, nobody else one that does not name them.
+    `view` converts a record to plain data for JSON. `visible_to` returns the participants who may read it, in addition
+    to customs and auditors, who may read every record.
     """
 
     type: type[R]
@@ -218,7 +221,7 @@ class RecordType(Generic[R]):
 
 @dataclass(frozen=True, slots=True)
 class Contract:
-    """A contract of one version. See the module; `outcomes` is the block of numbers that are its own to give."""
+    """The definition of one version of a contract. `outcomes` is the range of outcome codes reserved for it."""
 
     name: str
     version: int
@@ -231,5 +234,5 @@ class Contract:
     exists: Outcome
     outcomes: range
     deadlines: Deadlines | None = None
-    sources: tuple[str, ...] = ()  # the conventions and standards whose procedure this is
-    codes: Mapping[str, Any] = field(default_factory=dict)  # where statements carry codes, what each of them does
+    sources: tuple[str, ...] = ()  # the conventions and standards that define the procedure
+    codes: Mapping[str, Any] = field(default_factory=dict)  # the rule for each code that statements may carry

@@ -17,16 +17,16 @@ _EPOCH_ORDINAL = datetime.date(1970, 1, 1).toordinal()
 MAX_ZONES = 16
 _match_zone = re.compile(r"([A-Z]{2})([+-])([01][0-9])([0-5][0-9])", re.ASCII).fullmatch
 
-Zones = tuple[tuple[str, int], ...]  # country, minutes by which its clocks are ahead of UTC
+Zones = tuple[tuple[str, int], ...]  # (country, UTC offset in minutes)
 
 
 def date_of(time_ms: int) -> str:
-    """The date of a block time, in UTC."""
+    """Return the UTC date of a block time."""
     return datetime.date.fromordinal(_EPOCH_ORDINAL + time_ms // DAY_MS).isoformat()
 
 
 def zones_of(text: str) -> Zones:
-    """The zones of a list as the parameter spells it: `CN+0800 KZ+0500`; Misuse for any other text."""
+    """Parse the `zones` parameter, such as `CN+0800 KZ+0500`. Raises Misuse if it is invalid."""
     zones: list[tuple[str, int]] = []
     for entry in text.split(" "):
         found = _match_zone(entry)
@@ -44,6 +44,6 @@ def check_zones(text: str) -> None:
 
 
 def day_in(country: str, time_ms: int, zones: Zones) -> str:
-    """The date there at a block time, `2026-11-22`; that of UTC for a country without a zone."""
+    """Return the local date in `country` at a block time, such as `2026-11-22`. Countries without a zone use UTC."""
     ahead_min = next((minutes for name, minutes in zones if name == country), 0)
     return date_of(time_ms + ahead_min * MINUTE_MS)

@@ -1,9 +1,9 @@
-"""The outcomes: what the contracts decided about a statement, as numbers that never change.
+"""Outcome codes: the contracts' decision on a statement, as stable numbers.
 
-Promises: every committed statement has an outcome; a rejection is data, not an exception. A number keeps its meaning
-for ever (`tests/contracts/outcomes.golden` has all of them), and a retired one is not used again. The name states the
-fact that prevented the statement. If there are several such facts, a fixed order decides: first the statement itself
-(121, then 103 to 120 in the order of the numbers, with 122 after 116), then the facts of the contract.
+Guarantees: every committed statement has an outcome; a rejection is data, not an exception. A code never changes its
+meaning (`tests/contracts/outcomes.golden` lists them all) and is never reused. Its name states why the statement was
+rejected. If there are several reasons, a fixed order decides: first the checks of the statement itself (121, then 103
+to 120 in numeric order, with 122 after 116), then the contract's checks.
 
 Ranges: 0 accepted, 1xx statement and registry, 2xx declaration, 3xx escort, 4xx governance, 5xx examples, 9xx kernel.
 """
@@ -14,11 +14,11 @@ from enum import IntEnum
 
 
 class Outcome(IntEnum):
-    """One outcome. `Outcome.X.fact` is the name that goes over the wire."""
+    """The result of executing a statement. `Outcome.X.fact` is the name used on the wire."""
 
     ACCEPTED = 0
 
-    # The statement, before any contract looks at it. 101 and 102 are found by whoever holds the chain's indexes.
+    # Checks of the statement itself, before any contract runs. 101 and 102 come from the chain's indexes.
     ALREADY_ACCEPTED = 101
     CTI_REUSED = 102
     KIND_UNKNOWN = 103
@@ -203,9 +203,9 @@ class Outcome(IntEnum):
     CERTIFICATE_TIME_TOO_LONG = 510
     CERTIFICATE_MASS_NOT_DECLARED = 511
 
-    # A contract version on the ledger that this program does not have: nothing of that contract may be decided here.
+    # The ledger uses a contract version that this program lacks, so it must not execute that contract.
     CONTRACT_VERSION_UNKNOWN = 900
-    # A record would become larger than the state takes.
+    # A record would exceed the state's size limit.
     STATE_LIMIT_REACHED = 901
 
     @property

@@ -1,15 +1,13 @@
-"""The governed parameters: numbers in the contracts that both authorities can change together.
+"""Governed parameters: contract settings that the two authorities can change together.
 
-Each one is a record `parameter/<name>` with `[format, value]`. The genesis state has those in `FIRST` and those that
-the genesis record names; for all others the default applies. Both sides change them through
-`contracts.governance.v1_3.contract`.
+Each is a record `parameter/<name>` with `[format, value]`. The genesis state contains those in `FIRST` and those that
+the genesis record names; all others use their default. They are changed through `contracts.governance.v1_3.contract`. A
+genesis record or proposal with an unknown name or an out-of-range value is not accepted.
 
-Promises: a genesis record or a proposal with an unknown name, or a value outside its limits, is refused.
-
-Do not change the name, the limits or the default of a released parameter: two releases would judge the same proposal
-differently. Make a new version of `governance`. A new parameter names the version of the contract that uses it
-(`since`); `governance` does not know it before that version is in force, and a release without that version has stopped
-by then.
+Never change the name, limits or default of a released parameter: two releases would decide the same proposal
+differently. Add a new version of `governance` instead. A new parameter names the contract version that uses it
+(`since`). `governance` treats it as unknown until that version is in force, and by then any release without that
+version has halted.
 """
 
 from __future__ import annotations
@@ -49,7 +47,7 @@ class IntegerParameter:
     lowest: int
     highest: int
     meaning: str
-    # The contract and the version that has a use for it; governed only where that is in force.
+    # The contract and version that use it. It can be changed only once that version is in force.
     since: tuple[str, int] | None = None
 
 
@@ -62,7 +60,7 @@ class TextParameter:
 
 
 def post_codes(text: str) -> tuple[str, ...]:
-    """The posts of a list as a parameter spells it: codes of places, separated by one blank."""
+    """Split the `posts` parameter into its space-separated place codes."""
     return tuple(text.split(" "))
 
 
@@ -88,70 +86,75 @@ def _check_bound_roles(text: str) -> None:
 
 PARAMETERS: dict[str, IntegerParameter | TextParameter] = {
     "iat_skew_soft_s": IntegerParameter(
-        300, 1, DAY_S, "a statement dated further from the block time than this is counted as flagged"
+        300, 1, DAY_S, "a statement dated further than this from the block time is flagged"
     ),
     "iat_skew_hard_s": IntegerParameter(
-        3 * DAY_S, 60, 30 * DAY_S, "a statement dated further from the block time than this is refused"
+        3 * DAY_S, 60, 30 * DAY_S, "a statement dated further than this from the block time is rejected"
     ),
-    "mass_tolerance_permille": IntegerParameter(5, 0, 1000, "by how much two weighings may differ, of the greater"),
+    "mass_tolerance_permille": IntegerParameter(
+        5, 0, 1000, "allowed difference between two weighings, relative to the greater"
+    ),
     "mass_tolerance_g": IntegerParameter(50_000, 0, 10_000_000, "two weighings may always differ by this much"),
-    "offer_lapse_s": IntegerParameter(1_800, 10, 7 * DAY_S, "an offer not answered in this time lapses"),
-    "leg_limit_s": IntegerParameter(3 * DAY_S, 60, 30 * DAY_S, "the longest time limit that a plan may give a leg"),
-    "corridor_m": IntegerParameter(2_000, 10, 100_000, "the widest corridor that a plan may give a route"),
+    "offer_lapse_s": IntegerParameter(1_800, 10, 7 * DAY_S, "an offer that is not answered within this time expires"),
+    "leg_limit_s": IntegerParameter(3 * DAY_S, 60, 30 * DAY_S, "the longest time limit that a plan may set for a leg"),
+    "corridor_m": IntegerParameter(2_000, 10, 100_000, "the widest corridor that a plan may set for a route"),
     "posts": TextParameter("CNBKT KZ/BAKHTY", _check_posts, "posts that a movement may leave and enter by"),
     "proposal_lapse_s": IntegerParameter(
-        14 * DAY_S, 3_600, 366 * DAY_S, "a proposal that not every authority has approved in this time lapses"
+        14 * DAY_S, 3_600, 366 * DAY_S, "a proposal expires unless every authority approves it within this time"
     ),
     "effect_lead_blocks": IntegerParameter(
-        10, 1, 100_000, "what all have approved takes effect at the earliest so many blocks later"
+        10, 1, 100_000, "minimum number of blocks between the last approval and the change taking effect"
     ),
     "pass_minutes": IntegerParameter(
-        30, 1, 1_440, "so long a crossing pass counts, from when it was signed", ("governance", 2)
+        30, 1, 1_440, "how long a crossing pass is valid after it was signed", ("governance", 2)
     ),
     "late_report_s": IntegerParameter(
         3 * DAY_S,
         0,
         30 * DAY_S,
-        "a truck's report of a journey that is over for longer than this is refused",
+        "a truck's report is rejected if the journey ended longer ago than this",
         ("escort", 2),
     ),
     "zones": TextParameter(
         "CN+0800 KZ+0500",
         check_zones,
-        "by how much the official time of each country is ahead of UTC: when a day begins there",
+        "UTC offset of each country's official time, which decides when a day begins there",
         ("declaration", 2),
     ),
     "plan_lapse_s": IntegerParameter(
-        7 * DAY_S, 60, 366 * DAY_S, "a plan that has not started for longer than this keeps no container", ("escort", 3)
+        7 * DAY_S,
+        60,
+        366 * DAY_S,
+        "a plan that has not started within this time no longer reserves its containers",
+        ("escort", 3),
     ),
     "dispute_s": IntegerParameter(
         5 * DAY_S,
         60,
         90 * DAY_S,
-        "a dispute on which the sides do not agree in this time leaves the goods where they are",
+        "if the sides do not settle a dispute within this time, the goods stay where they are",
         ("escort", 3),
     ),
     "silence_s": IntegerParameter(
         14 * DAY_S,
         DAY_S,
         366 * DAY_S,
-        "an officer of either side may end a movement about which nobody has decided anything for longer than this",
+        "an officer of either side may end a movement that has had no decision for longer than this",
         ("escort", 3),
     ),
     "container_tare_g": IntegerParameter(
         4_200_000,
         0,
         30_000_000,
-        "so much of a weighing may be each container itself, where nobody says its type, nor what the vehicle weighs "
-        "without goods",
+        "tare allowed for each container when neither its type nor the vehicle's empty mass is given",
         ("escort", 3),
     ),
     "explained_mass_permille": IntegerParameter(
         30,
         0,
         200,
-        "by how much more than loaded goods may weigh at the border, if it is explained; and by how much less when "
-        "they come back, before what is missing counts as an exit",
+        "how much heavier than at loading goods may be at the border, with an explanation; and how much "
+        "lighter on return before the missing part counts as an exit",
         ("escort", 3),
     ),
     "bound_roles": TextParameter(
@@ -161,7 +164,7 @@ PARAMETERS: dict[str, IntegerParameter | TextParameter] = {
         ("governance", 4),
     ),
 }
-# With a record in every network: so it was when there were no others, and what began then must come out the same.
+# The original parameters. Every genesis state has a record for each, so that existing ledgers replay unchanged.
 FIRST = (
     "iat_skew_soft_s",
     "iat_skew_hard_s",
@@ -194,7 +197,7 @@ def decode_parameter(raw: bytes) -> int | str:
 
 
 def check_parameter(name: str, value: object) -> None:
-    """Raise Misuse unless there is such a parameter and it may have this value."""
+    """Raise Misuse unless the parameter exists and the value is within its limits."""
     rule = PARAMETERS.get(name)
     if rule is None:
         raise Misuse(f"unknown parameter: expected one of {', '.join(PARAMETERS)}, got {name}")
@@ -208,7 +211,7 @@ def check_parameter(name: str, value: object) -> None:
 
 
 def contradiction(get: Callable[[str], int | str]) -> str | None:
-    """What is wrong with values that are each within their limits; None if they go together."""
+    """Return a message if individually valid parameter values contradict each other, otherwise None."""
     soft, hard = get("iat_skew_soft_s"), get("iat_skew_hard_s")
     if int(soft) > int(hard):
         return f"iat_skew_soft_s: expected at most iat_skew_hard_s, {hard}, got {soft}"
@@ -216,21 +219,21 @@ def contradiction(get: Callable[[str], int | str]) -> str | None:
 
 
 def genesis_parameters(named: Mapping[str, int | str]) -> dict[str, int | str]:
-    """The parameters that have a record from the beginning, with the values that they begin with."""
+    """Return the parameters that have a record in the genesis state, with their initial values."""
     for name, value in sorted(named.items()):
         check_parameter(name, value)
     return {name: named.get(name, rule.default) for name, rule in PARAMETERS.items() if name in FIRST or name in named}
 
 
 def parameter_value(get: Callable[[str], bytes | None], name: str) -> int | str:
-    """The value in force: that of the record, or the default where there is none."""
+    """Return a parameter's current value: the stored one, or else the default."""
     raw = get(parameter_key(name))
     return PARAMETERS[name].default if raw is None else decode_parameter(raw)
 
 
 @dataclass(frozen=True, slots=True)
 class Parameters:
-    """The parameters as a block finds them."""
+    """The values of all governed parameters at the start of a block."""
 
     iat_skew_soft_s: int
     iat_skew_hard_s: int
@@ -253,14 +256,14 @@ class Parameters:
     bound_roles: str = NO_ROLES
 
     def mass_within_tolerance(self, one_g: int, other_g: int) -> bool:
-        """Integers throughout: permille of the greater of the two, or the fixed tolerance if that is more."""
+        """Return whether two masses differ by at most the relative or the fixed tolerance, using only integers."""
         difference_g = abs(one_g - other_g)
         by_share = difference_g * 1000 <= max(one_g, other_g) * self.mass_tolerance_permille
         return by_share or difference_g <= self.mass_tolerance_g
 
 
 def read_parameters(get: Callable[[str], bytes | None]) -> Parameters:
-    """All parameters as the state has them. UnreadableRecord where one is missing that every state has."""
+    """Read all parameters from the state. Raises UnreadableRecord if a mandatory parameter record is missing."""
     records = tuple(map(get, _KEYS))
     if None in records[: len(FIRST)]:
         raise UnreadableRecord(f"state has no parameter record: expected {_KEYS[records.index(None)]}")

@@ -1,14 +1,14 @@
-"""Contracts with simple records: most contracts need only a table and a few guards.
+"""Helpers for simple contracts, which need only one transition table and a few guards.
 
-Use it for a contract with one state machine and moderate traffic, not thousands of statements a second. The record is a
-frozen dataclass. Its fields, in the order of the class, are one deterministic CBOR array after the record's tag. Values
-are integers, texts, booleans, bytes, None, and tuples of these; maps and floats are not allowed in hashed data.
+Use them for a contract with one state machine and moderate traffic, not thousands of statements a second. The record is
+a frozen dataclass, encoded as a deterministic CBOR array: the record's tag, then its fields in class order. Values are
+integers, strings, booleans, bytes, None, and tuples of these; maps and floats are not allowed in hashed data.
 
-Do not add or reorder fields of a released record: their order and number are the format. A new field needs a new tag,
-and so a new version of the contract.
+Never add or reorder fields of a released record: their order and number are the format. A new field needs a new tag,
+and therefore a new contract version.
 
-`step` and `end` are rows with the usual effect: they write to the record what the payload says about its fields. An end
-also lifts the record's deadline. `plain_contract` puts the declaration together.
+`step` and `end` create rows with the default effect, which copies payload fields into record fields of the same name.
+`end` also cancels the record's deadline. `plain_contract` assembles the contract.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ from comity.contracts.kernel.working_set import Working, encode_record, record_f
 
 @dataclass(frozen=True, kw_only=True)
 class PlainRecord:
-    """What every plain record has: its state, since when, by whom, by which statement and why, and when it is due."""
+    """Base class of simple records: the state, when, by whom and why it was entered, and the deadline."""
 
     TAG: ClassVar[str]
     CONTRACT: ClassVar[str]
@@ -53,10 +53,10 @@ class PlainRecord:
     state: str
     since_ms: int
     by: str
-    statement: bytes | None  # None if a deadline brought it there
+    statement: bytes | None  # None if a deadline caused the last transition
     reason: str = ""
-    due_s: int | None = None  # the second at which it lapses, while it can
-    flagged: int = 0  # statements that came later than the soft limit; the kernel counts
+    due_s: int | None = None  # the deadline in Unix seconds, if there is one
+    flagged: int = 0  # number of statements outside the soft time limit, counted by the kernel
 
     @classmethod
     def key(cls, subject: str) -> str:
@@ -72,7 +72,7 @@ class PlainRecord:
         return encode_record(self.TAG, tuple(getattr(self, each.name) for each in fields(self)))
 
     def view(self) -> dict[str, Any]:
-        """The fields by their names, as JSON can hold them: bytes in hex."""
+        """Return the fields by name as JSON values, with bytes in hex."""
         return {each.name: _plain(getattr(self, each.name)) for each in fields(self)}
 
 
@@ -94,7 +94,7 @@ def load_plain(record: type[P], working: Working, subject: str) -> P | None:
 
 
 def customs_of(field: str, meaning: str) -> tuple[Who, ...]:
-    """Officers and systems of the authority that a field of the record names; who makes a record is on its side."""
+    """Return the senders for officers and systems of the authority named in `field`. Any side may create a record."""
 
     def side(ctx: Context) -> bool:
         return ctx.record is None or getattr(ctx.record, field) == ctx.issuer.authority
@@ -103,13 +103,13 @@ def customs_of(field: str, meaning: str) -> tuple[Who, ...]:
     return (Who(OFFICER, side), Who(SYSTEM, side))
 
 
-# What no payload says of a record, whatever its schema calls its fields: who, when, in which state, due or late.
-_NOT_SAID = frozenset(each.name for each in fields(PlainRecord)) - {"reason"}
+# Fields that the kernel manages. A payload field of the same name never overwrites them.
+_KERNEL_FIELDS = frozenset(each.name for each in fields(PlainRecord)) - {"reason"}
 
 
-def _said(record: type[PlainRecord], ctx: Context) -> dict[str, Any]:
-    """What the payload says of fields that the record has under the same name, texts, integers and bytes only."""
-    names = {each.name for each in fields(record)} - _NOT_SAID
+def _fields_from_payload(record: type[PlainRecord], ctx: Context) -> dict[str, Any]:
+    """Return the scalar payload fields that have the same name as a field of the record."""
+    names = {each.name for each in fields(record)} - _KERNEL_FIELDS
     return {
         name: value
         for name, value in ctx.payload.items()
@@ -118,40 +118,40 @@ def _said(record: type[PlainRecord], ctx: Context) -> dict[str, Any]:
 
 
 def begun(record: type[P], ctx: Context, state: str, **values: Any) -> P:
-    """A new record in its first state; `due_s` among its values sets its deadline."""
+    """Create a record in its initial state. If `values` has `due_s`, schedule that deadline."""
     common = {"subject": ctx.statement.sub, "state": state, "since_ms": ctx.time_ms, "by": ctx.issuer.id}
-    made = record(**{**common, "statement": ctx.statement.id, **_said(record, ctx), **values})
-    if made.due_s is None:
-        return made
-    return replace(made, due_s=set_deadline(ctx.working, made.due_s, record.key(made.subject)))
+    created = record(**{**common, "statement": ctx.statement.id, **_fields_from_payload(record, ctx), **values})
+    if created.due_s is None:
+        return created
+    return replace(created, due_s=set_deadline(ctx.working, created.due_s, record.key(created.subject)))
 
 
-# Whether the effect of a row lifts the record's deadline, of those that `step` and `end` made.
-_OVER: dict[Effect, bool] = {}
+# For each effect created by `step` or `end`: whether it cancels the record's deadline.
+_CANCELS_DEADLINE: dict[Effect, bool] = {}
 
 
-def _goes_to(state: str, *, over: bool) -> Effect:
+def _transition_effect(state: str, *, over: bool) -> Effect:
     def effect(ctx: Context) -> PlainRecord:
         record: PlainRecord = ctx.record
-        changes = _said(type(record), ctx)
+        changes = _fields_from_payload(type(record), ctx)
         if over and record.due_s is not None:
             lift_deadline(ctx.working, record.due_s, record.key(record.subject))
             changes["due_s"] = None
         since = {"since_ms": ctx.time_ms, "by": ctx.issuer.id, "statement": ctx.statement.id}
         return replace(record, **{"reason": "", **changes, **since, "state": state})
 
-    _OVER[effect] = over
+    _CANCELS_DEADLINE[effect] = over
     return effect
 
 
 def step(who: tuple[Who, ...], state: str, *guards: Guard) -> Transition:
-    """A row that leads on."""
-    return Transition(who, _goes_to(state, over=False), (state,), guards)
+    """Return a transition to a non-final state."""
+    return Transition(who, _transition_effect(state, over=False), (state,), guards)
 
 
 def end(who: tuple[Who, ...], state: str, *guards: Guard) -> Transition:
-    """A row that leads to an end: what would have fallen due no longer does."""
-    return Transition(who, _goes_to(state, over=True), (state,), guards)
+    """Return a transition to a final state, which cancels the record's deadline."""
+    return Transition(who, _transition_effect(state, over=True), (state,), guards)
 
 
 def _lapse(lapse: Lapse) -> PlainRecord:
@@ -173,24 +173,24 @@ def plain_contract(
     outcomes: range,
     lapse: tuple[str, str] | None = None,
 ) -> Contract:
-    """The declaration of a contract whose records are of a plain class, moved by one machine.
+    """Build a contract with one state machine over a `PlainRecord` class.
 
-    `outcomes` is its block of numbers, of which the first three mean unknown, there already, and not allowed in this
-    state, as in every contract. `lapse`: the state that what is due goes to, and why; a record can be due in every
-    state but an end. The ends are the states that no row leaves.
+    `outcomes` is its range of outcome codes. As in every contract, the first three mean unknown, already exists, and
+    not allowed in this state. `lapse` gives the state that an expired record moves to, and the reason; a record can
+    expire in any non-final state. Final states are those that no row leaves.
     """
     ends = tuple(state for state in states if not any(origin == state for origin, _ in transitions))
     for (origin, event), row in transitions.items():
-        over = _OVER.get(row.effect)
-        if over is not None and over != set(row.to).issubset(ends):  # else something falls due that nothing awaits
+        over = _CANCELS_DEADLINE.get(row.effect)
+        if over is not None and over != set(row.to).issubset(ends):  # or a deadline would be lost or left behind
             expected, got = ("step", "end") if over else ("end", "step")
             raise NotWellFormed(f"row ({origin}, {event}) to {', '.join(row.to)}: expected {expected}, got {got}")
     unknown, exists, not_allowed = (Outcome(number) for number in outcomes[:3])
     deadlines = None
     if lapse is not None:
         rule = DeadlineRule(*lapse, _lapse)
-        standing = {state: rule for state in states if state not in ends}
-        deadlines = Deadlines(record.CONTRACT, lambda found: found.due_s, standing)
+        rules = {state: rule for state in states if state not in ends}
+        deadlines = Deadlines(record.CONTRACT, lambda found: found.due_s, rules)
     return Contract(
         name=record.CONTRACT,
         version=version,

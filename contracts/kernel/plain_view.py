@@ -1,7 +1,7 @@
-"""The form that all records have when a gateway shows them: plain data for JSON.
+"""Helpers for views: records converted to plain JSON data, as a gateway returns them.
 
-It has texts, integers, booleans, null, lists and maps with text keys. Bytes are lower-case hex, times Unix
-milliseconds. `pending` says in plain words what a record waits for, and from whom.
+A view contains strings, integers, booleans, null, lists and maps with string keys. Bytes are lower-case hex, and times
+are Unix milliseconds. `pending` lists the events that a record is waiting for, and from whom.
 """
 
 from __future__ import annotations

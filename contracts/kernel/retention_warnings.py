@@ -1,8 +1,8 @@
-"""The warnings beside fields whose contents can never be erased.
+"""Warnings shown next to fields whose contents can never be erased.
 
-A statement stays for ever in the archives of both authorities and of every auditor. This module lists the fields in
-which somebody could name a person, and says what to write instead. Schemas, forms and reference pages show it;
-docs/privacy.md, #what-can-never-be-erased, says who reads these fields.
+A statement stays permanently in the archives of both authorities and of every auditor. This module lists the fields
+that could identify a person, and advises what to write instead. Schemas, forms and reference pages show the warnings;
+docs/privacy.md#what-can-never-be-erased explains who can read these fields.
 """
 
 from __future__ import annotations

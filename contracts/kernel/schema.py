@@ -1,15 +1,13 @@
-"""Describes what the payload of a statement may contain, and checks it before anything else.
+"""Payload schemas: describe what a statement's payload may contain, and validate it before any contract runs.
 
-A schema is a map of named fields, and each field has a type with limits.
+A schema is a map of named fields, and each field has a type with limits. Unknown fields are rejected, because nothing
+would check them. Validation never changes a payload.
 
-Promises: a field that the schema does not name is refused, because nobody would check it. A check never changes a
-payload.
+Nearly every payload is valid, so each type has a fast test (`fits`). Only if that fails does the slower check run,
+which reports the field and the reason, and is authoritative.
 
-Nearly every payload is right. So a type first tests quickly whether a value fits. Only if not, the slower check runs,
-which knows the place and the reason; its answer counts.
-
-Each type also has its description in JSON Schema (`contracts.reference.json_schema` makes the documents). The check
-decides. The JSON Schema may allow more, never less; a test compares the two.
+Each type also has a JSON Schema description (`contracts.reference.json_schema` builds the documents). The JSON Schema
+may allow more than the check, never less; a test compares the two.
 """
 
 from __future__ import annotations
@@ -26,21 +24,21 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.retention_warnings import LASTING
 
 Check = Callable[[str, object], None]
-# May be False for a value that the check lets through, never True for one that it refuses.
+# A fast test. It may be False for a valid value, but is never True for an invalid one.
 Fits = Callable[[object], bool]
 SHA256_BYTES = 32
 MAX_TEXT_CHARS = 500
-# Texts that parsed as an identifier, of each sort: a movement names the same ones again and again.
+# Parsed identifiers cached per type: the statements of a movement repeat the same ones.
 MAX_REMEMBERED_IDENTIFIERS = 4096
 
 _find_control = re.compile(r"[\x00-\x09\x0b-\x1f]").search
 
 
 class PayloadError(ValueError):
-    """A payload that its schema refuses: the outcome it will meet, and the field.
+    """A payload does not match its schema. Carries the outcome and the path of the field.
 
-    `identifier`: the text that is none, with what read it, for who tells a signer what may have been meant. Validators
-    do not look for that: anybody may send them a thousand such statements.
+    `identifier` is the parser and the text of an invalid identifier, so that a client can suggest a correction.
+    Validators do not compute suggestions, because anyone can send them thousands of invalid statements.
     """
 
     def __init__(
@@ -58,16 +56,16 @@ def _unknown_fit(value: object) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class Type:
-    """How one value is checked, how the reference describes it, and what JSON Schema can say of it.
+    """The type of a payload field: its check, its description in the reference, and its JSON Schema.
 
-    `parse` of an identifier, `element` of a list, `schema` of a map: for who walks payloads
-    (`contracts.queries.mentions`).
+    `parse` (identifiers), `element` (lists) and `schema` (maps) let code such as `contracts.queries.mentions` walk a
+    payload.
     """
 
     check: Check
     description: str
     json_schema: Mapping[str, Any] = field(default_factory=dict, compare=False)
-    maps: tuple[tuple[str, Schema], ...] = ()  # the maps that a value holds, by name
+    maps: tuple[tuple[str, Schema], ...] = ()  # the nested maps, by name
     parse: Callable[[str], object] | None = field(default=None, compare=False)
     element: Type | None = field(default=None, compare=False)
     schema: Schema | None = field(default=None, compare=False)
@@ -84,11 +82,13 @@ class Field:
 
 @dataclass(frozen=True, slots=True)
 class Schema:
-    """Fields in the order in which they are checked; of the names in `exactly_one`, one and no other must be there."""
+    """The fields of a payload or map, in validation order. Exactly one of the names in `exactly_one` must be
+    present.
+    """
 
     fields: tuple[Field, ...]
     exactly_one: tuple[str, ...] = ()
-    meaning: str = field(default="", compare=False, kw_only=True)  # of an event: what a statement with it says
+    meaning: str = field(default="", compare=False, kw_only=True)  # the description of an event
     _checks: tuple[tuple[str, Check, bool], ...] = field(init=False, repr=False, compare=False)
     _fits: tuple[tuple[str, Fits, bool], ...] = field(init=False, repr=False, compare=False)
 
@@ -110,12 +110,12 @@ class Schema:
         return not self.exactly_one or sum(name in payload for name in self.exactly_one) == 1
 
     def check(self, path: str, payload: Mapping[str, object]) -> None:
-        """Raise PayloadError for the first field, in their order, that is not as it must be."""
+        """Raise PayloadError for the first invalid field, in schema order."""
         if not self.fits(payload):
             self.check_each(path, payload)
 
     def check_each(self, path: str, payload: Mapping[str, object]) -> None:
-        """The same, field by field: what decides, and can say why."""
+        """Validate field by field without the fast test, raising PayloadError for the first invalid field."""
         found = 0
         for name, check, required in self._checks:
             if name in payload:
@@ -139,19 +139,19 @@ class Schema:
                 )
 
     def maps(self) -> tuple[tuple[str, Schema], ...]:
-        """The maps in a payload of this schema, by name, each where it is first met."""
+        """Return the nested maps of this schema with their names, in order of appearance."""
         return tuple(found for entry in self.fields for found in entry.type.maps)
 
     def json_schema(self) -> dict[str, Any]:
-        """What JSON Schema can say of a payload or map of this schema."""
+        """Return the JSON Schema of a payload or map with these fields."""
         properties = {}
         for entry in self.fields:
-            said = dict(entry.type.json_schema)
+            described = dict(entry.type.json_schema)
             if entry.meaning:
-                said["description"] = entry.meaning
+                described["description"] = entry.meaning
             if entry.name in LASTING:
-                said["$comment"] = LASTING[entry.name]
-            properties[entry.name] = said
+                described["$comment"] = LASTING[entry.name]
+            properties[entry.name] = described
         schema: dict[str, Any] = {
             "type": "object",
             "properties": properties,
@@ -167,7 +167,7 @@ def _joined(path: str, name: str) -> str:
     return f"{path}.{name}" if path else name
 
 
-# As whoever writes a payload calls them.
+# Type names as payload authors know them.
 _TYPES: dict[type, str] = {
     int: "an integer",
     bool: "true or false",
@@ -189,7 +189,7 @@ def _out_of_limits(path: str, expected: str, got: object) -> PayloadError:
 
 
 def text(longest: int = MAX_TEXT_CHARS) -> Type:
-    """1 to `longest` characters, none of them a control character but line feed."""
+    """Return a text type of 1 to `longest` characters, with no control characters except line feed."""
 
     def check(path: str, value: object) -> None:
         if type(value) is not str:
@@ -199,7 +199,7 @@ def text(longest: int = MAX_TEXT_CHARS) -> Type:
         if any(char < " " and char != "\n" for char in value):
             raise _out_of_limits(path, "no control characters", "one")
 
-    # Every character but the controls; line feed is let through.
+    # Any character except control characters; line feed is allowed.
     pattern = r"^[^\u0000-\u0009\u000b-\u001f]*$"
     return Type(
         check,
@@ -286,13 +286,13 @@ def identifier(parse: Callable[[str], object], what: str) -> Type:
         except IdentifierError as error:
             raise PayloadError(Outcome.PAYLOAD_IDENTIFIER_INVALID, path, str(error), (parse, value)) from error
 
-    remembered = lru_cache(MAX_REMEMBERED_IDENTIFIERS)(parse)
+    cached_parse = lru_cache(MAX_REMEMBERED_IDENTIFIERS)(parse)
 
     def fits(value: object) -> bool:
         if type(value) is not str:
             return False
         try:
-            remembered(value)
+            cached_parse(value)
         except IdentifierError:
             return False
         return True

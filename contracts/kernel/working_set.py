@@ -1,10 +1,10 @@
-"""Holds the records that a block has changed, until the whole block is written.
+"""The working set: buffers the records that a block changes until the complete block is written.
 
-Promises: records are frozen; a change replaces the whole record. Nothing reaches the state before the caller takes
-`changes`, and a rejected statement leaves no trace.
+Guarantees: records are immutable, and a change replaces the entire record. Nothing reaches the state before the caller
+takes `changes`, and a rejected statement leaves no trace.
 
-Decoded records are remembered from block to block under their exact bytes. So this memory can be empty, full or shared
-without any influence on a result.
+Decoded records are cached across blocks, keyed by their exact bytes, so the contents of the cache never affect a
+result.
 """
 
 from __future__ import annotations
@@ -17,26 +17,26 @@ from comity.ledger.cbor import MAX_CBOR_ITEMS, Encodable, decode, encode
 from comity.ledger.errors import Malformed
 from comity.ledger.state.statemap import MAX_STATE_KEY_BYTES, MAX_STATE_VALUE_BYTES
 
-# Some two kilobytes each: enough for every record that a thousand crossings at a time touch.
+# About 2 KB each: enough for every record that a thousand concurrent crossings touch.
 MAX_REMEMBERED_RECORDS = 12_288
-# Of their encodings: a record can have thirty times its usual size, and whoever lodges one chooses which.
+# Total encoded size. A sender can make a record thirty times its usual size.
 MAX_REMEMBERED_BYTES = 32 * 1024 * 1024
-# Index rows: each block reads the same ones again. One that is longer changes with nearly every block.
+# Every block reads the same short index rows. Longer rows change with nearly every block, so they are not cached.
 MAX_REMEMBERED_ROWS = 8_192
 MAX_REMEMBERED_ROW_BYTES = 128
 
-# What no value is too large for: a value of so many bytes has no more items than can be read again. Most end here.
+# A value up to this size is within both the size and the item limit, so it needs no further check.
 ANY_VALUE_BYTES = min(MAX_CBOR_ITEMS, MAX_STATE_VALUE_BYTES)
 ANY_KEY_CHARS = MAX_STATE_KEY_BYTES // 4
-# What a statement leaves free in a record, for what a deadline writes there: nobody can refuse a deadline.
+# Space that statements must leave free in a record, because a deadline's write cannot be rejected.
 ROOM_FOR_DEADLINES_BYTES = 64 * 1024
 
-# An index entry: a flat row of integers and texts.
+# An index entry: a flat tuple of integers and strings.
 Row = tuple[int | str, ...]
 
 
 class StateView(Protocol):
-    """What execution needs of the state before the block. Keys cannot be listed: what is looked for has a key."""
+    """Read access to the state before a block. Keys cannot be listed, only looked up."""
 
     def get(self, key: str) -> bytes | None: ...
 
@@ -49,7 +49,7 @@ R = TypeVar("R", bound=Record)
 
 
 class RecordMemory:
-    """Decoded records by their bytes: two generations, so that what is used stays and the rest goes in one step."""
+    """A cache of decoded records keyed by their bytes. It has two generations, and evicts the older one all at once."""
 
     def __init__(
         self,
@@ -81,31 +81,31 @@ class RecordMemory:
         self._young_bytes += len(raw)
 
     def forget(self, raw: bytes) -> None:
-        """These bytes have been replaced: nothing will be decoded from them again, unless a block is taken back."""
+        """Evict a replaced record. Its bytes will not be decoded again unless a block is reverted."""
         if self._young.pop(raw, None) is not None:
             self._young_bytes -= len(raw)
         self._old.pop(raw, None)
 
 
 def remembered(raw: bytes) -> Record | None:
-    """The record of these bytes, if execution has lately decoded or written it; who reads beside it saves the work."""
-    return _MEMORY.get(raw)
+    """Return the cached record for these bytes, if execution has recently decoded or written it."""
+    return _CACHE.get(raw)
 
 
 class UnreadableRecord(Exception):
-    """A record of the state that this program cannot read. Never an outcome: the state is not what it must be."""
+    """A state record cannot be decoded. This is never an outcome: it means that the state is invalid."""
 
 
-_MEMORY = RecordMemory()
+_CACHE = RecordMemory()
 _UNREAD = object()
 
 
 class Working:
-    """Reads of the state before the block, and the puts of this block over them."""
+    """The state as a block sees it: the previous state, overlaid with the block's pending writes."""
 
     __slots__ = ("_before", "_memory", "_puts", "_read", "_view")
 
-    def __init__(self, view: StateView, memory: RecordMemory = _MEMORY) -> None:
+    def __init__(self, view: StateView, memory: RecordMemory = _CACHE) -> None:
         self._view = view
         self._memory = memory
         self._before: dict[str, bytes | None] = {}
@@ -118,14 +118,14 @@ class Working:
         return raw
 
     def record(self, key: str, kind: type[R], decode_record: Callable[[bytes], R]) -> R | None:
-        """The record at `key` as it stands now, or None."""
+        """Return the current record at `key`, or None."""
         found = self._read.get(key, _UNREAD)
         if found is _UNREAD:
             raw = self._raw(key)
             found = None
             if raw is not None:
                 found = self._memory.get(raw)
-                # Two versions of a contract may make other things of the same bytes.
+                # Two versions of a contract may decode the same bytes into different types.
                 if type(found) is not kind:
                     found = decode_record(raw)
                     self._memory.put(raw, found)
@@ -135,7 +135,7 @@ class Working:
         return found
 
     def row(self, key: str) -> Row | None:
-        """The index entry at `key` as it stands now, or None."""
+        """Return the current index row at `key`, or None."""
         found = self._read.get(key, _UNREAD)
         if found is _UNREAD:
             raw = self._raw(key)
@@ -146,12 +146,12 @@ class Working:
         return found
 
     def put(self, key: str, value: Record | Row | None) -> None:
-        """Put a record or row at `key`, or remove what is there."""
+        """Write a record or row at `key`. None deletes it."""
         self._read[key] = value
         self._puts[key] = value
 
     def changes(self) -> dict[str, bytes | None]:
-        """What this block writes: keys in order, those that end as they began left out."""
+        """Return the block's encoded writes in key order, omitting values that did not change."""
         changes: dict[str, bytes | None] = {}
         for key in sorted(self._puts):
             value = self._puts[key]
@@ -171,15 +171,15 @@ class Working:
         return changes
 
     def fits(self, changes: Mapping[str, bytes | None]) -> bool:
-        """Whether the state takes these changes of the block, and each of them can be read again."""
+        """Return whether these changes are within the state's size limits and can be decoded again."""
         return all(
             (len(key) <= ANY_KEY_CHARS and (raw is None or len(raw) <= ANY_VALUE_BYTES))
-            or _has_place(key, raw, isinstance(self._puts[key], tuple))
+            or _is_within_limits(key, raw, isinstance(self._puts[key], tuple))
             for key, raw in changes.items()
         )
 
 
-def _has_place(key: str, raw: bytes | None, is_row: bool) -> bool:
+def _is_within_limits(key: str, raw: bytes | None, is_row: bool) -> bool:
     if len(key.encode()) > MAX_STATE_KEY_BYTES:
         return False
     if raw is None:
@@ -194,9 +194,9 @@ def _has_place(key: str, raw: bytes | None, is_row: bool) -> bool:
 
 
 class Revocable(Working):
-    """Can take back what was put since `begin`.
+    """A working set that can revert the writes made since `begin`.
 
-    It is slower, so only a block that would write more than the state takes is executed with it.
+    It is slower, so it is used only to re-execute a block whose writes exceed the state's limits.
     """
 
     __slots__ = ("_replaced",)
@@ -214,12 +214,12 @@ class Revocable(Working):
         super().put(key, value)
 
     def latest_fits(self) -> bool:
-        """Whether the state would take everything that was put since `begin`."""
+        """Return whether everything written since `begin` is within the state's limits."""
         put = {key: self._puts[key] for key in self._replaced}
         return self.fits({key: None if value is None else _encoded(value) for key, value in put.items()})
 
     def take_back(self) -> None:
-        """Let everything be as it was at `begin`."""
+        """Revert all writes made since `begin`."""
         for key, before in self._replaced.items():
             _restore(self._read, key, before[0])
             _restore(self._puts, key, before[1])
@@ -238,7 +238,7 @@ def _encoded(value: Record | Row) -> bytes:
 
 
 def _decode_row(raw: bytes) -> Row | None:
-    """The row of these bytes; None if they are none."""
+    """Decode an index row, or return None if the bytes are not one."""
     fields = decode(raw)
     if not isinstance(fields, list):
         return None
@@ -250,7 +250,7 @@ _short_row = lru_cache(MAX_REMEMBERED_ROWS)(_decode_row)
 
 
 def row_of(key: str, raw: bytes) -> Row:
-    """The index entry that the state has at `key`; UnreadableRecord if these bytes are none."""
+    """Decode the index row stored at `key`. Raises UnreadableRecord if the bytes are not one."""
     row = _short_row(raw) if len(raw) <= MAX_REMEMBERED_ROW_BYTES else _decode_row(raw)
     if row is None:
         raise UnreadableRecord(f"record {key}: expected an array of integers and texts, got {raw[:40].hex()}")
@@ -258,12 +258,12 @@ def row_of(key: str, raw: bytes) -> Row:
 
 
 def encode_record(tag: str, fields: tuple[Encodable, ...]) -> bytes:
-    """A record is an array whose first element says what it is: `movement.v1`."""
+    """Encode a record as an array whose first element is its type tag, such as `movement.v1`."""
     return encode((tag, *fields))
 
 
 def record_fields(tag: str, raw: bytes, count: int) -> list[object]:
-    """The fields of a record of `tag`; UnreadableRecord if it is another or has another number of them."""
+    """Decode a record's fields. Raises UnreadableRecord if its tag or number of fields is wrong."""
     fields = decode(raw)
     if not isinstance(fields, list) or not fields or fields[0] != tag:
         raise UnreadableRecord(f"expected a record {tag}, got {fields[:1] if isinstance(fields, list) else fields!r}")

@@ -1,6 +1,5 @@
 """The contract `registry`: participants and their keys.
 
-Promises: each key belongs to one participant. What it signed can still be proved after it is revoked.
-
-Does not: enrol anybody by itself; a registrar must sign.
+Each key belongs to one participant, and its signatures remain provable after it is revoked. Every enrolment needs a
+registrar's signature.
 """

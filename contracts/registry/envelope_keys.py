@@ -1,11 +1,11 @@
-"""The public keys for envelopes: each authority has one X25519 key at a time, and its earlier keys are kept.
+"""Public keys for envelopes. Each authority has one current X25519 key, and its earlier keys are kept.
 
-An authority's registrar publishes them (`registry.publish_envelope_key`). They cannot sign, and contracts decide
-nothing by them. They are on the ledger so that a declarant has a proof of the right key, and need not believe the
-operator of a gateway.
+An authority's registrar publishes them (`registry.publish_envelope_key`). They cannot sign, and no contract rule
+depends on them. They are on the ledger so that a declarant can get a proof of the right key instead of trusting a
+gateway's operator.
 
-Promises: a published key stays in the record, with the time at which the next one came. An envelope names its key, so
-the authority can still open old envelopes. The record has the last `MAX_KEPT_KEYS` keys; the log has all.
+A replaced key stays in the record with the time of its replacement. An envelope names its key, so the authority can
+still open old envelopes. The record keeps the last `MAX_KEPT_KEYS` keys; the log has them all.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ MAX_KEPT_KEYS = 16
 
 @dataclass(frozen=True, slots=True)
 class EnvelopeKey:
-    """`until_ms` is None for the one that envelopes are sealed to now."""
+    """A published envelope key. `until_ms` is None for the current key."""
 
     public: bytes
     since_ms: int
@@ -38,7 +38,7 @@ class EnvelopeKey:
 
 @dataclass(frozen=True, slots=True)
 class EnvelopeKeys:
-    """The keys of one authority, the current one last."""
+    """The envelope keys of one authority, with the current key last."""
 
     authority: str
     keys: tuple[EnvelopeKey, ...] = ()
@@ -48,7 +48,7 @@ class EnvelopeKeys:
         return self.keys[-1] if self.keys else None
 
     def published(self, public: bytes, time_ms: int, by: str, statement: bytes) -> EnvelopeKeys:
-        """With a new current key."""
+        """Return a copy in which `public` is the current key."""
         kept = [
             EnvelopeKey(
                 key.public, key.since_ms, time_ms if key.until_ms is None else key.until_ms, key.by, key.statement
@@ -63,7 +63,7 @@ class EnvelopeKeys:
 
 
 def envelope_kid(public: bytes) -> bytes:
-    """How an envelope names the key that a copy is sealed to."""
+    """Return the key id by which an envelope refers to this public key."""
     return hashlib.sha256(public).digest()
 
 

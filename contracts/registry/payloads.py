@@ -17,7 +17,7 @@ _VALIDITY = (
     Field(
         "valid_from_ms", integer(0, MAX_TIME_MS), False, "block time from which the key is valid; at once if left out"
     ),
-    Field("valid_until_ms", integer(0, MAX_TIME_MS), False, "block time at which it ends; never if left out"),
+    Field("valid_until_ms", integer(0, MAX_TIME_MS), False, "block time at which the key expires; never if left out"),
 )
 _REASON = Field("reason", text())
 
@@ -27,7 +27,7 @@ SCHEMAS: dict[str, Schema] = {
             _KEY,
             _ROLES,
             *_VALIDITY,
-            Field("description", text(), False, "what or who it is"),
+            Field("description", text(), False, "description of the participant"),
         ),
         meaning="A registrar enrols a participant of its own authority, with a first key.",
     ),
@@ -43,19 +43,17 @@ SCHEMAS: dict[str, Schema] = {
                 "for how long the replaced key stays valid; 0 if left out",
             ),
         ),
-        meaning="A registrar gives a participant another key. It can replace an old one.",
+        meaning="A registrar adds a key to a participant, optionally replacing an old one.",
     ),
-    "change_roles": Schema(
-        (_ROLES, _REASON), meaning="A registrar gives a participant other roles. They replace the old ones."
-    ),
+    "change_roles": Schema((_ROLES, _REASON), meaning="A registrar replaces the roles of a participant."),
     "suspend_all": Schema((_REASON,), meaning="A registrar suspends every key of a participant."),
-    "revoke_all": Schema((_REASON,), meaning="A registrar revokes every key of a participant for ever."),
+    "revoke_all": Schema((_REASON,), meaning="A registrar permanently revokes every key of a participant."),
     "suspend": Schema((_KID, _REASON), meaning="A registrar suspends a key."),
     "resume": Schema((_KID, _REASON), meaning="A registrar makes a suspended key valid again."),
-    "revoke": Schema((_KID, _REASON), meaning="A registrar revokes a key for ever."),
+    "revoke": Schema((_KID, _REASON), meaning="A registrar permanently revokes a key."),
     "publish_envelope_key": Schema(
         (
-            Field("authority", text(64), meaning="name of the authority whose key it is"),
+            Field("authority", text(64), meaning="name of the authority that owns the key"),
             Field("key", octets(X25519_KEY_BYTES, X25519_KEY_BYTES), meaning="the public key, X25519"),
         ),
         meaning="A registrar publishes a new envelope key of its authority.",

@@ -20,7 +20,9 @@ REVOKED = "revoked"
 
 @dataclass(frozen=True, slots=True)
 class Key:
-    """`since_ms`, `by` and `statement` tell of the last change of state; a statement of None is the genesis."""
+    """A participant's key. `since_ms`, `by` and `statement` describe its last state change; `statement` is None at
+    genesis.
+    """
 
     kid: bytes
     alg: int
@@ -51,7 +53,7 @@ class Participant:
     description: str
     keys: tuple[Key, ...]
     flagged: int = 0
-    post: str = ""  # of a terminal that speaks for one post only; at the end, and only where there is one
+    post: str = ""  # the only post that a terminal may report for; encoded last, and only if set
 
     def key(self, kid: bytes) -> Key | None:
         for key in self.keys:
@@ -108,7 +110,7 @@ def decode_participant(raw: bytes) -> Participant:
 
 @dataclass(frozen=True, slots=True)
 class AuthorityRecord:
-    """An authority as the genesis names it."""
+    """An authority as defined in the genesis record."""
 
     name: str
     country: str
@@ -145,5 +147,5 @@ def load_authority(working: Working, name: str) -> AuthorityRecord | None:
 
 
 def lookup(state: StateView, participant_id: str) -> Participant | None:
-    """The participant as the state knows it now: for a gateway that must know who asks."""
+    """Return a participant from the current state, or None. Gateways use this to identify a caller."""
     return load_participant(Working(state), participant_id)

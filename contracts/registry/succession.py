@@ -1,7 +1,7 @@
-"""Finds who acts for a company that no longer exists: the successor that its registrar has named (`registry.succeed`).
+"""Finds who acts for a company that no longer exists: the successor that its registrar named (`registry.succeed`).
 
-When a company is bought or merged, its open declarations must still be handled. The row `successor/<id>` says by whom.
-Records keep the id under which they were made.
+When a company is bought or merged, its open declarations must still be handled. The row `successor/<id>` names the
+successor. Existing records keep the original id.
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ from __future__ import annotations
 from comity.contracts.kernel.working_set import UnreadableRecord, Working
 from comity.ledger.cbor import decode
 
-# A successor may have one of its own; beyond this many nobody acts for the first.
+# A successor may have a successor. Longer chains than this are not followed.
 MAX_SUCCESSIONS = 8
 
 
@@ -18,7 +18,7 @@ def successor_key(participant_id: str) -> str:
 
 
 def successor_in_row(raw: bytes) -> str:
-    """The same of the row as it is stored, for who reads records by their keys."""
+    """Decode the successor's id from a stored `successor/<id>` row."""
     row = decode(raw)
     if not isinstance(row, list) or len(row) != 1 or not isinstance(row[0], str):
         raise UnreadableRecord(f"successor: expected a row with an id, got {raw.hex()[:80]}")
@@ -26,13 +26,13 @@ def successor_in_row(raw: bytes) -> str:
 
 
 def successor_of(working: Working, participant_id: str) -> str:
-    """Who was named successor; empty if nobody is."""
+    """Return the id of the participant's successor, or an empty string."""
     row = working.row(successor_key(participant_id))
     return "" if row is None else str(row[0])
 
 
 def acts_for(working: Working, who: str, participant_id: str) -> bool:
-    """Whether `who` is the participant, or its successor, or the successor of that."""
+    """Return whether `who` is the participant or one of its direct or indirect successors."""
     for _ in range(MAX_SUCCESSIONS + 1):
         if participant_id == who:
             return True

@@ -1,4 +1,4 @@
-"""A participant in the form in which the gateway shows it."""
+"""Converts a participant to the JSON view that the gateway returns."""
 
 from __future__ import annotations
 

@@ -1,18 +1,17 @@
 """The contract `registry`: who may sign, with which key, in which roles.
 
-The registrar of one authority enrols a participant, and the participant belongs to that authority. It has roles and
-keys. A key has a beginning, an end, and a state: active, suspended or revoked. It must be valid at the place in the
-ledger where it is used: when it is revoked, earlier signatures stay valid, and later ones are rejected. A key belongs
-to one participant for ever: the index `key/<kid>` is never removed, so a revoked key cannot come back under another
-name.
+An authority's registrar enrols a participant, which then belongs to that authority and has roles and keys. A key has a
+validity period and a state: active, suspended or revoked. It must be valid at the ledger position where it is used:
+after a revocation, earlier signatures stay valid and later ones are rejected. A key belongs to one participant
+permanently: the index `key/<kid>` is never removed, so a revoked key cannot be enrolled under another name.
 
-A participant id begins with the name of its authority, or with the authority's country in lower case. So no registrar
-can take a name of the other side. Here nobody can suspend or revoke the last key with which an authority's registrar
-can sign, or take that registrar's role away: nobody could undo it.
+A participant id starts with the name of its authority, or with the authority's country in lower case, so a registrar
+cannot take a name of the other side. The last usable key of an authority's registrar cannot be suspended or revoked
+here, and its role cannot be removed, because nobody could undo that.
 
-One statement stops a participant with all its keys: `suspend_all` while something is examined, `revoke_all` if a device
-is lost or a person has left. The keys come back one by one: `resume` names each suspended key, and after a revocation
-`rotate` gives a new one. `change_roles` replaces all roles; earlier signatures stay valid.
+One statement disables all keys of a participant: `suspend_all` during an investigation, `revoke_all` if a device is
+lost or a person has left. Keys are restored one at a time: `resume` for a suspended key, `rotate` for a new key after a
+revocation. `change_roles` replaces all roles; earlier signatures stay valid.
 """
 
 from __future__ import annotations
@@ -59,7 +58,7 @@ ENROLLED = "enrolled"
 
 
 def key_refusal(key: Key | None, time_ms: int) -> Outcome | None:
-    """Why a key does not count at `time_ms`, in the fixed order; None if it does."""
+    """Return the first reason why a key is not valid at `time_ms`, or None if it is valid."""
     if key is None:
         return Outcome.KEY_UNKNOWN
     if time_ms < key.valid_from_ms:
@@ -74,7 +73,7 @@ def key_refusal(key: Key | None, time_ms: int) -> Outcome | None:
 
 
 def own_authority(ctx: Context) -> bool:
-    """The participant is, or will be, one of the registrar's own authority."""
+    """The participant belongs, or will belong, to the registrar's authority."""
     return ctx.record is None or ctx.record.authority == ctx.issuer.authority
 
 
@@ -89,7 +88,7 @@ def namespace_is_own(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.KEY_MALFORMED)
 def key_is_well_formed(ctx: Context) -> Outcome | None:
-    """The key is a canonical COSE_Key of a suite that the ledger has."""
+    """The key is a canonical COSE_Key of a supported algorithm."""
     try:
         PublicKey.from_cose_key(ctx.payload["key"])
     except Malformed:
@@ -99,14 +98,14 @@ def key_is_well_formed(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.KEY_ALREADY_ENROLLED)
 def key_is_new(ctx: Context) -> Outcome | None:
-    """The key was never enrolled before, for anybody."""
+    """The key has never been enrolled for any participant."""
     kid = PublicKey.from_cose_key(ctx.payload["key"]).kid
     return Outcome.KEY_ALREADY_ENROLLED if ctx.working.row(key_index_key(kid)) is not None else None
 
 
 @refuses(Outcome.KEY_VALIDITY_EMPTY)
 def validity_is_not_empty(ctx: Context) -> Outcome | None:
-    """The key ends after it begins, and has not ended already."""
+    """The key expires after it becomes valid, and has not expired yet."""
     until_ms = ctx.payload.get("valid_until_ms")
     if until_ms is None or until_ms > max(ctx.payload.get("valid_from_ms", ctx.time_ms), ctx.time_ms):
         return None
@@ -115,7 +114,7 @@ def validity_is_not_empty(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.KEY_NOT_OF_PARTICIPANT)
 def replaced_key_is_its_own(ctx: Context) -> Outcome | None:
-    """The key that is replaced is one of the participant's."""
+    """The key being replaced belongs to the participant."""
     kid = ctx.payload.get("replaces")
     return Outcome.KEY_NOT_OF_PARTICIPANT if kid is not None and ctx.record.key(kid) is None else None
 
@@ -123,15 +122,15 @@ def replaced_key_is_its_own(ctx: Context) -> Outcome | None:
 @refuses(Outcome.KEY_LIMIT_REACHED)
 def a_key_can_be_added(ctx: Context) -> Outcome | None:
     """The participant has fewer valid keys than the limit."""
-    standing = [key for key in ctx.record.keys if key.state != REVOKED and not key.expired(ctx.time_ms)]
-    return Outcome.KEY_LIMIT_REACHED if len(standing) >= MAX_KEYS else None
+    valid_keys = [key for key in ctx.record.keys if key.state != REVOKED and not key.expired(ctx.time_ms)]
+    return Outcome.KEY_LIMIT_REACHED if len(valid_keys) >= MAX_KEYS else None
 
 
 @refuses(Outcome.LAST_REGISTRAR_KEY)
 def a_registrar_key_is_left(ctx: Context) -> Outcome | None:
-    """The authority's own registrar keeps a key that does not end.
+    """The authority's own registrar keeps a key that never expires.
 
-    Another registrar's would not do: it could be revoked at any time.
+    Another registrar's key is not enough: it could be revoked at any time.
     """
     authority = load_authority(ctx.working, ctx.record.authority)
     if authority is None or authority.registrar != ctx.record.id:
@@ -142,20 +141,20 @@ def a_registrar_key_is_left(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.LAST_REGISTRAR_KEY)
 def the_registrar_keeps_a_key(ctx: Context) -> Outcome | None:
-    """The registrar's last key does not end before the new one is valid."""
+    """The key that replaces one of the authority's own registrar becomes valid in time and never expires."""
     replaced = ctx.payload.get("replaces")
     authority = load_authority(ctx.working, ctx.record.authority)
     if replaced is None or authority is None or authority.registrar != ctx.record.id:
         return None
     overlap_until_ms = ctx.time_ms + ctx.payload.get("overlap_s", 0) * 1000
     starts_in_time = ctx.payload.get("valid_from_ms", ctx.time_ms) <= overlap_until_ms
-    lasts = ctx.payload.get("valid_until_ms") is None
-    return None if starts_in_time and lasts else Outcome.LAST_REGISTRAR_KEY
+    never_expires = ctx.payload.get("valid_until_ms") is None
+    return None if starts_in_time and never_expires else Outcome.LAST_REGISTRAR_KEY
 
 
 @refuses(Outcome.ENVELOPE_KEY_NOT_OF_AUTHORITY)
 def authority_is_its_own(ctx: Context) -> Outcome | None:
-    """The authority named is the registrar's own, and the subject the registrar that the genesis names for it."""
+    """The named authority is the signer's own, and the subject is that authority's registrar in the genesis record."""
     authority = load_authority(ctx.working, ctx.payload["authority"])
     own = authority is not None and authority.name == ctx.issuer.authority and authority.registrar == ctx.record.id
     return None if own else Outcome.ENVELOPE_KEY_NOT_OF_AUTHORITY
@@ -163,7 +162,7 @@ def authority_is_its_own(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.ENVELOPE_KEY_ALREADY_PUBLISHED)
 def envelope_key_is_new(ctx: Context) -> Outcome | None:
-    """The authority has not had this key before."""
+    """The authority has not published this key before."""
     before = load_envelope_keys(ctx.working, ctx.payload["authority"])
     known = before is not None and any(key.public == ctx.payload["key"] for key in before.keys)
     return Outcome.ENVELOPE_KEY_ALREADY_PUBLISHED if known else None
@@ -171,10 +170,10 @@ def envelope_key_is_new(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.LAST_REGISTRAR_KEY)
 def it_is_not_the_authoritys_registrar(ctx: Context) -> Outcome | None:
-    """The participant is not the registrar in the authority's record: without it, nobody could enrol anybody."""
+    """The participant is not the authority's own registrar, without which nobody could be enrolled."""
     authority = load_authority(ctx.working, ctx.record.authority)
-    its_own = authority is not None and authority.registrar == ctx.record.id
-    return Outcome.LAST_REGISTRAR_KEY if its_own else None
+    is_own_registrar = authority is not None and authority.registrar == ctx.record.id
+    return Outcome.LAST_REGISTRAR_KEY if is_own_registrar else None
 
 
 @refuses(Outcome.LAST_REGISTRAR_KEY)
@@ -185,15 +184,15 @@ def the_registrar_keeps_its_role(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.REGISTRAR_KEY_IS_GOVERNED)
 def it_is_not_governed(ctx: Context) -> Outcome | None:
-    """The participant is not the registrar that an authority's own record names, or nothing is governed here.
+    """The participant is not the authority's own registrar, or the network has no governance contract.
 
-    Whoever stole that registrar's key could otherwise put its own in the place of it before anybody noticed.
+    Otherwise a thief of that registrar's key could replace it before anyone noticed.
     """
     if ctx.working.row("governed") is None:
         return None
     authority = load_authority(ctx.working, ctx.record.authority)
-    its_own = authority is not None and authority.registrar == ctx.record.id
-    return Outcome.REGISTRAR_KEY_IS_GOVERNED if its_own else None
+    is_own_registrar = authority is not None and authority.registrar == ctx.record.id
+    return Outcome.REGISTRAR_KEY_IS_GOVERNED if is_own_registrar else None
 
 
 @refuses(Outcome.REGISTRY_TRANSITION_NOT_ALLOWED)
@@ -242,7 +241,9 @@ def enrol(ctx: Context) -> Participant:
 
 
 def rotate(ctx: Context) -> Participant:
-    """Add a key; the one it replaces holds for the overlap. Keys that ended make room, the oldest first."""
+    """Add a key. The replaced key stays valid for the overlap. At the limit, drop the oldest expired or revoked
+    keys.
+    """
     record: Participant = ctx.record
     key = _new_key(ctx)
     ctx.working.put(key_index_key(key.kid), (record.id,))
@@ -253,8 +254,8 @@ def rotate(ctx: Context) -> Participant:
             old = replace(old, valid_until_ms=end_ms)
         keys.append(old)
     while len(keys) >= MAX_KEYS:
-        ended = next(k for k in keys if k.state == REVOKED or k.expired(ctx.time_ms))
-        keys.remove(ended)
+        inactive = next(k for k in keys if k.state == REVOKED or k.expired(ctx.time_ms))
+        keys.remove(inactive)
     return replace(record, keys=(*keys, key))
 
 
@@ -293,7 +294,7 @@ def revoke(ctx: Context) -> Participant:
 
 
 def publish_envelope_key(ctx: Context) -> Participant:
-    """Beside the participant, whose record stays as it is: the keys are the authority's."""
+    """Store the key in the authority's envelope key record. The participant's record is unchanged."""
     name = ctx.payload["authority"]
     before = load_envelope_keys(ctx.working, name) or EnvelopeKeys(name)
     after = before.published(ctx.payload["key"], ctx.time_ms, ctx.issuer.id, ctx.statement.id)
@@ -350,7 +351,7 @@ def _key_state_of(record: Participant, payload: Mapping[str, Any]) -> str | Outc
 
 
 def _registry(version: int, participants: Transitions) -> Contract:
-    """The contract in one version: they differ in the rows of a participant."""
+    """Build one version of the contract. The versions differ only in the participant transitions."""
     return Contract(
         name="registry",
         version=version,
@@ -378,12 +379,12 @@ def _registry(version: int, participants: Transitions) -> Contract:
                 _key_state_of,
                 Outcome.REGISTRY_TRANSITION_NOT_ALLOWED,
                 {
-                    ACTIVE: "valid from its beginning to its end",
+                    ACTIVE: "valid during its validity period",
                     SUSPENDED: "not valid until it is resumed",
-                    REVOKED: "never valid again; what it signed before stays valid",
+                    REVOKED: "permanently invalid; earlier signatures stay valid",
                 },
                 ends=(REVOKED,),
-                begins=(ACTIVE,),  # enrolment and rotation bring it in
+                begins=(ACTIVE,),  # keys are created by enrolment and rotation
                 no_state=(Outcome.KEY_NOT_OF_PARTICIPANT,),
             ),
         ),
@@ -394,7 +395,7 @@ def _registry(version: int, participants: Transitions) -> Contract:
     )
 
 
-# As version 1, but that both authorities decide about the key of the registrar that an authority's record names.
+# Like version 1, except that only governance can rotate the key of an authority's own registrar.
 _ROTATE = PARTICIPANT_TRANSITIONS[(ENROLLED, "rotate")]
 PARTICIPANT_TRANSITIONS_2: Transitions = PARTICIPANT_TRANSITIONS | {
     (ENROLLED, "rotate"): replace(_ROTATE, guards=(it_is_not_governed, *_ROTATE.guards))

@@ -1,18 +1,18 @@
-"""Version 3 of the contract `registry`: companies that change, terminals that belong to a border post, strict keys.
+"""Version 3 of the contract `registry`: company changes, terminals assigned to a border post, and stricter key checks.
 
-`describe` writes a new description of a participant. `succeed` names who acts for a participant from now on: the
-successor amends and withdraws its open declarations, with its own id and key (`contracts.registry.succession`). Without
-a successor, `succeed` ends a succession. Only the registrar of the same authority may sign both. They do not change any
-key: to stop the old company's keys, use `suspend_all` or `revoke_all`.
+`describe` changes a participant's description. `succeed` names a successor, who from then on amends and withdraws the
+participant's open declarations with its own id and key (`contracts.registry.succession`). Without a successor,
+`succeed` ends a succession. Only a registrar of the same authority may sign these. They change no keys: to disable the
+old company's keys, use `suspend_all` or `revoke_all`.
 
-A terminal may be enrolled for a border post. From version 3 of `escort` on, it then decides only about movements over
-that post. `assign_post` gives it another post, or none, for instruments that are moved or lent.
+A terminal may be enrolled for a border post. From version 3 of `escort`, it then decides only on movements through that
+post. `assign_post` changes or removes the post, for equipment that is moved or lent.
 
-A key begins and ends within a time in which keys do. A wrong year, or seconds in the place of milliseconds, would else
-make a key that never ends, or that counts at once.
+A key's validity period must be plausible. Otherwise a wrong year, or seconds instead of milliseconds, would create a
+key that never expires or is valid immediately.
 
-Versions 1 and 2 took keys in a second spelling, with another thumbprint. So a key that was revoked could come back.
-Version 3 takes a key in its one spelling only, and knows those again that came in the other.
+Versions 1 and 2 also accepted a non-canonical key encoding with a different thumbprint, so a revoked key could be
+enrolled again. Version 3 accepts only the canonical encoding, and recognises keys that were enrolled in the other one.
 """
 
 from __future__ import annotations
@@ -41,25 +41,25 @@ from comity.ledger.errors import Malformed
 _DAY_MS = 86_400_000
 MAX_KEY_WAIT_MS = 366 * _DAY_MS
 MAX_KEY_LIFE_MS = 20 * 366 * _DAY_MS
-MIN_TIME_MS = 946_684_800_000  # the year 2000: seconds since 1970 are less for ever
+MIN_TIME_MS = 946_684_800_000  # the year 2000; a time given in seconds by mistake is always smaller
 
 _REASON = Field("reason", text())
 _SUCCESSOR = Field(
     "successor",
     identifier(parse_participant_id, "participant id"),
     False,
-    "id of the declarant who acts for it; left out to take a succession back",
+    "id of the declarant who acts for the participant; leave out to end a succession",
 )
 _POST = Field(
-    "post", identifier(parse_place, "place"), False, "of a terminal: it speaks only for movements over this post"
+    "post", identifier(parse_place, "place"), False, "for a terminal: it may report only on movements through this post"
 )
 _ENROL = REGISTRY_2.schemas["enrol"]
 SCHEMAS_3: dict[str, Schema] = {
     **REGISTRY_2.schemas,
     "enrol": Schema((*_ENROL.fields, _POST), meaning=_ENROL.meaning),
     "describe": Schema(
-        (Field("description", text(), meaning="what or who it is"), _REASON),
-        meaning="A registrar changes the description of a participant, for example when a company has another name.",
+        (Field("description", text(), meaning="description of the participant"), _REASON),
+        meaning="A registrar changes the description of a participant, for example when a company is renamed.",
     ),
     "succeed": Schema(
         (_SUCCESSOR, _REASON),
@@ -77,7 +77,7 @@ SCHEMAS_3: dict[str, Schema] = {
 
 @refuses(Outcome.KEY_MALFORMED)
 def key_has_its_one_spelling(ctx: Context) -> Outcome | None:
-    """The key is the one COSE_Key of a key that the ledger can use."""
+    """The key is the canonical COSE_Key of a supported key."""
     try:
         PublicKey.from_canonical_cose_key(ctx.payload["key"])
     except Malformed:
@@ -87,7 +87,7 @@ def key_has_its_one_spelling(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.KEY_ALREADY_ENROLLED)
 def key_is_new_in_any_spelling(ctx: Context) -> Outcome | None:
-    """The key was never enrolled before, for anybody, however it was spelled."""
+    """The key has never been enrolled for any participant, in any encoding."""
     kids = PublicKey.from_canonical_cose_key(ctx.payload["key"]).kids
     known = any(ctx.working.row(key_index_key(kid)) is not None for kid in kids)
     return Outcome.KEY_ALREADY_ENROLLED if known else None
@@ -95,8 +95,8 @@ def key_is_new_in_any_spelling(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.KEY_VALIDITY_EMPTY, Outcome.KEY_VALIDITY_TOO_FAR)
 def validity_is_that_of_a_key(ctx: Context) -> Outcome | None:
-    """The key ends after it begins, and has not ended already. It begins within a year, and ends within 20 years after
-    that or never.
+    """The key expires after it becomes valid, and has not expired yet. It becomes valid within a year, and expires
+    within 20 years after that or never.
     """
     from_ms, until_ms = ctx.payload.get("valid_from_ms", ctx.time_ms), ctx.payload.get("valid_until_ms")
     begins = MIN_TIME_MS <= from_ms <= ctx.time_ms + MAX_KEY_WAIT_MS
@@ -117,7 +117,7 @@ def _strict_about_keys(row: Transition) -> Transition:
 
 @refuses(Outcome.SUCCESSOR_UNKNOWN)
 def successor_is_a_declarant_here(ctx: Context) -> Outcome | None:
-    """The successor, where one is named, is another declarant of the same authority."""
+    """The successor, if one is named, is another declarant of the same authority."""
     name = ctx.payload.get("successor")
     if name is None:
         return None
@@ -128,7 +128,7 @@ def successor_is_a_declarant_here(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.POST_NOT_OF_TERMINAL)
 def post_is_of_a_terminal_here(ctx: Context) -> Outcome | None:
-    """A post, where one is named, is a terminal's, and lies in the registrar's country."""
+    """If a post is named, the participant is a terminal and the post is in the registrar's country."""
     post = ctx.payload.get("post")
     if post is None:
         return None
@@ -138,7 +138,7 @@ def post_is_of_a_terminal_here(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.POST_NOT_OF_TERMINAL)
 def it_is_a_terminal_of_this_country(ctx: Context) -> Outcome | None:
-    """Only a terminal has a post, and the new one lies in the registrar's country."""
+    """The participant is a terminal, and its new post is in the registrar's country."""
     post = ctx.payload.get("post")
     fits = TERMINAL in ctx.record.roles and (post is None or parse_place(post).country == ctx.issuer.country)
     return None if fits else Outcome.POST_NOT_OF_TERMINAL
@@ -157,7 +157,7 @@ def describe(ctx: Context) -> Participant:
 
 
 def succeed(ctx: Context) -> Participant:
-    """Beside the participant, whose record stays as it is."""
+    """Write the successor row. The participant's record is unchanged."""
     name = ctx.payload.get("successor")
     ctx.working.put(successor_key(ctx.record.id), None if name is None else (name,))
     return cast(Participant, ctx.record)
