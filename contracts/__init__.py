@@ -1,12 +1,12 @@
-"""What the ledger accepts: the contracts, as tables over frozen records.
+"""The contracts, which decide what the ledger accepts, as transition tables over immutable records.
 
-Reasons: docs/design.md#contracts.
+Design rationale: docs/design.md#contracts.
 
-Promises: the result of a statement depends only on the state, the statement and the block time. A rejected statement
-has a numbered outcome and writes nothing. An exception is a bug, and stops the validator.
+Guarantees: the result of a statement depends only on the state, the statement and the block time. A rejected statement
+has an outcome code and writes nothing. An exception is a bug, and halts the validator. Contracts have no access to the
+network, the disk or a clock, and do not detect duplicate statements.
 
-Does not: know the network, the disk or a clock, or whether a statement came before.
-
-`execute` runs blocks. `registry`, `declaration`, `escort` and `governance` have the tables, `kernel` what all contracts
-use. `documents` has the files that people carry, `reference` writes `docs/contracts.md`.
+`execute` runs blocks. `registry`, `declaration`, `escort` and `governance` define the tables, and `kernel` their shared
+building blocks. `documents` defines portable files such as certificates, `queries` reads the state, and `reference` has
+the advice and JSON Schemas.
 """

@@ -1,10 +1,10 @@
-"""Computes the records of the state from the entries of an archive, by executing every block again.
+"""Rebuilds the state from the entries of an archive by re-executing every block.
 
-Promises: the state after the last whole block has the root that the log records there; otherwise `Untrue` is raised.
-Memory does not grow with the log.
+The state after each complete block must have the root that the log records; otherwise `Untrue` is raised. Memory use
+does not grow with the log.
 
-Does not: check signatures, or whether the entries belong to a checkpoint. The caller checks the hashes while reading
-(`ledger.archive.entries`); `comity audit` checks everything.
+Signatures and inclusion in a checkpoint are not checked here. The caller verifies hashes while reading
+(`ledger.archive.entries`); `comity audit` verifies everything.
 """
 
 from __future__ import annotations
@@ -21,19 +21,19 @@ from comity.ledger.statement import Statement
 from comity.ledger.store.interface import StoreUnavailable
 from comity.ledger.tlog.entry import BlockRecord, Genesis, parse_entry
 
-# Called with the entry and its statement, once its block has been executed.
+# Called with each statement and its log index, after its block has been executed.
 Observer = Callable[[int, Statement], None]
 
 
 class ArchivedState:
-    """A log executed from its beginning. Close it: what memory has no room for is in a temporary file."""
+    """The state rebuilt from an archive. Use it as a context manager: large states spill to a temporary file."""
 
     def __init__(self, observe: Observer | None = None) -> None:
         self._state = AuditState()
         self._replay = ContractReplay()
         self._observe = observe
         self.last_time_ms = 0  # of the last block, or of the genesis
-        self.size = 0  # entries of whole blocks that were executed
+        self.size = 0  # number of entries in the executed blocks
 
     def __enter__(self) -> ArchivedState:
         return self
@@ -42,9 +42,10 @@ class ArchivedState:
         self._state.close()
 
     def read(self, entries: Iterable[bytes], size: int) -> None:
-        """Execute the whole blocks within the first `size` entries; the rest is only drawn, for who hashes on the way.
+        """Execute the complete blocks within the first `size` entries.
 
-        Raises Malformed for what is no entry, Untrue where a block does not come to what its record says.
+        Later entries are consumed but ignored, so that a hashing iterator runs to its end. Raises Malformed for an
+        invalid entry, and Untrue if a block's result differs from its block record.
         """
         block: list[Statement] = []
         for index, raw in enumerate(entries):
@@ -67,22 +68,22 @@ class ArchivedState:
             outcomes = [block.execute(statement, _checked_by_validators) for statement in statements]
             self._state.apply(block.changes)
         except StoreUnavailable:
-            raise  # says nothing of the archive
+            raise  # a local failure, not a fault in the archive
         except Exception as error:
             raise Untrue("not_executed", f"block {record.height}: {type(error).__name__}: {error}") from error
         if self._state.root != record.state_root:
-            refused = next((name for code, name in outcomes if code), "another state than its record says")
-            raise Untrue("not_executed", f"block {record.height}, executed again, comes to: {refused}")
+            cause = next((name for code, name in outcomes if code), "a state root that differs from its block record")
+            raise Untrue("not_executed", f"block {record.height}: re-execution gives {cause}")
         if self._observe is not None:
             for at, statement in enumerate(statements, index - len(statements)):
                 self._observe(at, statement)
 
     def get(self, key: str) -> bytes | None:
-        """The record under a key, as it is stored."""
+        """Return the encoded record at `key`, or None."""
         return self._state.get(key)
 
     def records(self, contract: str) -> Iterator[Any]:
-        """Every record of a contract."""
+        """Yield every record of a contract."""
         prefix = f"{contract}/".encode()
         if contract_of(contract) is not None:
             for key, raw in self._state.records():
@@ -91,4 +92,4 @@ class ArchivedState:
 
 
 def _checked_by_validators(_: Statement, __: PublicKey) -> None:
-    """Both authorities cosigned the log that has the statement."""
+    """Skip the signature check: both authorities cosigned the log that contains the statement."""

@@ -1,10 +1,10 @@
-"""The one list of contracts: every version of every contract that this program can execute.
+"""The catalogue of every contract version that this program can execute.
 
-Promises: nothing is ever removed from this list, because old entries are executed again under their old versions. To
-add a contract, add it here: what it accepts, its documents and its look-up are made from its declaration.
+Nothing is ever removed from it, because old entries are re-executed under their original versions. To add a contract,
+add it here: its validation, documentation and lookup are derived from its definition.
 
-Does not: say which contracts a network has. Its genesis record does, and the changes that both authorities signed.
-Those in `ALWAYS` are in every network.
+Which contracts a network uses is decided by its genesis record and by governance. Those in `ALWAYS` are in every
+network.
 """
 
 from __future__ import annotations
@@ -28,9 +28,9 @@ from comity.contracts.phytosanitary.v2 import PHYTOSANITARY_2
 from comity.contracts.registry.v1_2.contract import REGISTRY, REGISTRY_2
 from comity.contracts.registry.v3.contract import REGISTRY_3
 
-# In the state of every network, with version 1 if the genesis does not say: so it was when there were no others.
+# Present in every network, in version 1 unless the genesis record names another. Existing ledgers depend on this.
 ALWAYS = ("registry", "declaration", "escort")
-# Written to be read: in no new network unless whoever makes it says so.
+# Example contracts. A new network has them only on request.
 EXAMPLES = ("phytosanitary",)
 
 
@@ -66,33 +66,33 @@ CONTRACT_NAMES = tuple(dict.fromkeys(name for name, _ in CONTRACTS))
 
 @cache
 def _versions(known: tuple[tuple[str, int], ...]) -> dict[str, tuple[int, ...]]:
-    """The versions of each contract, the newest first. Every record that is read asks for them."""
+    """Return the versions of each contract, newest first. Cached, because every record read needs them."""
     return {
         name: tuple(sorted((version for other, version in known if other == name), reverse=True)) for name, _ in known
     }
 
 
 def newest_versions() -> dict[str, int]:
-    """The highest version of each contract that this program has."""
+    """Return the highest version of each contract that this program supports."""
     versions = _versions(tuple(CONTRACTS))
     return {name: versions[name][0] for name in CONTRACT_NAMES}
 
 
 def usual_versions() -> dict[str, int]:
-    """What a new network has if nothing else is said: the newest version of every contract that is no example."""
+    """Return the default versions for a new network: the newest version of every contract except the examples."""
     known = [(name, version) for name, version in CONTRACTS if name not in EXAMPLES]
     return {name: max(version for other, version in known if other == name) for name, _ in known}
 
 
 def contract_of(name: str, version: int | None = None) -> Contract | None:
-    """A contract by name, the newest version if none is asked for."""
+    """Return a contract by name and version (default: the newest), or None."""
     if version is None:
         version = _versions(tuple(CONTRACTS)).get(name, (0,))[0]
     return CONTRACTS.get((name, version))
 
 
 def read_record(name: str, raw: bytes) -> tuple[RecordType[Any], Any]:
-    """A record of a contract and its type, whichever version wrote it: each format has a tag of its own."""
+    """Decode a record written by any version of a contract, and return its record type and the record."""
     *newer, oldest = _versions(tuple(CONTRACTS))[name]
     for version in newer:
         record = CONTRACTS[name, version].record
@@ -103,6 +103,6 @@ def read_record(name: str, raw: bytes) -> tuple[RecordType[Any], Any]:
 
 
 def kind_parts(kind: str) -> tuple[str, str]:
-    """The contract and the event that a kind of statement names: `escort.plan`."""
+    """Split a statement kind such as `escort.plan` into contract name and event."""
     name, _, event = kind.partition(".")
     return name, event

@@ -1,14 +1,12 @@
-"""Executes a block of statements on the state, in order, and returns their outcomes and all changes.
+"""Executes a block of statements on the state, in order, and returns their outcomes and the state changes.
 
-Promises: the result depends only on the state, the block time, the height and the statements: no clock, no random
-number, no unordered iteration. The first fact that refuses a statement is its outcome. Facts are checked in this order:
-binding to another ledger; kind, subject and payload; issuer; key; signature; missing binding; role; side; `iat`;
-existence of the record; transition; guards in the order of the row. Last comes whether the state has room for what
-follows (`execute_block`). A rejected statement changes nothing. Any other exception than a bad signature is a bug, and
-is not caught.
+Guarantees: the result depends only on the state, the block time, the height and the statements: no clock, no
+randomness, no unordered iteration. The first failing check gives the outcome. The order is: binding to another ledger;
+kind, subject and payload; issuer; key; signature; missing binding; role; side; `iat`; existence of the record;
+transition; guards in the order of the row; and last the state's size limits (`execute_block`). A rejected statement
+changes nothing. Any exception other than an invalid signature is a bug, and is not caught.
 
-Does not: know whether a statement came before (`already_accepted`, `cti_reused`). The caller has the indexes of the
-ledger, and looks first.
+Duplicates (`already_accepted`, `cti_reused`) are not detected here. The caller checks the ledger's indexes first.
 """
 
 from __future__ import annotations
@@ -71,7 +69,7 @@ R = TypeVar("R")
 
 @dataclass(frozen=True, slots=True)
 class _Event:
-    """What the kernel knows of one kind of statement before it has one."""
+    """Precomputed dispatch data for one statement kind."""
 
     contract: Contract
     machine: Machine
@@ -105,17 +103,17 @@ _EVENTS = {key: _events_of(contract) for key, contract in CONTRACTS.items()}
 
 @dataclass(frozen=True, slots=True)
 class _Rules:
-    """What the contracts of a block, each in its version, know together."""
+    """The contract versions in force for a block, and their events by statement kind."""
 
     contracts: dict[str, Contract]
     events: dict[str, _Event]
-    unknown: frozenset[str]  # contracts in a version that this program does not have
+    unknown: frozenset[str]  # contracts in a version that this program does not support
     checks_binding: bool
 
 
 @lru_cache(MAX_REMEMBERED_RULES)
 def _rules_of(records: tuple[bytes | None, ...]) -> _Rules:
-    """The rules of a block, by what the state has at `_CONTRACT_KEYS`: the version of each contract, or nothing."""
+    """Build a block's rules from the state values at `_CONTRACT_KEYS`, each a contract's version or None."""
     contracts: dict[str, Contract] = {}
     events: dict[str, _Event] = {}
     unknown = set()
@@ -135,7 +133,7 @@ def _rules_of(records: tuple[bytes | None, ...]) -> _Rules:
 
 @lru_cache(MAX_REMEMBERED_SUBJECTS)
 def _check_subject(parse: Callable[[str], object], sub: str) -> None:
-    """Raise IdentifierError unless `sub` parses. What parsed once is remembered: a movement has many statements."""
+    """Raise IdentifierError unless `sub` parses. Successes are cached, because a subject has many statements."""
     parse(sub)
 
 
@@ -147,7 +145,7 @@ _CONTRACT_KEYS = tuple(map(contract_key, CONTRACT_NAMES))
 
 
 def genesis_state(genesis: Genesis) -> dict[str, bytes]:
-    """The records with which the state begins. Misuse if the genesis names what this program does not know."""
+    """Return the initial state. Raises Misuse if the genesis record names something unknown or invalid."""
     state: dict[str, bytes] = {}
     for name, version in genesis.contracts.items():
         if (name, version) not in CONTRACTS:
@@ -165,7 +163,7 @@ def genesis_state(genesis: Genesis) -> dict[str, bytes]:
         try:
             registrar = parse_participant_id(authority.registrar_id)
         except IdentifierError as error:
-            raise Misuse(f"genesis names a registrar that cannot be: {error}") from error
+            raise Misuse(f"genesis names an invalid registrar id: {error}") from error
         if registrar.namespace not in (authority.name, authority.country.lower()):
             raise Misuse(f"registrar is not in the namespace of {authority.name}: got {authority.registrar_id}")
         state[authority_key(authority.name)] = AuthorityRecord(
@@ -199,13 +197,13 @@ def genesis_state(genesis: Genesis) -> dict[str, bytes]:
 
 
 class BlockExecution:
-    """One block: `begin` fires what is due, `execute` takes statements in order, `changes` is what to write.
+    """The execution of one block: `begin` fires what is due, `execute` runs each statement, `changes` has the writes.
 
-    `height` is the one that the block record will have, if there is one: 1 for the first after genesis. Raises
-    ReleaseNeeded, as `begin` does, where this program does not have what is in force already.
+    `height` is the height that the block record will have: 1 for the first block after genesis. Like `begin`, the
+    constructor raises ReleaseNeeded if a contract version in force is not supported.
 
-    `each_fits`: refuse a statement that makes a record larger than the state takes. It is slower, so `execute_block`
-    asks for it only where a block would not fit without.
+    `each_fits` rejects any statement that makes a record exceed the state's size limit. It is slower, so
+    `execute_block` uses it only when a block does not fit otherwise.
     """
 
     def __init__(self, state: StateView, time_ms: int, height: int, *, each_fits: bool = False) -> None:
@@ -214,30 +212,30 @@ class BlockExecution:
         self._time_ms = time_ms
         self._height = height
         self._state = state
-        # A state that came as a snapshot may be beyond this program: its records are nothing to be guessed at.
+        # A state restored from a snapshot may be newer than this program, so check before decoding any record.
         check_release(self._working)
         self._parameters = read_parameters(state.get)
         self._rules = _rules_of(tuple(map(state.get, _CONTRACT_KEYS)))
         self._genesis_sha256 = b""  # read when the first bound statement needs it
         self._begun = False
         self.fired = 0
-        self.late = 0  # accepted, though dated further from the block time than the soft limit of skew
+        self.late = 0  # accepted statements dated beyond the soft limit of clock skew
         self.detail: str | None = None
 
     @property
     def changes(self) -> dict[str, bytes | None]:
-        """What the block writes: a new value, or None for a key that goes."""
+        """The block's writes: a new value for each key, or None for a deletion."""
         return self._working.changes()
 
     def fits(self, changes: Mapping[str, bytes | None]) -> bool:
-        """Whether the state takes these `changes`."""
+        """Return whether these changes are within the state's size limits."""
         return self._working.fits(changes)
 
     def begin(self) -> None:
-        """Bring into force what is to hold from this height on, then fire what is due, in order of time.
+        """Apply the proposals that take effect at this height, then fire due deadlines in time order.
 
-        Again does nothing. Raises ReleaseNeeded where this program does not have what is in force: nothing may be
-        decided here, and nothing signed. A block that could not begin has not begun: whoever asks again hears it again.
+        Further calls do nothing. Raises ReleaseNeeded if a contract version in force is not supported: nothing may then
+        be executed or signed, and every later call raises it again.
         """
         if self._begun:
             return
@@ -258,18 +256,18 @@ class BlockExecution:
         self._begun = True
 
     def _fire(self, record_key: str, due_s: int) -> None:
-        """Move a record whose deadline has passed. A deadline that no record has is a bug, not an event."""
+        """Apply the deadline rule to a record. Raises ContractBug if the record does not have this deadline."""
         name, _, subject = record_key.partition("/")
         contract = self._rules.contracts.get(name)
         deadlines = None if contract is None else contract.deadlines
         if contract is None or deadlines is None:
-            raise ContractBug(f"deadline {due_s} of {record_key}: no contract of this ledger has it")
+            raise ContractBug(f"deadline {due_s} of {record_key}: no contract of this ledger has such deadlines")
         machine = next(each for each in contract.machines if each.name == deadlines.machine)
         record = contract.record.load(self._working, subject)
         state = None if record is None else machine.state_of(record, {})
         rule = deadlines.rules.get(state) if isinstance(state, str) else None
         if record is None or rule is None or deadlines.due_s(record) != due_s:
-            raise ContractBug(f"deadline {due_s} of {record_key} is not that of the record: got {record!r:.200}")
+            raise ContractBug(f"deadline {due_s} of {record_key} does not match the record: got {record!r:.200}")
         moved = rule.effect(Lapse(self._working, self._parameters, self._time_ms, self._height, due_s, rule, record))
         reached = machine.state_of(moved, {})
         if reached != rule.to:
@@ -277,7 +275,7 @@ class BlockExecution:
         self._working.put(record_key, moved)
 
     def execute(self, statement: Statement, check_signature: CheckSignature) -> Outcome:
-        """Take one statement. Of a refused payload, `detail` then says which field, what was expected, what got."""
+        """Execute one statement and return its outcome. After a rejection, `detail` may explain the cause."""
         self.begin()
         self.detail = None
         bound = is_bound(statement.cti)
@@ -389,7 +387,9 @@ class BlockExecution:
         self._working.put(key, record)
 
     def _flag(self, issuer: str, key: str) -> None:
-        """Count it with whoever signed it as well: a clock that is wrong is wrong about every record it signs on."""
+        """Also count a flagged statement against its signer, because a wrong clock affects every record it signs
+        for.
+        """
         own = participant_key(issuer)
         participant = load_participant(self._working, issuer)
         if participant is not None and own != key:
@@ -399,11 +399,11 @@ class BlockExecution:
 def execute_block(
     state: StateView, time_ms: int, height: int, take: Callable[[BlockExecution], R]
 ) -> tuple[BlockExecution, R, dict[str, bytes | None]]:
-    """Execute a block whose statements `take` hands over, and return what it returned, and the changes.
+    """Execute a block and return the execution, the result of `take`, and the changes. `take` executes the statements.
 
-    Whatever was signed, the state takes these changes. A block that would write too much is executed again from its
-    beginning, and `take` is called again: then the statements that want too much are refused, and the others are not.
-    An audit executes only what was accepted, which fits.
+    The changes are always within the state's size limits. If they would not be, the block is executed again from the
+    start, calling `take` a second time, and only the statements that exceed the limits are rejected. An audit executes
+    only accepted statements, which always fit.
     """
     execution = BlockExecution(state, time_ms, height)
     execution.begin()

@@ -1,15 +1,15 @@
-"""Says which kinds of identifier a text may be, and what is wrong with it as each of the others.
+"""Determines which kinds of identifier a text could be, and why it is not each of the others.
 
-Promises: `readings` accepts only the canonical form of a text, as the contracts do. `canonical` returns the form that a
-person probably meant: upper case, without spaces, and without the separators that people write in container numbers,
-goods codes and plates. `in_latin_letters` does the same for a text in letters of another alphabet. Forms overlap:
-nearly every upper-case text could be a UCR or a seal number. So the kinds with the strictest form come first, those
-with a check digit before all.
+`readings` lists only kinds for which the text is already canonical, as the contracts require. `canonical` returns the
+form that a person probably meant: upper case, without spaces, and without the separators that people write in container
+numbers, goods codes and plates. `in_latin_letters` does the same for text typed in another alphabet. Formats overlap
+(nearly any upper-case text could be a UCR or a seal number), so the strictest kinds come first, starting with those
+that have a check digit.
 
-`as_written` is for searching and comparing: it takes the canonical form. `exactly` is for data that will be signed: it
-leaves the text as it is, or refuses it and names the form that was probably meant.
+`as_written` is for searching and comparing: it converts to the canonical form. `exactly` is for data that will be
+signed: it returns the text unchanged, or raises an error that suggests the probable form.
 
-Does not: say whether the thing exists. The ledger (`comity find`) and the operator's tables do.
+Whether the thing exists is answered by the ledger (`comity find`) and the operator's reference tables.
 """
 
 from __future__ import annotations
@@ -25,15 +25,15 @@ from comity.ledger.parsing.codes import LOOK_ALIKES, RUSSIAN_KEYS, made_a_number
 MAX_TEXT_CHARS = 128
 Parse: TypeAlias = Callable[[str], Any]
 _CUT_SEPARATORS = str.maketrans("", "", "-.")
-# Chinese plates have one after the letter of the city, and keyboards have several.
+# Chinese plates have a middle dot after the city letter, and keyboards produce several variants of it.
 _CUT_MIDDLE_DOTS = str.maketrans("", "", "·•‧∙⋅・")
-# ISO 6346 has size and type of a container, as 22G1, painted below its number: people copy both.
+# The size and type code, such as 22G1, is painted below a container's number, and people copy both.
 _SIZE_AND_TYPE = re.compile(r"(.{11})[0-9A-Z]{2}[A-Z][0-9]")
 
 
 @dataclass(frozen=True, slots=True)
 class Kind:
-    """`certain`: the form says so much that another kind is unlikely (check digit, date, fixed prefix)."""
+    """A kind of identifier. `certain` means that its format is distinctive (check digit, date or fixed prefix)."""
 
     name: str
     parse: Parse
@@ -92,7 +92,7 @@ _BY_PARSER = {kind.parse: kind for kind in KINDS.values()}
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """The text as an identifier of a kind, and its parts."""
+    """A text parsed as one kind of identifier."""
 
     kind: Kind
     value: Any
@@ -111,7 +111,7 @@ class Reading:
         return parts
 
 
-# What a value says beside its fields.
+# Properties that are shown in addition to a value's fields.
 _DERIVED = {
     "mrn": ("form",),
     "hs": ("chapter", "heading", "subheading", "national_line"),
@@ -122,7 +122,7 @@ _DERIVED = {
 
 @dataclass(frozen=True, slots=True)
 class Identification:
-    """What a text is, what it is not, and the spelling that may have been meant where it is nothing certain."""
+    """The result of `identify`: the kinds that match, the errors of the others, and suggested corrections."""
 
     text: str
     readings: tuple[Reading, ...]
@@ -131,7 +131,7 @@ class Identification:
 
 
 def identify(text: str, kinds: tuple[str, ...] = ()) -> Identification:
-    """What `text` is among `kinds` (all, if none is named). The nearest errors come first."""
+    """Parse `text` as each of `kinds` (default: all). Errors are sorted with the closest match first."""
     readings, errors, meant = [], [], []
     for name, kind in KINDS.items():
         if kinds and name not in kinds:
@@ -140,15 +140,15 @@ def identify(text: str, kinds: tuple[str, ...] = ()) -> Identification:
             readings.append(Reading(kind, kind.parse(text)))
         except i.IdentifierError as error:
             errors.append((kind, explained(kind.parse, text, error) if made_a_number(text) else error))
-            spelled = canonical(kind, text) or in_latin_letters(kind, text)
-            if spelled is not None and (kind.certain or kinds):
-                meant.append((kind, spelled))
+            corrected = canonical(kind, text) or in_latin_letters(kind, text)
+            if corrected is not None and (kind.certain or kinds):
+                meant.append((kind, corrected))
     errors.sort(key=lambda each: -each[1].position)
     return Identification(text, tuple(readings), tuple(errors), tuple(meant))
 
 
 def canonical(kind: Kind, text: str) -> str | None:
-    """The spelling of this kind that a person may have meant by a text that is not canonical; None if there is none."""
+    """Return the canonical identifier that a non-canonical text probably means, or None."""
     as_written = text if kind.name == "participant" else _upper(text)
     candidates = [plainly(as_written)]
     if kind.name in ("container", "mrn", "hs", "cn_number"):
@@ -159,29 +159,31 @@ def canonical(kind: Kind, text: str) -> str | None:
         candidates.append(painted[1])
     if kind.name == "participant":
         candidates.append(candidates[0].lower())
-    return next((candidate for candidate in candidates if candidate != text and _is(kind, candidate)), None)
+    return next((candidate for candidate in candidates if candidate != text and _parses(kind, candidate)), None)
 
 
 def in_latin_letters(kind: Kind, text: str) -> str | None:
-    """The identifier whose letters were typed in Cyrillic ones that look like them, or on a Russian keyboard."""
+    """Return the identifier that was typed in Cyrillic lookalike letters or on a Russian keyboard layout, or None."""
     for letters in (LOOK_ALIKES, RUSSIAN_KEYS):
         latin = text.translate(letters)
         if latin != text and latin.isascii():
-            spelled = latin if _is(kind, latin) else canonical(kind, latin)
-            if spelled is not None:
-                return spelled
+            corrected = latin if _parses(kind, latin) else canonical(kind, latin)
+            if corrected is not None:
+                return corrected
     return None
 
 
 def as_written(parse: Parse, text: str) -> str:
-    """The identifier that a person has typed, in its one spelling. IdentifierError says what is wrong with it."""
+    """Return the canonical form of an identifier that a person typed. Raises IdentifierError if there is none."""
     kind = _BY_PARSER.get(parse)
-    spelled = None if kind is None or _is(kind, text) else canonical(kind, text)
-    return exactly(parse, text) if spelled is None else spelled
+    corrected = None if kind is None or _parses(kind, text) else canonical(kind, text)
+    return exactly(parse, text) if corrected is None else corrected
 
 
 def exactly(parse: Parse, text: str) -> str:
-    """The text, if it is an identifier of this kind; else IdentifierError, with the spelling that may be meant."""
+    """Return the text if it is a canonical identifier. Otherwise raise IdentifierError, with a suggestion if
+    possible.
+    """
     try:
         parse(text)
     except i.IdentifierError as error:
@@ -190,23 +192,23 @@ def exactly(parse: Parse, text: str) -> str:
 
 
 def explained(parse: Parse, text: str, error: i.IdentifierError) -> i.IdentifierError:
-    """The error, with the identifier that may be meant, or with what a spreadsheet has made of it."""
+    """Return the error with a hint added: the identifier that was probably meant, or how a spreadsheet damaged it."""
     kind = _BY_PARSER.get(parse)
     if kind is None or len(text) > MAX_TEXT_CHARS:
         return error
-    spelled = canonical(kind, text) or in_latin_letters(kind, text)
-    if spelled is not None:
-        more = f"{spelled} would be one"
+    corrected = canonical(kind, text) or in_latin_letters(kind, text)
+    if corrected is not None:
+        hint = f"{corrected} would be one"
     elif made_a_number(text):
-        more = "a spreadsheet has made a number of it, and digits may be lost"
-    elif kind.name == "hs" and _is(kind, f"0{text}"):
-        more = f"a spreadsheet may have taken away a zero: 0{text}"
+        hint = "a spreadsheet has made a number of it, and digits may be lost"
+    elif kind.name == "hs" and _parses(kind, f"0{text}"):
+        hint = f"a spreadsheet may have taken away a zero: 0{text}"
     else:
         return error
-    return i.IdentifierError(error.kind, error.position, error.expected, f"{error.got}; {more}")
+    return i.IdentifierError(error.kind, error.position, error.expected, f"{error.got}; {hint}")
 
 
-def _is(kind: Kind, text: str) -> bool:
+def _parses(kind: Kind, text: str) -> bool:
     try:
         kind.parse(text)
     except i.IdentifierError:

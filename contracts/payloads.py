@@ -1,8 +1,8 @@
-"""The list of payloads of every kind of statement, with the check that signers and validators share.
+"""The payload schema of every statement kind, and the validation that signers and validators share.
 
-Promises: `validate_payload(kind, payload)` and `validate_subject(kind, sub)` raise `PayloadError` for exactly what
-execution refuses before it looks at a record. So a signer learns of a mistake before it signs. `validate_signable` is
-for signers that do not know which version of a contract is in force: it refuses only what no version accepts.
+`validate_payload(kind, payload)` and `validate_subject(kind, sub)` raise `PayloadError` for exactly what execution
+rejects before it reads a record, so a signer finds mistakes before signing. `validate_signable` is for signers that do
+not know which contract version is in force: it refuses only what no version accepts.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from comity.ledger import cbor
 from comity.ledger.errors import LedgerError
 from comity.ledger.statement import MAX_PAYLOAD_ITEMS, payload_room
 
-# By kind, of the newest version of each contract that has it.
+# By statement kind, from the newest contract version that has it.
 SCHEMAS: dict[str, Schema] = {
     f"{name}.{event}": schema
     for (name, _), contract in sorted(CONTRACTS.items(), key=lambda entry: entry[0][1])
@@ -31,18 +31,18 @@ SCHEMAS: dict[str, Schema] = {
 
 
 def validate_payload(kind: str, payload: Mapping[str, object]) -> None:
-    """Raise PayloadError, with the outcome it would meet, unless statements of `kind` may have this payload."""
+    """Raise PayloadError, with the outcome that execution would give, unless the payload is valid for `kind`."""
     schema = SCHEMAS.get(kind)
     if schema is None:
         raise PayloadError(Outcome.KIND_UNKNOWN, "", f"expected a kind that a contract knows, got {kind}")
     try:
         schema.check("", payload)
     except PayloadError as error:
-        raise _explained(error) from error.__cause__
+        raise _with_suggestion(error) from error.__cause__
 
 
-def _explained(error: PayloadError) -> PayloadError:
-    """The same refusal, with the identifier that may have been meant."""
+def _with_suggestion(error: PayloadError) -> PayloadError:
+    """Return the error with a suggested identifier added, if there is one."""
     if error.identifier is not None:
         try:
             exactly(*error.identifier)
@@ -52,7 +52,7 @@ def _explained(error: PayloadError) -> PayloadError:
 
 
 def validate_subject(kind: str, sub: str) -> None:
-    """Raise PayloadError unless `sub` is an identifier of what statements of `kind` are about."""
+    """Raise PayloadError unless `sub` is a valid subject for statements of `kind`."""
     contract = contract_of(kind_parts(kind)[0])
     if contract is None:
         raise PayloadError(Outcome.KIND_UNKNOWN, "", f"expected a kind that a contract knows, got {kind}")
@@ -63,28 +63,28 @@ def validate_subject(kind: str, sub: str) -> None:
 
 
 def validate_size(kind: str, sub: str, payload: Mapping[Any, Any]) -> None:
-    """Raise PayloadError unless a statement of `kind` about `sub` has room for this payload, whoever signs it."""
+    """Raise PayloadError unless the payload fits in a statement of `kind` about `sub`, for any signer."""
     room = payload_room(kind, sub)
     try:
         encoded = cbor.encode(dict(payload))
         if len(encoded) <= room:
             cbor.decode(encoded, max_bytes=room, max_items=MAX_PAYLOAD_ITEMS)
             return
-        why = f"expected at most {room} bytes, got {len(encoded)}"
+        cause = f"expected at most {room} bytes, got {len(encoded)}"
     except LedgerError as error:
-        why = str(error.args[0])
-    raise PayloadError(Outcome.PAYLOAD_FIELD_OUT_OF_LIMITS, "", f"does not fit a statement: {why}")
+        cause = str(error.args[0])
+    raise PayloadError(Outcome.PAYLOAD_FIELD_OUT_OF_LIMITS, "", f"does not fit a statement: {cause}")
 
 
 def validate_signable(kind: str, sub: str, payload: Mapping[Any, Any]) -> None:
-    """Raise PayloadError, as the newest version of the contract has it, for what no version would ever accept."""
+    """Raise PayloadError if no contract version would accept the statement. The error is that of the newest version."""
     validate_subject(kind, sub)
     try:
         validate_payload(kind, payload)
     except PayloadError:
         name, event = kind_parts(kind)
         older = [contract.schemas.get(event) for (each, _), contract in CONTRACTS.items() if each == name]
-        if not any(schema is not None and _takes(schema, payload) for schema in older):
+        if not any(schema is not None and _accepts(schema, payload) for schema in older):
             raise
     fault = _declaration_fault(payload) if kind.startswith("declaration.") else None
     if fault is not None:
@@ -99,7 +99,7 @@ def _declaration_fault(payload: Mapping[Any, Any]) -> Fault | None:
     return figures_fault(payload["figures"]) if "figures" in payload else None
 
 
-def _takes(schema: Schema, payload: Mapping[str, object]) -> bool:
+def _accepts(schema: Schema, payload: Mapping[str, object]) -> bool:
     try:
         schema.check("", payload)
     except PayloadError:

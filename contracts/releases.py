@@ -1,8 +1,8 @@
-"""Says whether this program has all contracts that are in force on the ledger, and those that will be.
+"""Checks whether this program supports the contract versions that are in force or proposed.
 
-Promises: if a version is in force that this program does not have, `ReleaseNeeded` is raised and the validator stops
-before the block: nothing was decided, written or signed. `missing_ahead` says so as soon as the proposal is approved,
-so that the operator can upgrade in time.
+If a version in force is not supported, `ReleaseNeeded` is raised and the validator halts before the block: nothing is
+executed, written or signed. `missing_ahead` reports such a version in advance, so that the operator can upgrade in
+time.
 """
 
 from __future__ import annotations
@@ -16,12 +16,12 @@ from comity.contracts.kernel.working_set import StateView, Working
 
 
 class ReleaseNeeded(Exception):
-    """The ledger goes on under a contract that this program does not have. Install the release that is named."""
+    """The ledger uses a contract version that this program does not support. Install the release that is named."""
 
 
 @dataclass(frozen=True, slots=True)
 class Missing:
-    """A version that this program does not have. `height` is 0 as long as the proposal is not approved by all."""
+    """A proposed contract version that this program does not support. `height` is 0 until all have approved it."""
 
     contract: str
     version: int
@@ -40,7 +40,7 @@ class Missing:
 
 
 def check_release(working: Working) -> None:
-    """Raise ReleaseNeeded unless this program has every contract that a proposal brought into force."""
+    """Raise ReleaseNeeded unless this program supports every contract version that governance brought into force."""
     row = working.row(CONTRACT_LIST)
     if row is None:
         return
@@ -56,7 +56,7 @@ def check_release(working: Working) -> None:
 
 
 def missing_ahead(state: StateView) -> list[Missing]:
-    """What is approved or proposed and not here, the nearest first."""
+    """Return the approved or proposed contract versions that this program does not support, earliest first."""
     working = Working(state)
     waiting = working.row(SCHEDULE) or ()
     names = [(int(waiting[index]), str(waiting[index + 1])) for index in range(0, len(waiting), 2)]

@@ -1,4 +1,4 @@
-"""Gives an audit the contracts: the same `BlockExecution` that validators use."""
+"""Adapts the contracts for audits, which replay blocks with the same `BlockExecution` that validators use."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from comity.ledger.tlog.key_periods import Tenures
 
 
 class ReplayedBlock:
-    """One block; what is due fires as it begins."""
+    """One block being replayed. Due proposals and deadlines fire when it is created."""
 
     def __init__(self, state: StateView, time_ms: int, height: int) -> None:
         self._execution = BlockExecution(state, time_ms, height)
@@ -33,7 +33,7 @@ class ReplayedBlock:
 
 
 class ContractReplay:
-    """Hand this to `ledger.audit.run.audit_archive`."""
+    """The contract logic that `ledger.audit.run.audit_archive` needs to replay a log."""
 
     def genesis_state(self, genesis: Genesis) -> Mapping[str, bytes]:
         return genesis_state(genesis)

@@ -2,14 +2,14 @@
 
     batch = [1, [[at_ms, latitude_udeg, longitude_udeg, speed_mm_s], ...]]
 
-A batch is deterministic CBOR with integers only. `speed_mm_s` is null if the device does not know it. `at_ms`, the
-device's clock, always rises. The statement `escort.position` has the SHA-256 of these bytes, the number of positions,
-and the first and the last time. The bytes are kept beside the ledger (`api.gateway.files.store`).
+A batch is deterministic CBOR with integers only. `speed_mm_s` is null if unknown. `at_ms`, the device's clock, is
+strictly increasing. The statement `escort.position` carries the SHA-256 of these bytes, the number of positions, and
+the first and last time. The bytes are stored off the ledger (`api.gateway.files.store`).
 
-Promises: each list of positions has exactly one form. `check_batch` compares everything that the statement says about
-the batch; `summary_of` computes the same again. For bytes from outside, only `Malformed` and `Untrue` are raised.
+Guarantees: each list of positions has exactly one encoding. `check_batch` verifies everything that the statement claims
+about the batch. Untrusted bytes raise only `Malformed` or `Untrue`.
 
-Does not: make a device honest. The hash proves what it said, and that nobody has changed it since.
+The hash proves what the device reported and that it has not changed since, but not that the report is true.
 """
 
 from __future__ import annotations
@@ -26,13 +26,13 @@ from comity.ledger.cbor import decode, encode
 from comity.ledger.errors import Malformed, Misuse, Untrue
 
 FORMAT = 1
-MAX_FIX_BYTES = 25  # a head, a time of 9 bytes, three numbers of 5
+MAX_FIX_BYTES = 25  # an array header, a 9-byte time and three 5-byte numbers
 MAX_TELEMETRY_BYTES = MAX_BATCH_FIXES * MAX_FIX_BYTES + 16
 _FIELDS = 4
 
 
 class Fix(NamedTuple):
-    """Where a device was, by its own clock."""
+    """A position of a device, timed by its own clock."""
 
     at_ms: int
     latitude_udeg: int
@@ -42,13 +42,13 @@ class Fix(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Summary:
-    """What a batch comes to."""
+    """Statistics of a telemetry batch."""
 
     fixes: int
     from_ms: int
     until_ms: int
     longest_gap_ms: int
-    longest_gap_at_ms: int  # when it began; the first fix if there is one fix only
+    longest_gap_at_ms: int  # start of the longest gap, or the time of the only fix
     top_speed_mm_s: int | None
 
     def as_dict(self) -> dict[str, int | None]:
@@ -56,7 +56,7 @@ class Summary:
 
 
 def encode_telemetry(fixes: Sequence[Fix]) -> bytes:
-    """The batch as it is hashed and kept. Misuse for fixes that are none: a device must not sign those."""
+    """Encode fixes as a batch. Raises Misuse for invalid fixes, which a device must not sign."""
     raw = encode((FORMAT, tuple(tuple(fix) for fix in fixes)))
     try:
         _fixes_of([FORMAT, [list(fix) for fix in fixes]])
@@ -66,7 +66,7 @@ def encode_telemetry(fixes: Sequence[Fix]) -> bytes:
 
 
 def parse_telemetry(raw: bytes) -> tuple[Fix, ...]:
-    """The fixes of a batch; Malformed for anything but its one spelling."""
+    """Decode a batch. Raises Malformed unless it is valid and canonically encoded."""
     return _fixes_of(decode(raw, max_bytes=MAX_TELEMETRY_BYTES, max_items=(_FIELDS + 1) * MAX_BATCH_FIXES + 3))
 
 
@@ -114,7 +114,7 @@ def summary_of(fixes: Sequence[Fix]) -> Summary:
 
 
 def batch_payload(raw: bytes) -> dict[str, int | bytes]:
-    """The map `batch` of `escort.position` for these bytes."""
+    """Return the `batch` field of `escort.position` for an encoded batch."""
     summary = summary_of(parse_telemetry(raw))
     return {
         "sha256": hashlib.sha256(raw).digest(),
@@ -125,7 +125,7 @@ def batch_payload(raw: bytes) -> dict[str, int | bytes]:
 
 
 def check_batch(raw: bytes, signed: Mapping[str, object]) -> Summary:
-    """Raise Untrue unless these bytes are the batch that a statement signed, by hash, count and times."""
+    """Verify a batch against the signed hash, count and times, and return its summary. Raises Untrue if they differ."""
     got = hashlib.sha256(raw).digest()
     if got != signed.get("sha256"):
         expected = signed.get("sha256")

@@ -1,4 +1,4 @@
-"""Records as plain data for people and programs outside: all that a gateway needs of `contracts` to show them."""
+"""Re-exports the functions that convert records to JSON views, for gateways."""
 
 from __future__ import annotations
 

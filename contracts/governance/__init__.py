@@ -1,6 +1,4 @@
-"""The contract `governance`: what both authorities must sign together, and from which height it is in force.
+"""The contract `governance`: changes that both authorities must sign, and the height at which they take effect.
 
-Promises: nothing is in force that only one side has approved.
-
-Does not: change earlier decisions.
+Nothing takes effect with only one side's approval, and no change applies retroactively.
 """

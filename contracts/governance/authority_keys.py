@@ -1,11 +1,11 @@
 """Reads from the state which log keys and CAs of an authority were valid at which height.
 
-The record of an authority has the keys in force. `governed/now/<topic>` names the proposal that brought a key, and each
-proposal names the earlier one about the same topic (`contracts.governance.record`). So the whole history can be read
-from the state at any height, by a validator that was away and by an audit.
+An authority's record has its current keys. `governed/now/<topic>` names the proposal that introduced a key, and each
+proposal names the previous one on the same topic (`contracts.governance.record`). So the complete history can be read
+from the state at any height, by an audit or by a validator that was offline.
 
-Promises: a replaced key stays valid for the overlap that the proposal names, from the block time of its height on. An
-approved key whose height is still to come is separate (`waiting`); nobody may use it yet.
+A replaced key stays valid for the overlap given in the proposal, counted from the block time at which it took effect.
+An approved key that has not taken effect yet is listed separately, and must not be used.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from comity.contracts.kernel.working_set import StateView, UnreadableRecord, Wor
 from comity.contracts.registry.record import load_authority
 from comity.ledger.tlog.key_periods import Tenure, Tenures, counting
 
-# Rewritten by whatever is approved, taken back, or takes effect: while it stays, so does everything here.
+# This key is rewritten whenever a proposal is approved, withdrawn or takes effect, so it can invalidate a cache.
 CHANGES_WITH = SCHEDULE
 
 LOG_KEY = "log_key"
@@ -29,7 +29,7 @@ _FIELD = {LOG_KEY: "log_key", CA: "ca_sha256"}
 
 @dataclass(frozen=True, slots=True)
 class Waiting:
-    """What is approved by all and takes effect at a height that has not come."""
+    """An approved log key or CA that takes effect at a future height."""
 
     authority: str
     value: bytes
@@ -39,7 +39,7 @@ class Waiting:
 
 @dataclass(frozen=True, slots=True)
 class AuthorityKeys:
-    """All of a network, oldest first within an authority."""
+    """The history of the log keys and CAs of all authorities, oldest first for each authority."""
 
     log_keys: Tenures
     cas: Tenures
@@ -47,34 +47,36 @@ class AuthorityKeys:
     cas_waiting: tuple[Waiting, ...] = ()
 
     def log_keys_at(self, authority: str, height: int, time_ms: int) -> tuple[bytes, ...]:
-        """The log keys that may sign a checkpoint there, the one in force first."""
+        """Return the authority's log keys that are valid at this height and time, current key first."""
         return tuple(each.value for each in counting(self.log_keys.get(authority, ()), height, time_ms))
 
     def log_keys_of_all_at(self, height: int, time_ms: int) -> dict[str, tuple[bytes, ...]]:
-        """As `log_keys_at`, of every authority."""
+        """Return the result of `log_keys_at` for each authority, by name."""
         return {name: self.log_keys_at(name, height, time_ms) for name in self.log_keys}
 
     def all_log_keys_at(self, height: int, time_ms: int) -> frozenset[bytes]:
-        """Those of every authority."""
+        """Return the set of all authorities' log keys that are valid at this height and time."""
         return frozenset(each for name in self.log_keys for each in self.log_keys_at(name, height, time_ms))
 
     def cas_at(self, authority: str, height: int, time_ms: int) -> tuple[bytes, ...]:
-        """The hashes of the CA certificates that count there, the one in force first."""
+        """Return the hashes of the authority's CA certificates that are valid at this height and time, current one
+        first.
+        """
         return tuple(each.value for each in counting(self.cas.get(authority, ()), height, time_ms))
 
 
 def read_authority_keys(state: StateView, authorities: Iterable[str]) -> AuthorityKeys:
-    """What a state says of these authorities. Raises UnreadableRecord where it does not fit together."""
+    """Read the key history of these authorities. Raises UnreadableRecord if the state is inconsistent."""
     working, names = Working(state), tuple(authorities)
     return AuthorityKeys(
-        {name: _tenures(working, LOG_KEY, name) for name in names},
-        {name: _tenures(working, CA, name) for name in names},
-        tuple(each for name in names for each in _waiting(working, LOG_KEY, name)),
-        tuple(each for name in names for each in _waiting(working, CA, name)),
+        {name: _key_history(working, LOG_KEY, name) for name in names},
+        {name: _key_history(working, CA, name) for name in names},
+        tuple(each for name in names for each in _pending_keys(working, LOG_KEY, name)),
+        tuple(each for name in names for each in _pending_keys(working, CA, name)),
     )
 
 
-def _tenures(working: Working, kind: str, name: str) -> tuple[Tenure, ...]:
+def _key_history(working: Working, kind: str, name: str) -> tuple[Tenure, ...]:
     authority = load_authority(working, name)
     if authority is None:
         return ()
@@ -88,19 +90,21 @@ def _tenures(working: Working, kind: str, name: str) -> tuple[Tenure, ...]:
         proposal = load_proposal(working, proposal_id)
         change = None if proposal is None else next((c for c in proposal.changes if topic_of(c) == topic), None)
         if proposal is None or change is None or proposal.state != IN_FORCE or fields_of(change)["to"] != value:
-            raise UnreadableRecord(f"{topic}: proposal {proposal_id} is said to have brought {value.hex()} about")
+            raise UnreadableRecord(
+                f"{topic}: the state attributes {value.hex()} to proposal {proposal_id}, which did not set it"
+            )
         found.append(Tenure(name, value, proposal.since_height, *ended, proposal=proposal.id))
         fields = fields_of(change)
         ended = (proposal.since_height, proposal.since_ms + (fields["overlap_s"] or 0) * 1000)
-        value, proposal_id = fields["from"], _before(proposal, topic)
+        value, proposal_id = fields["from"], _previous_proposal(proposal, topic)
     return (*reversed([*found, Tenure(name, value, 0, *ended)]),)
 
 
-def _before(proposal: Proposal, topic: str) -> str | None:
+def _previous_proposal(proposal: Proposal, topic: str) -> str | None:
     return next((name for other, name in proposal.previous if other == topic), None)
 
 
-def _waiting(working: Working, kind: str, name: str) -> tuple[Waiting, ...]:
+def _pending_keys(working: Working, kind: str, name: str) -> tuple[Waiting, ...]:
     topic = f"{kind}/{name}"
     row = working.row(pending_key(topic))
     proposal = None if row is None else load_proposal(working, str(row[0]))

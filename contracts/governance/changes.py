@@ -1,11 +1,11 @@
-"""All kinds of change that both authorities can decide: what each is about, its conditions and its effect.
+"""The kinds of change that the authorities can approve: the topic, preconditions and effect of each.
 
-Promises: a change names the value that it replaces (`from`). It is refused if another value is in force, or if another
-approved change of the same topic still waits for its height. So whoever approves knows exactly what changes. When the
-height comes, a change cannot fail: everything that could prevent it was checked, and reserved, at its approval.
+Guarantees: a change names the value that it replaces (`from`). It is rejected if another value is in force, or if
+another approved change on the same topic is pending, so an approver knows exactly what changes. A change cannot fail
+when it takes effect: everything it needs was checked and reserved at approval.
 
-Do not change these rules in a released version of `governance`, not even a limit or the list of parameters. Two
-releases would judge the same proposal differently. Make a new version of the contract.
+Never change these rules in a released version of `governance`, not even a limit or the list of parameters: two releases
+would decide the same proposal differently. Add a new contract version instead.
 """
 
 from __future__ import annotations
@@ -65,29 +65,29 @@ from comity.ledger.tlog.membership import parse_change
 
 Fields = Mapping[str, Any]
 
-# Every release has all versions of before, so whoever is farther behind changes over in steps.
+# Every release supports all earlier versions, so a network that is further behind upgrades in steps.
 MAX_VERSIONS_AHEAD = 8
 
-# What no two authorities may have in common: the kind of change, and the field that brings it.
-_OF_ONE_AUTHORITY = {"registrar_key": "key", "log_key": "to", "ca": "to"}
+# Values that two authorities must not share: the kind of change, and the field with the new value.
+_UNIQUE_PER_AUTHORITY = {"registrar_key": "key", "log_key": "to", "ca": "to"}
 
 
 @dataclass(frozen=True, slots=True)
 class Effect:
-    """A change whose height is reached."""
+    """The context in which an approved change takes effect."""
 
     working: Working
     proposal: str
-    statement: bytes  # that proposed it
+    statement: bytes  # id of the proposing statement
     by: str
     time_ms: int
     height: int
-    proposed_ms: int = 0  # as `time_ms` if left out
+    proposed_ms: int = 0  # defaults to `time_ms`
 
 
 @dataclass(frozen=True, slots=True)
 class Kind:
-    """One kind of change. `refusal` looks at the change alone and at what is in force; it does not write."""
+    """The rules for one kind of change. `refusal` checks a single change against the state, and never writes."""
 
     fields: tuple[str, ...]
     topic: Callable[[Fields], str]
@@ -96,7 +96,7 @@ class Kind:
 
 
 def change_of(entry: Mapping[str, Any]) -> Change:
-    """A change as a record holds it, from the payload's."""
+    """Convert a change from its payload form to its record form."""
     kind = next(iter(entry))
     return (kind, *(entry[kind].get(name) for name in KINDS[kind].fields))
 
@@ -118,7 +118,7 @@ def topics_of(changes: Iterable[Change]) -> tuple[str, ...]:
 
 
 def changes_refusal(ctx: Context, changes: tuple[Change, ...]) -> Outcome | None:
-    """Why these changes may not be proposed or approved now; None if they may."""
+    """Return the outcome that prevents proposing or approving these changes now, or None."""
     topics = topics_of(changes)
     if len(set(topics)) != len(topics):
         return Outcome.CHANGE_TWICE
@@ -129,34 +129,34 @@ def changes_refusal(ctx: Context, changes: tuple[Change, ...]) -> Outcome | None
         if refusal is not None:
             return refusal
     strict = _is_strict_about_keys(ctx.working)
-    if _one_key_for_two(ctx.working, changes) or (strict and _one_key_for_two_uses(ctx.working, changes)):
+    if _shares_key_between_authorities(ctx.working, changes) or (strict and _reuses_log_key(ctx.working, changes)):
         return Outcome.GOVERNED_KEY_TAKEN
     return _contradiction(ctx.working, changes)
 
 
-def _waiting(working: Working, topic: str) -> Change | None:
-    """The approved change of a topic that waits for its height."""
+def _pending_change(working: Working, topic: str) -> Change | None:
+    """Return the approved change on this topic that has not taken effect yet, or None."""
     row = working.row(pending_key(topic))
     proposal = None if row is None else load_proposal(working, str(row[0]))
     changes = () if proposal is None else proposal.changes
     return next((change for change in changes if topic_of(change) == topic), None)
 
 
-def _one_key_for_two(working: Working, changes: tuple[Change, ...]) -> bool:
-    """Whether two authorities would come to have the same key, or CA, by these changes and those that wait.
+def _shares_key_between_authorities(working: Working, changes: tuple[Change, ...]) -> bool:
+    """Return whether these and the pending changes would give two authorities the same key or CA.
 
-    What each has now, the refusal of the kind has compared.
+    Current values are compared by each kind's `refusal`.
     """
-    for kind, field in _OF_ONE_AUTHORITY.items():
-        waiting = (_waiting(working, f"{kind}/{name}") for name in authorities(working))
+    for kind, field in _UNIQUE_PER_AUTHORITY.items():
+        waiting = (_pending_change(working, f"{kind}/{name}") for name in authorities(working))
         given = [fields_of(each)[field] for each in (*changes, *waiting) if each is not None and each[0] == kind]
         if len(set(given)) != len(given):
             return True
     return False
 
 
-def _one_key_for_two_uses(working: Working, changes: tuple[Change, ...]) -> bool:
-    """Whether, by these changes, a key that signs checkpoints would also be a registrar's or another participant's."""
+def _reuses_log_key(working: Working, changes: tuple[Change, ...]) -> bool:
+    """Return whether these changes would make a log key also a key of a registrar or another participant."""
     new = [(each[0], fields_of(each)) for each in changes]
     log_keys = {fields["to"] for kind, fields in new if kind == "log_key"}
     registrars = {PublicKey.from_cose_key(fields["key"]).material for kind, fields in new if kind == "registrar_key"}
@@ -164,19 +164,19 @@ def _one_key_for_two_uses(working: Working, changes: tuple[Change, ...]) -> bool
     if any(working.row(key_index_key(kid)) is not None for kid in kids):
         return True
     for name in authorities(working) if registrars else ():
-        authority, waiting = load_authority(working, name), _waiting(working, f"log_key/{name}")
+        authority, waiting = load_authority(working, name), _pending_change(working, f"log_key/{name}")
         log_keys |= set() if authority is None else {authority.log_key}
         log_keys |= set() if waiting is None else {fields_of(waiting)["to"]}
     return not registrars.isdisjoint(log_keys)
 
 
 def _contradiction(working: Working, changes: tuple[Change, ...]) -> Outcome | None:
-    """The parameters that go together: with these, both as the others are now and as they will be with all that waits.
+    """Check that the new parameter values are consistent with both the current and the pending values of the others.
 
-    What waits has a height of its own, and may be taken back before it. What contradicts itself since the genesis
-    record stands in the way of nothing else.
+    Both matter, because a pending change has its own height and may be withdrawn. A contradiction that these changes do
+    not touch, such as one in the genesis record, does not block them.
     """
-    new = {change[1]: _plain(change[3]) for change in changes if change[0] == "parameter"}
+    new = {change[1]: _parameter_value(change[3]) for change in changes if change[0] == "parameter"}
     concerned = False
 
     def now(name: str) -> int | str:
@@ -185,8 +185,8 @@ def _contradiction(working: Working, changes: tuple[Change, ...]) -> Outcome | N
         return new[name] if name in new else _parameter(working, name)
 
     def later(name: str) -> int | str:
-        waiting = None if name in new else _waiting(working, f"parameter/{name}")
-        return now(name) if waiting is None else _plain(waiting[3])
+        waiting = None if name in new else _pending_change(working, f"parameter/{name}")
+        return now(name) if waiting is None else _parameter_value(waiting[3])
 
     wrong = contradiction(now) or contradiction(later)
     return Outcome.PARAMETERS_CONTRADICT if wrong and concerned else None
@@ -195,7 +195,7 @@ def _contradiction(working: Working, changes: tuple[Change, ...]) -> Outcome | N
 # Parameters.
 
 
-def _plain(value: object) -> int | str:
+def _parameter_value(value: object) -> int | str:
     if not isinstance(value, int | str):
         raise TypeError(f"parameter value: expected an integer or text, got {type(value).__name__}")
     return value
@@ -208,7 +208,7 @@ def _parameter(working: Working, name: str) -> int | str:
 
 def _parameter_refusal(ctx: Context, change: Fields) -> Outcome | None:
     name = change["name"]
-    if name not in PARAMETERS or not _has_a_use(ctx.working, name):
+    if name not in PARAMETERS or not _is_introduced(ctx.working, name):
         return Outcome.PARAMETER_UNKNOWN
     try:
         check_parameter(name, change["to"])
@@ -221,34 +221,34 @@ def _parameter_refusal(ctx: Context, change: Fields) -> Outcome | None:
                 f"parameter zones: expected also {', '.join(sorted(without))}, whose days would be those of UTC"
             )
             return Outcome.PARAMETER_OUT_OF_LIMITS
-    return _replaces(_parameter(ctx.working, name), change)
+    return _replacement_refusal(_parameter(ctx.working, name), change)
 
 
 def _countries(working: Working) -> set[str]:
-    """Of the authorities whose approval everything needs."""
+    """Return the countries of the governing authorities."""
     found = (load_authority(working, name) for name in authorities(working))
     return {each.country for each in found if each is not None}
 
 
-def _has_a_use(working: Working, name: str) -> bool:
-    """Whether the version of the contract that a parameter came with is in force: before that nobody knows its name."""
+def _is_introduced(working: Working, name: str) -> bool:
+    """Return whether the contract version that introduced a parameter is in force. Until then, it is unknown."""
     since = PARAMETERS[name].since
     return since is None or contract_version(working, since[0]) >= since[1]
 
 
 def _parameter_effect(effect: Effect, change: Fields) -> None:
-    effect.working.put(parameter_key(change["name"]), parameter_row(_plain(change["to"])))
+    effect.working.put(parameter_key(change["name"]), parameter_row(_parameter_value(change["to"])))
 
 
 def parameter_row(value: int | str) -> tuple[int | str, ...]:
-    """The record of a parameter as a row: `encode_parameter` spells the same bytes."""
+    """Return a parameter's record as a row, which encodes to the same bytes as `encode_parameter`."""
     row: tuple[int | str, ...] = (1, value)
     if encode(row) != encode_parameter(value):
-        raise TypeError("the record of a parameter is not spelled as a row")
+        raise TypeError("a parameter's row and record encodings differ")
     return row
 
 
-def _replaces(present: object, change: Fields) -> Outcome | None:
+def _replacement_refusal(present: object, change: Fields) -> Outcome | None:
     if change["from"] != present or type(change["from"]) is not type(present):
         return Outcome.CHANGE_SUPERSEDED
     return Outcome.CHANGE_WITHOUT_EFFECT if change["to"] == present else None
@@ -258,17 +258,17 @@ def _replaces(present: object, change: Fields) -> Outcome | None:
 
 
 def contract_version(working: Working, name: str) -> int:
-    """The version in force; 0 if the contract is not in this network."""
+    """Return the version of a contract that is in force, or 0 if the network does not use it."""
     row = working.row(f"contract/{name}")
     return 0 if row is None else int(row[0])
 
 
 def _contract_refusal(ctx: Context, change: Fields) -> Outcome | None:
-    """Which versions there are is not asked: validators with different programs must answer alike."""
+    """Check a version change without consulting the catalogue, so that all releases give the same outcome."""
     present = contract_version(ctx.working, change["name"])
     if change["from"] != present:
         return Outcome.CHANGE_SUPERSEDED
-    # Since version 3 a slip of the pen cannot use up the numbers: no release could ever have what is above the last.
+    # Since version 3, a typing error cannot jump to a version so high that no later upgrade is possible.
     highest = present + MAX_VERSIONS_AHEAD if contract_version(ctx.working, "governance") >= 3 else change["to"]
     if present < change["to"] <= highest:
         return None
@@ -306,7 +306,7 @@ def _registrar_refusal(ctx: Context, change: Fields) -> Outcome | None:
 
 
 def _is_strict_about_keys(working: Working) -> bool:
-    """Whether a key is taken in its one spelling and for one use only, as since version 3."""
+    """Return whether keys must be canonical and have a single purpose, as they must since version 3."""
     return contract_version(working, "governance") >= 3
 
 
@@ -316,7 +316,7 @@ def _registrar(working: Working, name: str) -> Participant | None:
 
 
 def reserve_keys(working: Working, changes: Iterable[Change]) -> None:
-    """On approval: a registrar's new key is its own from now on, so that nobody can enrol it before it counts."""
+    """Reserve a registrar's new key at approval, so that nobody else can enrol it before it takes effect."""
     for change in changes:
         if change[0] == "registrar_key":
             fields = fields_of(change)
@@ -369,7 +369,7 @@ def _authority_refusal(field: str) -> Callable[[Context, Fields], Outcome | None
                 PublicKey.from_material(EDDSA, change["to"])
             except Malformed:
                 return Outcome.GOVERNED_KEY_MALFORMED
-        return _replaces(getattr(authority, field), change)
+        return _replacement_refusal(getattr(authority, field), change)
 
     return refusal
 
@@ -378,7 +378,7 @@ def _authority_effect(field: str, topic: str) -> Callable[[Effect, Fields], None
     def effect_of(effect: Effect, change: Fields) -> None:
         authority = load_authority(effect.working, change["authority"])
         if authority is None:
-            raise LookupError(f"authority {change['authority']} is not there")
+            raise LookupError(f"authority {change['authority']} does not exist")
         until_ms = effect.time_ms + (change["overlap_s"] or 0) * 1000
         effect.working.put(overlap_key(topic, authority.name), (change["from"].hex(), until_ms))
         changed = {field: change["to"]}
@@ -388,7 +388,7 @@ def _authority_effect(field: str, topic: str) -> Callable[[Effect, Fields], None
 
 
 def overlap_key(topic: str, authority: str) -> str:
-    """Where the key or hash before the present one is, and until when it counts: `log_key` or `ca`."""
+    """Return the state key of the previous `log_key` or `ca` value and its expiry time."""
     return f"governed/overlap/{topic}/{authority}"
 
 
@@ -396,7 +396,7 @@ def overlap_key(topic: str, authority: str) -> str:
 
 
 def _has_several_dates(working: Working) -> bool:
-    """Whether an article may have several dates, which it may since version 3."""
+    """Return whether an article may have several dates, as it may since version 3."""
     return contract_version(working, "governance") >= 3
 
 
@@ -410,7 +410,7 @@ def _legal_basis_refusal(ctx: Context, change: Fields) -> Outcome | None:
 
 
 def _dates_refusal(ctx: Context, change: Fields) -> Outcome | None:
-    """`from` is a date that nothing follows yet, or left out where a further one is added."""
+    """Check a change of dates. `from` must be an open-ended date, or absent to add another date."""
     tenures = legal_basis_tenures(ctx.working, change["agreement"], change["article"])
     if change["from"] is not None and (change["from"], "") not in tenures:
         return Outcome.CHANGE_SUPERSEDED
@@ -418,12 +418,12 @@ def _dates_refusal(ctx: Context, change: Fields) -> Outcome | None:
     after = _dates_after(ctx.working, change, proposed_ms)
     if after == tenures:
         return Outcome.CHANGE_WITHOUT_EFFECT
-    standing, stood = (sum(not until for _, until in each) for each in (after, tenures))
-    return Outcome.LEGAL_BASIS_DATE_LIMIT_REACHED if standing > max(stood, MAX_DATES) else None
+    open_after, open_before = (sum(not until for _, until in each) for each in (after, tenures))
+    return Outcome.LEGAL_BASIS_DATE_LIMIT_REACHED if open_after > max(open_before, MAX_DATES) else None
 
 
 def _dates_after(working: Working, change: Fields, proposed_ms: int) -> tuple[tuple[str, str], ...]:
-    """As it was meant on the day of the proposal, whenever it takes effect: both have approved what that day says."""
+    """Return the dates after the change, evaluated as of the day of the proposal, which is what both sides approved."""
     tenures = legal_basis_tenures(working, change["agreement"], change["article"])
     before = change["from"]
     has_begun = before is not None and before <= _latest_day(working, proposed_ms)
@@ -431,7 +431,7 @@ def _dates_after(working: Working, change: Fields, proposed_ms: int) -> tuple[tu
 
 
 def _latest_day(working: Working, time_ms: int) -> str:
-    """The date where it is latest: what has begun for one authority may have been cited."""
+    """Return the latest local date of any authority, since a basis that has begun there may have been cited."""
     zones = zones_of(str(_parameter(working, "zones")))
     return max(day_in(country, time_ms, zones) for country in _countries(working))
 
@@ -456,14 +456,14 @@ def _membership_refusal(ctx: Context, change: Fields) -> Outcome | None:
     if parsed.network.hex() != network_hash(ctx.working):
         return Outcome.MEMBERSHIP_CHANGE_OF_OTHER_NETWORK
     last = last_membership_number(ctx.working)
-    # Since version 3 a wrong number, signed by both, does not keep every later change off the ledger. Whether a change
-    # fits the membership is judged where it is made: one that does not is on the ledger, and has no effect.
-    over = parsed.number == last if contract_version(ctx.working, "governance") >= 3 else parsed.number <= last
-    return Outcome.CHANGE_SUPERSEDED if over else None
+    # Since version 3, a wrong number signed by both sides does not block all later changes. Whether a change applies to
+    # the current membership is checked where it is carried out; if not, it is recorded but has no effect.
+    superseded = parsed.number == last if contract_version(ctx.working, "governance") >= 3 else parsed.number <= last
+    return Outcome.CHANGE_SUPERSEDED if superseded else None
 
 
 def last_membership_number(working: Working) -> int:
-    """The number of the last change of the membership that was decided on the ledger; 0 if none was."""
+    """Return the number of the last membership change decided on the ledger, or 0."""
     row = working.row("governed/membership")
     return int(row[0]) if row else 0
 
@@ -473,14 +473,14 @@ def _membership_effect(effect: Effect, change: Fields) -> None:
 
 
 def membership_text(changes: Iterable[Change]) -> str | None:
-    """The text of the membership change among these, if there is one."""
+    """Return the text of the membership change among these changes, or None."""
     return next((str(change[1]) for change in changes if change[0] == "membership"), None)
 
 
-# Further cosigners, which governance knows since version 3: the schemas of those before refuse them.
+# Extra cosigners. The schemas before version 3 reject this kind of change.
 
 
-def _further_refusal(ctx: Context, change: Fields) -> Outcome | None:
+def _cosigners_refusal(ctx: Context, change: Fields) -> Outcome | None:
     present = agreed_text(ctx.working)
     if change["from"] != fingerprint(present):
         return Outcome.CHANGE_SUPERSEDED
@@ -494,7 +494,7 @@ def _further_refusal(ctx: Context, change: Fields) -> Outcome | None:
     return None
 
 
-def _further_effect(effect: Effect, change: Fields) -> None:
+def _cosigners_effect(effect: Effect, change: Fields) -> None:
     effect.working.put(FURTHER, None if change["to"] is None else (change["to"],))
 
 
@@ -533,12 +533,12 @@ KINDS: dict[str, Kind] = {
         _legal_basis_effect,
     ),
     "membership": Kind(("change",), lambda change: "membership", _membership_refusal, _membership_effect),
-    "further_cosigners": Kind(("from", "to"), lambda change: TOPIC, _further_refusal, _further_effect),
+    "further_cosigners": Kind(("from", "to"), lambda change: TOPIC, _cosigners_refusal, _cosigners_effect),
 }
 
 
 def take_effect(effect: Effect, changes: Iterable[Change]) -> None:
-    """The height of an approved proposal is reached. Cannot refuse."""
+    """Apply the changes of an approved proposal that has reached its height. This cannot be rejected."""
     for change in changes:
         topic = topic_of(change)
         kind_of(change).effect(effect, fields_of(change))

@@ -1,6 +1,6 @@
-"""Which further cosigners both authorities have agreed on, read from the state alone.
+"""Reads from the state which extra cosigners both authorities have agreed on.
 
-The text is in one record, `governed/further`; `governed/now/further_cosigners` says which proposal brought it, and
+The policy text is in the record `governed/further`; `governed/now/further_cosigners` says which proposal set it, and
 when.
 """
 
@@ -17,28 +17,28 @@ TOPIC = "further_cosigners"
 
 
 def agreed_keys() -> list[str]:
-    """The records that `read_agreed` looks at."""
+    """Return the state keys that `read_agreed` reads."""
     return [FURTHER, now_key(TOPIC)]
 
 
 def agreed_text(working: Working) -> str | None:
-    """The text in force; None where nothing is agreed."""
+    """Return the agreed policy text, or None if there is none."""
     row = working.row(FURTHER)
     return None if row is None else str(row[0])
 
 
 def fingerprint(text: str | None) -> bytes | None:
-    """What a change names as `from`."""
+    """Return the hash by which a change's `from` field refers to a policy text."""
     return None if text is None else sha256(text.encode()).digest()
 
 
 def read_agreed(state: StateView) -> Agreed | None:
-    """What is in force, and from which height; None where nothing is agreed. Raises UnreadableRecord."""
+    """Return the agreed extra cosigners and the height from which they apply, or None. Raises UnreadableRecord."""
     working = Working(state)
     text = agreed_text(working)
     if text is None:
         return None
     row = working.row(now_key(TOPIC))
     if row is None:
-        raise UnreadableRecord(f"{FURTHER}: no proposal is said to have brought it about")
+        raise UnreadableRecord(f"{FURTHER}: the state names no proposal that set it")
     return Agreed(text, int(row[1]), int(row[2]), str(row[0]))

@@ -2,13 +2,14 @@
 
 Both authorities add and remove entries (`contracts.governance.v1_3.contract`).
 
-Promises: as long as the register has never had an entry, any basis may be cited. After that, a recognition must cite an
-entry with its date, and not before that date. If an entry is removed, earlier recognitions stay valid.
+Guarantees: until the register gets its first entry, any basis may be cited. After that, a recognition must cite an
+entry with its date, and not before that date. Removing an entry leaves earlier recognitions valid.
 
-Up to version 2 of `governance`, an article has one date, and a new one replaces it at once; version 1 of `declaration`
-counts days in UTC. Since then, an article may have several dates. Each applies until the day of the next, so there is a
-basis on every day. A date that is called off or moved before it has come ends nothing: what was to end with it goes on.
-A day begins at midnight of the authority that recognises. An article with a single date is stored as before.
+Up to version 2 of `governance`, an article has one date, and a new one replaces it immediately; version 1 of
+`declaration` counts days in UTC. In later versions an article may have several dates, each applying until the next
+begins, so there is no gap. If a future date is cancelled or moved, the period that would have ended on it continues. A
+day begins at midnight in the recognising authority's country. An article with a single date keeps the original storage
+format.
 """
 
 from __future__ import annotations
@@ -22,13 +23,13 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.working_set import Row, Working
 from comity.ledger.cbor import encode
 
-# There once the register has ever had an entry.
+# This key exists once the register has had an entry.
 REGISTER = "legal_basis"
-# Of one article: those that nothing follows yet, and all that are kept.
+# Per article: open-ended dates, and all stored dates.
 MAX_DATES = 16
 MAX_DATES_KEPT = 64
 
-# The date from which a basis holds, and the first day on which it no longer does; empty where nothing follows it.
+# The first day of validity, and the first day after it (empty if open-ended).
 Tenure = tuple[str, str]
 
 
@@ -37,25 +38,25 @@ def legal_basis_key(agreement: str, article: str) -> str:
 
 
 def legal_basis_date(working: Working, agreement: str, article: str) -> str:
-    """The effective date in the register; empty if it is not there."""
+    """Return an article's effective date, or an empty string if it is not registered."""
     row = working.row(legal_basis_key(agreement, article))
     return "" if row is None else str(row[2])
 
 
 def put_legal_basis(working: Working, agreement: str, article: str, effective: str) -> None:
-    """Enter a basis, or with an empty date take it off."""
+    """Register a legal basis, or remove it if the date is empty."""
     working.put(legal_basis_key(agreement, article), (agreement, article, effective))
     working.put(REGISTER, (1,))
 
 
 def legal_basis_tenures(working: Working, agreement: str, article: str) -> tuple[Tenure, ...]:
-    """All dates of an article in the register, the earliest first."""
+    """Return all validity periods of an article, earliest first."""
     row = working.row(legal_basis_key(agreement, article))
     return () if row is None else tenures_of(row)
 
 
 def tenures_of(row: Row) -> tuple[Tenure, ...]:
-    """The dates in a row of the register: behind agreement and article one date, or pairs of dates."""
+    """Decode the validity periods of a register row. After agreement and article comes one date, or pairs of dates."""
     dates = tuple(str(value) for value in row[2:])
     if len(dates) == 1:
         return ((dates[0], ""),) if dates[0] else ()
@@ -63,7 +64,7 @@ def tenures_of(row: Row) -> tuple[Tenure, ...]:
 
 
 def put_legal_basis_tenures(working: Working, agreement: str, article: str, tenures: tuple[Tenure, ...]) -> None:
-    """Enter all dates of an article. Those that are over give way, the one that ended first before the others."""
+    """Store an article's validity periods. Beyond `MAX_DATES_KEPT`, drop those that ended first."""
     kept = sorted(tenures)
     while len(kept) > MAX_DATES_KEPT and (ended := [tenure for tenure in kept if tenure[1]]):
         kept.remove(min(ended, key=lambda tenure: tenure[1]))
@@ -76,11 +77,11 @@ def put_legal_basis_tenures(working: Working, agreement: str, article: str, tenu
 def tenures_after(
     tenures: tuple[Tenure, ...], before: str | None, after: str | None, has_begun: bool
 ) -> tuple[Tenure, ...]:
-    """The dates of an article when `after` takes the place of `before`; either may be None, for none.
+    """Return an article's validity periods after the date `before` is replaced by `after`. Either may be None.
 
-    A date that `has_begun` holds until the day of what follows it. One that has not gives way as if it had never been
-    there: what was to end with it goes on, until the new date if there is one. So does what ended with a date that was
-    wrong, and has an earlier one in its place. What is entered holds from its day on, also if it had an end before.
+    A date that `has_begun` stays valid until its replacement begins. A date that has not begun, or that is corrected to
+    an earlier one, is removed, and a period that ended on it is extended to the new date, or indefinitely. The new date
+    is always open-ended, even if it had an end before.
     """
     if before is None and after is None:
         return tenures
@@ -95,13 +96,17 @@ def tenures_after(
 
 @refuses(Outcome.LEGAL_BASIS_UNKNOWN, Outcome.LEGAL_BASIS_NOT_EFFECTIVE)
 def legal_basis_is_registered(ctx: Context) -> Outcome | None:
-    """The legal basis is in the register with this date, which has come; or nothing ever was in it."""
+    """The legal basis is registered with this date, and the date has been reached; or the register has never had an
+    entry.
+    """
     return _refusal_on(ctx, date_of(ctx.time_ms))
 
 
 @refuses(Outcome.LEGAL_BASIS_UNKNOWN, Outcome.LEGAL_BASIS_NOT_EFFECTIVE)
 def legal_basis_holds_today(ctx: Context) -> Outcome | None:
-    """The legal basis is in the register with this date, and holds on this day of the authority; or none ever was."""
+    """The legal basis is registered with this date and is valid today in the authority's country; or the register has
+    never had an entry.
+    """
     return _refusal_on(ctx, day_in(ctx.issuer.country, ctx.time_ms, ctx.parameters.zones))
 
 
@@ -119,11 +124,13 @@ def _refusal_on(ctx: Context, today: str) -> Outcome | None:
 
 
 def _what_to_cite(working: Working, agreement: str, article: str, tenures: tuple[Tenure, ...], today: str) -> str:
-    """What whoever cited something else may have meant."""
-    holding = [date for date, until in tenures if date <= today and (not until or today < until)]
-    if holding:
-        return f"legal_basis.effective: expected {' or '.join(holding)}"
-    usual = one_spelling(agreement), one_spelling(article)
-    if usual != (agreement, article) and legal_basis_tenures(working, *usual):
-        return f"legal_basis: expected agreement {usual[0]!r}, article {usual[1]!r}, as the register spells them"
-    return "legal_basis: expected an article that holds today, by the register of both authorities"
+    """Return a hint about which legal basis the signer should have cited."""
+    valid_dates = [date for date, until in tenures if date <= today and (not until or today < until)]
+    if valid_dates:
+        return f"legal_basis.effective: expected {' or '.join(valid_dates)}"
+    canonical = one_spelling(agreement), one_spelling(article)
+    if canonical != (agreement, article) and legal_basis_tenures(working, *canonical):
+        return (
+            f"legal_basis: expected agreement {canonical[0]!r}, article {canonical[1]!r}, as the register spells them"
+        )
+    return "legal_basis: expected an article that is valid today in the authorities' register"

@@ -44,14 +44,14 @@ _match_contract = re.compile(r"[a-z][a-z0-9_]{0,31}", re.ASCII).fullmatch
 
 
 def parse_contract_name(name: str) -> str:
-    """1 to 32 of `a-z0-9_`, beginning with a letter."""
+    """Validate a contract name: 1 to 32 characters of `a-z0-9_`, starting with a letter."""
     if not _match_contract(name):
         raise IdentifierError("contract name", 1, "1 to 32 of a-z, 0-9 and _, a letter first", name[:40])
     return name
 
 
 def parse_proposal_id(proposal_id: str) -> str:
-    """`kz-kgd/2026-014`: the name or country of the proposing side, a slash, and what the side calls it."""
+    """Validate a proposal id such as `kz-kgd/2026-014`: the proposing side's name or country, a slash, and a label."""
     parse_participant_id(proposal_id)
     side, slash, rest = proposal_id.partition("/")
     if not slash or not rest or "/" in rest:
@@ -72,9 +72,12 @@ def _integer_or_text() -> Type:
     )
 
 
-_AUTHORITY = Field("authority", text(MAX_AUTHORITY_CHARS), meaning="name of the authority whose it is")
+_AUTHORITY = Field("authority", text(MAX_AUTHORITY_CHARS), meaning="name of the authority concerned")
 _OVERLAP = Field(
-    "overlap_s", integer(0, MAX_KEY_OVERLAP_S), False, "for how long after the effect the old one still counts; 0"
+    "overlap_s",
+    integer(0, MAX_KEY_OVERLAP_S),
+    False,
+    "how long the old one stays valid after the change; 0 if left out",
 )
 _DATE = identifier(parse_date, "date, YYYY-MM-DD")
 
@@ -96,7 +99,7 @@ CONTRACT = Schema(
 REGISTRAR_KEY = Schema(
     (
         _AUTHORITY,
-        Field("from", sha256(), meaning="thumbprint of the registrar's key that ends"),
+        Field("from", sha256(), meaning="thumbprint of the registrar's key that is replaced"),
         Field("key", octets(1, MAX_COSE_KEY_BYTES), meaning="the registrar's new public key, a canonical COSE_Key"),
         _OVERLAP,
     )
@@ -112,7 +115,7 @@ LOG_KEY = Schema(
 CA = Schema(
     (
         _AUTHORITY,
-        Field("from", sha256(), meaning="of the CA certificate in force, DER"),
+        Field("from", sha256(), meaning="of the current CA certificate, in DER"),
         Field("to", sha256()),
         _OVERLAP,
     )
@@ -122,7 +125,9 @@ LEGAL_BASIS_CHANGE = Schema(
         Field("agreement", text(MAX_PARTY_CHARS)),
         Field("article", text(MAX_ARTICLE_CHARS)),
         Field("from", _DATE, False, "the effective date in the register; left out if it is not there"),
-        Field("to", _DATE, False, "the date from which recognitions may cite it; left out to take it off the register"),
+        Field(
+            "to", _DATE, False, "the date from which recognitions may cite it; leave out to remove it from the register"
+        ),
     )
 )
 MEMBERSHIP = Schema(
@@ -130,7 +135,7 @@ MEMBERSHIP = Schema(
         Field(
             "change",
             text(MAX_MEMBERSHIP_CHARS),
-            meaning="text of the change of the membership, as `comity membership propose` writes it",
+            meaning="text of the membership change, as `comity membership propose` writes it",
         ),
     )
 )
@@ -150,14 +155,14 @@ FURTHER_COSIGNERS = Schema(
             "to",
             text(MAX_FURTHER_CHARS),
             False,
-            "`witness`, `group` and `quorum` lines of a C2SP policy: which further cosignatures a checkpoint needs;"
-            " left out to ask for none",
+            "`witness`, `group` and `quorum` lines of a C2SP policy: the extra cosignatures that a "
+            "checkpoint needs; leave out to require none",
         ),
     )
 )
 
 
-_SPELLED = "in its usual spelling: full-width characters, blanks at the end and hidden ones are refused"
+_SPELLED = "in canonical form: full-width characters, trailing spaces and invisible characters are rejected"
 LEGAL_BASIS_CHANGE_3 = Schema(
     tuple(
         replace(field, meaning=_SPELLED) if field.name in ("agreement", "article") else field
@@ -167,7 +172,10 @@ LEGAL_BASIS_CHANGE_3 = Schema(
 
 
 def _legal_basis_change_3() -> Type:
-    """What enters a date names the article in its one spelling. What versions 1 and 2 took can still be taken off."""
+    """Return the type of a legal basis change in version 3.
+
+    Adding a date requires canonical names. Non-canonical entries from versions 1 and 2 can still be removed.
+    """
     basis = map_of(LEGAL_BASIS_CHANGE_3, name="legal basis change")
 
     def odd(value: Any) -> str | None:
@@ -178,8 +186,8 @@ def _legal_basis_change_3() -> Type:
         basis.check(path, value)
         name = odd(value)
         if name is not None:
-            usual = one_spelling(value[name])
-            expected = repr(usual) if usual else "letters or digits"
+            canonical = one_spelling(value[name])
+            expected = repr(canonical) if canonical else "letters or digits"
             raise PayloadError(
                 Outcome.PAYLOAD_FIELD_OUT_OF_LIMITS, f"{path}.{name}", f"expected {expected}, got {value[name]!r}"
             )
@@ -199,12 +207,14 @@ CHANGE_3 = _change(
     further_cosigners=map_of(FURTHER_COSIGNERS, name="further cosigners change"),
 )
 
-_PROPOSAL = Field("proposal", sha256(), meaning="id of the statement that proposed it: what was read is what is meant")
+_PROPOSAL = Field(
+    "proposal", sha256(), meaning="id of the proposing statement, so that the decision refers to exactly that text"
+)
 _SIGNATURE = Field(
     "membership_signature",
     octets(SIGNATURE_BYTES, SIGNATURE_BYTES),
     False,
-    "of the text of the membership change, by the key that signs this statement; where there is such a change",
+    "signature of the membership change's text by this statement's key; only if there is such a change",
 )
 _REASON = Field("reason", text())
 
@@ -212,13 +222,17 @@ _REASON = Field("reason", text())
 def _propose(change: Schema) -> Schema:
     return Schema(
         (
-            Field("title", text(MAX_TITLE_CHARS), meaning="what it is for, in one line"),
-            Field("changes", list_of(map_of(change, name="change"), 1, MAX_CHANGES), meaning="all of them, or none"),
+            Field("title", text(MAX_TITLE_CHARS), meaning="the purpose, in one line"),
+            Field(
+                "changes",
+                list_of(map_of(change, name="change"), 1, MAX_CHANGES),
+                meaning="applied together or not at all",
+            ),
             Field(
                 "height",
                 integer(1, MAX_HEIGHT),
                 False,
-                "height at which it takes effect, or later if approved later; left out: as soon as it may",
+                "earliest height at which it takes effect; as soon as allowed if left out",
             ),
             _SIGNATURE,
         ),
@@ -229,7 +243,9 @@ def _propose(change: Schema) -> Schema:
 SCHEMAS: dict[str, Schema] = {
     "propose": _propose(CHANGE),
     "approve": Schema((_PROPOSAL, _SIGNATURE), meaning="A registrar approves a proposal for its authority."),
-    "reject": Schema((_PROPOSAL, _REASON), meaning="A registrar refuses a proposal for its authority, which ends it."),
+    "reject": Schema(
+        (_PROPOSAL, _REASON), meaning="A registrar rejects a proposal for its authority, which closes it."
+    ),
     "withdraw": Schema(
         (_PROPOSAL, _REASON),
         meaning=(
@@ -238,5 +254,5 @@ SCHEMAS: dict[str, Schema] = {
         ),
     ),
 }
-# Since version 3 both authorities may also agree on further cosigners, and a legal basis has one spelling.
+# Version 3 adds extra cosigners, and requires canonical names for a legal basis.
 SCHEMAS_3 = SCHEMAS | {"propose": _propose(CHANGE_3)}

@@ -1,19 +1,19 @@
-"""The records of `governance`: all proposals, and what is open, approved, pending and in force.
+"""The records of `governance`: proposals, and indexes of what is open, approved, pending and in force.
 
-| key | what |
+| key | content |
 | --- | --- |
-| `governance/<id>` | a proposal, for ever |
-| `governed` | hash of the genesis record, then the names of the authorities whose approval everything needs |
-| `governed/open` | ids of the open proposals, in the order in which they were made |
-| `governed/approved` | height and id of what waits for its height, by height, then in the order of approval |
-| `governed/pending/<topic>` | id of the approved proposal that is going to change the topic |
-| `governed/now/<topic>` | id, height, block time and entry of the proposal that changed the topic last |
-| `governed/further` | the further cosigners that both authorities have agreed on, as lines of a policy |
+| `governance/<id>` | a proposal; never deleted |
+| `governed` | hash of the genesis record, then the names of the authorities that must approve every change |
+| `governed/open` | ids of the open proposals, oldest first |
+| `governed/approved` | height and id of each scheduled proposal, by height, then in order of approval |
+| `governed/pending/<topic>` | id of the approved proposal that will change the topic |
+| `governed/now/<topic>` | id, height, block time and statement of the proposal that last changed the topic |
+| `governed/further` | the agreed extra cosigners, as policy lines |
 | `governed/contracts` | name, version and release of every contract that a proposal brought into force |
 
-A topic is what one change is about: `parameter/corridor_m`, `contract/escort`, `registrar/kz-kgd`. Two proposals about
-the same topic cannot both wait. In a proposal, `previous` names the one that changed a topic before it. So the history
-of a topic can be followed without a list that grows for ever.
+A topic is what one change affects: `parameter/corridor_m`, `contract/escort`, `registrar_key/kz-kgd`. Only one proposal
+per topic can be pending. A proposal's `previous` names the one that changed each topic before it, so a topic's history
+can be followed without an ever-growing list.
 """
 
 from __future__ import annotations
@@ -39,13 +39,13 @@ OPEN_LIST = "governed/open"
 SCHEDULE = "governed/approved"
 CONTRACT_LIST = "governed/contracts"
 
-# One change as a record holds it: its kind, then its fields in the order of `contracts.governance.changes`.
+# A change in record form: its kind, then its fields in the order of `contracts.governance.changes`.
 Change = tuple[Encodable, ...]
 
 
 @dataclass(frozen=True, slots=True)
 class Approval:
-    """One authority's word. `signature` is of the membership change, if the proposal has one; else empty."""
+    """One authority's approval. `signature` signs the membership change, and is empty if there is none."""
 
     authority: str
     by: str
@@ -67,14 +67,14 @@ class Proposal:
     title: str
     changes: tuple[Change, ...]
     not_before_height: int
-    # One of each authority that has approved, the proposer's first; the first one's statement is the proposal.
+    # One per approving authority. The first is the proposer's, and its statement is the proposal.
     approvals: tuple[Approval, ...]
-    lapse_s: int | None  # the second at which it falls due; None once it is no longer open
+    lapse_s: int | None  # the expiry in Unix seconds; None once it is no longer open
     effect_height: int  # 0 until all have approved
-    withdrawals: tuple[str, ...]  # authorities that want an approved one back
+    withdrawals: tuple[str, ...]  # authorities that have withdrawn it after approval
     since_ms: int
     since_height: int
-    since_statement: bytes | None  # of the state; None where a deadline or a height brought it
+    since_statement: bytes | None  # that caused the current state; None for a deadline or a height
     by: str
     reason: str
     previous: tuple[tuple[str, str], ...]  # topic, and the proposal that changed it before this one
@@ -139,12 +139,12 @@ def now_key(topic: str) -> str:
 
 
 def authorities(working: Working) -> tuple[str, ...]:
-    """The authorities whose approval everything needs, in the order of the genesis record."""
+    """Return the authorities that must approve every change, in genesis order."""
     return tuple(str(name) for name in (working.row(ROOT) or ())[1:])
 
 
 def network_hash(working: Working) -> str:
-    """SHA-256 of the genesis record, in hex: what a change of the membership says which network it is for."""
+    """Return the SHA-256 of the genesis record in hex, by which a membership change identifies its network."""
     row = working.row(ROOT)
     return str(row[0]) if row else ""
 
@@ -154,7 +154,7 @@ def open_proposals(working: Working) -> tuple[str, ...]:
 
 
 def schedule(working: Working) -> tuple[tuple[int, str], ...]:
-    """Height and proposal of all that waits for its height, in the order in which it takes effect."""
+    """Return the height and id of each approved proposal that is waiting, in the order in which they take effect."""
     row = working.row(SCHEDULE)
     return pairs(row) if row else ()
 

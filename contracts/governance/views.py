@@ -1,4 +1,4 @@
-"""Proposals in the form in which the gateway shows them."""
+"""Converts proposals to the JSON views that the gateway returns."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ def _plain(value: object) -> object:
 
 
 def change_view(change: Change) -> View:
-    """A change as the payload had it, what was left out left out; bytes in hex."""
+    """Return a change in its payload form, with bytes in hex."""
     fields = fields_of(change).items()
     return {str(change[0]): {name: _plain(value) for name, value in fields if value is not None}}
 
@@ -59,7 +59,7 @@ def proposal_view(record: Proposal) -> View:
 
 
 def _pending(record: Proposal) -> list[View]:
-    """What it waits for."""
+    """Return the events that a proposal is waiting for."""
     if record.state == OPEN:
         return [{"event": "approve or reject", "by": "every other authority", "role": "customs.registrar"}]
     if record.state == APPROVED:

@@ -1,13 +1,13 @@
-"""The contract `phytosanitary`: plant health certificates of one side, recognised by the other. Key: their number.
+"""The contract `phytosanitary`: plant health certificates issued by one side and recognised by the other.
 
-A phytosanitary certificate says that plants and plant products were inspected and are free of the pests that the
+A phytosanitary certificate states that plants and plant products were inspected and are free of the pests that the
 importing side names (ISPM 12 of the IPPC; in electronic form, ePhyto). The plant protection organization of the
 exporting side issues it for the goods of one declaration, and may withdraw or replace it. The importing side recognises
 or refuses it, and may suspend its recognition. The movement that brings the goods uses it up. A certificate that is not
-used by its last day lapses.
+used by its last day expires.
 
-Does not: hold the ePhyto message; the ledger has only its hash. Both organizations act through the systems and officers
-of their customs authority.
+The subject is the certificate's number. The ledger stores only the hash of the ePhyto message. Both organizations act
+through the systems and officers of their customs authority.
 
 This contract is an example: a network has it only if its genesis record names it.
 """
@@ -29,7 +29,7 @@ from comity.contracts.kernel.schema import Field, Schema, identifier, integer, l
 
 
 def parse_certificate_number(number: str) -> None:
-    """`KZ/2026-004711`: the country of the issuing organization, a slash, and its own number."""
+    """Validate a number such as `KZ/2026-004711`: the issuing country, a slash, and a serial."""
     if not re.fullmatch("[A-Z]{2}/[A-Z0-9-]{1,32}", number):
         raise IdentifierError("certificate number", 1, "a country, / and 1 to 32 of A-Z, 0-9 and -", number[:40])
 
@@ -41,11 +41,11 @@ class Certificate(PlainRecord):
 
     exporting: str  # authority on whose side it was issued
     importing: str  # authority on whose side it is to be recognised
-    declarant: str  # of the goods, who may read it
+    declarant: str  # the declarant of the goods, who may read the certificate
     ucr: str
     ephyto_sha256: bytes
     plants: tuple[tuple[str, int], ...]  # botanical name, mass in grams
-    replacement: str = ""  # the certificate that holds in its place
+    replacement: str = ""  # the certificate that replaces it
     mrn: str = ""  # the movement that used it up
 
 
@@ -55,13 +55,13 @@ IMPORTING = customs_of("importing", "The authority on whose side the certificate
 
 @refuses(Outcome.CERTIFICATE_COUNTRY_DIFFERS)
 def number_is_of_the_own_country(ctx: Context) -> Outcome | None:
-    """The number begins with the country of the authority that issues."""
+    """The number begins with the country of the issuing authority."""
     return None if ctx.statement.sub[:2] == ctx.issuer.country else Outcome.CERTIFICATE_COUNTRY_DIFFERS
 
 
 @refuses(Outcome.CERTIFICATE_DECLARATION_UNKNOWN)
 def goods_are_declared_here(ctx: Context) -> Outcome | None:
-    """The declaration of the goods was lodged with the authority that issues."""
+    """The declaration of the goods was lodged with the issuing authority."""
     declaration = load_declaration(ctx.working, ctx.payload["ucr"])
     here = declaration is not None and declaration.home == ctx.issuer.authority
     return None if here else Outcome.CERTIFICATE_DECLARATION_UNKNOWN
@@ -69,13 +69,13 @@ def goods_are_declared_here(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.CERTIFICATE_TIME_IS_OVER)
 def last_day_is_ahead(ctx: Context) -> Outcome | None:
-    """The time at which it lapses is still to come."""
+    """The certificate's expiry time is in the future."""
     return None if ctx.payload["valid_until_ms"] > ctx.time_ms else Outcome.CERTIFICATE_TIME_IS_OVER
 
 
 @refuses(Outcome.REPLACEMENT_NOT_IN_FORCE)
 def replacement_is_in_force(ctx: Context) -> Outcome | None:
-    """The certificate that replaces it is another one, for the same goods, and issued or recognised."""
+    """The replacement is a different certificate for the same goods, and is issued or recognised."""
     other = load_plain(Certificate, ctx.working, ctx.payload["replacement"])
     fits = other is not None and other.subject != ctx.statement.sub and other.ucr == ctx.record.ucr
     in_force = other is not None and other.state in ("issued", "recognised")
@@ -117,7 +117,7 @@ STATES = {
     "used": "the goods came, with the movement that is named",
     "refused": "the importing side does not rely on it",
     "withdrawn": "the exporting side no longer vouches for the goods",
-    "replaced": "another certificate holds in its place",
+    "replaced": "another certificate has replaced it",
     "lapsed": "its last day passed before it was used",
 }
 
@@ -128,9 +128,9 @@ ISSUED = (
     Field("ucr", identifier(parse_ucr, "UCR"), meaning="the declaration of the goods"),
     Field("ephyto_sha256", sha256(), meaning="of the ePhyto message, byte for byte"),
     Field("plants", list_of(map_of(PLANT, name="plant"), 1, 50), meaning="botanical names and net masses"),
-    Field("valid_until_ms", integer(0, 253_402_300_799_999), meaning="block time at which it lapses"),
+    Field("valid_until_ms", integer(0, 253_402_300_799_999), meaning="block time at which it expires"),
 )
-REPLACED = (Field("replacement", NUMBER, meaning="the certificate that holds in its place"), REASON)
+REPLACED = (Field("replacement", NUMBER, meaning="the certificate that replaces it"), REASON)
 USED = (Field("mrn", identifier(parse_mrn, "MRN"), meaning="the movement that brings the goods"),)
 SCHEMAS = {
     "issue": Schema(ISSUED, meaning="The exporting side issues a certificate for goods that were declared there."),
@@ -139,8 +139,8 @@ SCHEMAS = {
     "suspend": Schema((REASON,), meaning="The importing side stops relying on a certificate that it recognised."),
     "resume": Schema((REASON,), meaning="The importing side relies on it again."),
     "use_up": Schema(USED, meaning="The importing side uses it up with the movement that brings the goods."),
-    "withdraw": Schema((REASON,), meaning="The exporting side takes the certificate back."),
-    "replace": Schema(REPLACED, meaning="The exporting side puts another certificate in its place."),
+    "withdraw": Schema((REASON,), meaning="The exporting side withdraws the certificate."),
+    "replace": Schema(REPLACED, meaning="The exporting side replaces the certificate with another."),
 }
 
 PHYTOSANITARY = plain_contract(

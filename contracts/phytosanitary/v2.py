@@ -1,15 +1,16 @@
-"""Version 2 of `phytosanitary`: one certificate for goods on many trucks, and second decisions.
+"""Version 2 of `phytosanitary`: one certificate for goods on many trucks, and reversible decisions.
 
-It has everything of version 1 (`contracts.phytosanitary.v1`), and also:
+It extends version 1 (`contracts.phytosanitary.v1`) as follows.
 
-The first truck does not use up a certificate for 300 t of grain. Each movement uses its own part, until everything has
-arrived. Goods that return give their part back. A small rest can still come when the certificate counts as used.
+The first truck does not use up a certificate for 300 t of grain. Each movement uses its own share, until everything has
+arrived. Returned goods release their share. A remainder within the weighing tolerance can still arrive after the
+certificate counts as used.
 
 The importing side can refuse a certificate that it had recognised, because pests may be found after the truck has
-crossed. Until the last day of the certificate, mistakes can be corrected: the importing side can recognise what it
-refused, and the exporting side can restore what it withdrew or replaced. The importing side then decides again.
+crossed. Until the certificate expires, mistakes can be corrected: the importing side can recognise what it refused, and
+the exporting side can restore what it withdrew or replaced. The importing side then decides again.
 
-A certificate is valid for a year at most, and for no more goods than were declared: typing errors are refused.
+To catch typing errors, a certificate is valid for at most a year, and for no more goods than were declared.
 """
 
 from __future__ import annotations
@@ -43,12 +44,12 @@ from comity.contracts.phytosanitary.v1 import (
 
 MAX_USES = 1_000
 MAX_VALIDITY_MS = 366 * 86_400_000
-_STANDING = ("issued", "recognised", "suspended")
+_ACTIVE_STATES = ("issued", "recognised", "suspended")
 
 
 @dataclass(frozen=True, kw_only=True)
 class CertificateInParts(Certificate):
-    """As version 1, with what each movement has used, and the last day also where nothing falls due."""
+    """A certificate that also records the mass used by each movement, and keeps its expiry time in every state."""
 
     TAG = "phytosanitary.v2"
 
@@ -59,18 +60,20 @@ class CertificateInParts(Certificate):
     def decode(cls, raw: bytes) -> Any:
         with suppress(UnreadableRecord):
             return super().decode(raw)
-        return _in_parts(Certificate.decode(raw))
+        return _upgrade_record(Certificate.decode(raw))
 
     def certified_g(self) -> int:
         return sum(mass_g for _, mass_g in self.plants)
 
     def left_g(self, mrn: str = "") -> int:
-        """What is not used yet, but by this movement."""
+        """Return the unused mass in grams, not counting what the movement `mrn` has used."""
         return max(0, self.certified_g() - sum(mass_g for known, mass_g in self.uses if known != mrn))
 
 
-def _in_parts(before: Certificate) -> CertificateInParts:
-    """A record of version 1. One that was used up was so by one movement; one that is over has no last day to tell."""
+def _upgrade_record(before: Certificate) -> CertificateInParts:
+    """Upgrade a version 1 record. A used one was fully used by one movement; one in a final state has no expiry
+    time.
+    """
     values = {each.name: getattr(before, each.name) for each in fields(before)}
     uses = ((before.mrn, sum(mass_g for _, mass_g in before.plants)),) if before.mrn else ()
     return CertificateInParts(**values, uses=uses, valid_until_s=before.due_s or 0)
@@ -81,14 +84,14 @@ def _in_parts(before: Certificate) -> CertificateInParts:
 
 @refuses(Outcome.CERTIFICATE_TIME_TOO_LONG)
 def last_day_is_within_a_year(ctx: Context) -> Outcome | None:
-    """It lapses at most a year after it is issued."""
+    """The certificate expires at most a year after it is issued."""
     longest_ms = ctx.time_ms + MAX_VALIDITY_MS
     return Outcome.CERTIFICATE_TIME_TOO_LONG if ctx.payload["valid_until_ms"] > longest_ms else None
 
 
 @refuses(Outcome.CERTIFICATE_MASS_NOT_DECLARED)
 def its_mass_is_declared(ctx: Context) -> Outcome | None:
-    """The plants weigh no more than the declaration of the goods, give or take a weighing."""
+    """The certified mass does not exceed the declared gross mass, within the weighing tolerance."""
     declaration = cast(Declaration, load_declaration(ctx.working, ctx.payload["ucr"]))
     declared_g = declaration.content.gross_mass_g
     certified_g = sum(plant["mass_g"] for plant in ctx.payload["plants"])
@@ -98,7 +101,7 @@ def its_mass_is_declared(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.CERTIFICATE_TIME_IS_OVER)
 def its_last_day_is_ahead(ctx: Context) -> Outcome | None:
-    """Its last day has not passed."""
+    """The certificate has not expired."""
     return None if ctx.record.valid_until_s > ceil_s(ctx.time_ms) else Outcome.CERTIFICATE_TIME_IS_OVER
 
 
@@ -115,7 +118,7 @@ def movement_brings_the_goods(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.CERTIFICATE_MASS_EXCEEDED)
 def mass_is_certified(ctx: Context) -> Outcome | None:
-    """What the movement brings is within what is left of the certificate, give or take a weighing."""
+    """The movement's mass does not exceed the certificate's unused mass, within the weighing tolerance."""
     record: CertificateInParts = ctx.record
     mrn = ctx.payload["mrn"]
     others_g = sum(mass_g for known, mass_g in record.uses if known != mrn)
@@ -133,7 +136,7 @@ def movement_has_used_it(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.REPLACEMENT_NOT_IN_FORCE)
 def the_replacement_is_in_force(ctx: Context) -> Outcome | None:
-    """The certificate that replaces it is another one, for the same goods, and issued or recognised."""
+    """The replacement is a different certificate for the same goods, and is issued or recognised."""
     other = load_plain(CertificateInParts, ctx.working, ctx.payload["replacement"])
     fits = other is not None and other.subject != ctx.statement.sub and other.ucr == ctx.record.ucr
     in_force = other is not None and other.state in ("issued", "recognised")
@@ -143,35 +146,35 @@ def the_replacement_is_in_force(ctx: Context) -> Outcome | None:
 # Effects.
 
 
-def _stands(ctx: Context, state: str, **changes: Any) -> CertificateInParts:
-    """The certificate in a state. It falls due on its last day for as long as it stands."""
+def _with_state(ctx: Context, state: str, **changes: Any) -> CertificateInParts:
+    """Return the certificate in a new state, with its deadline scheduled only while that state is active."""
     record: CertificateInParts = ctx.record
     due_s, key = record.due_s, record.key(record.subject)
-    if due_s is not None and state not in _STANDING:
+    if due_s is not None and state not in _ACTIVE_STATES:
         lift_deadline(ctx.working, due_s, key)
         due_s = None
-    elif due_s is None and state in _STANDING:
+    elif due_s is None and state in _ACTIVE_STATES:
         due_s = set_deadline(ctx.working, record.valid_until_s, key)
     since: dict[str, Any] = {"since_ms": ctx.time_ms, "by": ctx.issuer.id, "statement": ctx.statement.id}
-    said = {"state": state, "due_s": due_s, "reason": ctx.payload.get("reason", "")}
-    return replace(record, **since, **said, **changes)
+    updated = {"state": state, "due_s": due_s, "reason": ctx.payload.get("reason", "")}
+    return replace(record, **since, **updated, **changes)
 
 
-def _to(state: str) -> Effect:
-    return lambda ctx: _stands(ctx, state)
+def _transition_to(state: str) -> Effect:
+    return lambda ctx: _with_state(ctx, state)
 
 
 def issue_in_parts(ctx: Context) -> CertificateInParts:
-    return _in_parts(issue(ctx))
+    return _upgrade_record(issue(ctx))
 
 
 def replaced(ctx: Context) -> CertificateInParts:
-    return _stands(ctx, "replaced", replacement=ctx.payload["replacement"])
+    return _with_state(ctx, "replaced", replacement=ctx.payload["replacement"])
 
 
 def reopened(ctx: Context) -> CertificateInParts:
-    """No other certificate holds in its place any more."""
-    return _stands(ctx, "issued", replacement="")
+    """Return the certificate to the state `issued`, and clear its replacement."""
+    return _with_state(ctx, "issued", replacement="")
 
 
 def use_up(ctx: Context) -> CertificateInParts:
@@ -180,13 +183,13 @@ def use_up(ctx: Context) -> CertificateInParts:
     others = tuple(use for use in record.uses if use[0] != mrn)
     uses = (*others, (mrn, ctx.payload.get("mass_g", record.left_g(mrn))))
     left_g = record.certified_g() - sum(mass_g for _, mass_g in uses)
-    over = left_g <= tolerance_g(record.certified_g(), ctx.parameters)
-    return _stands(ctx, "used" if over else "recognised", uses=uses, mrn=mrn)
+    used_up = left_g <= tolerance_g(record.certified_g(), ctx.parameters)
+    return _with_state(ctx, "used" if used_up else "recognised", uses=uses, mrn=mrn)
 
 
 def give_back(ctx: Context) -> CertificateInParts:
     uses = tuple(use for use in ctx.record.uses if use[0] != ctx.payload["mrn"])
-    return _stands(ctx, "recognised", uses=uses, mrn=uses[-1][0] if uses else "")
+    return _with_state(ctx, "recognised", uses=uses, mrn=uses[-1][0] if uses else "")
 
 
 # The table.
@@ -198,8 +201,8 @@ _EFFECTS: dict[str, Callable[[Context], CertificateInParts]] = {
 }
 
 
-def _today(event: str, row: Transition) -> Transition:
-    effect = _EFFECTS.get(event) or _to(row.to[0])
+def _upgrade_row(event: str, row: Transition) -> Transition:
+    effect = _EFFECTS.get(event) or _transition_to(row.to[0])
     if event == "issue":
         return replace(row, effect=effect, guards=(*row.guards, last_day_is_within_a_year, its_mass_is_declared))
     if event == "replace":
@@ -209,19 +212,21 @@ def _today(event: str, row: Transition) -> Transition:
     return replace(row, effect=effect, to=("recognised", "used"), guards=(movement_brings_the_goods, mass_is_certified))
 
 
-_REFUSE = Transition(IMPORTING, _to("refused"), ("refused",))
+_REFUSE = Transition(IMPORTING, _transition_to("refused"), ("refused",))
 _GIVE_BACK = Transition(IMPORTING, give_back, ("recognised",), (movement_has_used_it, its_last_day_is_ahead))
-# All but what weighings may differ by has come: a last truck may still bring that.
+# The certificate is used up to within the weighing tolerance, but a last truck may still bring the remainder.
 _USE_UP_REST = replace(
-    _today("use_up", TRANSITIONS["recognised", "use_up"]),
+    _upgrade_row("use_up", TRANSITIONS["recognised", "use_up"]),
     guards=(movement_brings_the_goods, its_last_day_is_ahead, mass_is_certified),
 )
 _REOPEN = Transition(EXPORTING, reopened, ("issued",), (its_last_day_is_ahead,))
 TRANSITIONS_2: Transitions = {
-    **{key: _today(key[1], row) for key, row in TRANSITIONS.items()},
+    **{key: _upgrade_row(key[1], row) for key, row in TRANSITIONS.items()},
     ("recognised", "refuse"): _REFUSE,
     ("suspended", "refuse"): _REFUSE,
-    ("refused", "recognise"): Transition(IMPORTING, _to("recognised"), ("recognised",), (its_last_day_is_ahead,)),
+    ("refused", "recognise"): Transition(
+        IMPORTING, _transition_to("recognised"), ("recognised",), (its_last_day_is_ahead,)
+    ),
     ("recognised", "give_back"): _GIVE_BACK,
     ("used", "use_up"): _USE_UP_REST,
     ("used", "give_back"): _GIVE_BACK,
@@ -233,8 +238,10 @@ _MASS = Field("mass_g", integer(1, 10**12), False, "net mass that it brings; all
 SCHEMAS_2 = {
     **SCHEMAS,
     "use_up": Schema((*USED, _MASS), meaning="The importing side uses it for what a movement brings."),
-    "give_back": Schema((*USED, REASON), meaning="The goods of a movement went back, or it was named by mistake."),
-    "reopen": Schema((REASON,), meaning="The exporting side vouches again for what it withdrew or replaced."),
+    "give_back": Schema(
+        (*USED, REASON), meaning="The goods of a movement were returned, or the movement was named by mistake."
+    ),
+    "reopen": Schema((REASON,), meaning="The exporting side restores a certificate that it withdrew or replaced."),
 }
 STATES_2 = {**STATES, "used": "all the goods came, with the movements that are named"}
 

@@ -56,7 +56,7 @@ _EXAMPLE_PARAMETER: dict[str, Any] = {
     "default": 1800,
     "lowest": 10,
     "highest": 604800,
-    "meaning": "an offer not answered in this time lapses",
+    "meaning": "an offer that is not answered within this time expires",
     "since": None,
     "pending": "kz-kgd/2026-014",
 }

@@ -1,20 +1,19 @@
-"""The contract `governance`: changes that both authorities must sign. Key: the id of the proposal.
+"""The contract `governance`: changes that both authorities must sign. The subject is the proposal id.
 
-A registrar proposes changes, and so approves them for its own authority. They are approved when every authority of the
-genesis record has approved the same statement (`proposal` names it). Then all of them take effect together at one
-height: the one that the proposal states, or `effect_lead_blocks` after the last approval if that is later. So a partner
-that needs time spoils nothing, and nobody is surprised.
+A registrar proposes changes, which also approves them for its own authority. They are approved once every authority in
+the genesis record has approved the same statement (named by `proposal`). They then take effect together at one height:
+the one in the proposal, or `effect_lead_blocks` after the last approval if that is later. So a late approval does not
+invalidate the proposal, and both sides always have notice.
 
-Promises: all changes of a proposal take effect, or none. Until every authority has approved, the proposing side may
-withdraw, another side may reject, and the proposal lapses after `proposal_lapse_s` of block time. After that, only all
-authorities together can take it back, before its height. Of two proposals about the same thing, the one that is
-approved first wins, in the order of the log; the other is superseded at once. The side of a registrar counts, not the
-person: two registrars of one authority are one side.
+Guarantees: a proposal takes effect atomically. Until every authority has approved, the proposing side may withdraw it,
+another side may reject it, and it expires after `proposal_lapse_s` of block time. After approval, only all authorities
+together can withdraw it, before its height. Of two proposals on the same topic, the first to be approved in log order
+wins, and the other is superseded immediately. Approvals count per authority, not per registrar.
 
-Does not: decide who a validator is. The Raft log does, by the document that the `membership_signature`s complete
+Validator membership is decided in the Raft log, by the document that the `membership_signature` fields complete
 (`ledger.tlog.membership`).
 
-`contracts.governance.changes` has the kinds of change, `contracts.governance.record` the records.
+`contracts.governance.changes` defines the kinds of change, and `contracts.governance.record` the records.
 """
 
 from __future__ import annotations
@@ -82,9 +81,9 @@ from comity.contracts.kernel.working_set import Working
 from comity.ledger.algorithms import EDDSA, PublicKey
 from comity.ledger.errors import Untrue
 
-# Of one authority, so that neither can leave the other no room.
+# Per authority, so that one side cannot use up the other's allowance.
 MAX_OPEN_PROPOSALS = 16
-# In the place of whoever brought a proposal to its state, where its height did.
+# Stored instead of a participant id when reaching a height caused the transition.
 HEIGHT = "height"
 
 
@@ -136,7 +135,7 @@ _CHANGE_REFUSALS = (
 
 
 def _changes(ctx: Context) -> tuple[Change, ...]:
-    """Those of the proposal, or of the payload that makes it."""
+    """Return the changes of the existing proposal, or else those in the payload."""
     if ctx.record is not None:
         return cast(Proposal, ctx.record).changes
     return tuple(change_of(entry) for entry in ctx.payload["changes"])
@@ -144,7 +143,7 @@ def _changes(ctx: Context) -> tuple[Change, ...]:
 
 @refuses(*_CHANGE_REFUSALS)
 def the_changes_can_be_made(ctx: Context) -> Outcome | None:
-    """Each change replaces the value in force, is within its limits, and no other of the same thing waits."""
+    """Each change replaces the current value and is within its limits, and no other change on its topic is pending."""
     return changes_refusal(ctx, _changes(ctx))
 
 
@@ -163,7 +162,7 @@ def height_is_ahead(ctx: Context) -> Outcome | None:
     Outcome.MEMBERSHIP_SIGNATURE_INVALID,
 )
 def membership_is_signed(ctx: Context) -> Outcome | None:
-    """A membership change comes with its signature by the key that signs the statement, which is Ed25519."""
+    """A membership change is signed by the key that signs the statement, and that key is Ed25519."""
     text, signature = membership_text(_changes(ctx)), ctx.payload.get("membership_signature")
     if text is None:
         return None if signature is None else Outcome.MEMBERSHIP_SIGNATURE_NOT_EXPECTED
@@ -182,7 +181,7 @@ def membership_is_signed(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.PROPOSAL_DIFFERS)
 def it_is_the_proposal_that_was_read(ctx: Context) -> Outcome | None:
-    """The statement names the statement that made the proposal."""
+    """The payload names the statement that created the proposal."""
     return None if ctx.payload["proposal"] == ctx.record.statement else Outcome.PROPOSAL_DIFFERS
 
 
@@ -219,8 +218,8 @@ def _approval(ctx: Context) -> Approval:
     )
 
 
-def _stands(ctx: Context, record: Proposal, state: str, reason: str = "") -> Proposal:
-    """The proposal in a state to which this statement brings it."""
+def _with_state(ctx: Context, record: Proposal, state: str, reason: str = "") -> Proposal:
+    """Return the proposal in a new state, attributed to the current statement."""
     return replace(
         record,
         state=state,
@@ -233,7 +232,7 @@ def _stands(ctx: Context, record: Proposal, state: str, reason: str = "") -> Pro
 
 
 def _close(working: Working, record: Proposal) -> Proposal:
-    """Take an open proposal off the lists of what is open."""
+    """Cancel a proposal's deadline and remove it from the list of open proposals."""
     if record.lapse_s is not None:
         lift_deadline(working, record.lapse_s, proposal_key(record.id))
     put_open(working, tuple(name for name in open_proposals(working) if name != record.id))
@@ -262,24 +261,24 @@ def propose(ctx: Context) -> Proposal:
         previous=(),
     )
     put_open(ctx.working, (*open_proposals(ctx.working), record.id))
-    return _settle(ctx, record)
+    return _schedule_if_approved(ctx, record)
 
 
 def approve(ctx: Context) -> Proposal:
     record: Proposal = ctx.record
-    return _settle(ctx, replace(record, approvals=(*record.approvals, _approval(ctx))))
+    return _schedule_if_approved(ctx, replace(record, approvals=(*record.approvals, _approval(ctx))))
 
 
-def _settle(ctx: Context, record: Proposal) -> Proposal:
-    """Schedule a proposal that every authority has approved, and end those that it supersedes."""
+def _schedule_if_approved(ctx: Context, record: Proposal) -> Proposal:
+    """Schedule a proposal if every authority has approved it, and close those that it supersedes."""
     if not all(record.approved_by(name) for name in authorities(ctx.working)):
         return record
     working = ctx.working
-    record = _close(working, _stands(ctx, record, APPROVED))
+    record = _close(working, _with_state(ctx, record, APPROVED))
     topics = topics_of(record.changes)
     height = max(record.not_before_height, ctx.height + _lead_blocks(ctx, topics))
     waiting = list(schedule(working))
-    insort(waiting, (height, record.id), key=lambda entry: entry[0])  # behind those of the same height
+    insort(waiting, (height, record.id), key=lambda entry: entry[0])  # after others of the same height
     put_schedule(working, tuple(waiting))
     reserve_keys(working, record.changes)
     for topic in topics:
@@ -287,7 +286,7 @@ def _settle(ctx: Context, record: Proposal) -> Proposal:
     for name in open_proposals(working):
         other = load_proposal(working, name)
         if other is not None and not set(topics).isdisjoint(topics_of(other.changes)):
-            ended = _stands(ctx, _close(working, other), SUPERSEDED, f"by {record.id}")
+            ended = _with_state(ctx, _close(working, other), SUPERSEDED, f"by {record.id}")
             working.put(proposal_key(name), ended)
     previous = []
     for topic in topics:
@@ -298,10 +297,10 @@ def _settle(ctx: Context, record: Proposal) -> Proposal:
 
 
 def _lead_blocks(ctx: Context, topics: tuple[str, ...]) -> int:
-    """How many blocks after the last approval a proposal takes effect.
+    """Return how many blocks after the last approval a proposal takes effect.
 
-    Since version 3 a lead that is too long can be corrected without waiting for it: meanwhile nobody could replace a
-    stolen key. Nobody has to prepare anything for another lead.
+    Since version 3, a proposal that only changes the lead waits at most the default. Otherwise a lead set too high
+    would delay its own correction, and the replacement of a stolen key.
     """
     lead = ctx.parameters.effect_lead_blocks
     if topics == ("parameter/effect_lead_blocks",) and contract_version(ctx.working, "governance") >= 3:
@@ -310,26 +309,26 @@ def _lead_blocks(ctx: Context, topics: tuple[str, ...]) -> int:
 
 
 def reject(ctx: Context) -> Proposal:
-    return _close(ctx.working, _stands(ctx, ctx.record, REJECTED, ctx.payload["reason"]))
+    return _close(ctx.working, _with_state(ctx, ctx.record, REJECTED, ctx.payload["reason"]))
 
 
 def withdraw(ctx: Context) -> Proposal:
-    return _close(ctx.working, _stands(ctx, ctx.record, WITHDRAWN, ctx.payload["reason"]))
+    return _close(ctx.working, _with_state(ctx, ctx.record, WITHDRAWN, ctx.payload["reason"]))
 
 
 def withdraw_approved(ctx: Context) -> Proposal:
-    """One authority more wants it back; gone once all do."""
+    """Record one authority's withdrawal of an approved proposal, and cancel the proposal once all have withdrawn."""
     record: Proposal = replace(ctx.record, withdrawals=(*ctx.record.withdrawals, ctx.issuer.authority))
     if not set(authorities(ctx.working)).issubset(record.withdrawals):
         return record
     put_schedule(ctx.working, tuple(entry for entry in schedule(ctx.working) if entry[1] != record.id))
     for topic in topics_of(record.changes):
         ctx.working.put(pending_key(topic), None)
-    return _stands(ctx, replace(record, effect_height=0), WITHDRAWN, ctx.payload["reason"])
+    return _with_state(ctx, replace(record, effect_height=0), WITHDRAWN, ctx.payload["reason"])
 
 
 def lapse(lapsed: Lapse) -> Proposal:
-    """The kernel has lifted the deadline."""
+    """Close an open proposal that has expired. The kernel has already cancelled its deadline."""
     record: Proposal = lapsed.record
     put_open(lapsed.working, tuple(name for name in open_proposals(lapsed.working) if name != record.id))
     return replace(
@@ -348,7 +347,7 @@ def lapse(lapsed: Lapse) -> Proposal:
 
 
 def fire_heights(working: Working, height: int, time_ms: int) -> int:
-    """Bring into force everything whose height is reached, in order; how many proposals that were."""
+    """Apply, in order, all approved proposals whose height is reached, and return their number."""
     waiting = schedule(working)
     due = [entry for entry in waiting if entry[0] <= height] if waiting else []
     if not due:
@@ -358,7 +357,7 @@ def fire_heights(working: Working, height: int, time_ms: int) -> int:
         record = load_proposal(working, name)
         if record is None or record.state != APPROVED:
             raise LookupError(
-                f"proposal {name} is to take effect at {height}, and is not approved: got {record!r:.200}"
+                f"proposal {name} is scheduled for height {height} but is not approved: got {record!r:.200}"
             )
         proposed_ms = record.approvals[0].time_ms
         effect = Effect(working, record.id, record.statement, record.by, time_ms, height, proposed_ms)
@@ -415,7 +414,7 @@ def _state_of(record: Proposal, payload: Mapping[str, Any]) -> str | Outcome:
 GOVERNANCE = Contract(
     name="governance",
     version=1,
-    title="What both authorities have to sign: parameters, contracts, keys, the legal basis, the membership",
+    title="Changes that both authorities must sign: parameters, contracts, keys, legal bases and membership",
     subject=Subject(parse_proposal_id, "proposal id"),
     record=RecordType(
         Proposal, proposal_key, decode_proposal, load_proposal, proposal_view, lambda proposal: frozenset()
@@ -430,10 +429,10 @@ GOVERNANCE = Contract(
                 OPEN: "waits for the approval of every other authority",
                 APPROVED: "approved by all; waits for the height at which it takes effect",
                 IN_FORCE: "has taken effect",
-                REJECTED: "an authority has refused it",
+                REJECTED: "an authority has rejected it",
                 WITHDRAWN: "withdrawn: by its own side while it was open, or by all authorities before it took effect",
                 LAPSED: "not every authority has approved it in time",
-                SUPERSEDED: "another proposal about the same thing was approved first",
+                SUPERSEDED: "another proposal on the same topic was approved first",
             },
             ends=(IN_FORCE, REJECTED, WITHDRAWN, LAPSED, SUPERSEDED),
             by_itself={
@@ -453,13 +452,13 @@ GOVERNANCE = Contract(
     ),
 )
 
-# As version 1; it governs the parameters that came with it (`since`), which a release without it could not know.
+# The same rules as version 1. It enables parameters (see `since`) that earlier releases do not know.
 GOVERNANCE_2 = replace(GOVERNANCE, version=2)
 
 
 @refuses(*_CHANGE_REFUSALS, Outcome.LEGAL_BASIS_DATE_LIMIT_REACHED)
 def the_changes_can_be_made_now(ctx: Context) -> Outcome | None:
-    """Each change replaces the value in force, is within its limits, and no other of the same thing waits."""
+    """Each change replaces the current value and is within its limits, and no other change on its topic is pending."""
     return the_changes_can_be_made(ctx)
 
 
@@ -468,8 +467,7 @@ def _with_dates(row: Transition) -> Transition:
     return replace(row, guards=tuple(guards))
 
 
-# As version 2; an article of a legal basis may have several dates: one that is replaced holds until the next begins.
-# And both authorities may agree on further cosigners.
+# Version 3 adds extra cosigners and several dates per legal basis: a replaced date is valid until the next begins.
 GOVERNANCE_3 = replace(
     GOVERNANCE,
     version=3,

@@ -47,32 +47,32 @@ BROKEN: list[tuple[str, Callable[[], Contract], str]] = [
     (
         "a state that nothing leads to",
         lambda: _with_rows(ESCORT, {("lost", "start"): START}, states=LOST),
-        "state lost: expected to be reached from -, got no way",
+        "state lost: unreachable from -",
     ),
     (
         "a row that ends in a state without a meaning",
         lambda: _with_rows(ESCORT, {("sealed", "start"): replace(START, to=("gone",))}),
-        r"row \(sealed, start\): expected a state with a meaning, got gone",
+        r"row \(sealed, start\): expected a state listed in Machine.states, got gone",
     ),
     (
         "a row that ends nowhere",
         lambda: _with_rows(ESCORT, {("sealed", "start"): replace(START, to=())}),
-        r"row \(sealed, start\): expected a state to end in, got none",
+        r"row \(sealed, start\): expected a target state, got none",
     ),
     (
         "a state that is no end and that nothing leaves",
         lambda: _with_rows(ESCORT, {("sealed", "start"): replace(START, to=("started", "lost"))}, states=LOST),
-        "state lost: expected a row that leaves it or a declared end, got neither",
+        "state lost: not declared final, but no transition leaves it",
     ),
     (
         "an end that a row leaves",
         lambda: _with_rows(ESCORT, {}, ends=(*MOVEMENT.ends, "sealed")),
-        "state sealed: expected an end, got a way out of it",
+        "state sealed: declared final, but a transition leaves it",
     ),
     (
         "an end that is no state",
         lambda: _with_rows(ESCORT, {}, ends=(*MOVEMENT.ends, "nirvana")),
-        "end nirvana: expected a state of the table, got none of this name",
+        "final state nirvana: not listed in Machine.states",
     ),
     (
         "an event without a payload",
@@ -87,7 +87,7 @@ BROKEN: list[tuple[str, Callable[[], Contract], str]] = [
     (
         "an event of which nothing is said",
         lambda: replace(ESCORT, schemas={**ESCORT.schemas, "start": replace(ESCORT.schemas["start"], meaning="")}),
-        "event start: expected what it means in its schema, got nothing",
+        "event start: expected a description in Schema.meaning, got none",
     ),
     (
         "an event in two machines",
@@ -99,17 +99,17 @@ BROKEN: list[tuple[str, Callable[[], Contract], str]] = [
         lambda: _with_rows(
             ESCORT, {("sealed", "refuse_start"): replace(_row(ESCORT, ("sealed", "refuse_start")), who=START.who[:1])}
         ),
-        r"row \(sealed, refuse_start\): expected the senders of the other rows of refuse_start, got others",
+        r"row \(sealed, refuse_start\): expected the same senders as in the other rows of refuse_start, got different ones",
     ),
     (
         "an event that makes a record and meets one",
         lambda: _with_rows(ESCORT, {("planned", "plan"): _row(ESCORT, (ABSENT, "plan"))}),
-        r"row \(planned, plan\): plan makes a record, and so cannot meet one",
+        r"row \(planned, plan\): plan creates a record, so it cannot apply to an existing one",
     ),
     (
         "a row for nobody",
         lambda: _with_rows(ESCORT, {("sealed", "start"): replace(START, who=())}),
-        r"row \(sealed, start\): expected who may send it, got nobody",
+        r"row \(sealed, start\): expected an allowed sender, got none",
     ),
     (
         "a role that there is not",
@@ -124,19 +124,19 @@ BROKEN: list[tuple[str, Callable[[], Contract], str]] = [
     (
         "a guard that never said what it refuses with",
         lambda: _with_rows(ESCORT, {("sealed", "start"): replace(START, guards=(_undeclared,))}),
-        r"row \(sealed, start\): guard _undeclared: expected the outcomes it refuses with, got none",
+        r"row \(sealed, start\): guard _undeclared: expected outcomes declared with @refuses, got none",
     ),
     (
         "a guard that answers with another contract's number",
         lambda: _with_rows(
             ESCORT, {("sealed", "start"): replace(START, guards=_row(DECLARATION, ("released", "clear")).guards)}
         ),
-        r"guard no_movement_is_under_way: expected an outcome of the block 300 to 399, got 216 declaration_in_movement",
+        r"guard no_movement_is_under_way: expected an outcome in the range 300 to 399, got 216 declaration_in_movement",
     ),
     (
         "an outcome of the contract itself in another's block",
         lambda: replace(ESCORT, unknown=Outcome.DECLARATION_UNKNOWN),
-        "contract: expected an outcome of the block 300 to 399, got 200 declaration_unknown",
+        "contract: expected an outcome in the range 300 to 399, got 200 declaration_unknown",
     ),
     (
         "a deadline of a state that there is not",
@@ -153,12 +153,12 @@ BROKEN: list[tuple[str, Callable[[], Contract], str]] = [
     (
         "something that happens by itself between states that there are not",
         lambda: _with_rows(ESCORT, {}, by_itself={("sealed", "asleep"): "it is late"}),
-        r"by itself \(sealed, asleep\): expected a state with a meaning, got asleep",
+        r"by_itself \(sealed, asleep\): expected a state listed in Machine.states, got asleep",
     ),
     (
         "something that happens by itself for no reason",
         lambda: _with_rows(ESCORT, {}, by_itself={("sealed", "started"): ""}),
-        r"by itself \(sealed, started\): expected why, got nothing",
+        r"by_itself \(sealed, started\): expected a reason, got none",
     ),
     (
         "records under another name than the contract's",
@@ -177,7 +177,7 @@ def test_is_refused_and_the_row_is_named(what: str, make: Callable[[], Contract]
 
 @pytest.mark.parametrize("name", sorted(TAKEN))
 def test_a_name_under_which_the_state_keeps_something_else_is_no_contracts(name: str) -> None:
-    with pytest.raises(NotWellFormed, match=f"no other records of the state have, got {name}"):
+    with pytest.raises(NotWellFormed, match=f"not a reserved state key prefix, got {name}"):
         check_contract(replace(ESCORT, name=name, record=replace(ESCORT.record, key=lambda sub: f"{name}/{sub}")))
 
 

@@ -51,7 +51,7 @@ class _Derives:
 
 
 def test_a_class_that_derives_a_field_from_others_cannot_be_amended_so() -> None:
-    with pytest.raises(TypeError, match="_Derives does more than take its fields"):
+    with pytest.raises(TypeError, match="_Derives is not supported: it has __post_init__"):
         amender(_Derives)
 
 
