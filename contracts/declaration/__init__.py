@@ -1,6 +1,4 @@
 """The contract `declaration`: one electronic declaration, and its recognition by the other authority.
 
-Promises: a recognition is valid only for the version on which the partner decided.
-
-Does not: compute duties.
+A recognition is valid only for the version on which the partner decided. Duties are not computed.
 """

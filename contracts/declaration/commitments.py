@@ -1,16 +1,15 @@
 """Salted commitments: the ledger has only the hash of a private field, and each field can be opened separately.
 
-A commitment is SHA-256 of the deterministic CBOR array `[salt, name, value]`: 16 secret bytes, the name of the field,
-its value. Selective disclosure uses the same construction: RFC 9901 (SD-JWT) section 4.2, and its CBOR form,
-draft-ietf-spice-sd-cwt. The salt comes from a secure source and is used once (RFC 9901 section 9.3). So nobody can find
-a price, or one of ten known importers, by trying all of them.
+A commitment is the SHA-256 of the deterministic CBOR array `[salt, name, value]`, with a secret 16-byte salt. Selective
+disclosure uses the same construction: RFC 9901 (SD-JWT) section 4.2, and its CBOR form, draft-ietf-spice-sd-cwt. The
+salt comes from a secure source and is used once (RFC 9901 section 9.3), so a price or an importer cannot be found by
+guessing.
 
-Promises: a commitment opens to one name and one value, as long as SHA-256 has no collisions. It says nothing as long as
-the salt is secret. An opening that does not belong to a commitment is `Untrue`.
+Guarantees: a commitment opens to one name and one value, as long as SHA-256 is collision resistant, and reveals nothing
+while the salt is secret. An opening that does not match raises `Untrue`.
 
-Does not: make random numbers (salts come in as an argument), know which fields exist
-(`contracts.declaration.private_fields`), or say who may see an opening (`api.attachments.envelope` encrypts them for
-the two authorities).
+The caller supplies the salts. `contracts.declaration.private_fields` defines the fields, and `api.attachments.envelope`
+encrypts the openings for the two authorities.
 """
 
 from __future__ import annotations
@@ -24,12 +23,12 @@ from comity.ledger.cbor import Encodable, Value, decode, encode
 from comity.ledger.errors import Malformed, Misuse, Untrue
 
 SALT_BYTES = 16
-MAX_OPENINGS = 256  # of a content that stands whole in a statement
-# Five fields of 999 goods items, and what else a declaration may commit to.
+MAX_OPENINGS = 256  # for content without a goods list
+# Five fields for each of 999 goods items, plus the declaration's other private fields.
 MAX_OPENINGS_TOGETHER = 5_376
 MAX_NAME_CHARS = 40
 MAX_OPENINGS_BYTES = 1792 * 1024
-# Of CBOR. Sealed fields have more than three bytes for each, so the limit in bytes is reached first.
+# CBOR items. Sealed fields average more than three bytes per item, so the byte limit is reached first.
 MAX_OPENINGS_ITEMS = MAX_OPENINGS_BYTES // 3
 
 Salts = Callable[[int], bytes]
@@ -37,7 +36,7 @@ Salts = Callable[[int], bytes]
 
 @dataclass(frozen=True, slots=True)
 class Opening:
-    """What opens one commitment. Whoever has it can show the field to anybody."""
+    """The salt, name and value behind one commitment. Anyone who has it can prove the field's value."""
 
     name: str
     salt: bytes
@@ -52,9 +51,9 @@ class Opening:
 
 
 def commit_fields(fields: Mapping[str, Value], salts: Salts) -> tuple[dict[str, bytes], tuple[Opening, ...]]:
-    """Commit to each field by itself, in the order of the names. `salts(n)` gives n secret bytes, new ones each time.
+    """Commit to each field separately, in name order. `salts(n)` must return n fresh secret bytes.
 
-    The commitments go into the payload; the openings are the sender's to keep, and to send in an envelope.
+    Returns the commitments for the payload, and the openings, which the sender keeps and sends in an envelope.
     """
     if len(fields) > MAX_OPENINGS_TOGETHER:
         raise Misuse(f"too many private fields: expected at most {MAX_OPENINGS_TOGETHER}, got {len(fields)}")
@@ -72,7 +71,7 @@ def commit_fields(fields: Mapping[str, Value], salts: Salts) -> tuple[dict[str, 
 
 
 def check_opening(opening: Opening, commitments: Mapping[str, bytes]) -> None:
-    """Untrue unless the commitment of that name is to this value with this salt."""
+    """Raise Untrue unless the opening matches the commitment of the same name."""
     expected = commitments.get(opening.name)
     if expected is None:
         raise Untrue("field_not_committed", f"no commitment has the name {opening.name!r}")
@@ -82,7 +81,7 @@ def check_opening(opening: Opening, commitments: Mapping[str, bytes]) -> None:
 
 
 def check_openings(openings: Sequence[Opening], commitments: Mapping[str, bytes]) -> None:
-    """Untrue unless the openings open every commitment, each once."""
+    """Raise Untrue unless every commitment is opened exactly once."""
     for opening in openings:
         check_opening(opening, commitments)
     opened = {opening.name for opening in openings}
@@ -92,12 +91,12 @@ def check_openings(openings: Sequence[Opening], commitments: Mapping[str, bytes]
 
 
 def openings_value(openings: Sequence[Opening]) -> list[Encodable]:
-    """Openings as they stand in an envelope, in a disclosure and in the sender's own file."""
+    """Return openings in the CBOR form used in envelopes, disclosures and the sender's own file."""
     return [opening.fields() for opening in openings]
 
 
 def openings_of(value: Value) -> tuple[Opening, ...]:
-    """Openings from outside: `[[salt, name, value], ...]` in the order of the names, none twice."""
+    """Validate and convert untrusted openings: `[[salt, name, value], ...]`, sorted by name without duplicates."""
     if not isinstance(value, list) or len(value) > MAX_OPENINGS_TOGETHER:
         raise Malformed("bad_openings", f"expected an array of at most {MAX_OPENINGS_TOGETHER} openings")
     openings: list[Opening] = []
@@ -120,12 +119,12 @@ def encode_openings(openings: Sequence[Opening]) -> bytes:
 
 
 def parse_openings(raw: bytes) -> tuple[Opening, ...]:
-    """The inverse of `encode_openings`; Malformed for anything else."""
+    """Decode the output of `encode_openings`. Raises Malformed for anything else."""
     return openings_of(decode(raw, max_bytes=MAX_OPENINGS_BYTES, max_items=MAX_OPENINGS_ITEMS))
 
 
 def commitments_of(content: object) -> dict[str, bytes]:
-    """The commitments in the content of a signed payload, by name. A content that has none gives none."""
+    """Return the commitments in a payload's content by name, or an empty dict."""
     if not isinstance(content, dict):
         return {}
     found = {}

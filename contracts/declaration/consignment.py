@@ -1,19 +1,17 @@
-"""Counts what the trucks of one declaration carry: what has left, what is on its way, and what remains.
+"""Tracks the mass carried by the trucks of one declaration: what has exited, what is in transit, and what remains.
 
-A declaration of 300 t travels on ten trucks in three days. So its record has, for each movement, the mass that was
-loaded, while the goods are on their way and after they have left. The contract `escort` calls these functions, and the
-declaration reads the result:
+A declaration of 300 t may travel on ten trucks over three days, so its record keeps the mass loaded by each movement.
+The contract `escort` calls these functions:
 
-    taken       the goods are on a vehicle, or their mass has changed; call it at the start as well, for plans that
-                were loaded before there was a count
-    given_back  the plan is given up, or the goods came back before they counted as an exit
-    exited      the movement has ended on the partner's side
-    came_back   an exit is undone: it no longer counts, and the goods may leave again
+- `taken`: the goods are loaded, or their mass has changed. Call it at the start too, for plans that were loaded before
+  mass was tracked.
+- `given_back`: the plan is abandoned, or the goods returned before they counted as an exit.
+- `exited`: the movement has ended on the partner's side.
+- `came_back`: an exit is reverted, and the goods may leave again.
 
-Promises: pure functions. Each returns a new record, together with other changes of it (`also`).
-
-Does not: change `movements_open`, which counts a movement from its start to its end. Limit a declaration that had
-movements before this count existed: `taken` leaves it as it is, and its exits count as before, until it is cleared.
+They are pure: each returns a new record, with any other changes passed in `also`. They do not change `movements_open`.
+A declaration that had movements before tracking existed has no mass limit: `taken` leaves it unchanged, and only its
+exits are counted.
 """
 
 from __future__ import annotations
@@ -25,30 +23,30 @@ from comity.contracts.declaration.consignment_record import Consignment
 from comity.contracts.declaration.record import Declaration
 from comity.contracts.kernel.parameters import Parameters
 
-# Movements that a declaration can have under way at once: its record has to fit into the state.
+# Concurrent movements per declaration, limited so that its record fits in the state.
 MAX_UNDER_WAY = 1_000
-# Of those that have left, the latest are kept one by one; of earlier ones the number and the mass together.
+# The latest exits are stored individually; earlier ones only as a count and a total mass.
 MAX_GONE_KEPT = 64
 
 
-_NOTHING_YET = Consignment()
+_EMPTY = Consignment()
 
 
 def is_counted(record: Declaration) -> bool:
-    """Whether what its movements take is counted; else it had movements before anybody did."""
+    """Return whether the declaration's mass is tracked. It is not if it had movements before tracking existed."""
     return record.consignment is not None or not (record.exits or record.movements_open)
 
 
 def has_room(record: Declaration, mrn: str) -> bool:
-    """Whether one movement more can be under way with it. Ask before `taken`."""
+    """Return whether the declaration can have this movement in transit. Check this before `taken`."""
     count = record.consignment
     return count is None or len(count.under_way) < MAX_UNDER_WAY or any(mrn == known for known, _ in count.under_way)
 
 
 def taken(record: Declaration, mrn: str, mass_g: int, **also: Any) -> Declaration:
-    """A vehicle has taken `mass_g` of the goods, in the place of what this movement took before; 0 if unweighed."""
+    """Record that a movement has loaded `mass_g` (0 if not weighed), replacing its earlier mass."""
     if is_counted(record):
-        count = record.consignment or _NOTHING_YET
+        count = record.consignment or _EMPTY
         others = _without(count.under_way, mrn) if count.under_way else ()
         under_way = (*others, (mrn, mass_g))
         also["consignment"] = Consignment(under_way, count.gone, count.gone_earlier)
@@ -56,7 +54,7 @@ def taken(record: Declaration, mrn: str, mass_g: int, **also: Any) -> Declaratio
 
 
 def given_back(record: Declaration, mrn: str, **also: Any) -> Declaration:
-    """What a movement had taken is to come again. Of one that took nothing there is nothing to give back."""
+    """Release the mass that a movement had loaded, if any, so that it can be loaded again."""
     count = record.consignment
     if count is not None and _mass_of(count.under_way, mrn):
         also["consignment"] = Consignment(_without(count.under_way, mrn), count.gone, count.gone_earlier)
@@ -64,7 +62,7 @@ def given_back(record: Declaration, mrn: str, **also: Any) -> Declaration:
 
 
 def exited(record: Declaration, mrn: str, mass_g: int | None = None, **also: Any) -> Declaration:
-    """What a movement had taken has left for good: an exit. `mass_g`: if more is known of its mass since."""
+    """Record a movement's exit. `mass_g`, if given, replaces the mass recorded at loading."""
     count, exits = record.consignment, record.exits + 1
     if count is None:
         return record.amended(exits=exits, **also)
@@ -79,7 +77,7 @@ def exited(record: Declaration, mrn: str, mass_g: int | None = None, **also: Any
 
 
 def came_back(record: Declaration, mrn: str, mass_g: int = 0) -> Declaration:
-    """The goods of an exit are back. `mass_g` is what the movement had taken, for one so old that it is not kept."""
+    """Revert an exit because the goods have returned. `mass_g` is used if the exit is no longer stored individually."""
     count = record.consignment
     if count is None:
         return record.amended(exits=max(0, record.exits - 1))
@@ -93,15 +91,15 @@ def came_back(record: Declaration, mrn: str, mass_g: int = 0) -> Declaration:
 
 
 def counted_g(record: Declaration, mrn: str) -> int:
-    """What a movement has of the goods, on its way or gone; 0 where nobody counts."""
+    """Return the mass recorded for a movement, in transit or exited; 0 if it is not tracked."""
     count = record.consignment
     return 0 if count is None else sum(_mass_of((*count.under_way, *count.gone), mrn))
 
 
 def left_g(record: Declaration, mrn: str = "") -> int | None:
-    """What of the declared mass nobody has taken, less than 0 if more was taken; None if nothing limits it.
+    """Return the declared mass that is not loaded yet: negative if exceeded, None if there is no limit.
 
-    What the movement `mrn` itself took before does not count against it: it is about to be replaced.
+    The mass of the movement `mrn` is not subtracted, because it is about to be replaced.
     """
     count = record.consignment
     if count is None:
@@ -110,13 +108,13 @@ def left_g(record: Declaration, mrn: str = "") -> int | None:
 
 
 def left_to_take_g(record: Declaration, tolerance: Parameters, mrn: str = "") -> int | None:
-    """What a loading may still take, with what two weighings may differ by; None if nothing limits it."""
+    """Return the mass that may still be loaded, including the weighing tolerance, or None if there is no limit."""
     rest_g = left_g(record, mrn)
     return None if rest_g is None else max(0, rest_g + tolerance_g(record.may_carry_g(), tolerance))
 
 
 def all_is_gone(record: Declaration, tolerance: Parameters) -> bool:
-    """Whether nothing is under way, and what has left is what was declared; for an uncounted one, any exit will do."""
+    """Return whether nothing is in transit and the declared mass has exited. Without tracking, any exit is enough."""
     count = record.consignment
     if count is None:
         return record.exits > 0 and not record.movements_open
@@ -125,12 +123,12 @@ def all_is_gone(record: Declaration, tolerance: Parameters) -> bool:
 
 
 def tolerance_g(mass_g: int, tolerance: Parameters) -> int:
-    """By how much a weighing of `mass_g` may be off."""
+    """Return the weighing tolerance for a mass, in grams."""
     return max(mass_g * tolerance.mass_tolerance_permille // 1000, tolerance.mass_tolerance_g)
 
 
 def _mass_of(entries: tuple[tuple[str, int], ...], mrn: str) -> list[int]:
-    """What a movement has there: one mass, or none."""
+    """Return a movement's mass in `entries`, as a list of at most one value."""
     return [mass_g for known, mass_g in entries if known == mrn]
 
 

@@ -8,7 +8,7 @@ from typing import Any
 
 from comity.ledger.cbor import encode, head
 
-# Of the entries' encodings: each is written again whenever another movement takes or leaves.
+# Encoded entries are cached, because all are written again whenever one movement loads or exits.
 MAX_REMEMBERED_ENTRIES = 4_096
 _START = head(4, 3)
 _encode_entry = lru_cache(MAX_REMEMBERED_ENTRIES)(encode)
@@ -16,14 +16,14 @@ _encode_entry = lru_cache(MAX_REMEMBERED_ENTRIES)(encode)
 
 @dataclass(frozen=True, slots=True)
 class Consignment:
-    """MRN and mass of each movement, in the order in which they took it."""
+    """The MRN and mass of each movement of a declaration, in transit and exited, oldest first."""
 
     under_way: tuple[tuple[str, int], ...] = ()
     gone: tuple[tuple[str, int], ...] = ()
-    gone_earlier: tuple[int, int] = (0, 0)  # movements, and their mass together
+    gone_earlier: tuple[int, int] = (0, 0)  # number of earlier movements, and their total mass
 
     def encode(self) -> bytes:
-        """Only the last of a block is written, however many vehicles take from it."""
+        """Encode as CBOR. This runs once per block, however many movements changed it."""
         under_way, gone = self.under_way, self.gone
         entries = (
             head(4, len(under_way)),
@@ -41,7 +41,7 @@ class Consignment:
 
 
 def consignment_of(fields: Any) -> Consignment:
-    """The inverse of its encoding."""
+    """Build a Consignment from its decoded CBOR fields."""
     under_way, gone, earlier = fields
     return Consignment(
         tuple((mrn, mass_g) for mrn, mass_g in under_way),

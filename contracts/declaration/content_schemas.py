@@ -27,7 +27,7 @@ MASS = integer(1, MAX_MASS_G)
 
 INVOICE_VALUE = Schema(
     (
-        Field("amount", integer(0, MAX_AMOUNT), meaning="in the smallest unit of the currency, as tiyn or fen"),
+        Field("amount", integer(0, MAX_AMOUNT), meaning="in the smallest unit of the currency, such as tiyn or fen"),
         Field("currency", identifier(parse_currency, "currency code"), meaning="ISO 4217, three letters"),
     )
 )
@@ -69,13 +69,13 @@ CONTENT = Schema(
             "commitments",
             list_of(map_of(COMMITMENT, name="commitment"), 1, MAX_OPENINGS),
             False,
-            "fields that are not open, in the order of their names, none twice",
+            "the private fields, sorted by name, without duplicates",
         ),
         Field(
             "envelope_sha256",
             sha256(),
             False,
-            "of the envelope with what opens the commitments; there if and only if there are any",
+            "of the envelope that contains the openings; required exactly when there are commitments",
         ),
     )
 )
@@ -83,28 +83,26 @@ CONTENT = Schema(
 
 DANGEROUS = Schema(
     (
-        Field("un", identifier(parse_un_number, "UN number"), meaning="four digits, as 1203 for petrol"),
+        Field("un", identifier(parse_un_number, "UN number"), meaning="four digits, such as 1203 for petrol"),
         Field(
             "class",
             identifier(parse_danger_class, "class of dangerous goods"),
             False,
-            "and division, as 2.1; the UN number implies it",
+            "class and division, such as 2.1; the UN number implies it",
         ),
         Field("packing_group", choice(*PACKING_GROUPS), False, "where the goods have one"),
     )
 )
-_DANGEROUS = Field(
-    "dangerous", map_of(DANGEROUS, name="dangerous goods"), False, "of dangerous goods; never committed to"
-)
+_DANGEROUS = Field("dangerous", map_of(DANGEROUS, name="dangerous goods"), False, "for dangerous goods; always open")
 GOODS_ITEM_2 = Schema((*GOODS_ITEM.fields, _DANGEROUS))
-# As many items as a customs declaration has.
+# The maximum number of items in a customs declaration.
 MAX_LISTED_ITEMS = 999
 MAX_LISTED_DANGERS = 99
 GOODS_LIST = Schema(
     (
         Field("sha256", sha256(), meaning="of the goods list, which is sent before the statement"),
-        Field("items", integer(1, MAX_LISTED_ITEMS), meaning="how many there are"),
-        Field("mass_g", integer(1, MAX_LISTED_ITEMS * MAX_MASS_G), meaning="their net mass together"),
+        Field("items", integer(1, MAX_LISTED_ITEMS), meaning="number of items"),
+        Field("mass_g", integer(1, MAX_LISTED_ITEMS * MAX_MASS_G), meaning="total net mass of the items"),
         Field(
             "hs",
             list_of(identifier(parse_hs, "HS code"), 1, MAX_LISTED_ITEMS, unique=True),
@@ -130,7 +128,9 @@ def _in_content(field: Field) -> tuple[Field, ...]:
     if field.name != "goods":
         return (field,)
     items = list_of(map_of(GOODS_ITEM_2, name="goods item"), 1, MAX_GOODS_ITEMS)
-    listed = Field("goods_list", map_of(GOODS_LIST, name="goods list"), False, "in the place of `goods`: a file")
+    listed = Field(
+        "goods_list", map_of(GOODS_LIST, name="goods list"), False, "instead of `goods`: the summary of a separate file"
+    )
     return (replace(field, type=items, required=False), listed)
 
 

@@ -1,23 +1,21 @@
-"""The goods list: the items of a large declaration, in a file beside the ledger. The statement has its hash.
+"""The goods list: the items of a large declaration, in an off-ledger file whose hash is in the statement.
 
     list = [1, subject, salt, [item, ...], [{name, sha256}, ...]]      deterministic CBOR
          = [2, subject, salt, [item, ...], [{name, sha256}, ...], [document, ...]]
 
-A customs declaration has up to 999 items, and a statement 32 KiB. So the statement has a summary for contracts, gates
-and officers (`goods_list`: the number of items, their total mass, each tariff code, dangerous goods), and the SHA-256
-of this file. Gateways keep the file as they keep envelopes, and whoever may see the declaration may read it. Items are
-as in a statement, and may have commitments for a description or a value. The commitments are in the list; the
-declaration's envelope has what opens them.
+A customs declaration has up to 999 items, but a statement is limited to 32 KiB. So the statement carries this file's
+SHA-256 and a summary for contracts, gates and officers (`goods_list`: number of items, total mass, tariff codes,
+dangerous goods). Gateways store the file like envelopes, and anyone who may see the declaration may read it. Items have
+the same form as in a statement. Commitments to their private fields are in the list, and the openings in the
+declaration's envelope.
 
-Format 2 is for a content that needs version 3 of the contract, and has a fuller summary
-(`contracts.declaration.list_summary`). If the documents are too many for a statement, the list has all of them, and the
+Format 2 is for content that needs version 3 of the contract, and has a fuller summary
+(`contracts.declaration.list_summary`). If there are too many documents for a statement, the list has them all, and the
 statement repeats those that have a hash.
 
-Promises: each list has exactly one form. `summary_of` computes the summary from the list, so everybody who reads both
-can find a difference; a gateway does first. The salt, 16 secret bytes, is only in the list. When all copies are
-deleted, the hash on the ledger tells nobody anything about the goods.
-
-Does not: take part in execution. No validator and no audit needs a list.
+Guarantees: each list has exactly one encoding. `summary_of` recomputes the summary, so any reader can detect a
+mismatch, and gateways check it. The 16-byte secret salt is only in the list, so once all copies are deleted, the hash
+reveals nothing about the goods. Validators and audits never need a list.
 """
 
 from __future__ import annotations
@@ -42,14 +40,14 @@ from comity.ledger.statement import MAX_PAYLOAD_ITEMS
 
 FORMAT = 1
 FORMAT_2 = 2
-# 999 items, each with the longest description there may be in Chinese or Cyrillic.
+# Enough for 999 items, each with the longest allowed description in Chinese or Cyrillic.
 MAX_GOODS_LIST_BYTES = 4 * 1024 * 1024
 _MAX_CBOR_ITEMS = 1 << 19
 MAX_SUBJECT_CHARS = 64
-# A larger content leaves a statement no room for the reasons, ids and signature beside it.
+# Larger content would leave no room in a statement for the reasons, ids and signature.
 MAX_WHOLE_BYTES = 28 * 1024
 _MAX_WHOLE_CBOR_ITEMS = MAX_PAYLOAD_ITEMS - 64
-# Beside a goods list's summary, a statement has room for so much of documents.
+# The space for documents in a statement that also has a goods list summary.
 _MAX_DOCUMENTS_BYTES = 2 * 1024
 DOCUMENTS = "documents"
 GOODS = "goods"
@@ -68,7 +66,7 @@ Content = Mapping[str, Any]
 
 @dataclass(frozen=True, slots=True)
 class GoodsList:
-    """The items of one declaration, as a payload has them; `commitments` to fields of theirs in the order of names."""
+    """The items of one declaration in payload form, with the commitments to their private fields, sorted by name."""
 
     subject: str
     salt: bytes
@@ -88,7 +86,7 @@ class GoodsList:
 
 
 def parse_goods_list(raw: bytes) -> GoodsList:
-    """Malformed for anything but a list that a declaration can have."""
+    """Decode and validate a goods list. Raises Malformed if it is invalid."""
     value = decode(raw, max_bytes=MAX_GOODS_LIST_BYTES, max_items=_MAX_CBOR_ITEMS)
     if not isinstance(value, list) or not value or type(value[0]) is not int or len(value) != _LENGTHS.get(value[0]):
         raise Malformed("bad_goods_list", f"expected [{FORMAT}, subject, salt, items, commitments]")
@@ -124,7 +122,7 @@ def _commitment(entry: object) -> tuple[str, bytes]:
 
 
 def _check_items(items: Sequence[object], names: list[str], form: int) -> None:
-    """Each item is one that a payload may have, its description open or committed to, and nothing both."""
+    """Validate each item. Its description must be open or committed to, and no field may be both."""
     if sorted(set(names)) != names:
         raise Malformed("bad_goods_list", "commitments: expected them in the order of their names, none twice")
     committed = set(names)
@@ -148,7 +146,7 @@ def _check_items(items: Sequence[object], names: list[str], form: int) -> None:
 
 
 def summary_of(goods: GoodsList) -> dict[str, Any]:
-    """What the statement says of the list: `goods_list` of its content."""
+    """Return the summary that a statement carries for this list, in `content.goods_list`."""
     dangerous = {encode(item["dangerous"]): item["dangerous"] for item in goods.items if "dangerous" in item}
     sealed = sorted({name.rpartition("/")[2] for name, _ in goods.commitments})
     summary: dict[str, Any] = {"sha256": goods.sha256, "items": len(goods.items)}
@@ -163,12 +161,12 @@ def summary_of(goods: GoodsList) -> dict[str, Any]:
 
 
 def check_whole(content: Content) -> None:
-    """Raise PayloadError unless a declaration can have this content, its items in the statement or in a list."""
+    """Raise PayloadError unless the content is valid, whether its items go in the statement or in a goods list."""
     items, head = content.get(GOODS), content
     if isinstance(items, list) and MAX_GOODS_ITEMS < len(items) <= MAX_LISTED_ITEMS:
         for position, item in enumerate(items):
             if not isinstance(item, dict):
-                break  # refused as that of a small content is
+                break  # reported by the schema check below
             GOODS_ITEM_3.check(f"content.goods[{position}]", item)
         else:
             head = {**content, GOODS: items[:1]}
@@ -220,7 +218,9 @@ def _documents_with_hash(goods: GoodsList) -> list[dict[str, Any]]:
 
 
 def fold_if_large(subject: str, content: Content, salts: Salts) -> tuple[dict[str, Any], GoodsList | None]:
-    """The content as it is, if a statement has room for it; else that with a goods list, and the list."""
+    """Move the items to a goods list if the content is too large for a statement. Return the content and the list or
+    None.
+    """
     if GOODS not in content or _fits_statement(content):
         return dict(content), None
     return fold(subject, content, salts)
@@ -238,15 +238,19 @@ def _fits_statement(content: Content) -> bool:
 
 
 def unfold(subject: str, content: Content, raw: bytes | None) -> dict[str, Any]:
-    """The content with its items again; Untrue unless the list is the one that it names and says what it says.
+    """Return the content with the items from its goods list. Raises Untrue unless the list matches the hash and
+    summary.
 
-    A content that has its items needs no list, and comes back as it is.
+    Content without a goods list is returned unchanged.
     """
     said = content.get(LISTED)
     if said is None:
         return dict(content)
     if raw is None:
-        raise Untrue("goods_list_missing", f"the goods stand in a list of hash {said['sha256'].hex()}: expected it")
+        raise Untrue(
+            "goods_list_missing",
+            f"the goods are in a separate list: expected the file with hash {said['sha256'].hex()}",
+        )
     if hashlib.sha256(raw).digest() != said["sha256"]:
         raise Untrue("goods_list_differs", f"expected the list of hash {said['sha256'].hex()}, got another")
     goods = parse_goods_list(raw)

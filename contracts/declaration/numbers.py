@@ -1,9 +1,8 @@
-"""National numbers of declarations since version 2: which form is valid, and how a wrong number is corrected.
+"""National declaration numbers since version 2: validation, and correction of a wrong number.
 
-Promises: a number is unique in its country; the index `number/<country>/<number>` leads to one declaration. If somebody
-types the number of declaration B into declaration A, B cannot have it; `correct_number` returns it. A number has the
-date on which it was given, and in China also whether goods leave or arrive. An impossible number is refused before it
-is on the ledger.
+A number is unique in its country: the index `number/<country>/<number>` points to one declaration. If the number of
+declaration B is entered on declaration A by mistake, B cannot use it until `correct_number` frees it. A number contains
+its date of issue, and in China also the direction of trade; an impossible number is rejected.
 """
 
 from __future__ import annotations
@@ -40,7 +39,7 @@ def _by_home(ctx: Context) -> bool:
 
 
 def _number_refusal(ctx: Context) -> Outcome | None:
-    """Why the number in the payload cannot be one that the sender's authority gives this declaration now."""
+    """Return why the sender's authority cannot give the payload's number to this declaration, or None."""
     country, text = ctx.issuer.country, ctx.payload["number"]
     try:
         number = NATIONAL_NUMBERS.get(country, parse_ucr)(text)
@@ -61,8 +60,8 @@ def _number_refusal(ctx: Context) -> Outcome | None:
 
 @refuses(*_NUMBER_REFUSALS)
 def number_can_be_given(ctx: Context) -> Outcome | None:
-    """The number has the form of its country, its date has come, its export or import digit is right, and no other
-    declaration has it.
+    """The number has its country's format, is not dated in the future, has the right export or import digit, and
+    belongs to no other declaration.
     """
     return _number_refusal(ctx)
 
@@ -78,7 +77,7 @@ def number_is_given_once(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.DECLARATION_NUMBER_NOT_ITS_OWN)
 def wrong_number_is_its_own(ctx: Context) -> Outcome | None:
-    """The wrong number is one that the sender's authority gave this declaration."""
+    """The number being corrected is one that the sender's authority gave this declaration."""
     holder = ctx.working.row(number_key(ctx.issuer.country, ctx.payload["wrong"]))
     own = holder is not None and holder[0] == ctx.record.ucr
     return None if own else Outcome.DECLARATION_NUMBER_NOT_ITS_OWN
@@ -86,16 +85,16 @@ def wrong_number_is_its_own(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.DECLARATION_NUMBER_ALREADY_GIVEN, Outcome.DECLARATION_NUMBER_MISSING, *_NUMBER_REFUSALS)
 def right_number_is_good(ctx: Context) -> Outcome | None:
-    """The right number can be given; it is left out where the declaration has another, or needs none."""
+    """The replacement number is valid. It is left out if the declaration has another number or needs none."""
     record: Declaration = ctx.record
     if _by_home(ctx):
-        stands, needed = record.number == ctx.payload["wrong"], record.status in NUMBERED
+        in_use, needed = record.number == ctx.payload["wrong"], record.status in NUMBERED
     else:
-        stands = ctx.payload["wrong"] in (record.recognition.number, _number_before(record))
+        in_use = ctx.payload["wrong"] in (record.recognition.number, _number_before(record))
         needed = record.recognition.state in (RECOGNISED, SUSPENDED)
     if "number" in ctx.payload:
-        return _number_refusal(ctx) if stands else Outcome.DECLARATION_NUMBER_ALREADY_GIVEN
-    return Outcome.DECLARATION_NUMBER_MISSING if stands and needed else None
+        return _number_refusal(ctx) if in_use else Outcome.DECLARATION_NUMBER_ALREADY_GIVEN
+    return Outcome.DECLARATION_NUMBER_MISSING if in_use and needed else None
 
 
 def _number_before(record: Declaration) -> str:
@@ -103,7 +102,7 @@ def _number_before(record: Declaration) -> str:
 
 
 def correct_number(ctx: Context) -> Declaration:
-    """The wrong number is free. The right one stands wherever the wrong one stood."""
+    """Free the wrong number, and replace it with the right one wherever the record has it."""
     record: Declaration = ctx.record
     country, wrong, right = ctx.issuer.country, ctx.payload["wrong"], ctx.payload.get("number", "")
     ctx.working.put(number_key(country, wrong), None)

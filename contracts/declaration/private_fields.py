@@ -1,21 +1,21 @@
-"""The fields of a declaration that may be hidden behind a commitment, and the rules for both forms.
+"""The fields of a declaration that may be hidden behind a commitment, and the rules for open and committed fields.
 
-    name                     opened value                               must it be in one of the two forms
+    name                     value                                      required (open or committed)
     consignor                text                                       yes
     consignee                text                                       yes
-    value                    {amount, currency}: of the whole invoice   no
+    value                    {amount, currency} of the whole invoice    no
     goods/<i>/description    text, of goods item i (from 0)             yes
     goods/<i>/value          {amount, currency}, of goods item i        no
-    documents/<i>            {kind, number, sha256}; i is its own       no
-                             count, beside the documents left open
+    documents/<i>            {kind, number, sha256}; numbered           no
+                             separately from the open documents
 
 Version 3 adds `parties`, `valuation`, `vehicles` and `national_fields`, and for an item `specification`, `valuation`
 and `national_fields`. None of them is required.
 
-Promises: everything that contracts use stays open: the ids of the parties, countries, masses, HS codes, containers. So
-no validator needs a private field, and hidden fields cannot change a result.
+Everything that contracts use stays open: participant ids, countries, masses, HS codes, containers. So no validator
+needs a private field, and hidden fields cannot change a result.
 
-`conceal` replaces the open fields of a content with commitments. `reveal` restores them from the openings.
+`conceal` replaces open fields with commitments. `reveal` restores them from the openings.
 """
 
 from __future__ import annotations
@@ -32,11 +32,11 @@ from comity.ledger.errors import Misuse
 
 ENVELOPE = "envelope_sha256"
 COMMITMENTS = "commitments"
-# 99 goods items or 20 documents: more than two digits name nothing.
+# There are at most 99 goods items and 20 documents, so an index has at most two digits.
 _NAME = re.compile(r"consignor|consignee|value|goods/(0|[1-9]\d?)/(description|value)|documents/(0|[1-9]\d?)", re.ASCII)
 _CURRENCY = re.compile(r"[A-Z]{3}", re.ASCII)
 _PARTIES = ("consignor", "consignee")
-# They say what the goods are, which is neither a price nor a personal detail.
+# These describe the goods, and are neither prices nor personal details.
 _OPEN_BY_DEFAULT = ("description", "specification")
 MAX_DOCUMENTS = 20
 PRIVATE_FIELD_REFUSALS = (
@@ -50,26 +50,26 @@ PRIVATE_FIELD_REFUSALS = (
 
 
 def parse_private_field(text: str) -> str:
-    """The name of a field that may be private; IdentifierError for any other."""
+    """Validate the name of a field that may be private in versions 1 and 2. Raises IdentifierError."""
     if not _NAME.fullmatch(text):
         raise IdentifierError("private field", 1, "the name of a field that may be private", repr(text[:60]))
     return text
 
 
 def parse_sealed_field(text: str) -> str:
-    """The name of a field that may be private, of a content or of its goods list; IdentifierError for any other."""
+    """Validate the name of a field that may be private in any version or in a goods list. Raises IdentifierError."""
     return parse_sealed_name(text)
 
 
 def parse_currency(text: str) -> str:
-    """The form of an ISO 4217 code; which codes there are is the operator's table."""
+    """Validate the format of an ISO 4217 code. Whether it exists is left to the operator's reference tables."""
     if not _CURRENCY.fullmatch(text):
         raise IdentifierError("currency code", 1, "three capital letters", repr(text[:60]))
     return text
 
 
 def private_fields_refusal(content: Mapping[str, Any]) -> Outcome | None:
-    """Why the open and the committed fields of a content do not fit together; None if they do."""
+    """Return the outcome if a content's open and committed fields are inconsistent, otherwise None."""
     fault = private_fields_fault(content)
     return None if fault is None else fault[0]
 
@@ -77,7 +77,9 @@ def private_fields_refusal(content: Mapping[str, Any]) -> Outcome | None:
 def private_fields_fault(
     content: Mapping[str, Any], *, max_documents: int | None = None, names_required: bool = True
 ) -> tuple[Outcome, str] | None:
-    """The same, with which field it is, as paths in payloads are written."""
+    """Return the outcome and a message naming the field if open and committed fields are inconsistent, otherwise
+    None.
+    """
     names = [entry["name"] for entry in content.get(COMMITMENTS, ())]
     if sorted(set(names)) != names:
         return Outcome.COMMITMENTS_NOT_IN_ORDER, f"content.{COMMITMENTS}: expected each name once, in order"
@@ -104,12 +106,14 @@ def private_fields_fault(
 
 
 def _path(name: str) -> str:
-    """`goods/0/description` as `content.goods[0].description`."""
+    """Convert a field name such as `goods/0/description` to a path such as `content.goods[0].description`."""
     return "content." + re.sub(r"/(\d+)", r"[\1]", name).replace("/", ".")
 
 
 def _open_value(content: Mapping[str, Any], name: str) -> Any:
-    """What stands open under a name. Committed documents have their own count: none of them stands open."""
+    """Return the open value of a field, or None. Committed documents are numbered separately, so they are never
+    open.
+    """
     part, _, rest = name.partition("/")
     if part == "documents":
         return None
@@ -138,10 +142,10 @@ def default_sealed_fields(content: Mapping[str, Any]) -> list[str]:
 def conceal(
     content: Mapping[str, Any], names: Collection[str], salts: Salts
 ) -> tuple[dict[str, Any], tuple[Opening, ...]]:
-    """The content with the named fields committed to, and what opens them. The documents named are counted anew.
+    """Replace the named fields with commitments, and return the content and the openings. Hidden documents are
+    renumbered.
 
-    The envelope's hash is still to be put in, under `envelope_sha256`, once `api.attachments.envelope` has sealed the
-    openings.
+    The caller must still add `envelope_sha256`, after `api.attachments.envelope` has sealed the openings.
     """
     for name in names:
         parse_sealed_field(name)
@@ -179,7 +183,9 @@ def conceal(
 
 
 def reveal(content: Mapping[str, Any], openings: Iterable[Opening]) -> dict[str, Any]:
-    """The open content again; Untrue unless the openings open every commitment of it. Private documents come last."""
+    """Restore the private fields of a content. Raises Untrue unless every commitment is opened. Private documents come
+    last.
+    """
     openings = tuple(openings)
     check_openings(openings, commitments_of(dict(content)))
     revealed = {key: value for key, value in content.items() if key not in (COMMITMENTS, ENVELOPE, "documents")}

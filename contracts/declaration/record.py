@@ -1,11 +1,11 @@
 """The record of one electronic declaration, `declaration/<ucr>`, and the index of national numbers.
 
-Two state machines of the contract `declaration` change it: the home authority decides on the status, the partner on the
-recognition. The content is encoded once for each version, because it changes less often than the rest.
+Two state machines change it: the home authority decides the status, and the partner the recognition. The content is
+encoded once per version, because it changes less often than the rest.
 
-Promises: each record has exactly one form. What version 2 of the contract adds is in one array at the end, and only if
-there is something in it. So a record without such events is the same, byte for byte, as under version 1. What
-version 3 adds is one more element of that array. A content that version 2 could not have is stored as its payload.
+Each record has exactly one encoding. Fields added by version 2 of the contract are in a trailing array that is present
+only when needed, so other records are byte-identical to version 1. Version 3 adds one more element to that array.
+Content that version 2 cannot represent is stored as its payload.
 """
 
 from __future__ import annotations
@@ -27,14 +27,14 @@ from comity.ledger.cbor import decode, encode, encode_sequence, head
 TAG = "declaration.v1"
 _FIELDS = 27
 _START = head(4, _FIELDS + 1) + encode(TAG)
-_START_WITH_LATER = head(4, _FIELDS + 2) + encode(TAG)
-_NOTHING, _EMPTY, _THREE, _FOUR = encode(None), encode(""), head(4, 3), head(4, 4)
-# What stands before the content: it changes with the status, and movements change only what stands behind.
+_START_WITH_EXTENSION = head(4, _FIELDS + 2) + encode(TAG)
+_NULL, _EMPTY, _THREE, _FOUR = encode(None), encode(""), head(4, 3), head(4, 4)
+# The fields before the content are cached in encoded form: they change with the status, but not with movements.
 MAX_REMEMBERED_STARTS = 4_096
 _encode_before = lru_cache(MAX_REMEMBERED_STARTS)(encode_sequence)
-# Of most declarations nobody has asked an amendment, an invalidation or a control.
-_ASKED_NOTHING = (None, "", "", "", "", ())
-_NOTHING_ASKED = encode_sequence(_ASKED_NOTHING)
+# Most declarations have no amendment, invalidation request or control.
+_NO_REQUESTS = (None, "", "", "", "", ())
+_NO_REQUESTS_ENCODED = encode_sequence(_NO_REQUESTS)
 
 LODGED = "lodged"
 REGISTERED = "registered"
@@ -75,7 +75,7 @@ class Document:
 
 @dataclass(frozen=True, slots=True)
 class ListedGoods:
-    """What a content says of goods whose items stand in a list beside it (`contracts.declaration.goods_list`)."""
+    """The summary of goods whose items are in a separate goods list (`contracts.declaration.goods_list`)."""
 
     sha256: bytes
     items: int
@@ -90,7 +90,7 @@ class ListedGoods:
 
 @dataclass(frozen=True, slots=True)
 class Content:
-    """What is declared. A new one is a new version. What is committed to is empty, or None, where it would be open."""
+    """One version of what is declared: parties, goods, containers and documents. Private fields are empty or None."""
 
     consignor: str
     consignee: str
@@ -103,10 +103,10 @@ class Content:
     value: tuple[int, str] | None = None
     commitments: tuple[tuple[str, bytes], ...] = ()
     envelope: bytes | None = None
-    listed: ListedGoods | None = None  # in the place of goods; since version 2
+    listed: ListedGoods | None = None  # instead of goods; since version 2
     # The encoded payload, if it uses version 3. The fields above are then derived from it: see `payload`.
     extended: bytes | None = None
-    # Spelled once: a declaration changes many times, its content seldom.
+    # Encoded once, because a declaration changes often but its content rarely.
     encoded: bytes = field(init=False, compare=False, repr=False)
 
     def __post_init__(self) -> None:
@@ -140,7 +140,9 @@ class Content:
 
 @dataclass(frozen=True, slots=True)
 class Recognition:
-    """The partner's last decision. `state` none has nothing else. `number` stays through suspension and withdrawal."""
+    """The partner's last decision. In state `none` all other fields are empty. Suspension and withdrawal keep
+    `number`.
+    """
 
     state: str = NONE
     version: int = 0
@@ -198,14 +200,14 @@ class Declaration:
     recognition: Recognition
     movements_open: int = 0  # movements that have started with it and not ended
     exits: int = 0  # movements with it that have ended on the partner's side
-    exit_evidence: Document | None = None  # what proved the exit where no movement did
+    exit_evidence: Document | None = None  # the proof of exit, if no movement provided it
     flagged: int = 0
     # Since version 2.
-    consignment: Consignment | None = None  # what its movements took, where that is counted
-    # The partner's, of the version before a correction of released goods, as long as it has not decided on the new one.
+    consignment: Consignment | None = None  # the mass carried by its movements, if tracked
+    # After a correction of released goods: the previous version's recognition, until the partner decides again.
     recognition_before: Recognition | None = None
-    ended_from: str = ""  # the status before its end: where it goes on if it is reopened
-    recognised_g: int | None = None  # the gross mass of the version that `recognition_before` is of
+    ended_from: str = ""  # the status before the final one, restored if it is reopened
+    recognised_g: int | None = None  # the gross mass covered by `recognition_before`
     additions: Additions = NO_ADDITIONS  # since version 3
 
     @property
@@ -228,22 +230,22 @@ class Declaration:
         return self.amended(additions=replace(self.additions, **changes))
 
     def recognised(self) -> bool:
-        """Whether the partner recognises the present version: what a new movement is planned on."""
+        """Return whether the partner recognises the current version, which planning a new movement requires."""
         return self.recognition.state == RECOGNISED and self.recognition.version == self.version
 
     def recognised_under_way(self) -> bool:
-        """Whether recognition carries what was planned before the last correction: until the partner decides on it."""
+        """Return whether movements already planned are covered, by this recognition or the one before a correction."""
         return self.recognised() or (self.recognition.state == NONE and self.recognition_before is not None)
 
     def may_carry_g(self) -> int:
-        """What may leave in all: what was declared, and until the partner has decided on a correction, no more than it
-        recognised.
+        """Return the total mass that may exit: the declared mass, capped at the recognised mass while a correction is
+        undecided.
         """
         declared_g = self.content.gross_mass_g
         return declared_g if self.recognised_g is None else min(declared_g, self.recognised_g)
 
     def reopened(self, status: str, time_ms: int, statement: bytes, by: str) -> Declaration:
-        """After its end, or its release, as if neither had been."""
+        """Return the declaration in an earlier status, with its reasons and exit evidence cleared."""
         since = {"status": status, "since_ms": time_ms, "since_statement": statement, "by": by}
         return self.amended(**since, reasons=(), exit_evidence=None, ended_from="")
 
@@ -282,19 +284,19 @@ class Declaration:
         later = bool(added or self.consignment or self.recognition_before or self.ended_from)
         return b"".join(
             (
-                _START_WITH_LATER if later else _START,
+                _START_WITH_EXTENSION if later else _START,
                 _encode_before(before),
                 self.content.encoded,
-                _NOTHING_ASKED if between == _ASKED_NOTHING else encode_sequence(between),
+                _NO_REQUESTS_ENCODED if between == _NO_REQUESTS else encode_sequence(between),
                 self.recognition.encoded,
                 encode_sequence((self.movements_open, self.exits, evidence, self.flagged)),
-                self._encode_later(added) if later else b"",
+                self._encode_extension(added) if later else b"",
             )
         )
 
-    def _encode_later(self, added: bool) -> bytes:
-        taken = _NOTHING if self.consignment is None else self.consignment.encode()
-        before = _NOTHING if self.recognition_before is None else self.recognition_before.encoded
+    def _encode_extension(self, added: bool) -> bytes:
+        taken = _NULL if self.consignment is None else self.consignment.encode()
+        before = _NULL if self.recognition_before is None else self.recognition_before.encoded
         ended_from = encode(self.ended_from) if self.ended_from else _EMPTY
         if added:
             return head(4, 5) + taken + before + ended_from + encode(self.recognised_g) + self.additions.encoded
@@ -358,7 +360,7 @@ def _recognition_of_fields(fields: Any) -> Recognition:
 
 
 def decode_declaration(raw: bytes) -> Declaration:
-    has_later = raw.startswith(_START_WITH_LATER)
+    has_later = raw.startswith(_START_WITH_EXTENSION)
     fields = cast(Any, record_fields(TAG, raw, _FIELDS + has_later))
     later = fields.pop() if has_later else (None, None, "")
     fields[15] = _content_of_fields(fields[15])

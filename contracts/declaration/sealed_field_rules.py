@@ -1,12 +1,12 @@
-"""The rule for customs about fields that the declarant has sealed: correct them, but never reveal them.
+"""The rule for fields that the declarant has sealed: customs may correct them, but never reveal them.
 
 A declarant hides a consignee or a price behind a commitment, and seals its opening for the two authorities. An officer
-who corrects the declaration writes its whole content, and can read the envelope. If the officer writes a sealed value
-openly, carriers and auditors can read it, and no erasure can remove it.
+who corrects the declaration rewrites its entire content, and can read the envelope. If the officer wrote a sealed value
+openly, carriers and auditors could read it, and it could never be erased.
 
-Promises: if something of a kind of field is sealed, customs can write openly only what was open before. The officer
-copies the commitment, or makes a new one with an own envelope (`comity envelope seal`). Only the declarant can open a
-field, by an amendment.
+So if any field of a kind is sealed, customs may write openly only the values of that kind that were open before. The
+officer copies the commitment, or creates a new one with a new envelope (`comity envelope seal`). Only the declarant can
+open a field, by an amendment.
 """
 
 from __future__ import annotations
@@ -22,25 +22,27 @@ from comity.contracts.kernel.outcome import Outcome
 
 
 def sealed_fields_fault(content: Mapping[str, Any], *, max_documents: int | None = None) -> tuple[Outcome, str] | None:
-    """Why open and committed fields do not fit together, and which; of listed goods, those beside the list."""
+    """Return the outcome and a message if open and committed fields are inconsistent. Items in a goods list are
+    skipped.
+    """
     listed = content.get("goods_list")
     if listed is None:
         return private_fields_fault(content, max_documents=max_documents)
     beside = {**content, "goods": []}
-    # The envelope may open nothing but what the list commits to.
+    # There may be an envelope for the list's commitments alone.
     if "sealed" in listed and not content.get(COMMITMENTS) and beside.pop(ENVELOPE, None) is None:
         return Outcome.ENVELOPE_MISSING, f"content.{ENVELOPE}: expected beside a goods list that commits to fields"
     return private_fields_fault(beside, max_documents=max_documents)
 
 
-def _sort_of(name: str) -> str:
-    """`goods/3/value` is a value of goods, wherever the item stands; the parties and the invoice are one each."""
+def _field_kind(name: str) -> str:
+    """Return a field's kind, which is its name without an index: `goods/3/value` gives `goods/value`."""
     part, _, rest = name.partition("/")
     return f"goods/{rest.partition('/')[2]}" if part == "goods" else part
 
 
 def _open_fields(content: Content) -> dict[str, list[object]]:
-    """What stands open in a content, by its sort."""
+    """Return the open values of a content, by kind of field."""
     payload = content.payload()
     items = payload.get("goods", ())
     return {
@@ -51,7 +53,7 @@ def _open_fields(content: Content) -> dict[str, list[object]]:
 
 
 def opens_what_was_sealed(before: Content, payload: Mapping[str, Any]) -> bool:
-    """Whether a new content shows something of a sort that was sealed, and that did not stand open before."""
+    """Return whether new content shows a value of a sealed kind that was not open before."""
     after = content_of(payload)
     sealed = sealed_sorts(before)
     if not sealed:
@@ -59,7 +61,7 @@ def opens_what_was_sealed(before: Content, payload: Mapping[str, Any]) -> bool:
     known, shown = _open_fields(before), _open_fields(after)
     if any(value not in known[sort] for sort in sealed for value in shown[sort]):
         return True
-    # What a list shows, no contract sees: it goes on committing to what was committed to.
+    # Contracts cannot see inside a goods list, so it must keep sealing the same kinds of field.
     of_items = {sort for sort in sealed if sort.startswith("goods/")}
     if "documents" in payload.get("goods_list", ()):
         of_items |= sealed & {"documents"}
@@ -69,12 +71,12 @@ def opens_what_was_sealed(before: Content, payload: Mapping[str, Any]) -> bool:
 def sealed_sorts(content: Content) -> set[str]:
     """Return the kinds of field that a content has sealed, such as `consignee` and `goods/value`."""
     listed = () if content.listed is None else content.listed.sealed
-    return {_sort_of(name) for name, _ in content.commitments} | {f"goods/{name}" for name in listed}
+    return {_field_kind(name) for name, _ in content.commitments} | {f"goods/{name}" for name in listed}
 
 
 @refuses(Outcome.SEALED_FIELD_OPENED)
 def what_was_sealed_stays_sealed(ctx: Context) -> Outcome | None:
-    """Content that customs writes does not show anything that the declarant has sealed."""
+    """Content written by customs does not reveal anything that the declarant has sealed."""
     content = ctx.payload.get("content")
     opened = content is not None and opens_what_was_sealed(ctx.record.content, content)
     return Outcome.SEALED_FIELD_OPENED if opened else None

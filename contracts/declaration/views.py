@@ -1,4 +1,4 @@
-"""A declaration in the form in which the gateway shows it."""
+"""Converts a declaration to the JSON view that the gateway returns."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def _dangerous_view(dangerous: tuple[str, str, str] | None) -> View | None:
 
 
 def _consignment_view(record: Declaration) -> View | None:
-    """What has gone, what is under way and what is to come; None where nothing was ever counted."""
+    """Return the mass that has exited, is in transit and remains, or None if it is not tracked."""
     count = record.consignment
     if count is None:
         return None
@@ -39,7 +39,7 @@ def _consignment_view(record: Declaration) -> View | None:
 
 
 def _listed_view(content: Content) -> View | None:
-    """Of goods whose items stand in a list: its hash, and what the statement says of them."""
+    """Return the hash and summary of the content's goods list, or None if it has none."""
     listed = content.listed
     if listed is None:
         return None
@@ -68,7 +68,7 @@ def _completed(view: View, payload: Mapping[str, Any]) -> View:
 
 
 def _content_view(content: Content) -> View:
-    """The fields of versions 1 and 2 are always there. Those of version 3 are as in the payload, if it has them."""
+    """Return the view of a content. Fields of versions 1 and 2 are always present, those of version 3 only if set."""
     view = _common_content_view(content)
     if content.extended is None:
         return view
@@ -100,7 +100,7 @@ def _differences_view(record: Declaration) -> list[View]:
 
 
 def _common_content_view(content: Content) -> View:
-    """A field that is committed to is null here: `commitments` has its hash, the envelope what opens it."""
+    """Return the fields of versions 1 and 2. A private field is null, and its hash is in `commitments`."""
     return {
         "consignor": content.consignor or None,
         "consignee": content.consignee or None,

@@ -1,13 +1,11 @@
-"""Says what a participant may sign about a record now, from the tables of the contract.
+"""Lists the statements that a participant may currently sign about a record, from the contract's tables.
 
-Promises: what is missing here, or has an outcome beside it, the contracts would refuse with any payload. It is made
-from the tables alone, so it covers new contracts and versions without extra code.
+An event that is missing from the list, or listed with an outcome, would be rejected with any payload. An offered event
+is not guaranteed to be accepted: its payload, other records or a concurrent statement may still prevent it. New
+contracts and versions are covered without extra code.
 
-Does not: promise that an offered statement is accepted. Its payload, other records or a faster colleague may prevent
-it; only the ledger decides.
-
-How it works: the guards are asked as usual, but with a payload and a state that cannot be read. If a guard tries to
-read them, its answer is open. If it answers from the record alone, the answer is final.
+The guards run as usual, but with placeholders for the payload and the state. A guard that reads a placeholder is
+inconclusive; one that decides from the record alone is final.
 """
 
 from __future__ import annotations
@@ -24,7 +22,7 @@ from comity.contracts.registry.record import Participant
 
 @dataclass(frozen=True, slots=True)
 class Possible:
-    """One event; `refused`: why the ledger would not take it now, None if nothing is known against it."""
+    """An event that a participant may sign. `refused` is the outcome that would reject it now, if one is known."""
 
     kind: str
     schema: str
@@ -32,50 +30,50 @@ class Possible:
     refused: Outcome | None
 
 
-class _Unsaid(Exception):
-    """Something was looked at that is not known beforehand."""
+class _UnknownValueRead(Exception):
+    """A guard or side read a value that is not known in advance."""
 
 
-class _Unknown:
-    """In the place of what is not known beforehand."""
+class _Placeholder:
+    """A placeholder that raises on any access."""
 
-    def _unsaid(self, *_: object, **__: object) -> NoReturn:
-        raise _Unsaid
+    def _raise(self, *_: object, **__: object) -> NoReturn:
+        raise _UnknownValueRead
 
-    __getattr__ = __getitem__ = __contains__ = __iter__ = __len__ = __bool__ = _unsaid
+    __getattr__ = __getitem__ = __contains__ = __iter__ = __len__ = __bool__ = _raise
 
 
-_UNKNOWN: Any = _Unknown()
+_UNKNOWN: Any = _Placeholder()
 
 
 def possible(contract: Contract, record: Any, issuer: Participant, time_ms: int) -> list[Possible]:
-    """In the order of the contract's tables: what `issuer` may sign about the record, and what only seems so.
+    """Return the events for which `issuer` is an allowed sender in the record's state, in table order.
 
-    `record` None: about something that there is not yet.
+    Pass None as `record` for a subject that has no record yet.
     """
     context = Context(_UNKNOWN, _UNKNOWN, time_ms, 0, _UNKNOWN, _UNKNOWN, issuer, record)
     found: dict[str, Possible] = {}
     for machine in contract.machines:
         try:
             states = {ABSENT if record is None else machine.state_of(record, _UNKNOWN)}
-        except _Unsaid:  # the payload names the part of the record that it is about, as one of its keys
+        except _UnknownValueRead:  # the state depends on the payload, which selects a part of the record
             states = set(machine.states)
         for (begins, event), row in machine.transitions.items():
             kind = f"{contract.name}.{event}"
             is_open = kind in found and found[kind].refused is None
-            if begins in states and not is_open and _may(row, context):
+            if begins in states and not is_open and _is_allowed_sender(row, context):
                 refused = next(_refusals(row, context), None)
                 found[kind] = Possible(kind, schema_name(contract, event), row.to, refused)
     return list(found.values())
 
 
-def _may(row: Transition, context: Context) -> bool:
+def _is_allowed_sender(row: Transition, context: Context) -> bool:
     for who in row.who:
         if who.role in context.issuer.roles:
             try:
                 if who.side(context):
                     return True
-            except _Unsaid:
+            except _UnknownValueRead:
                 return True
     return False
 
@@ -84,14 +82,14 @@ def _refusals(row: Transition, context: Context) -> Iterator[Outcome]:
     for guard in row.guards:
         try:
             refusal = guard(context)
-        except _Unsaid:
+        except _UnknownValueRead:
             continue
         if refusal is not None:
             yield refusal
 
 
 def schema_name(contract: Contract, event: str) -> str:
-    """The name of the schema document of an event, as `contracts.reference.json_schema` names them."""
+    """Return the name of an event's schema document, as used by `contracts.reference.json_schema`."""
     latest = contract_of(contract.name)
     same = latest is not None and (latest is contract or contract.schemas[event] == latest.schemas.get(event))
     return f"{contract.name}.{event}" + ("" if same else f".v{contract.version}")

@@ -1,10 +1,10 @@
-"""Counts what an audit shows to people besides faults: statements a day by contract, and how long passages took.
+"""Statistics for audit reports: statements per day and contract, and the durations of border passages.
 
-Promises: the figures come from the entries that the audit reads, in their order, in integers only. Memory does not grow
-with the log: durations are only counted in steps, and a step is at most one thirty-second of the duration. So a figure
-is exact to three per cent; `comity dwell` has the exact ones.
+The figures are computed in integers from the entries that the audit reads. Memory use does not grow with the log:
+durations go into histogram bins no wider than 1/32 of their value, so figures are accurate to three per cent. `comity
+dwell` gives exact ones.
 
-Does not: judge anything. Entries that cannot be read, and blocks without a block record, are left out.
+Nothing is verified here. Unreadable entries, and blocks without a block record, are skipped.
 """
 
 from __future__ import annotations
@@ -18,11 +18,11 @@ from comity.ledger.audit.chunks import Chunk
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.entry import MAX_BLOCK_STATEMENTS, BlockRecord, Genesis
 
-# Passages under way that are remembered; beyond them the oldest are let go, and counted.
+# Active passages that are tracked. Beyond this, the oldest are dropped and counted in `forgotten`.
 MAX_PASSAGES = 100_000
-# Those that are over, whose last decision may be taken back; beyond them it counts as if it had stood.
+# Finished passages kept in case their last decision is reverted. Beyond this, a reversal is ignored.
 MAX_OVER = 10_000
-# Days and contracts that are told apart: a log of a century has fewer days. What is beyond is counted with the rest.
+# Distinct days (more than a century) and contracts. Any more are merged into the last day or into `OTHERS`.
 MAX_DAYS = 40_000
 MAX_CONTRACTS = 64
 OTHERS = "others"
@@ -30,31 +30,31 @@ _FINE_BITS = 5
 
 
 def bin_of(took_ms: int) -> int:
-    """Which bin a time falls into: those of 64 ms and more keep their six first bits."""
+    """Return the histogram bin of a duration. Durations of 64 ms or more keep their six most significant bits."""
     shift = max(0, took_ms.bit_length() - _FINE_BITS - 1)
     return shift << _FINE_BITS + 1 | took_ms >> shift
 
 
 def bin_ms(number: int) -> int:
-    """The shortest time of a bin."""
+    """Return the lower bound of a histogram bin, in milliseconds."""
     return (number & (1 << _FINE_BITS + 1) - 1) << (number >> _FINE_BITS + 1)
 
 
 @dataclass(slots=True)
 class Times:
-    """How many times fell into each bin."""
+    """A histogram of durations."""
 
     bins: dict[int, int] = field(default_factory=dict)
     count: int = 0
 
     def add(self, took_ms: int, times: int = 1) -> None:
-        """`times`: -1 for one that was counted and is not to be."""
+        """Count a duration. Pass `times=-1` to remove one that was counted."""
         number = bin_of(took_ms)
         self.bins[number] = self.bins.get(number, 0) + times
         self.count += times
 
     def percentile_ms(self, percentile: int) -> int:
-        """Nearest-rank, by the beginnings of the bins."""
+        """Return the nearest-rank percentile, as the lower bound of its bin."""
         rank = -(-percentile * self.count // 100)
         for number in sorted(self.bins):
             rank -= self.bins[number]
@@ -65,12 +65,12 @@ class Times:
 
 @dataclass(slots=True)
 class Figures:
-    """Show it every chunk of an audit, in order."""
+    """Collects the statistics of an audit. Call `observe` with every chunk, in order."""
 
-    # UTC day to contract to statements.
+    # Number of statements by UTC day and contract.
     days: dict[int, dict[str, int]] = field(default_factory=dict)
     blocks: dict[int, int] = field(default_factory=dict)
-    # Interval to UTC day on which it ended to times.
+    # Histograms by interval and by the UTC day on which it ended.
     times: dict[str, dict[int, Times]] = field(default_factory=lambda: {name: {} for name in INTERVALS})
     forgotten: int = 0
     first_ms: int = 0
@@ -78,10 +78,10 @@ class Figures:
     _pending: list[Statement] = field(default_factory=list)
     _passages: OrderedDict[str, Course] = field(default_factory=OrderedDict)
     _contracts: set[str] = field(default_factory=set)
-    _over: OrderedDict[str, Course] = field(default_factory=OrderedDict)
+    _finished: OrderedDict[str, Course] = field(default_factory=OrderedDict)
 
     def observe(self, chunk: Chunk, skip: int) -> None:
-        """`skip`: so many entries at the beginning belong to what was audited before."""
+        """Count the entries of a chunk, except the first `skip`, which an earlier audit covered."""
         for parsed in chunk.entries[skip:]:
             if isinstance(parsed, tuple):
                 if len(self._pending) < MAX_BLOCK_STATEMENTS:
@@ -103,7 +103,7 @@ class Figures:
         self._pending.clear()
 
     def _day(self, time_ms: int) -> int:
-        """A day that there is room for."""
+        """Return the day of a time, or the latest known day once `MAX_DAYS` is reached."""
         day = time_ms // DAY_MS
         return day if day in self.blocks or len(self.blocks) < MAX_DAYS else max(self.blocks)
 
@@ -114,12 +114,12 @@ class Figures:
         return name
 
     def _follow(self, statement: Statement, time_ms: int) -> None:
-        before = self._passages.pop(statement.sub, None) or self._over.pop(statement.sub, None)
+        before = self._passages.pop(statement.sub, None) or self._finished.pop(statement.sub, None)
         after, measured, undone = go_on(before, statement, time_ms)
         if after is not None and after.passage is None:
-            self._over[statement.sub] = after
-            if len(self._over) > MAX_OVER:
-                self._over.popitem(last=False)
+            self._finished[statement.sub] = after
+            if len(self._finished) > MAX_OVER:
+                self._finished.popitem(last=False)
         elif after is not None:
             self._passages[statement.sub] = after
             if len(self._passages) > MAX_PASSAGES:
@@ -130,15 +130,15 @@ class Figures:
             self._count(undone.measured, -1)
 
     def _count(self, measured: Iterable[Measured], times: int) -> None:
-        """Once for each interval, at whichever side it is counted."""
+        """Count each interval once, even if it is measured for both sides."""
         for interval, took_ms, ended_ms in {(each.interval, each.took_ms, each.ended_ms) for each in measured}:
             self.times[interval].setdefault(self._day(ended_ms), Times()).add(took_ms, times)
 
     def all_times(self, interval: str) -> Times:
-        """Of all days together."""
-        whole = Times()
+        """Return an interval's histogram over all days."""
+        total = Times()
         for times in self.times[interval].values():
-            whole.count += times.count
+            total.count += times.count
             for number, count in times.bins.items():
-                whole.bins[number] = whole.bins.get(number, 0) + count
-        return whole
+                total.bins[number] = total.bins.get(number, 0) + count
+        return total

@@ -1,12 +1,11 @@
-"""Computes how long passages over the border take, and which side the truck waits for, from the ledger alone.
+"""Computes dwell times from the ledger alone: how long border passages take, and which side a truck waits for.
 
-Promises: pure functions of the entries and their block times, in integers. So both authorities, and an auditor with the
-archive, get the same figures, byte for byte. `INTERVALS` says with what each interval begins and ends;
-`docs/dwell-times.md` explains them.
+The functions are pure and use only integers, so both authorities and any auditor get byte-identical figures.
+`INTERVALS` defines the start and end of each interval; `docs/dwell-times.md` explains them.
 
-A `Passage` is what must be remembered of a movement under way. `follow` takes its next accepted statement, and returns
-the passage after it and the intervals that ended with it. An interval that never ends is in no figure. Nor is one that
-ended with a decision that was taken back: a `Course` also has what its last decision changed, and `go_on` follows both.
+A `Passage` is the tracking state of a movement in progress. `follow` takes its next accepted statement, and returns the
+new passage and the intervals that ended. An interval that never ends is not counted, nor is one ended by a decision
+that was later reverted: a `Course` also records what the last decision changed, and `go_on` tracks both.
 
 Percentiles are nearest-rank: p50 of n values is the ceil(n / 2)-th smallest, p95 the ceil(19 n / 20)-th. So each figure
 is a measured value.
@@ -38,7 +37,7 @@ MAX_PASSAGE_BYTES = 1024
 MAX_REMEMBERED_PLACES = 1024
 PERCENTILES = (50, 95)
 MINUTE_MS = 60_000
-# How far the official times of the world are from UTC.
+# The range of UTC offsets in use worldwide.
 MIN_UTC_OFFSET_MIN, MAX_UTC_OFFSET_MIN = -12 * 60, 14 * 60
 _STATEMENT_TAG = b"\xd2"
 _ESCORT = b"application/comity.escort."
@@ -46,7 +45,7 @@ EPOCH = datetime.date(1970, 1, 1)
 
 
 class Interval(NamedTuple):
-    """Which sides it is counted for, and what begins and ends it."""
+    """The definition of a measured interval: the sides it counts for, and the events that start and end it."""
 
     sides: tuple[str, ...]
     begins: str
@@ -105,17 +104,17 @@ FOLLOWED = _ENDING | frozenset(
         "undo",
     )
 )
-# What nobody can take back. Of all others the last is remembered, for ever: there is no last day for a correction.
-_FOR_GOOD = frozenset(("escort.plan", "escort.accept", "escort.reach_border"))
+# Events that cannot be reverted. For all others the last one is kept indefinitely, as corrections have no deadline.
+_IRREVERSIBLE = frozenset(("escort.plan", "escort.accept", "escort.reach_border"))
 
 
 class Passage(NamedTuple):
-    """A movement under way. Times are block times; None: not yet."""
+    """The progress of one movement across the border. Times are block times, or None if not reached yet."""
 
     exit_post: str
     entry_post: str
     truck: str
-    truck_ms: int | None = None  # when the truck, and the gate, said that it reached the border
+    truck_ms: int | None = None  # when the truck, and the gate, reported arrival at the border
     gate_ms: int | None = None
     waiting_ms: int | None = None  # since when an offer is awaited
     offer_ms: int | None = None  # of the offer that has no answer yet
@@ -125,9 +124,9 @@ class Passage(NamedTuple):
     arrived_ms: int | None = None
 
     def encode(self) -> bytes:
-        """For who keeps passages: each time as a number of eight bytes, then the texts."""
+        """Encode for storage: each time as eight bytes, then the strings."""
         exit_post, entry_post, truck, *times = self
-        packed = _TIMES.pack(*(_NOT_YET if time_ms is None else time_ms for time_ms in times))
+        packed = _TIMES.pack(*(_UNSET if time_ms is None else time_ms for time_ms in times))
         return packed + f"{exit_post}\x00{entry_post}\x00{truck}".encode()
 
     @classmethod
@@ -136,18 +135,18 @@ class Passage(NamedTuple):
         if len(raw) > MAX_PASSAGE_BYTES or len(raw) < _TIMES.size or len(texts) != _TEXTS:
             raise Malformed("bad_passage", f"expected {_TIMES.size} bytes of times and {_TEXTS} texts")
         exit_post, entry_post, truck = texts
-        times = (None if each == _NOT_YET else each for each in _TIMES.unpack_from(raw))
+        times = (None if each == _UNSET else each for each in _TIMES.unpack_from(raw))
         return cls(exit_post, entry_post, truck, *times)
 
 
 _TEXTS = 3
 _TIMES = struct.Struct(f">{len(Passage._fields) - _TEXTS}Q")
-_NOT_YET = 2**64 - 1
+_UNSET = 2**64 - 1
 
 
 @dataclass(frozen=True, slots=True)
 class Measured:
-    """One interval of one passage, counted at one post. It belongs to the day on which it ended, as who asks has it."""
+    """One measured interval of a passage at one post. It counts for the day on which it ended."""
 
     post: str
     side: str
@@ -157,7 +156,7 @@ class Measured:
 
 
 class _Step:
-    """One statement about a passage: what it changes, what it ends."""
+    """Applies one statement to a passage, and collects the intervals that it ends."""
 
     def __init__(self, passage: Passage, time_ms: int) -> None:
         self.passage = passage
@@ -165,7 +164,7 @@ class _Step:
         self.measured: list[Measured] = []
 
     def ended(self, interval: str, began_ms: int | None, ended_ms: int | None = None) -> None:
-        """Count an interval that began, at each side that it is counted for."""
+        """Record an interval for each side that it counts for. Does nothing if it never began."""
         if began_ms is None:
             return
         ended_ms = self.time_ms if ended_ms is None else ended_ms
@@ -181,11 +180,11 @@ class _Step:
         if (passage.truck_ms if by_truck else passage.gate_ms) is not None:
             return
         self.change(**{"truck_ms" if by_truck else "gate_ms": self.time_ms})
-        if not passage.truck:  # a vehicle without a computer: the gate speaks for both
+        if not passage.truck:  # a vehicle without an on-board device: the gate reports for both
             self.change(truck_ms=self.time_ms)
         truck_ms, gate_ms = self.passage.truck_ms, self.passage.gate_ms
         if truck_ms is not None and gate_ms is not None:
-            # Where the gate was first there was no queue; block time never goes back, so the truck's is then later.
+            # If the gate reported first, there was no queue and the interval is zero.
             self.ended("queue", self.time_ms if by_truck else truck_ms)
             self.change(waiting_ms=self.time_ms)
 
@@ -198,14 +197,14 @@ class _Step:
         self.change(offer_ms=None, **changes)
 
     def hand_over(self, time_ms: int) -> None:
-        said = [ms for ms in (self.passage.truck_ms, self.passage.gate_ms) if ms is not None]
-        self.ended("border", min(said, default=None), time_ms)
+        reported = [ms for ms in (self.passage.truck_ms, self.passage.gate_ms) if ms is not None]
+        self.ended("border", min(reported, default=None), time_ms)
         self.change(handed_over_ms=time_ms)
 
     def arrive(self) -> None:
         passage = self.passage
         if passage.disputed_ms is not None and passage.resolved_ms is not None:
-            # It arrives, so the last decision was the one that both agreed on.
+            # Arrival shows that both sides agreed on the last decision.
             self.ended("dispute", passage.disputed_ms, passage.resolved_ms)
             self.hand_over(passage.resolved_ms)
         self.ended("approach", self.passage.handed_over_ms)
@@ -215,9 +214,12 @@ class _Step:
 def follow(
     passage: Passage | None, kind: str, issuer: str, payload: Mapping[Any, Any], time_ms: int
 ) -> tuple[Passage | None, list[Measured]]:
-    """The passage after an accepted statement about it (None before the plan, and when it is over), and what ended."""
+    """Apply an accepted statement, and return the new passage and the intervals that ended.
+
+    The passage is None before the plan and after the movement has finished.
+    """
     if kind == "escort.plan":
-        return _planned(payload), []
+        return _passage_from_plan(payload), []
     if passage is None or kind in _ENDING:
         return None, []
     step = _Step(passage, time_ms)
@@ -225,7 +227,7 @@ def follow(
         case "reach_border":
             step.reach_border(payload.get("in_place_of") == "truck" or issuer == passage.truck)
         case "reroute":
-            posts = _planned({"truck": passage.truck, **payload}) or passage
+            posts = _passage_from_plan({"truck": passage.truck, **payload}) or passage
             step.change(exit_post=posts.exit_post, entry_post=posts.entry_post, truck_ms=None, gate_ms=None)
             step.change(waiting_ms=None)
         case "resume":
@@ -233,7 +235,7 @@ def follow(
         case "offer":
             step.offer()
         case "accept":
-            step.answer(disputed_ms=None, resolved_ms=None)  # a dispute before it ended with another load
+            step.answer(disputed_ms=None, resolved_ms=None)  # any earlier dispute ended with a change of load
             step.hand_over(time_ms)
         case "accept_with_differences":
             step.answer(disputed_ms=time_ms, resolved_ms=None)
@@ -257,12 +259,12 @@ def follow(
 
 
 class Decision(NamedTuple):
-    """What a decision about a passage has changed."""
+    """What is needed to revert a decision's effect on a passage."""
 
     before: Passage
     statement: bytes
-    entry: int  # where it stands in the log
-    measured: tuple[Measured, ...]  # what it showed to have ended
+    entry: int  # the statement's log index
+    measured: tuple[Measured, ...]  # the intervals that it ended
 
     def encode(self) -> bytes:
         rows = [
@@ -297,13 +299,13 @@ _DECISION = struct.Struct(">32sQB")
 
 
 class Course(NamedTuple):
-    """A passage, and its last decision as long as that can be taken back. Only a correction reads the decision."""
+    """A passage with its last reversible decision, which stays encoded until a correction needs it."""
 
-    passage: Passage | None  # None: it is over
+    passage: Passage | None  # None once it has finished
     decision: bytes = b""
 
     def encode(self) -> bytes:
-        """For who keeps courses: the passage behind its length, then the decision."""
+        """Encode for storage: the length-prefixed passage, then the decision."""
         raw = b"" if self.passage is None else self.passage.encode()
         return len(raw).to_bytes(2, "big") + raw + self.decision
 
@@ -318,26 +320,26 @@ class Course(NamedTuple):
 def go_on(
     course: Course | None, statement: Statement, time_ms: int, entry: int = 0
 ) -> tuple[Course | None, list[Measured], Decision | None]:
-    """The course after an accepted statement about it, what ended, and the decision that was taken back."""
+    """Apply an accepted statement. Return the new state, the intervals that ended, and the reverted decision if any."""
     kind, payload = statement.kind, statement.payload
     if kind == "escort.undo":
         decision = Decision.decode(course.decision) if course is not None and course.decision else None
         if decision is None or decision.statement != payload.get("statement"):
-            return course, [], None  # what it takes back has changed nothing here
+            return course, [], None  # the reverted statement had no effect on dwell times
         return Course(decision.before), [], decision
     before = None if course is None else course.passage
     passage, measured = follow(before, kind, statement.iss, payload, time_ms)
     if course is not None and not measured and (passage == before or kind == "escort.reach_border"):
-        # No decision, or none that changes anything here: the one before it can still be taken back.
+        # This statement is not a relevant decision, so the previous one can still be reverted.
         return course._replace(passage=passage), measured, None
-    if before is None or kind in _FOR_GOOD:
+    if before is None or kind in _IRREVERSIBLE:
         return (None if passage is None else Course(passage)), measured, None
     decision = Decision(before, statement.id, entry, tuple(measured))
     return Course(passage, decision.encode()), measured, None
 
 
-def _planned(payload: Mapping[Any, Any]) -> Passage | None:
-    """None for a plan of another form than this program knows: what is only counted must never stop a validator."""
+def _passage_from_plan(payload: Mapping[Any, Any]) -> Passage | None:
+    """Return the passage for a plan, or None for an unknown format: statistics must never halt a validator."""
     exit_post, entry_post, truck = payload.get("exit_post"), payload.get("entry_post"), payload.get("truck")
     if truck is None and payload.get("manned") is True:
         truck = ""
@@ -351,16 +353,16 @@ def _planned(payload: Mapping[Any, Any]) -> Passage | None:
 
 @lru_cache(MAX_REMEMBERED_PLACES)
 def post_code(place: str) -> str:
-    """A post without its position: two spellings of where it stands are one post."""
+    """Return a post's code without its position, so that different coordinates count as the same post."""
     return parse_place(place).code
 
 
 def parse_post(text: str) -> str:
-    """A post as people name it, `CNBKT` or `KZ/BAKHTY`. Raises IdentifierError."""
+    """Parse a post name such as `CNBKT` or `KZ/BAKHTY`. Raises IdentifierError."""
     try:
         return parse_place(text).code
     except IdentifierError:
-        # A local post without its position is enough here; what is wrong with any other text is said of the whole.
+        # A local post needs no position here. Any other error is reported for the original text.
         if text[2:3] == "/" and "@" not in text:
             return parse_place(f"{text}@0,0").code
         raise
@@ -368,16 +370,16 @@ def parse_post(text: str) -> str:
 
 @dataclass(slots=True)
 class LogReading:
-    """A log read from its beginning; only the courses of the passages and what was measured are remembered."""
+    """Reads a log from the start and collects the measured intervals, without keeping the entries."""
 
     measured: list[Measured]
     last_time_ms: int = 0  # of the last block, or of the genesis
-    size: int = 0  # entries of whole blocks that were read
+    size: int = 0  # number of entries in the blocks that were read
 
     def read(self, entries: Iterable[bytes], size: int) -> None:
-        """Take the whole blocks within the first `size` entries; the rest is only drawn, for who hashes on the way.
+        """Read the complete blocks within the first `size` entries. Raises Malformed for an invalid entry.
 
-        Raises Malformed for what is no entry.
+        Later entries are consumed but ignored, so that a hashing iterator runs to its end.
         """
         courses: dict[str, Course] = {}
         wrong: Counter[Measured] = Counter()
@@ -394,13 +396,13 @@ class LogReading:
                 self.last_time_ms = record.time_ms
             self.size = index + 1
             for statement in block:
-                wrong.update(self._take(courses, statement))
+                wrong.update(self._apply(courses, statement))
             block.clear()
         if wrong:
             self.measured[:] = _without(self.measured, wrong)
 
-    def _take(self, courses: dict[str, Course], statement: Statement) -> tuple[Measured, ...]:
-        """What did not end after all."""
+    def _apply(self, courses: dict[str, Course], statement: Statement) -> tuple[Measured, ...]:
+        """Apply one statement, and return the measurements that it reverts."""
         if statement.kind not in FOLLOWED:
             return ()
         after, measured, undone = go_on(courses.pop(statement.sub, None), statement, self.last_time_ms)
@@ -411,7 +413,7 @@ class LogReading:
 
 
 def _without(measured: list[Measured], wrong: Counter[Measured]) -> list[Measured]:
-    """One less of each that is wrong; of equal ones it is the same which."""
+    """Return the measurements without one occurrence of each reverted one."""
     kept = []
     for each in measured:
         if wrong[each]:
@@ -426,7 +428,7 @@ def _without(measured: list[Measured], wrong: Counter[Measured]) -> list[Measure
 
 @dataclass(frozen=True, slots=True)
 class Figure:
-    """Of one interval at one side of one post, on one day; `day` None: on all days that were asked for."""
+    """Statistics of one interval at one side of a post, for one day or (if `day` is None) for the entire period."""
 
     post: str
     side: str
@@ -439,28 +441,28 @@ class Figure:
 
 
 def nearest_rank(ordered: list[int], percentile: int) -> int:
-    """The smallest of the sorted values that at least so many of a hundred do not exceed."""
+    """Return the nearest-rank percentile of sorted values."""
     return ordered[-(-percentile * len(ordered) // 100) - 1]
 
 
 def day_of(time_ms: int, utc_offset_min: int = 0) -> int:
-    """The day, counted from 1970-01-01: by UTC, or by a time that is so many minutes ahead of it."""
+    """Return the number of days since 1970-01-01 at a time, in the given UTC offset."""
     return (time_ms + utc_offset_min * MINUTE_MS) // DAY_MS
 
 
 def begin_of(day: int, utc_offset_min: int = 0) -> int:
-    """When a day begins, as a time in ms."""
+    """Return the start of a day in Unix milliseconds."""
     return day * DAY_MS - utc_offset_min * MINUTE_MS
 
 
 def days_before(time_ms: int, utc_offset_min: int = 0) -> tuple[int, int]:
-    """First and last day of what is shown where nobody says: a week up to this time."""
+    """Return the first and last day of the default period: the week ending at `time_ms`."""
     last = day_of(time_ms, utc_offset_min)
     return last - DEFAULT_DAYS + 1, last
 
 
 def figures(measured: Iterable[Measured], utc_offset_min: int = 0) -> list[Figure]:
-    """In order of post, side, interval; first over all days, then day by day."""
+    """Aggregate measurements by post, side and interval: first for the entire period, then for each day."""
     took: dict[tuple[str, str, str], dict[int, list[int]]] = {}
     for each in measured:
         days = took.setdefault((each.post, each.side, each.interval), {})
@@ -493,9 +495,9 @@ def document(
     found: Iterable[Figure],
     utc_offset_min: int = 0,
 ) -> dict[str, Any]:
-    """What is shown, the same wherever it was computed: of the first `size` entries of the log `origin`.
+    """Build the dwell time report for the first `size` entries of the log `origin`.
 
-    Of UTC days it says nothing of an offset, as it always did: a side with an older release gives the same bytes.
+    A zero UTC offset is omitted, so that older releases produce the same bytes.
     """
     posts: list[dict[str, Any]] = []
     for figure in found:
@@ -522,5 +524,5 @@ def document(
 
 
 def encoded(shown: Mapping[str, Any]) -> bytes:
-    """The one spelling of a document: what two sides compare."""
+    """Return the canonical encoding of a report, which the two sides compare."""
     return json.dumps(shown, separators=(",", ":"), ensure_ascii=False).encode()

@@ -1,6 +1,6 @@
-"""The parameters and contracts in force as plain data: since when, and by which proposal.
+"""JSON views of the parameters and contracts in force: their values, since when, and by which proposal.
 
-The caller reads the records by name, because a state cannot be listed here.
+The state cannot be listed, so the caller first reads the records that the `*_keys` functions name.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ View = dict[str, Any]
 
 
 def parameter_keys() -> list[str]:
-    """The records that `parameters_view` looks at."""
+    """Return the state keys that `parameters_view` reads."""
     topics = [f"parameter/{name}" for name in PARAMETERS]
     return [
         *(parameter_key(name) for name in PARAMETERS),
@@ -33,7 +33,7 @@ def parameter_keys() -> list[str]:
 
 
 def parameters_view(records: Mapping[str, bytes]) -> list[View]:
-    """Every parameter: what holds, since when and by which proposal, and what waits to replace it."""
+    """Return each parameter with its value, limits, last change and pending change."""
     working = Working(records)
     return [
         {
@@ -50,14 +50,14 @@ def parameters_view(records: Mapping[str, bytes]) -> list[View]:
 
 
 def contract_keys() -> list[str]:
-    """The records that `contracts_view` and `further_cosigners_view` look at."""
+    """Return the state keys that `contracts_view` and `further_cosigners_view` read."""
     topics = [f"contract/{name}" for name in CONTRACT_NAMES]
     lists = [ROOT, OPEN_LIST, SCHEDULE, CONTRACT_LIST, *agreed_keys()]
     return [*lists, *topics, *map(now_key, topics), *map(pending_key, topics)]
 
 
 def contracts_view(records: Mapping[str, bytes]) -> list[View]:
-    """Every contract of this network: the version in force, since when, what waits, and what this program has."""
+    """Return each contract of the network with its version, last change, pending change and supported versions."""
     working = Working(records)
     return [
         {
@@ -72,7 +72,7 @@ def contracts_view(records: Mapping[str, bytes]) -> list[View]:
 
 
 def authority_keys_view(keys: AuthorityKeys) -> list[View]:
-    """Every log key and CA that ever counted, each authority's oldest first, then those that wait for their height."""
+    """Return all past and current log keys and CAs, oldest first for each authority, followed by the pending ones."""
     kinds = ((LOG_KEY, keys.log_keys, keys.log_keys_waiting), (CA, keys.cas, keys.cas_waiting))
     found: list[View] = []
     for kind, tenures, waiting in kinds:
@@ -107,7 +107,7 @@ def authority_keys_view(keys: AuthorityKeys) -> list[View]:
 
 
 def further_cosigners_view(records: Mapping[str, bytes]) -> View | None:
-    """The further cosigners that both authorities have agreed on; None where there are none."""
+    """Return the extra cosigners that both authorities have agreed on, or None."""
     agreed = read_agreed(records)
     if agreed is None:
         return None
@@ -120,16 +120,16 @@ def further_cosigners_view(records: Mapping[str, bytes]) -> View | None:
 
 
 def topic_view(working: Working, topic: str) -> View:
-    """Which proposal changed a topic last, and which is going to; None and None as of genesis."""
+    """Return the proposal that last changed a topic and the pending one. Each is None if there is none."""
     now, pending = working.row(now_key(topic)), working.row(pending_key(topic))
     since = None if now is None else dict(zip(("proposal", "height", "time_ms", "statement"), now, strict=True))
     return {"since": since, "pending": None if pending is None else str(pending[0])}
 
 
 def legal_basis_view(raw: bytes) -> View:
-    """An entry of the register of legal bases. One that was taken off has no date.
+    """Return the view of an entry in the register of legal bases. A removed entry has no date.
 
-    `effective` is the latest date that nothing follows: what the next change of the article replaces.
+    `effective` is the latest open-ended date, which the next change of the article replaces.
     """
     row = tuple(str(value) for value in cast(Any, decode(raw)))
     tenures = tenures_of(row)

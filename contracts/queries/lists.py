@@ -1,18 +1,19 @@
-"""Says in which lists a record appears: what customs, carriers and terminals read page by page.
+"""Determines in which paged lists a record appears, for customs, carriers and terminals.
 
-A list has an order, and facets that a question may fix. Somebody who may see a record finds it under their own id,
-under the id for all terminals of an authority, or under `ALL` if they may see everything. So a page never has gaps from
-records that the reader may not see.
+A list has a sort order, and facets that a query can filter on. A record is indexed under each viewer who may see it: a
+participant id, the id for all terminals of an authority, or `ALL` for those who may see everything. So a page never has
+gaps caused by records that the reader may not see.
 
-Promises: the result depends on the record alone (and on who lodged the declarations of a movement, which never
-changes). Nothing that is hashed depends on it.
+The result depends only on the record (and on who lodged a movement's declarations, which never changes). Nothing hashed
+depends on it.
 
-    declarations   viewer, home, partner, status, recognition     the longest unchanged first
-    movements      viewer, state; for a party whether it is over  by MRN
-    participants   viewer, role, whether its clock was ever wrong  by id
-    work           who is waited for, in which role, contract     the longest waiting first
-    due            authority that has custody                     the next to be late first
-    trade          month, heading, home, partner, whether recognised   the first to be lodged first
+    list           facets                                              order
+    declarations   viewer, home, partner, status, recognition          longest unchanged first
+    movements      viewer, state (for a party: open or over)           by MRN
+    participants   viewer, role, whether it has flagged statements     by id
+    work           who must act, in which role, contract               longest waiting first
+    due            authority that has custody                          earliest deadline first
+    trade          month, heading, home, partner, whether recognised   by time of lodging
 """
 
 from __future__ import annotations
@@ -48,9 +49,9 @@ FACETS: dict[str, tuple[str, ...]] = {
     DUE: ("custody",),
     TRADE: ("month", "heading", "home", "partner", "recognised"),
 }
-# Ordered by a number that stands before the key of the record; the others by the key alone.
+# Lists sorted by a number and then by record key. The others are sorted by key alone.
 NUMBERED = frozenset({DECLARATIONS, WORK, DUE, TRADE})
-# In the place of a viewer: everybody who sees all.
+# The viewer that stands for everyone who may see all records.
 ALL = "*"
 FLAGGED = ("flagged",)
 RECOGNISED = "recognised"
@@ -60,7 +61,7 @@ HEADING_DIGITS = 4
 _DAY_S = 86_400
 _IN_TRADE = (ACCEPTED, UNDER_CONTROL, RELEASED, CLEARED)
 
-# Who is meant where a record says what it waits for, as roles of participants.
+# Maps the `role` of a pending event in a view to participant roles.
 _WAITED_FOR = {
     "customs": (OFFICER, SYSTEM),
     "officer": (OFFICER,),
@@ -75,7 +76,7 @@ DeclarantOf = Callable[[str], str | None]
 
 
 class Row(NamedTuple):
-    """A place in a list. Rows with equal facets stand by `order`, and then by the key of their record."""
+    """A record's entry in a list. Rows with equal facets are sorted by `order`, then by record key."""
 
     list: str
     facets: tuple[str, ...]
@@ -83,21 +84,21 @@ class Row(NamedTuple):
 
 
 def all_terminals(authority: str) -> str:
-    """The viewer that stands for every terminal of an authority; no participant can have this id."""
+    """Return the viewer id for all terminals of an authority. No participant can have this id."""
     return f"@{authority}"
 
 
 def phase_of(state: str) -> str:
-    """What stands in the place of a movement's state where a party looks for it."""
+    """Return `open` or `over`, which replaces a movement's state in a party's list."""
     return OVER if state in (DISCHARGED, REFUSED) else OPEN
 
 
 def rows_of(record: Any, declarant_of: DeclarantOf) -> tuple[Row, ...]:
-    """The rows of a record of the state, in no order that means anything; nothing for what is in no list."""
+    """Return a record's list rows in no particular order, or an empty tuple for other record types."""
     if isinstance(record, Movement):
-        return tuple(dict.fromkeys(_of_movement(record, declarant_of)))
+        return tuple(dict.fromkeys(_movement_rows(record, declarant_of)))
     if isinstance(record, Declaration):
-        return tuple(dict.fromkeys(_of_declaration(record)))
+        return tuple(dict.fromkeys(_declaration_rows(record)))
     if isinstance(record, Participant):
         return tuple(Row(PARTICIPANTS, (ALL, role, *(FLAGGED if record.flagged else ("",)))) for role in record.roles)
     return ()
@@ -107,9 +108,9 @@ def _number(value: int) -> bytes:
     return value.to_bytes(NUMBER_BYTES, "big")
 
 
-def _of_movement(record: Movement, declarant_of: DeclarantOf) -> Iterator[Row]:
+def _movement_rows(record: Movement, declarant_of: DeclarantOf) -> Iterator[Row]:
     yield Row(MOVEMENTS, (ALL, record.state))
-    # A movement has a dozen parties and as many states: their rows change when it ends, and not with each state.
+    # A movement has a dozen parties and as many states, so party rows change only when it finishes.
     phase = phase_of(record.state)
     for party in movement_parties(record):
         yield Row(MOVEMENTS, (party, phase))
@@ -119,24 +120,24 @@ def _of_movement(record: Movement, declarant_of: DeclarantOf) -> Iterator[Row]:
             yield Row(MOVEMENTS, (declarant, phase))
     for authority in active_terminal_authorities(record):
         yield Row(MOVEMENTS, (all_terminals(authority), phase))
-    yield from _work("escort", record, record.since_ms, movement_pending(record))
+    yield from _work_rows("escort", record, record.since_ms, movement_pending(record))
     if record.deadline_s is not None:
         yield Row(DUE, (record.custody.authority,), _number(record.deadline_s * 1000))
 
 
-def _of_declaration(record: Declaration) -> Iterator[Row]:
+def _declaration_rows(record: Declaration) -> Iterator[Row]:
     since_ms = max(record.since_ms, record.recognition.since_ms)
     facets = (record.home, record.partner, record.status, record.recognition.state)
     for viewer in filter(None, (ALL, record.declarant, record.carrier)):
         yield Row(DECLARATIONS, (viewer, *facets), _number(since_ms))
-    yield from _work("declaration", record, since_ms, declaration_pending(record))
+    yield from _work_rows("declaration", record, since_ms, declaration_pending(record))
     for share in shares_of(record):
         recognised = "" if share.recognised_g is None else RECOGNISED
         group = (share.month, share.heading, share.home, share.partner, recognised)
         yield Row(TRADE, group, _number(record.lodged_ms))
 
 
-def _work(contract: str, record: Any, since_ms: int, waits: list[View]) -> Iterator[Row]:
+def _work_rows(contract: str, record: Any, since_ms: int, waits: list[View]) -> Iterator[Row]:
     for pending in waits:
         # A released declaration is cleared when its goods have left: until then it waits for trucks, not for people.
         if pending["event"] == "clear" and not (record.exits and not record.movements_open):
@@ -145,25 +146,26 @@ def _work(contract: str, record: Any, since_ms: int, waits: list[View]) -> Itera
             yield Row(WORK, (pending["by"], role, contract), _number(since_ms))
 
 
-# In the place of a heading: of a goods list with more than one.
+# Used instead of a heading for a goods list that has several.
 SEVERAL = "several"
 
 
 @dataclass(frozen=True, slots=True)
 class Share:
-    """What a declaration adds to the trade of a month: one heading of the Harmonized System, in one direction."""
+    """A declaration's contribution to one month's trade in one Harmonized System heading and direction."""
 
     month: str
     heading: str
     home: str
     partner: str
     declared_g: int
-    recognised_g: int | None  # None as long as the partner does not recognise the present version
+    recognised_g: int | None  # None unless the partner recognises the current version
 
 
 def shares_of(record: Any) -> tuple[Share, ...]:
-    """Nothing for what the home authority has not accepted, or has taken back. The month is that of lodging, by UTC:
-    it stays as it is whatever is decided later.
+    """Return a declaration's contributions to trade statistics; none unless it is accepted and still valid.
+
+    The month is the UTC month of lodging, so that later decisions do not change it.
     """
     if not isinstance(record, Declaration) or record.status not in _IN_TRADE:
         return ()
@@ -181,7 +183,7 @@ def _month_of(day: int) -> str:
     return f"{datetime.datetime.fromtimestamp(day * _DAY_S, datetime.UTC):%Y-%m}"
 
 
-_MOVEMENT_DECIDES = attrgetter(
+_MOVEMENT_ROW_INPUTS = attrgetter(
     "state",
     "since_ms",
     "deadline_s",
@@ -206,8 +208,8 @@ _MOVEMENT_DECIDES = attrgetter(
 
 
 def deciding(record: Any) -> Any:
-    """What the rows of a record follow from: as long as it is equal, they are. None: it has to be looked at anew.
+    """Return a value that changes whenever a record's rows may change, or None if they must always be recomputed.
 
-    A movement changes with each position of its truck, and its rows seldom.
+    A movement changes with every position report, but its rows rarely do.
     """
-    return _MOVEMENT_DECIDES(record) if isinstance(record, Movement) else None
+    return _MOVEMENT_ROW_INPUTS(record) if isinstance(record, Movement) else None

@@ -1,10 +1,10 @@
-"""Lists the identifiers in a statement, by which people can find it.
+"""Extracts the identifiers in a statement, by which users can search for it.
 
-Promises: the result depends on the statement alone. It follows from the payload schemas of the contracts: every field
-whose type is one of the identifiers in `MENTIONED` counts, wherever it is. So a new contract can be found by its
-containers and seals without extra code. Nothing that is hashed depends on this.
+The result depends only on the statement, and is derived from the payload schemas: every field whose type is in
+`MENTIONED` counts, at any depth. So a new contract is searchable by its containers and seals without extra code.
+Nothing hashed depends on this.
 
-Does not: cover registry and governance. Search there by the id of the participant or the proposal.
+The registry and governance are not covered; search them by participant or proposal id.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from comity.contracts.kernel.identifiers import (
 from comity.contracts.kernel.machine import ABSENT
 from comity.contracts.kernel.schema import Schema, Type
 
-# What an identifier is called in a look-up, by the function that parses it.
+# The lookup kind of each identifier, by its parser.
 MENTIONED: dict[Callable[[str], object], str] = {
     parse_ucr: "ucr",
     parse_declaration_number: "number",
@@ -36,16 +36,16 @@ MENTIONED: dict[Callable[[str], object], str] = {
     parse_vehicle: "vehicle",
     parse_participant_id: "participant",
 }
-# An attachment of any kind, by its hash. Anybody can sign a hash, so it belongs to the subject that named it first.
+# An attachment of any kind, by hash. Anyone can sign a hash, so it belongs to the subject that named it first.
 BATCH = "batch"
 LOOKUP_KINDS = (*MENTIONED.values(), BATCH)
 NOT_COVERED = ("registry", "governance")
 
 Mention = tuple[str, str]  # kind of identifier, its text
-_Take = Callable[[Any], Iterator[Mention]]
+_Extractor = Callable[[Any], Iterator[Mention]]
 
 
-def _take_text(kind: str) -> _Take:
+def _extract_text(kind: str) -> _Extractor:
     def take(value: Any) -> Iterator[Mention]:
         if type(value) is str:
             yield kind, value
@@ -53,7 +53,7 @@ def _take_text(kind: str) -> _Take:
     return take
 
 
-def _take_each(element: _Take) -> _Take:
+def _extract_elements(element: _Extractor) -> _Extractor:
     def take(value: Any) -> Iterator[Mention]:
         if isinstance(value, list | tuple):
             for each in value:
@@ -62,7 +62,7 @@ def _take_each(element: _Take) -> _Take:
     return take
 
 
-def _take_fields(fields: tuple[tuple[str, _Take], ...]) -> _Take:
+def _extract_fields(fields: tuple[tuple[str, _Extractor], ...]) -> _Extractor:
     def take(value: Any) -> Iterator[Mention]:
         if isinstance(value, dict):
             for name, each in fields:
@@ -72,21 +72,21 @@ def _take_fields(fields: tuple[tuple[str, _Take], ...]) -> _Take:
     return take
 
 
-def _of_type(described: Type) -> _Take | None:
+def _type_extractor(described: Type) -> _Extractor | None:
     if described.parse is not None and described.parse in MENTIONED:
-        return _take_text(MENTIONED[described.parse])
+        return _extract_text(MENTIONED[described.parse])
     if described.element is not None:
-        element = _of_type(described.element)
-        return None if element is None else _take_each(element)
-    return None if described.schema is None else _of_schema(described.schema)
+        element = _type_extractor(described.element)
+        return None if element is None else _extract_elements(element)
+    return None if described.schema is None else _schema_extractor(described.schema)
 
 
-def _of_schema(schema: Schema) -> _Take | None:
-    fields = tuple((field.name, take) for field in schema.fields if (take := _of_type(field.type)) is not None)
-    return _take_fields(fields) if fields else None
+def _schema_extractor(schema: Schema) -> _Extractor | None:
+    fields = tuple((field.name, take) for field in schema.fields if (take := _type_extractor(field.type)) is not None)
+    return _extract_fields(fields) if fields else None
 
 
-def _together(takes: list[_Take]) -> _Take:
+def _combine(takes: list[_Extractor]) -> _Extractor:
     def take(value: Any) -> Iterator[Mention]:
         for each in takes:
             yield from each(value)
@@ -94,24 +94,24 @@ def _together(takes: list[_Take]) -> _Take:
     return take
 
 
-def _takes() -> dict[str, _Take]:
-    """By kind of statement, of all versions of each contract: what an old one names was named by its statements."""
-    by_kind: dict[str, list[_Take]] = {}
+def _build_extractors() -> dict[str, _Extractor]:
+    """Build an extractor for each statement kind, covering all contract versions so that old statements are found."""
+    by_kind: dict[str, list[_Extractor]] = {}
     for (name, _), contract in CONTRACTS.items():
         for event, schema in contract.schemas.items():
-            take = _of_schema(schema)
+            take = _schema_extractor(schema)
             if name not in NOT_COVERED and take is not None:
                 by_kind.setdefault(f"{name}.{event}", []).append(take)
-    return {kind: _together(takes) for kind, takes in by_kind.items()}
+    return {kind: _combine(takes) for kind, takes in by_kind.items()}
 
 
-_TAKES = _takes()
+_EXTRACTORS = _build_extractors()
 _SUBJECTS: dict[str, str] = {
     name: MENTIONED[contract.subject.parse]
     for (name, _), contract in CONTRACTS.items()
     if contract.subject.parse in MENTIONED and name not in NOT_COVERED
 }
-# Events by which a record comes to be: only these mention their subject, which all later ones share.
+# Events that create a record. Only these mention the subject, which all later statements share.
 CREATING: frozenset[str] = frozenset(
     f"{name}.{event}"
     for (name, _), contract in CONTRACTS.items()
@@ -122,12 +122,12 @@ CREATING: frozenset[str] = frozenset(
 )
 
 
-# Whose signer is a party that nothing else names: the declarant.
+# Events whose signer is a party that no field names: the declarant.
 BY_PARTY: frozenset[str] = frozenset(("declaration.lodge",))
 
 
 def mentions(kind: str, subject: str, payload: Mapping[Any, Any], issuer: str = "") -> dict[Mention, None]:
-    """The identifiers in an accepted statement, each once, in the order in which they stand in its schema."""
+    """Return the distinct identifiers in an accepted statement, in schema order."""
     found: dict[Mention, None] = {}
     if kind in CREATING:
         name = _SUBJECTS.get(kind.partition(".")[0])
@@ -135,7 +135,7 @@ def mentions(kind: str, subject: str, payload: Mapping[Any, Any], issuer: str = 
             found[name, subject] = None
     if issuer and kind in BY_PARTY:
         found["participant", issuer] = None
-    take = _TAKES.get(kind)
+    take = _EXTRACTORS.get(kind)
     if take is not None:
         found.update(dict.fromkeys(take(payload)))
     for digest in attachment_references(kind, payload):

@@ -1,13 +1,11 @@
-"""Computes how far a vehicle was from its planned route, for people who read a telemetry batch.
+"""Computes how far a vehicle was from its planned route, from a telemetry batch.
 
-A plan names places, and the width of a corridor around the way between them. The ledger has only the hash of a batch,
-not its positions. Whoever has both can compare them here, at any later time.
+A plan names places and the width of a corridor around the route between them. The ledger has only the hash of a batch;
+anyone who has both the plan and the batch can compare them here. No contract uses the result.
 
-Does not: decide anything; no contract uses it. Know roads: between two places it takes a straight line, so a plan that
-means a certain road names places on it.
-
-Distances are computed on a flat map around each position; near the route, the error is far below one per cent. Floats
-are allowed here, because nothing of this is hashed.
+The route between two places is a straight line, so a plan that means a specific road must name places on it. Distances
+use a flat projection around each position; near the route, the error is far below one per cent. Floats are allowed
+because nothing here is hashed.
 """
 
 from __future__ import annotations
@@ -21,7 +19,7 @@ from comity.contracts.kernel.identifiers import parse_place
 from comity.contracts.telemetry import Fix
 from comity.ledger.errors import Misuse
 
-EARTH_RADIUS_M = 6_371_008.8  # mean, of the IUGG
+EARTH_RADIUS_M = 6_371_008.8  # IUGG mean radius
 FULL_TURN_UDEG = 360_000_000
 
 # Latitude and longitude in micro-degrees.
@@ -30,7 +28,7 @@ Position = tuple[int, int]
 
 @dataclass(frozen=True, slots=True)
 class Deviation:
-    """How a batch lies to its corridor."""
+    """How far the fixes of a batch deviate from the route and its corridor."""
 
     corridor_m: int
     fixes: int
@@ -38,12 +36,12 @@ class Deviation:
     # The fix that is farthest from the route.
     farthest_m: int
     farthest_at_ms: int
-    # The first that is outside; None if none is.
+    # Time of the first fix outside the corridor, or None.
     left_at_ms: int | None
 
 
 def positions_of(places: Sequence[str], known: Mapping[str, Position]) -> tuple[Position, ...]:
-    """Where the places of a plan are: a local post says so itself, a UN/LOCODE has to be known. Raises Misuse."""
+    """Return the positions of a plan's places. Raises Misuse for a UN/LOCODE that is not in `known`."""
     found = []
     for text in places:
         place = parse_place(text)
@@ -57,7 +55,7 @@ def positions_of(places: Sequence[str], known: Mapping[str, Position]) -> tuple[
 
 
 def deviation(fixes: Sequence[Fix], route: Sequence[Position], corridor_m: int) -> Deviation:
-    """Hold every fix against the way along these positions. Misuse if there is none."""
+    """Measure the distance of every fix from the route. Raises Misuse if either is empty."""
     if not route or not fixes:
         raise Misuse(f"expected a route and fixes, got {len(route)} positions and {len(fixes)} fixes")
     distances = [distance_m((fix.latitude_udeg, fix.longitude_udeg), route) for fix in fixes]
@@ -74,15 +72,15 @@ def deviation(fixes: Sequence[Fix], route: Sequence[Position], corridor_m: int) 
 
 
 def distance_m(at: Position, route: Sequence[Position]) -> float:
-    """From a position to the nearest point of a way."""
-    points = [_on_the_map(at, each) for each in route]
+    """Return the distance in metres from a position to the nearest point of a route."""
+    points = [_project(at, each) for each in route]
     if len(points) == 1:
         return math.hypot(*points[0])
-    return min(_to_segment(one, other) for one, other in pairwise(points))
+    return min(_distance_to_segment(one, other) for one, other in pairwise(points))
 
 
-def _on_the_map(centre: Position, point: Position) -> tuple[float, float]:
-    """Metres east and north of the centre, on a map on which distances from the centre are nearly true."""
+def _project(centre: Position, point: Position) -> tuple[float, float]:
+    """Project a point to metres east and north of the centre."""
     east_udeg = (point[1] - centre[1] + FULL_TURN_UDEG // 2) % FULL_TURN_UDEG - FULL_TURN_UDEG // 2
     middle = math.radians((point[0] + centre[0]) / 2e6)
     east = math.radians(east_udeg / 1e6) * math.cos(middle) * EARTH_RADIUS_M
@@ -90,8 +88,8 @@ def _on_the_map(centre: Position, point: Position) -> tuple[float, float]:
     return east, north
 
 
-def _to_segment(one: tuple[float, float], other: tuple[float, float]) -> float:
-    """From the origin to the straight line between two points."""
+def _distance_to_segment(one: tuple[float, float], other: tuple[float, float]) -> float:
+    """Return the distance from the origin to the line segment between two points."""
     along = (other[0] - one[0], other[1] - one[1])
     length = along[0] ** 2 + along[1] ** 2
     part = 0.0 if length == 0 else max(0.0, min(1.0, -(one[0] * along[0] + one[1] * along[1]) / length))

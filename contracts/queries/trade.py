@@ -1,7 +1,7 @@
-"""Sums up what was declared and recognised, by month, heading and direction.
+"""Trade statistics: totals of declared and recognised goods by month, heading and direction.
 
-Promises: the result depends on the records alone, in integers only. So validators and auditors with the same records
-get the same document. `contracts.queries.lists.shares_of` says what each declaration adds.
+The result depends only on the records and uses only integers, so validators and auditors get the same report.
+`contracts.queries.lists.shares_of` gives each declaration's contribution.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ MONTH = r"^20[0-9]{2}-(0[1-9]|1[0-2])$"
 
 
 class Trade(NamedTuple):
-    """One heading of a month in one direction: what the home side accepted, and what of it the partner recognises."""
+    """Totals for one heading, month and direction: what the home side accepted, and how much the partner recognises."""
 
     month: str
     heading: str
@@ -33,17 +33,17 @@ class Trade(NamedTuple):
 
 
 def group_of(share: Share) -> tuple[str, str, str, str]:
-    """What is summed together; figures stand in the order of these."""
+    """Return the key by which shares are grouped and sorted."""
     return share.month, share.heading, share.home, share.partner
 
 
 def counts_of(share: Share) -> tuple[int, int, int, int]:
-    """What a share adds to the sums of its group."""
+    """Return what a share adds to the totals of its group."""
     return 1, share.declared_g, int(share.recognised_g is not None), share.recognised_g or 0
 
 
 def trade_of(records: Iterable[Any], first_month: str, last_month: str) -> list[Trade]:
-    """The sums over all records, of these months."""
+    """Sum the trade of all records in a range of months."""
     sums: dict[tuple[str, str, str, str], tuple[int, ...]] = {}
     for record in records:
         for share in shares_of(record):
@@ -55,7 +55,7 @@ def trade_of(records: Iterable[Any], first_month: str, last_month: str) -> list[
 
 
 class GoodsTotal(NamedTuple):
-    """One HS code of a month, from one country to another: what only who has all records can sum up."""
+    """Totals for one HS code, month, origin and destination. Computing them needs all records."""
 
     month: str
     hs: str
@@ -69,7 +69,7 @@ class GoodsTotal(NamedTuple):
 
 
 def goods_of(records: Iterable[Any], first_month: str, last_month: str) -> list[GoodsTotal]:
-    """The declarations that `trade_of` counts, by full HS code and the countries that they name."""
+    """Sum the declarations that `trade_of` counts by full HS code, origin and destination."""
     sums: dict[tuple[str, str, str, str], list[int]] = {}
     values: dict[tuple[str, str, str, str], Counter[str]] = {}
     for record in records:
@@ -92,7 +92,7 @@ def goods_of(records: Iterable[Any], first_month: str, last_month: str) -> list[
 
 
 def _by_code(content: Content) -> dict[str, tuple[int, Counter[str]]]:
-    """Net mass and open value of each HS code; no value where that of one of its items is not open."""
+    """Return the net mass and open value of each HS code. The value is empty unless all its items have an open one."""
     found = {}
     for hs, mass_g in net_masses(content, _CODE_DIGITS, SEVERAL).items():
         values = [goods.value for goods in content.goods if goods.hs == hs]
@@ -108,7 +108,7 @@ def _by_code(content: Content) -> dict[str, tuple[int, Counter[str]]]:
 
 
 def months_between(first_month: str, last_month: str) -> int:
-    """How many months these are, both included; 0 or less where the last is before the first."""
+    """Return the number of months in an inclusive range; 0 or less if it is reversed."""
     years = int(last_month[:4]) - int(first_month[:4])
     return 12 * years + int(last_month[5:]) - int(first_month[5:]) + 1
 
@@ -116,5 +116,5 @@ def months_between(first_month: str, last_month: str) -> int:
 def document(
     origin: str, size: int, first_month: str, last_month: str, figures: Iterable[Mapping[str, Any]]
 ) -> dict[str, Any]:
-    """What is shown, the same wherever it was computed."""
+    """Build the trade report for the first `size` entries of the log `origin`."""
     return {"origin": origin, "size": size, "from": first_month, "to": last_month, "figures": list(figures)}

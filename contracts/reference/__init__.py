@@ -1,6 +1,1 @@
-"""Makes the reference pages and schemas from the contracts: outcomes with advice, tables, diagrams.
-
-Promises: the pages say what the code does, because they are made from it.
-
-Does not: decide anything.
-"""
+"""Reference material for the contracts: advice for each outcome, and JSON Schemas of the payloads."""

@@ -1,12 +1,10 @@
-"""Makes JSON Schema (2020-12) documents of the payloads, from the contracts.
+"""Generates JSON Schema (2020-12) documents for the payloads of the contracts.
 
-A payload is CBOR inside a signature, and the schema describes its form in JSON. All values correspond one to one,
-except bytes: a CBOR byte string is a JSON string in lower-case base16, as `contentEncoding` says. `as_json` converts a
-payload.
+A payload is signed CBOR, and the schema describes its JSON form. Values map one to one, except that a CBOR byte string
+becomes a lower-case base16 string (`contentEncoding`). `as_json` converts a payload.
 
-Promises: a schema refuses nothing that the contracts accept.
-
-Does not: replace the contracts. They may still refuse a payload for a check digit, for a record, or for its sender.
+A schema allows everything that the contracts accept. The contracts may still reject a payload because of a check digit,
+the record's state or the sender.
 """
 
 from __future__ import annotations
@@ -23,7 +21,7 @@ _COMMENT = (
 
 
 def as_json(value: Any) -> Any:
-    """The JSON picture of a payload or of a part of it."""
+    """Convert a payload, or a part of one, to its JSON form."""
     if isinstance(value, bytes):
         return value.hex()
     if isinstance(value, dict):
@@ -34,7 +32,7 @@ def as_json(value: Any) -> Any:
 
 
 def payload_schema(contract: Contract, event: str) -> dict[str, Any]:
-    """The schema document of the payload of one event."""
+    """Return the JSON Schema document for one event's payload."""
     schema = contract.schemas[event]
     return {
         "$schema": DIALECT,
@@ -47,9 +45,9 @@ def payload_schema(contract: Contract, event: str) -> dict[str, Any]:
 
 
 def payload_schemas() -> dict[str, dict[str, Any]]:
-    """Every schema document by its name: the kind, with `.v<n>` after it for a version that is not the newest.
+    """Return all schema documents by name: the statement kind, with `.v<n>` appended for older contract versions.
 
-    A version that is not the newest has documents of its own only for payloads that have changed since.
+    An older version has its own documents only for payloads that differ from the newest.
     """
     newest = newest_versions()
     documents = {}

@@ -1,23 +1,22 @@
-"""The contract `declaration`: one electronic declaration, and its recognition by the other authority. Key: the UCR.
+"""The contract `declaration`: one electronic declaration, and its recognition by the other authority.
 
-One record has two states. The home authority decides on the *status*: lodged, registered, accepted, under control,
-released, cleared, or one of the ends. The partner decides on the *recognition*. It is valid only for one version of the
-content: a new version must be recognised again.
+The subject is the UCR. A record has two states. The home authority decides the *status*: lodged, registered, accepted,
+under control, released, cleared, or another final status. The partner decides the *recognition*, which is valid for one
+version of the content only: a new version must be recognised again.
 
-An amendment waits for the home authority's decision. If that accepts the amendment of a registered declaration, the
-declaration is accepted too; the decision then has the national number, because every accepted declaration has one. A
-request to invalidate waits in the same way, until the home authority invalidates the declaration or refuses the
-request.
+An amendment waits for the home authority's decision. Accepting the amendment of a registered declaration also accepts
+the declaration, so that decision carries the national number. A request to invalidate waits likewise, until the home
+authority invalidates the declaration or refuses the request.
 
-Goods leave once. A released declaration is cleared when their exit is confirmed: by a movement that carried them over
-the border, or by another proof that the home authority names (the alternative evidence of article 335 of the
-implementing regulation (EU) 2015/2447). After the goods have left, the declaration cannot be invalidated any more, as
-in article 148 (4) of the delegated regulation (EU) 2015/2446.
+A released declaration is cleared when the exit of its goods is confirmed: by a movement that carried them across the
+border, or by another proof that the home authority names (the alternative evidence of article 335 of the implementing
+regulation (EU) 2015/2447). After the goods have left, the declaration can no longer be invalidated, as in article 148
+(4) of the delegated regulation (EU) 2015/2446.
 
-If the result of a control corrects the content, it ends a waiting amendment: the declarant can no longer amend what
-customs has found out itself (UCC article 173 (2)).
+A control result that corrects the content discards a pending amendment: the declarant can no longer amend what customs
+has discovered itself (UCC article 173 (2)).
 
-National numbers are unique: the index `number/<country>/<number>` leads from a number to its UCR.
+National numbers are unique: the index `number/<country>/<number>` maps a number to its UCR.
 """
 
 from __future__ import annotations
@@ -74,7 +73,7 @@ from comity.contracts.kernel.machine import (
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.registry.record import load_authority, load_participant
 
-# The states are words of the contract, though its record holds them.
+# The states are defined with the record, and re-exported because they are part of the contract.
 __all__ = [
     "ACCEPTED",
     "CLEARED",
@@ -137,7 +136,7 @@ def authorities_are_known(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.DECLARATION_CARRIER_UNKNOWN)
 def carrier_is_known(ctx: Context) -> Outcome | None:
-    """The carrier, where one is named, is enrolled as one."""
+    """The carrier, if one is named, is enrolled with the carrier role."""
     carrier = ctx.payload.get("carrier")
     if carrier is None:
         return None
@@ -148,7 +147,7 @@ def carrier_is_known(ctx: Context) -> Outcome | None:
 
 @refuses(*PRIVATE_FIELD_REFUSALS)
 def private_fields_are_committed(ctx: Context) -> Outcome | None:
-    """Form only: what is committed to, no validator ever sees."""
+    """The commitments are well formed. No validator ever sees the hidden values."""
     content = ctx.payload.get("content")
     fault = None if content is None else private_fields_fault(content)
     if fault is None:
@@ -173,7 +172,7 @@ def _number_refusal(ctx: Context, country: str) -> Outcome | None:
     except IdentifierError:
         return Outcome.DECLARATION_NUMBER_INVALID
     holder = ctx.working.row(number_key(country, number))
-    # A number once given belongs to its declaration: the partner may give it again to a later version of the same one.
+    # A number belongs to its declaration, so the partner may reuse it for a later version.
     if holder is not None and holder[0] != ctx.record.ucr:
         return Outcome.DECLARATION_NUMBER_TAKEN
     return None
@@ -237,20 +236,20 @@ def no_movement_is_under_way(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.EXIT_NOT_CONFIRMED)
 def the_exit_is_confirmed(ctx: Context) -> Outcome | None:
-    """A movement carried the goods over, or another proof is named."""
+    """A movement has carried the goods across the border, or another proof of exit is given."""
     confirmed = bool(ctx.record.exits) or "evidence" in ctx.payload
     return None if confirmed else Outcome.EXIT_NOT_CONFIRMED
 
 
 @refuses(Outcome.DECLARATION_HAS_EXITED)
 def nothing_has_left(ctx: Context) -> Outcome | None:
-    """No movement has carried its goods over."""
+    """No movement has carried its goods across the border."""
     return Outcome.DECLARATION_HAS_EXITED if ctx.record.exits else None
 
 
 @refuses(Outcome.CORRECTION_MISSING, Outcome.CORRECTION_NOT_EXPECTED)
 def correction_fits_result(ctx: Context) -> Outcome | None:
-    """A corrected content comes with the result `corrected`, and only with it."""
+    """Corrected content is present exactly when the result is `corrected`."""
     corrected = ctx.payload["result"] == "corrected"
     if corrected == ("content" in ctx.payload):
         return None
@@ -303,7 +302,7 @@ def lodge(ctx: Context) -> Declaration:
     )
 
 
-def _moved(ctx: Context, status: str, **changes: Any) -> Declaration:
+def _with_status(ctx: Context, status: str, **changes: Any) -> Declaration:
     record: Declaration = ctx.record
     return record.amended(
         status=status,
@@ -314,9 +313,9 @@ def _moved(ctx: Context, status: str, **changes: Any) -> Declaration:
     )
 
 
-def _ended(ctx: Context, status: str, reasons: tuple[str, ...]) -> Declaration:
-    """What was pending ends with the declaration."""
-    return _moved(ctx, status, reasons=reasons, amendment=None, amendment_reason="", invalidation_reason="")
+def _with_final_status(ctx: Context, status: str, reasons: tuple[str, ...]) -> Declaration:
+    """Move the declaration to a final status, discarding pending requests."""
+    return _with_status(ctx, status, reasons=reasons, amendment=None, amendment_reason="", invalidation_reason="")
 
 
 def _give_home_number(ctx: Context) -> str:
@@ -328,28 +327,28 @@ def _give_home_number(ctx: Context) -> str:
 
 
 def register(ctx: Context) -> Declaration:
-    return _moved(ctx, REGISTERED)
+    return _with_status(ctx, REGISTERED)
 
 
 def reject(ctx: Context) -> Declaration:
-    return _ended(ctx, REJECTED, tuple(ctx.payload["reasons"]))
+    return _with_final_status(ctx, REJECTED, tuple(ctx.payload["reasons"]))
 
 
 def accept(ctx: Context) -> Declaration:
-    return _moved(ctx, ACCEPTED, number=_give_home_number(ctx))
+    return _with_status(ctx, ACCEPTED, number=_give_home_number(ctx))
 
 
 def control(ctx: Context) -> Declaration:
-    return _moved(ctx, UNDER_CONTROL, control=ctx.payload["control"], control_result="")
+    return _with_status(ctx, UNDER_CONTROL, control=ctx.payload["control"], control_result="")
 
 
 def control_result(ctx: Context) -> Declaration:
-    """A corrected content is a new version, as an amended one is."""
+    """Record the result of a control. Corrected content becomes a new version."""
     result = ctx.payload["result"]
     if result != "corrected":
-        return _moved(ctx, ACCEPTED, control_result=result)
+        return _with_status(ctx, ACCEPTED, control_result=result)
     corrected = _next_version(ctx, content_of(ctx.payload["content"]))
-    return _moved(ctx, ACCEPTED, control_result=result, amendment=None, amendment_reason="", **corrected)
+    return _with_status(ctx, ACCEPTED, control_result=result, amendment=None, amendment_reason="", **corrected)
 
 
 def _next_version(ctx: Context, content: Content) -> dict[str, Any]:
@@ -357,7 +356,7 @@ def _next_version(ctx: Context, content: Content) -> dict[str, Any]:
 
 
 def refuse(ctx: Context) -> Declaration:
-    return _ended(ctx, REFUSED, tuple(ctx.payload["reasons"]))
+    return _with_final_status(ctx, REFUSED, tuple(ctx.payload["reasons"]))
 
 
 def request_amendment(ctx: Context) -> Declaration:
@@ -367,21 +366,21 @@ def request_amendment(ctx: Context) -> Declaration:
 
 def accept_amendment(ctx: Context) -> Declaration:
     version = _next_version(ctx, ctx.record.amendment)
-    return _moved(ctx, ACCEPTED, number=_give_home_number(ctx), amendment=None, amendment_reason="", **version)
+    return _with_status(ctx, ACCEPTED, number=_give_home_number(ctx), amendment=None, amendment_reason="", **version)
 
 
 def refuse_amendment(ctx: Context) -> Declaration:
-    return _moved(ctx, ACCEPTED, number=_give_home_number(ctx), amendment=None, amendment_reason="")
+    return _with_status(ctx, ACCEPTED, number=_give_home_number(ctx), amendment=None, amendment_reason="")
 
 
 def release(ctx: Context) -> Declaration:
-    return _moved(ctx, RELEASED)
+    return _with_status(ctx, RELEASED)
 
 
 def clear(ctx: Context) -> Declaration:
     proof = ctx.payload.get("evidence")
     document = None if proof is None else Document(proof["kind"], proof["number"], proof["sha256"])
-    return _moved(ctx, CLEARED, exit_evidence=document)
+    return _with_status(ctx, CLEARED, exit_evidence=document)
 
 
 def request_invalidation(ctx: Context) -> Declaration:
@@ -393,10 +392,10 @@ def refuse_invalidation(ctx: Context) -> Declaration:
 
 
 def invalidate(ctx: Context) -> Declaration:
-    return _ended(ctx, INVALIDATED, (ctx.payload["reason"],))
+    return _with_final_status(ctx, INVALIDATED, (ctx.payload["reason"],))
 
 
-def _decided(ctx: Context, state: str) -> Declaration:
+def _with_recognition(ctx: Context, state: str) -> Declaration:
     record: Declaration = ctx.record
     basis = ctx.payload["legal_basis"]
     number = ctx.payload.get("number", record.recognition.number)
@@ -416,19 +415,19 @@ def _decided(ctx: Context, state: str) -> Declaration:
 
 
 def recognise(ctx: Context) -> Declaration:
-    return _decided(ctx, RECOGNISED)
+    return _with_recognition(ctx, RECOGNISED)
 
 
 def refuse_recognition(ctx: Context) -> Declaration:
-    return _decided(ctx, REFUSED)
+    return _with_recognition(ctx, REFUSED)
 
 
 def suspend_recognition(ctx: Context) -> Declaration:
-    return _decided(ctx, SUSPENDED)
+    return _with_recognition(ctx, SUSPENDED)
 
 
 def withdraw_recognition(ctx: Context) -> Declaration:
-    return _decided(ctx, WITHDRAWN)
+    return _with_recognition(ctx, WITHDRAWN)
 
 
 # Tables.
@@ -533,28 +532,28 @@ def _recognition(record: Declaration, payload: Mapping[str, Any]) -> str | Outco
     return record.recognition.state
 
 
-def _own(record: Declaration) -> frozenset[str]:
-    """Declarant and carrier."""
+def _visible_to(record: Declaration) -> frozenset[str]:
+    """Return the participants who may read the declaration: its declarant and carrier."""
     return frozenset(filter(None, (record.declarant, record.carrier)))
 
 
 _STATUSES = {
-    LODGED: "lodged by the declarant; the home authority has not looked at it yet",
+    LODGED: "lodged by the declarant; not yet reviewed by the home authority",
     REGISTERED: "entered in the home authority's register",
     ACCEPTED: "complete and in force, with the home authority's number; the goods may be controlled or released",
-    UNDER_CONTROL: "the home authority looks at the documents or the goods",
+    UNDER_CONTROL: "the home authority is inspecting the documents or the goods",
     RELEASED: "the goods may leave; a movement may be planned with it",
     CLEARED: "the procedure is over",
     REJECTED: "not registered, for the reasons given",
     REFUSED: "release refused, for the reasons given",
-    INVALIDATED: "taken back; it has no effect any more",
+    INVALIDATED: "cancelled; it no longer has any effect",
 }
 _RECOGNITIONS = {
     NONE: "the partner has not decided on this version of the content",
     RECOGNISED: "the partner accepts the home authority's decision, under its own number",
     REFUSED: "the partner does not recognise this version",
     SUSPENDED: "recognised before; the recognition has no effect until the partner resumes it",
-    WITHDRAWN: "recognised before, and taken back for this version",
+    WITHDRAWN: "the recognition of this version was withdrawn",
 }
 
 DECLARATION = Contract(
@@ -562,7 +561,9 @@ DECLARATION = Contract(
     version=1,
     title="One electronic declaration, and the other side's recognition of it",
     subject=Subject(parse_ucr, "UCR"),
-    record=RecordType(Declaration, declaration_key, decode_declaration, load_declaration, declaration_view, _own),
+    record=RecordType(
+        Declaration, declaration_key, decode_declaration, load_declaration, declaration_view, _visible_to
+    ),
     machines=(
         Machine(
             "status",

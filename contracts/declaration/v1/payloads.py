@@ -38,7 +38,7 @@ _REASON = Field("reason", text())
 _REASONS = Field("reasons", list_of(text(), 1, MAX_REASONS))
 _NOTE = Field("note", text(), False)
 _CONTENT = Field("content", map_of(CONTENT, name="content"))
-_VERSION = Field("version", integer(1, MAX_VERSION), meaning="the version of the declaration that was looked at")
+_VERSION = Field("version", integer(1, MAX_VERSION), meaning="the version of the declaration that was reviewed")
 _DECISION = (_VERSION, _REASON, Field("legal_basis", map_of(LEGAL_BASIS, name="legal basis")))
 
 SCHEMAS: dict[str, Schema] = {
@@ -84,12 +84,12 @@ SCHEMAS: dict[str, Schema] = {
     "release": Schema((_NOTE,), meaning="The home authority releases the goods for the procedure."),
     "clear": Schema(
         (
-            Field("evidence", map_of(DOCUMENT, name="document"), False, "what proves the exit, if no movement did"),
+            Field("evidence", map_of(DOCUMENT, name="document"), False, "proof of exit, if no movement provides it"),
             _NOTE,
         ),
         meaning="The home authority confirms the exit and ends the procedure.",
     ),
-    "request_invalidation": Schema((_REASON,), meaning="The declarant asks to take the declaration back."),
+    "request_invalidation": Schema((_REASON,), meaning="The declarant asks for the declaration to be invalidated."),
     "refuse_invalidation": Schema(
         (_REASON,), meaning="The home authority refuses the request: the declaration stays valid."
     ),
@@ -107,5 +107,5 @@ SCHEMAS: dict[str, Schema] = {
     "resume_recognition": Schema(
         _DECISION, meaning="The partner relies again on a declaration whose recognition it had suspended."
     ),
-    "withdraw_recognition": Schema(_DECISION, meaning="The partner takes its recognition of this version back."),
+    "withdraw_recognition": Schema(_DECISION, meaning="The partner withdraws its recognition of this version."),
 }

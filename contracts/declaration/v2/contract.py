@@ -1,22 +1,22 @@
 """Version 2 of the contract `declaration`: goods on many trucks, and the correction of mistakes.
 
-It has everything of version 1 (`contracts.declaration.v1.contract`), and also:
+It extends version 1 (`contracts.declaration.v1.contract`) as follows.
 
-**Goods travel on many trucks.** A declaration is cleared when all goods have left, or when the home authority says why
-the rest will not come (`contracts.declaration.consignment`). Declarations whose movements began before the count
-existed keep the old rule.
+**Goods travel on many trucks.** A declaration is cleared when all goods have left, or when the home authority gives a
+reason why the rest will not (`contracts.declaration.consignment`). Declarations whose movements began before mass was
+tracked keep the old rule.
 
-**Wrong data can be corrected at any time.** The declarant amends and customs corrects, also after release or clearance;
-the status stays. The partner decides on the new version. Until then, its recognition of the earlier version stays valid
-for trucks that were planned with that version, up to the mass that it recognised. A national number is corrected by the
-side that gave it (`contracts.declaration.numbers`). The declarant or the home authority can name another carrier.
+**Wrong data can be corrected at any time.** The declarant amends and customs corrects, even after release or clearance,
+without changing the status. The partner then decides on the new version. Until then, its earlier recognition stays
+valid for trucks planned with the earlier version, up to the recognised mass. A national number is corrected by the side
+that gave it (`contracts.declaration.numbers`). The declarant or the home authority can name another carrier.
 
-**A wrong decision can be taken back.** The partner can recognise after it has refused or withdrawn. An officer of the
-home authority can reopen a declaration that was rejected, refused, invalidated or cleared, and can take back a release
-as long as no goods are on a vehicle or gone. The log keeps every statement.
+**A wrong decision can be reverted.** The partner can recognise after refusing or withdrawing. An officer of the home
+authority can reopen a declaration that was rejected, refused, invalidated or cleared, and can revert a release as long
+as no goods are loaded or have left. The log keeps every statement.
 
-**Customs does not reveal what the declarant has sealed** (`contracts.declaration.sealed_field_rules`). **If a company
-was taken over**, its successor acts for it (`contracts.registry.succession`).
+**Customs cannot reveal what the declarant has sealed** (`contracts.declaration.sealed_field_rules`). **If a company was
+taken over**, its successor acts for it (`contracts.registry.succession`).
 """
 
 from __future__ import annotations
@@ -71,7 +71,7 @@ from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.registry.succession import acts_for
 
 STATUSES = (LODGED, REGISTERED, ACCEPTED, UNDER_CONTROL, RELEASED, CLEARED, REJECTED, REFUSED, INVALIDATED)
-# Where a release that is taken back leads, and an end of version 1, which did not keep where it came from.
+# The status after `reopen` if the record has no `ended_from`: a reverted release, or a final status from version 1.
 _REOPENS_TO = {REJECTED: LODGED, REFUSED: ACCEPTED, INVALIDATED: ACCEPTED, CLEARED: RELEASED, RELEASED: ACCEPTED}
 
 
@@ -98,7 +98,7 @@ def goods_fit_gross_mass(ctx: Context) -> Outcome | None:
 
 @refuses(*PRIVATE_FIELD_REFUSALS)
 def private_fields_are_committed(ctx: Context) -> Outcome | None:
-    """The commitments have the right form. No validator ever sees the hidden values."""
+    """The commitments are well formed. No validator ever sees the hidden values."""
     content = ctx.payload.get("content")
     fault = None if content is None else sealed_fields_fault(content)
     if fault is None:
@@ -109,7 +109,7 @@ def private_fields_are_committed(ctx: Context) -> Outcome | None:
 
 @refuses(Outcome.DECLARATION_IN_MOVEMENT)
 def nothing_is_on_a_vehicle(ctx: Context) -> Outcome | None:
-    """None of its goods are on a vehicle, from the loading on."""
+    """None of its goods are loaded on a vehicle or in transit."""
     record: Declaration = ctx.record
     loaded = record.consignment is not None and record.consignment.under_way
     return Outcome.DECLARATION_IN_MOVEMENT if record.movements_open or loaded else None
@@ -125,15 +125,17 @@ def all_has_left_or_the_rest_stays(ctx: Context) -> Outcome | None:
         return None
     if not record.exits:
         return Outcome.EXIT_NOT_CONFIRMED
-    over = record.consignment is None or all_is_gone(record, ctx.parameters) or "rest" in ctx.payload
-    return None if over else Outcome.GOODS_STILL_TO_COME
+    complete = record.consignment is None or all_is_gone(record, ctx.parameters) or "rest" in ctx.payload
+    return None if complete else Outcome.GOODS_STILL_TO_COME
 
 
 # Effects.
 
 
 def _next_version(record: Declaration, content: Content) -> dict[str, Any]:
-    """A new version after release. What was recognised before carries on for the trucks planned by it."""
+    """Return the changes for a new version after release. The earlier recognition is kept for trucks already
+    planned.
+    """
     before, carried_g = (record.recognition, record.content.gross_mass_g) if record.recognised() else (None, None)
     if record.recognition.state == NONE:
         before, carried_g = record.recognition_before, record.recognised_g
@@ -152,7 +154,7 @@ def refuse_amendment(ctx: Context) -> Declaration:
 
 
 def correct(ctx: Context) -> Declaration:
-    """What customs found out itself, the declarant can no longer amend."""
+    """Apply a correction by customs as a new version, discarding any pending amendment."""
     record: Declaration = ctx.record
     return record.amended(**_next_version(record, content_of(ctx.payload["content"])))
 
@@ -168,7 +170,7 @@ def name_carrier(ctx: Context) -> Declaration:
 
 def _reopened_to(record: Declaration) -> str:
     to = record.ended_from or _REOPENS_TO[record.status]
-    # Its number may have been freed since: it is accepted anew, with another.
+    # If its number has been freed in the meantime, it must be accepted again with a new one.
     return to if record.number or to in (LODGED, REGISTERED) else REGISTERED
 
 
@@ -177,8 +179,8 @@ def reopen(ctx: Context) -> Declaration:
     return record.reopened(_reopened_to(record), ctx.time_ms, ctx.statement.id, ctx.issuer.id)
 
 
-def _ending(effect: Effect) -> Effect:
-    """The end of a declaration, which remembers where it came from."""
+def _saving_previous_status(effect: Effect) -> Effect:
+    """Wrap an effect that ends a declaration, so that it stores the previous status for `reopen`."""
 
     def ended(ctx: Context) -> Declaration:
         moved: Declaration = effect(ctx)
@@ -187,8 +189,8 @@ def _ending(effect: Effect) -> Effect:
     return ended
 
 
-def _deciding(effect: Effect) -> Effect:
-    """A decision of the partner: the one on the version before no longer counts for anything."""
+def _discarding_previous_recognition(effect: Effect) -> Effect:
+    """Wrap a decision of the partner, so that it also discards the previous version's recognition."""
 
     def decided(ctx: Context) -> Declaration:
         moved: Declaration = effect(ctx)
@@ -202,8 +204,8 @@ def _deciding(effect: Effect) -> Effect:
 _DECLARANT = (Who(DECLARANT, lodger),)
 _HOME = (Who(OFFICER, d.home), Who(SYSTEM, d.home))
 _BOTH = (*_HOME, Who(OFFICER, d.partner), Who(SYSTEM, d.partner))
-_CONTENT_HOLDS = (goods_fit_gross_mass, private_fields_are_committed)
-# In the place of a guard of version 1.
+_CONTENT_GUARDS = (goods_fit_gross_mass, private_fields_are_committed)
+# Replacements for guards of version 1.
 _GUARDS: dict[Guard, Guard] = {
     d.home_number_is_good: number_can_be_given,
     d.partner_number_is_good: number_can_be_given,
@@ -217,8 +219,8 @@ _GUARDS: dict[Guard, Guard] = {
 _ENDS = ("reject", "refuse", "invalidate")
 
 
-def _today(state: str, event: str, row: Transition) -> Transition:
-    """A row of version 1 as it is since."""
+def _upgrade_row(state: str, event: str, row: Transition) -> Transition:
+    """Convert a transition of version 1 to version 2."""
     guards = tuple(_GUARDS.get(guard, guard) for guard in row.guards)
     if event == "control_result":
         guards = (*guards, what_was_sealed_stays_sealed)
@@ -226,17 +228,17 @@ def _today(state: str, event: str, row: Transition) -> Transition:
     if state != ABSENT and row.who[0].role == DECLARANT:
         return replace(row, who=_DECLARANT)
     if event in _ENDS:
-        return replace(row, effect=_ending(row.effect))
-    return replace(row, effect=_ending(clear)) if event == "clear" else row
+        return replace(row, effect=_saving_previous_status(row.effect))
+    return replace(row, effect=_saving_previous_status(clear)) if event == "clear" else row
 
 
-_ASK_INVALIDATION = Transition(_DECLARANT, d.request_invalidation, (RELEASED,), (d.no_invalidation_is_requested,))
-_LEAVE_IT = Transition(_HOME, d.refuse_invalidation, (RELEASED,), (d.invalidation_is_requested,))
+_REQUEST_INVALIDATION = Transition(_DECLARANT, d.request_invalidation, (RELEASED,), (d.no_invalidation_is_requested,))
+_REFUSE_INVALIDATION = Transition(_HOME, d.refuse_invalidation, (RELEASED,), (d.invalidation_is_requested,))
 
 
 def _after_release(state: str) -> Transitions:
-    """What is put right of goods that are released, or gone; the status stays."""
-    ask = (d.no_amendment_is_pending, *_CONTENT_HOLDS)
+    """Return the transitions that amend or correct a released or cleared declaration without changing its status."""
+    ask = (d.no_amendment_is_pending, *_CONTENT_GUARDS)
     return {
         (state, "request_amendment"): Transition(_DECLARANT, d.request_amendment, (state,), ask),
         (state, "accept_amendment"): Transition(
@@ -245,7 +247,7 @@ def _after_release(state: str) -> Transitions:
         (state, "refuse_amendment"): Transition(
             _HOME, refuse_amendment, (state,), (d.amendment_is_pending, number_is_given_once)
         ),
-        (state, "correct"): Transition(_HOME, correct, (state,), (*_CONTENT_HOLDS, what_was_sealed_stays_sealed)),
+        (state, "correct"): Transition(_HOME, correct, (state,), (*_CONTENT_GUARDS, what_was_sealed_stays_sealed)),
     }
 
 
@@ -254,11 +256,11 @@ def _reopen(*to: str, guards: tuple[Guard, ...] = ()) -> Transition:
 
 
 TRANSITIONS_2: Transitions = {
-    **{key: _today(*key, row) for key, row in d.TRANSITIONS.items()},
+    **{key: _upgrade_row(*key, row) for key, row in d.TRANSITIONS.items()},
     **_after_release(RELEASED),
     **_after_release(CLEARED),
-    (RELEASED, "request_invalidation"): _ASK_INVALIDATION,
-    (RELEASED, "refuse_invalidation"): _LEAVE_IT,
+    (RELEASED, "request_invalidation"): _REQUEST_INVALIDATION,
+    (RELEASED, "refuse_invalidation"): _REFUSE_INVALIDATION,
     (RELEASED, "reopen"): _reopen(ACCEPTED, guards=(nothing_is_on_a_vehicle, d.nothing_has_left)),
     (REJECTED, "reopen"): _reopen(LODGED, REGISTERED),
     (REFUSED, "reopen"): _reopen(ACCEPTED, UNDER_CONTROL, REGISTERED),
@@ -280,7 +282,7 @@ TRANSITIONS_2: Transitions = {
 
 def _decision(event: str, row: Transition) -> Transition:
     guards = tuple(_GUARDS.get(guard, guard) for guard in row.guards)
-    return replace(row, effect=_deciding(row.effect), guards=guards)
+    return replace(row, effect=_discarding_previous_recognition(row.effect), guards=guards)
 
 
 _RECOGNITION = {key: _decision(key[1], row) for key, row in d.RECOGNITION_TRANSITIONS.items()}
@@ -299,7 +301,7 @@ DECLARATION_2 = replace(
             _STATUS,
             transitions=TRANSITIONS_2,
             ends=(),
-            by_itself={(CLEARED, RELEASED): "the departure side has taken goods back that had left"},
+            by_itself={(CLEARED, RELEASED): "goods that had left have returned to the departure side"},
         ),
         replace(_RECOGNITIONS, transitions=RECOGNITION_TRANSITIONS_2),
     ),

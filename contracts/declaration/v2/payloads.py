@@ -1,9 +1,7 @@
-"""The payloads of version 2 of `declaration`: those of version 1, with additions.
+"""The payloads of version 2 of `declaration`. Each accepts everything that version 1 accepts.
 
-Promises: each accepts everything that version 1 accepts.
-
-New are: dangerous goods in an item, the reason why the rest of a consignment does not come, and the events that correct
-something.
+Version 2 adds dangerous goods, goods lists, the reason why the rest of a consignment will not leave, and events for
+corrections.
 """
 
 from __future__ import annotations
@@ -18,21 +16,22 @@ from comity.contracts.kernel.schema import Field, Schema, map_of, text
 
 _REASON = Field("reason", text())
 _CONTENT = Field("content", map_of(CONTENT_2, name="content"))
-_REST = Field("rest", text(), False, "why what has not left does not come any more; to be given unless all has left")
+_REST = Field("rest", text(), False, "why the remaining goods will not leave; required unless all have left")
 
 
-def _today(schema: Schema) -> Schema:
-    """The same fields, a content being one of today."""
+def _with_version_2_content(schema: Schema) -> Schema:
+    """Return the schema with its `content` field changed to the version 2 type."""
     fields = (replace(each, type=_CONTENT.type) if each.name == "content" else each for each in schema.fields)
     return replace(schema, fields=tuple(fields))
 
 
 SCHEMAS_2: dict[str, Schema] = {
-    **{event: _today(schema) for event, schema in SCHEMAS.items()},
+    **{event: _with_version_2_content(schema) for event, schema in SCHEMAS.items()},
     "clear": Schema((*SCHEMAS["clear"].fields, _REST), meaning=SCHEMAS["clear"].meaning),
     "correct": Schema(
         (_CONTENT, _REASON),
-        meaning="The home authority corrects a declaration after release: a new version, the status stays.",
+        meaning="The home authority corrects a declaration after release. This creates a new version and keeps the "
+        "status.",
     ),
     "correct_number": Schema(
         (
@@ -53,6 +52,6 @@ SCHEMAS_2: dict[str, Schema] = {
     ),
     "reopen": Schema(
         (_REASON,),
-        meaning="An officer takes back the end or the release of a declaration, if nothing has happened since.",
+        meaning="An officer reopens a closed declaration or reverts its release, if nothing has happened since.",
     ),
 }

@@ -131,7 +131,7 @@ def test_a_history_that_does_not_fit_together_is_refused() -> None:
     ledger = Governed.begin()
     replace_key(ledger, f"{KZ}/1", c.raw_ed25519("new"), 60)
     without = {key: value for key, value in ledger.state.records.items() if key != proposal_key(f"{KZ}/1")}
-    with pytest.raises(UnreadableRecord, match="is said to have brought"):
+    with pytest.raises(UnreadableRecord, match="which did not set it"):
         read_authority_keys(without, BOTH)
     moved = dict(ledger.state.records)
     del moved[now_key(f"log_key/{KZ}")]

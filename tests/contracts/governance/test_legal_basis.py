@@ -257,7 +257,7 @@ def test_who_cites_what_is_not_in_the_register_reads_what_is() -> None:
     for basis, said in (
         ({"effective": "2025-07-02"}, f"legal_basis.effective: expected {EFFECTIVE}"),
         ({"article": f"{ARTICLE} "}, f"legal_basis: expected agreement {AGREEMENT!r}, article {ARTICLE!r}, as the"),
-        ({"article": "99"}, "legal_basis: expected an article that holds today"),
+        ({"article": "99"}, "legal_basis: expected an article that is valid today"),
     ):
         ledger = accepted()
         ledger.under("declaration", 2).state.records.update(rows)

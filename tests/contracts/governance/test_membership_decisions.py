@@ -102,5 +102,5 @@ def test_a_history_that_does_not_fit_together_is_refused() -> None:
         def get(self, key: str) -> bytes | None:
             return None if key == proposal_key(f"{KZ}/1") else state.get(key)
 
-    with pytest.raises(UnreadableRecord, match="is said to have brought a change about"):
+    with pytest.raises(UnreadableRecord, match="attributes a change to proposal .*, which did not make it"):
         decided_changes(Without())
