@@ -1,6 +1,6 @@
 """What each outcome means and what to do about it: the text of the outcome pages and of `/v1/outcomes`.
 
-Does not: decide anything. Facts that only one contract knows are described in the words of that contract.
+An outcome that belongs to one contract is described in that contract's terms.
 """
 
 from __future__ import annotations
@@ -12,13 +12,13 @@ from comity.contracts.kernel.machine import ABSENT, refusals
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.outcome import Outcome as O
 
-# Found before any contract is asked: every statement can meet these.
+# Checked before any contract runs, so every kind of statement can have these outcomes.
 STATEMENT_OUTCOMES = tuple(outcome for outcome in Outcome if 101 <= outcome <= 122)
 
 
 @dataclass(frozen=True, slots=True)
 class Advice:
-    """`means`: the fact, as a sentence. `do`: what helps."""
+    """The explanation of an outcome (`means`) and the recommended action (`do`)."""
 
     means: str
     do: str
@@ -33,7 +33,7 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.ALREADY_ACCEPTED: Advice(
         "The ledger has exactly this statement already. Nothing happened twice.",
-        "Use the earlier entry as the answer. It is always safe to send a statement again.",
+        "Use the earlier entry as the result. It is always safe to send a statement again.",
     ),
     O.CTI_REUSED: Advice(
         "The issuer has used this `cti` for another statement, which is on the ledger.",
@@ -72,7 +72,7 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.KEY_UNKNOWN: Advice(
         "The signing key does not belong to the issuer, or no participant with this id is enrolled. The "
-        "answer does not say which.",
+        "response does not say which.",
         "Check the spelling of `iss`, and sign with the enrolled key. Or ask the registrar to enrol you, or"
         " to add this key (`registry.rotate`).",
     ),
@@ -82,7 +82,7 @@ ADVICE: dict[Outcome, Advice] = {
         "Ask the registrar why. No statement signed with it is accepted until the registrar resumes it.",
     ),
     O.KEY_REVOKED: Advice(
-        "The registrar has revoked the key for ever.",
+        "The registrar has permanently revoked the key.",
         "Sign with another key. If you did not expect this, somebody else may have the key: ask the registrar.",
     ),
     O.KEY_EXPIRED: Advice(
@@ -90,7 +90,7 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.SIGNATURE_INVALID: Advice(
         "The signature does not verify with the key that it names.",
-        "The statement was changed on its way, or signed with another key. Sign it again.",
+        "The statement was changed in transit, or signed with another key. Sign it again.",
     ),
     O.ROLE_NOT_ALLOWED: Advice(
         "The issuer has none of the roles that may send this statement.",
@@ -103,7 +103,7 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.IAT_TOO_OLD: Advice(
         "The statement was signed longer ago than `iat_skew_hard_s` allows.",
-        "Correct the device's clock. Sign again what is still true.",
+        "Correct the device's clock. Then sign the statement again, if it still applies.",
     ),
     O.IAT_IN_FUTURE: Advice(
         "The time of signing is further in the future than `iat_skew_hard_s` allows.",
@@ -124,7 +124,7 @@ ADVICE: dict[Outcome, Advice] = {
         "To add a key, use `registry.rotate`. For somebody else, choose another id.",
     ),
     O.REGISTRY_TRANSITION_NOT_ALLOWED: Advice(
-        "This is not possible in the present state of the key. A revoked key stays revoked.",
+        "This is not possible in the current state of the key. A revoked key stays revoked.",
         "Read the participant's record, then decide again.",
     ),
     O.PARTICIPANT_ID_OF_OTHER_AUTHORITY: Advice(
@@ -143,7 +143,7 @@ ADVICE: dict[Outcome, Advice] = {
         "The participant has no key with this thumbprint.", "Take the `kid` from the participant's record."
     ),
     O.KEY_VALIDITY_EMPTY: Advice(
-        "The key would end before it begins, or has ended already.",
+        "The key would expire before it becomes valid, or has expired already.",
         "Give a later `valid_until_ms`, in milliseconds since 1970, or none.",
     ),
     O.KEY_LIMIT_REACHED: Advice(
@@ -151,7 +151,7 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.LAST_REGISTRAR_KEY: Advice(
         "After this, the authority's registrar would have no valid key, and nobody could undo it.",
-        "First add a key that does not expire, and that becomes valid before the old one ends.",
+        "First add a key that does not expire, and that becomes valid before the old one expires.",
     ),
     O.ENVELOPE_KEY_NOT_OF_AUTHORITY: Advice(
         "The envelope key is for another authority than the registrar's own, or not in the registrar's own name.",
@@ -159,7 +159,7 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.ENVELOPE_KEY_ALREADY_PUBLISHED: Advice(
         "The authority has, or had, this envelope key.",
-        "Make a new key. If it is the present one, you need do nothing.",
+        "Make a new key. If this is the current key, no action is needed.",
     ),
     O.DECLARATION_UNKNOWN: Advice("There is no declaration with this UCR, or you may not see it.", "Check the UCR."),
     O.DECLARATION_ALREADY_LODGED: Advice(
@@ -167,11 +167,11 @@ ADVICE: dict[Outcome, Advice] = {
         "Ask for an amendment of it, or lodge the other goods under their own UCR.",
     ),
     O.DECLARATION_TRANSITION_NOT_ALLOWED: Advice(
-        "This is not possible in the present status of the declaration.",
+        "This is not possible in the current status of the declaration.",
         "Read its status and what it waits for (`pending`). The diagram of the contract shows the next steps.",
     ),
     O.RECOGNITION_TRANSITION_NOT_ALLOWED: Advice(
-        "This is not possible in the present state of the recognition.",
+        "This is not possible in the current state of the recognition.",
         "Read the state of the recognition. After a refusal or a withdrawal, the partner can recognise only "
         "a new version of the content.",
     ),
@@ -205,13 +205,13 @@ ADVICE: dict[Outcome, Advice] = {
         "The declaration has a number already, and keeps it after amendments.", "Leave `number` out."
     ),
     O.AMENDMENT_PENDING: Advice(
-        "The home authority has not yet decided about an amendment.", "Decide about it first, or wait for the decision."
+        "The home authority has not yet decided on an amendment.", "Decide on it first, or wait for the decision."
     ),
     O.AMENDMENT_NOT_PENDING: Advice(
         "No amendment waits for a decision.", "Read the record: somebody may have decided already."
     ),
     O.INVALIDATION_PENDING: Advice(
-        "The home authority has not yet decided about a request to invalidate the declaration.",
+        "The home authority has not yet decided on a request to invalidate the declaration.",
         "Invalidate the declaration first, or refuse the request.",
     ),
     O.INVALIDATION_NOT_REQUESTED: Advice(
@@ -268,14 +268,14 @@ ADVICE: dict[Outcome, Advice] = {
         "Put several documents in one file, merge import items that have the same code, or cancel obsolete imports.",
     ),
     O.DECLARATION_VERSION_DIFFERS: Advice(
-        "The decision is about another version of the content than the present one.",
-        "Read the present version, decide about it, and name it in `version`.",
+        "The decision is about another version of the content than the current one.",
+        "Read the current version, decide about it, and name it in `version`.",
     ),
     O.DECLARATION_NOT_ACCEPTED: Advice(
         "The home authority has not accepted the declaration, or it has ended.", "Wait until it is accepted."
     ),
     O.DECLARATION_HAS_EXITED: Advice(
-        "A movement has carried the goods over the border, so you cannot take the declaration back.",
+        "A movement has carried the goods over the border, so the declaration cannot be invalidated.",
         "End the procedure instead (`declaration.clear`).",
     ),
     O.EXIT_NOT_CONFIRMED: Advice(
@@ -310,7 +310,7 @@ ADVICE: dict[Outcome, Advice] = {
         "A movement with this MRN exists already.", "Plan the other one under its own MRN."
     ),
     O.MOVEMENT_TRANSITION_NOT_ALLOWED: Advice(
-        "This is not possible in the present state of the movement: it is too early or too late.",
+        "This is not possible in the current state of the movement: it is too early or too late.",
         "Read its state and what it waits for (`pending`). If it was too early, send it again later.",
     ),
     O.MRN_COUNTRY_DIFFERS: Advice(
@@ -329,12 +329,12 @@ ADVICE: dict[Outcome, Advice] = {
         "(`declaration.reopen`).",
     ),
     O.DECLARATION_NOT_RECOGNISED: Advice(
-        "The partner has not recognised the present version of a declaration of this movement.",
+        "The partner has not recognised the current version of a declaration of this movement.",
         "Let the partner decide (`declaration.recognise`). After each amendment it must decide again.",
     ),
     O.DECLARATION_VERSION_CHANGED: Advice(
         "A declaration was amended after the movement was planned.",
-        "Refuse the start, and plan the movement again with the present version.",
+        "Refuse the start, and plan the movement again with the current version.",
     ),
     O.TRUCK_UNKNOWN: Advice(
         "No truck with this id is enrolled.", "Ask the registrar to enrol the truck's key with the role `truck`."
@@ -412,7 +412,7 @@ ADVICE: dict[Outcome, Advice] = {
         "An electronic seal reported about another seal.", "Let the seal itself, the truck or an officer report."
     ),
     O.NEW_SEALS_REQUIRED: Advice(
-        "Something is not closed any more: a seal broke or was opened, or what it closed stayed behind.",
+        "The load is no longer sealed: a seal broke or was opened, or the sealed unit stayed behind.",
         "Add new seals. Since `escort` 3 you can also say in `unsealed` why there are none.",
     ),
     O.NEW_VEHICLE_REQUIRED: Advice(
@@ -422,7 +422,7 @@ ADVICE: dict[Outcome, Advice] = {
     O.LEG_LIMIT_MISSING: Advice("A late movement can continue only with a new time limit.", "Add `limit_s`."),
     O.INCIDENT_REPORTER_NOT_ALLOWED: Advice(
         "This participant may not report incidents with this code.",
-        "The table of incidents says who may. An officer can report what somebody told him.",
+        "The table of incidents says who may. An officer can report what somebody else has observed.",
     ),
     O.CONTAINERS_CANNOT_CHANGE: Advice(
         "No statement says that the goods were moved to other containers.",
@@ -436,7 +436,7 @@ ADVICE: dict[Outcome, Advice] = {
     O.REPORT_AFTER_JOURNEY: Advice(
         "The report is about a time after the truck's part of this journey had ended.",
         "Check the device's clock. Report later positions for the truck's next movement, or not at all. If a "
-        "batch goes on after the end, cut it there and sign it again.",
+        "batch continues after the end, cut it there and sign it again.",
     ),
     O.REPORT_TOO_LATE: Advice(
         "The truck's part of this journey ended too long ago: late reports are accepted for `late_report_s`.",
@@ -474,7 +474,7 @@ ADVICE: dict[Outcome, Advice] = {
         "Wait until some of them have ended, or lodge another declaration for the rest.",
     ),
     O.REASON_MISSING: Advice(
-        "An officer reports in the place of a truck or a gate, but does not say for which one, or why.",
+        "An officer reports on behalf of a truck or a gate, but does not say for which one, or why.",
         "Add `in_place_of` and `reason`. A truck or a gate that reports for itself leaves both out.",
     ),
     O.OFFICER_NEEDED: Advice(
@@ -492,7 +492,7 @@ ADVICE: dict[Outcome, Advice] = {
         "Unload with `as_declared` false. Then explain the differences, and discharge the movement.",
     ),
     O.DECISION_STANDS: Advice(
-        "You can take back only the last decision about a movement, and only if custody has not passed with it.",
+        "You can revert only the last decision on a movement, and only if custody has not passed with it.",
         "Read the record: `since.statement` is the last decision. If custody has passed, the other side can "
         "send the goods back (`escort.send_back`). Otherwise make a new decision.",
     ),
@@ -514,9 +514,9 @@ ADVICE: dict[Outcome, Advice] = {
         "Correct the post, or leave it out. A terminal without a post may report for every post of its authority.",
     ),
     O.KEY_VALIDITY_TOO_FAR: Advice(
-        "The key would begin more than a year from now or before the year 2000, or end more than 20 years after it "
-        "begins. That is mostly a typing error.",
-        "Check the year, and that the times are in milliseconds since 1970. For a key without an end, leave out "
+        "The key would begin more than a year from now or before the year 2000, or expire more than 20 years after it "
+        "begins. That is usually a typing error.",
+        "Check the year, and that the times are in milliseconds since 1970. For a key that never expires, leave out "
         "`valid_until_ms`.",
     ),
     O.TERMINAL_OF_OTHER_POST: Advice(
@@ -530,15 +530,15 @@ ADVICE: dict[Outcome, Advice] = {
         "Put the rest into one report, and name its number in a control or in the reason of the next decision.",
     ),
     O.TARE_MISSING: Advice(
-        "The vehicle should be empty, and was weighed. But nobody has said what it weighs itself, so its mass does not "
+        "The vehicle should be empty, and was weighed. But its own empty mass was not reported, so its mass does not "
         "show whether there are goods on it.",
         "Look inside, leave the mass out, and say in `not_weighed` what you saw. Or, before the vehicle is offered, "
-        "customs or a terminal of departure reports the loading anew, with `mass_g` and `tare_g` as in its papers.",
+        "customs or a terminal of departure reports the loading again, with `mass_g` and `tare_g` as in its papers.",
     ),
     O.TARE_EXCEEDS_MASS: Advice(
         "The vehicle would weigh no more with its goods than without them.",
-        "Check both figures. `tare_g` is the vehicle without goods, and `mass_g` then the vehicle with them. What was "
-        "said about `tare_g` earlier still holds: say it anew if it was wrong.",
+        "Check both figures. `tare_g` is the vehicle without goods, and `mass_g` then the vehicle with them. An "
+        "earlier `tare_g` still applies: report it again if it was wrong.",
     ),
     O.DECISION_BEFORE_STOP: Advice(
         "The decision was signed before the movement was stopped, so it was about an earlier stop.",
@@ -555,7 +555,7 @@ ADVICE: dict[Outcome, Advice] = {
     O.PROPOSAL_UNKNOWN: Advice("There is no proposal with this id.", "Check the id."),
     O.PROPOSAL_ALREADY_MADE: Advice("A proposal with this id exists already.", "Choose another id for your proposal."),
     O.PROPOSAL_TRANSITION_NOT_ALLOWED: Advice(
-        "This is not possible in the present state of the proposal: it is approved, ended, or in force.",
+        "This is not possible in the current state of the proposal: it is approved, ended, or in force.",
         "Read its state. To change something that is in force, make another proposal.",
     ),
     O.PROPOSAL_ID_OF_OTHER_AUTHORITY: Advice(
@@ -563,7 +563,7 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.OPEN_PROPOSAL_LIMIT_REACHED: Advice(
         "Your side has the largest allowed number of open proposals.",
-        "Withdraw one, or wait until one is decided or lapses.",
+        "Withdraw one, or wait until one is decided or expires.",
     ),
     O.PROPOSAL_DIFFERS: Advice(
         "The approval or rejection is for another statement than the one that made this proposal.",
@@ -609,7 +609,7 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.CONTRACT_VERSION_NOT_HIGHER: Advice(
         "A contract can only change to a higher version, and since `governance` 3 by at most 8 versions at a time.",
-        "Propose a version above the one in force. If it is far ahead, change over in steps.",
+        "Propose a version above the one in force. If it is far ahead, upgrade in steps.",
     ),
     O.GOVERNED_AUTHORITY_UNKNOWN: Advice(
         "No authority with this name belongs to this network.", "Take the name from the genesis record."
@@ -620,21 +620,21 @@ ADVICE: dict[Outcome, Advice] = {
     ),
     O.GOVERNED_KEY_TAKEN: Advice("Somebody uses this key already.", "Make a new key. A key is never used twice."),
     O.MEMBERSHIP_CHANGE_MALFORMED: Advice(
-        "The text is not a change of the membership.", "Use the text that `comity membership propose` writes."
+        "The text is not a valid membership change.", "Use the text that `comity membership propose` writes."
     ),
     O.MEMBERSHIP_CHANGE_OF_OTHER_NETWORK: Advice(
-        "The change of the membership is for another network.", "Make a new one from this network's membership."
+        "The membership change is for another network.", "Make a new one from this network's membership."
     ),
     O.MEMBERSHIP_SIGNATURE_MISSING: Advice(
-        "The proposal contains a change of the membership, but not your signature of that change.",
+        "The proposal contains a membership change, but not your signature of that change.",
         "Add `membership_signature`, made with the key that signs the statement.",
     ),
     O.MEMBERSHIP_SIGNATURE_NOT_EXPECTED: Advice(
-        "The statement has a signature for a change of the membership, but the proposal contains no such change.",
+        "The statement has a signature for a membership change, but the proposal contains no such change.",
         "Leave `membership_signature` out.",
     ),
     O.MEMBERSHIP_SIGNATURE_INVALID: Advice(
-        "The signature of the change of the membership does not hold, or is not by the Ed25519 key of the statement.",
+        "The membership change's signature is invalid, or was not made with the statement's Ed25519 key.",
         "Sign the text of the change, byte for byte, with the registrar's Ed25519 key.",
     ),
     O.CERTIFICATE_UNKNOWN: Advice("No certificate with this number was issued.", "Check the number, or issue it."),
@@ -643,8 +643,8 @@ ADVICE: dict[Outcome, Advice] = {
         "Give the new certificate its own number. Then you can replace the old one by it.",
     ),
     O.CERTIFICATE_TRANSITION_NOT_ALLOWED: Advice(
-        "This is not possible in the present state of the certificate.",
-        "Read its state. A certificate that has ended stays ended.",
+        "This is not possible in the current state of the certificate.",
+        "Read its state. The diagram of the contract shows the next steps.",
     ),
     O.CERTIFICATE_COUNTRY_DIFFERS: Advice(
         "The number must begin with the country of the authority that issues the certificate.", "Correct the number."
@@ -673,26 +673,26 @@ ADVICE: dict[Outcome, Advice] = {
         "Check the MRN. The certificate's record names the movements that have used it.",
     ),
     O.CERTIFICATE_TIME_TOO_LONG: Advice(
-        "The certificate would be valid for more than a year after it is issued. That is mostly a typing error.",
+        "The certificate would be valid for more than a year after it is issued. That is usually a typing error.",
         "Check the year in `valid_until_ms`, and that it is in milliseconds since 1970.",
     ),
     O.CERTIFICATE_MASS_NOT_DECLARED: Advice(
-        "The certificate is for more than the declaration of the goods has.",
+        "The certified mass is greater than the declared mass of the goods.",
         "Check the masses of the plants, which are in grams, and the UCR.",
     ),
     O.CONTRACT_VERSION_UNKNOWN: Advice(
         "The network has agreed on a version of this contract that the answering validator does not have.",
-        "Tell the authority: its validators need a newer release. Keep what you signed and send it again after that.",
+        "Notify the authority: its validators need a newer release. Keep what you signed and send it again after that.",
     ),
     O.STATE_LIMIT_REACHED: Advice(
         "A record would become larger than the ledger's state can hold. Nothing has changed.",
-        "Say less, or continue with a new declaration or movement: this record takes no more.",
+        "Send less data, or continue with a new declaration or movement: this record is full.",
     ),
 }
 
 
 def advice_of(outcome: Outcome) -> Advice:
-    """What there is to say of an outcome. LookupError for a number that somebody added without a word about it."""
+    """Return the advice for an outcome. Raises LookupError if `ADVICE` has no entry for it."""
     try:
         return ADVICE[outcome]
     except KeyError as error:
@@ -702,7 +702,7 @@ def advice_of(outcome: Outcome) -> Advice:
 
 
 def kinds_by_outcome() -> dict[Outcome, tuple[str, ...]]:
-    """Which kinds of statement can meet an outcome in their contract, by the declarations of the contracts."""
+    """Return, for each contract outcome, the kinds of statement that can be rejected with it."""
     found: dict[Outcome, dict[str, None]] = {}
     for contract in CONTRACTS.values():
         for machine in contract.machines:

@@ -83,7 +83,7 @@ def test_goods_stand_in_the_statement_or_in_a_list_and_not_in_both() -> None:
 # What is read again.
 
 CHANGES: list[tuple[str, Callable[[dict[str, Any], bytes], tuple[dict[str, Any], bytes | None]]]] = [
-    ("expected it", lambda content, raw: (content, None)),
+    ("expected the file with hash", lambda content, raw: (content, None)),
     ("got another", lambda content, raw: (content, raw[:-1] + b"\x01")),
     ("mass_g", lambda content, raw: ({**content, "goods_list": {**content["goods_list"], "mass_g": 1}}, raw)),
     ("hs", lambda content, raw: ({**content, "goods_list": {**content["goods_list"], "hs": ["100199"]}}, raw)),

@@ -110,7 +110,7 @@ def test_private_fields_of_a_large_declaration_are_sealed_and_opened_with_its_li
     assert json.loads(shown.stdout)["content"]["goods"] == large.items(300)
     without = run(*opened)
     assert without.exit_code == EXIT_FAILED
-    assert "the goods stand in a list" in without.output
+    assert "the goods are in a separate list" in without.output
 
 
 def test_invalid_content_is_not_sealed(tmp_path: Path) -> None:
