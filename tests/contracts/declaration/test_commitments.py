@@ -1,4 +1,4 @@
-"""Commitments: an opening opens its own and no other, and what is on the ledger says nothing of the value."""
+"""Commitments: an opening matches only its own commitment, and the hash reveals nothing about the value."""
 
 from __future__ import annotations
 
@@ -48,12 +48,12 @@ VALUES: st.SearchStrategy[Value] = st.one_of(
 
 
 def test_a_commitment_is_the_hash_of_salt_name_and_value_in_deterministic_cbor() -> None:
-    """Spelled byte by byte: an array of three, 16 bytes, a text of 9, a text of 4."""
+    """The expected bytes are written by hand: an array of three, 16 bytes, a string of 9, a string of 4."""
     spelled = bytes.fromhex("8350") + bytes(range(16)) + b"\x69consignee" + b"\x64Mill"
     assert Opening("consignee", bytes(range(16)), "Mill").commitment == hashlib.sha256(spelled).digest()
 
 
-def test_the_example_of_the_document_is_what_the_code_makes() -> None:
+def test_the_documented_example_matches_the_code() -> None:
     page = (Path(__file__).parents[3] / "docs" / "formats.md").read_text()
     opening = Opening("consignee", bytes(range(16)), "Mill")
     shown = re.sub(r"\s", "", page)
@@ -63,7 +63,7 @@ def test_the_example_of_the_document_is_what_the_code_makes() -> None:
 
 
 @given(st.dictionaries(NAMES, VALUES, max_size=5))
-def test_what_was_committed_opens_and_survives_its_file(fields: dict[str, Value]) -> None:
+def test_openings_verify_and_survive_encoding(fields: dict[str, Value]) -> None:
     commitments, openings = commit_fields(fields, counting_salts())
     check_openings(openings, commitments)
     assert {opening.name: opening.value for opening in openings} == fields
@@ -71,7 +71,7 @@ def test_what_was_committed_opens_and_survives_its_file(fields: dict[str, Value]
 
 
 @given(NAMES, VALUES, NAMES, VALUES, st.binary(min_size=SALT_BYTES, max_size=SALT_BYTES))
-def test_nothing_but_the_very_same_salt_name_and_value_opens_a_commitment(
+def test_only_the_exact_salt_name_and_value_open_a_commitment(
     name: str, value: Value, other_name: str, other_value: Value, other_salt: bytes
 ) -> None:
     commitments, (opening,) = commit_fields({name: value}, counting_salts())
@@ -96,21 +96,21 @@ def test_one_and_true_are_not_the_same_value() -> None:
         check_opening(Opening("value", opening.salt, True), commitments)
 
 
-def test_the_same_value_twice_gives_two_commitments_that_have_nothing_in_common() -> None:
+def test_the_same_value_twice_gives_unrelated_commitments() -> None:
     salts = counting_salts()
     first, _ = commit_fields({"consignee": "Mill"}, salts)
     second, _ = commit_fields({"consignee": "Mill"}, salts)
     assert first["consignee"] != second["consignee"]
 
 
-def test_a_value_of_which_there_are_few_is_not_found_by_trying_without_the_salt() -> None:
+def test_a_low_entropy_value_cannot_be_guessed_without_the_salt() -> None:
     commitments, openings = commit_fields({"value": 7}, lambda size: hashlib.sha256(b"secret").digest()[:size])
     guesses = [Opening("value", bytes(SALT_BYTES), guess).commitment for guess in range(100)]
     assert commitments["value"] not in guesses
     assert openings[0].commitment == commitments["value"]
 
 
-def test_a_salt_used_twice_or_of_another_length_is_misuse() -> None:
+def test_a_reused_salt_or_a_wrong_salt_length_is_a_usage_error() -> None:
     with pytest.raises(Misuse, match="not used before"):
         commit_fields({"consignor": "A", "consignee": "B"}, lambda size: bytes(size))
     with pytest.raises(Misuse, match="expected 16 bytes, got 8"):
@@ -142,12 +142,12 @@ def test_openings_must_open_every_commitment_and_each_once() -> None:
         ([[bytes(16), f"{n:04}", 1] for n in range(MAX_OPENINGS_TOGETHER + 1)], "at most"),
     ],
 )
-def test_openings_that_are_none_are_malformed(value: Value, why: str) -> None:
+def test_invalid_openings_are_malformed(value: Value, why: str) -> None:
     with pytest.raises(Malformed, match=why):
         parse_openings(encode(value))
 
 
-def test_commitments_of_a_payload_that_is_anything_at_all_are_found_or_are_none() -> None:
+def test_commitments_of_accepts_any_payload() -> None:
     good = {"name": "value", "sha256": bytes(32)}
     assert commitments_of({"commitments": [good, {"name": 1}, 7]}) == {"value": bytes(32)}
     assert commitments_of(None) == commitments_of({}) == {}

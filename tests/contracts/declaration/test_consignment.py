@@ -1,4 +1,4 @@
-"""What the trucks of one declaration take, held against a list that anybody could keep by hand."""
+"""Mass tracking for the trucks of one declaration, compared with a simple reference model."""
 
 from __future__ import annotations
 
@@ -27,13 +27,13 @@ def released(declared_g: int = DECLARED) -> d.Declaration:
 
 
 def left_g(record: d.Declaration, mrn: str = "") -> int:
-    """Without what a weighing may be off by."""
+    """Excludes the weighing tolerance."""
     left = g.left_to_take_g(record, TOLERANCE, mrn)
     assert left is not None
     return left - g.tolerance_g(record.content.gross_mass_g, TOLERANCE)
 
 
-def test_three_hundred_tonnes_go_on_ten_trucks_and_are_gone_with_the_last() -> None:
+def test_three_hundred_tonnes_on_ten_trucks_have_fully_exited_with_the_last() -> None:
     record = released()
     for number in range(10):
         assert not g.all_is_gone(record, TOLERANCE)
@@ -45,20 +45,20 @@ def test_three_hundred_tonnes_go_on_ten_trucks_and_are_gone_with_the_last() -> N
     assert (record.exits, g.all_is_gone(record, TOLERANCE)) == (10, True)
 
 
-def test_what_may_be_taken_ends_at_the_mass_declared_and_the_tolerance() -> None:
+def test_loading_is_limited_to_the_declared_mass_plus_the_tolerance() -> None:
     record = g.taken(released(), c.make_mrn(1), DECLARED)
     assert g.left_to_take_g(record, TOLERANCE) == 1_500_000  # five permille
     assert g.left_to_take_g(g.taken(record, c.make_mrn(2), 2 * T), TOLERANCE) == 0
 
 
-def test_another_weighing_of_a_movement_replaces_the_one_before_and_does_not_count_against_itself() -> None:
+def test_a_new_weighing_of_a_movement_replaces_its_earlier_mass() -> None:
     record = g.taken(released(), c.make_mrn(1), 3_340_000)
     assert left_g(record, c.make_mrn(1)) == DECLARED
     record = g.taken(record, c.make_mrn(1), 33_400_000)
     assert left_g(record) == DECLARED - 33_400_000
 
 
-def test_a_plan_given_up_and_an_exit_undone_leave_the_goods_to_come() -> None:
+def test_a_cancelled_plan_and_a_reverted_exit_release_their_mass() -> None:
     first, second = c.make_mrn(1), c.make_mrn(2)
     record = g.taken(g.taken(released(), first, 30 * T), second, 30 * T)
     record = g.exited(record, second)
@@ -69,9 +69,7 @@ def test_a_plan_given_up_and_an_exit_undone_leave_the_goods_to_come() -> None:
 
 
 @pytest.mark.parametrize(("movements_open", "exits"), [(1, 0), (0, 1), (2, 3)])
-def test_a_declaration_that_was_under_way_before_anybody_counted_keeps_its_rule(
-    movements_open: int, exits: int
-) -> None:
+def test_a_declaration_in_transit_before_tracking_existed_keeps_the_old_rule(movements_open: int, exits: int) -> None:
     record = replace(released(), movements_open=movements_open, exits=exits)
     assert not g.is_counted(record)
     assert g.taken(record, c.MRN, 500 * T) == record
@@ -82,7 +80,7 @@ def test_a_declaration_that_was_under_way_before_anybody_counted_keeps_its_rule(
     assert g.came_back(record, c.MRN).exits == exits
 
 
-def test_an_exit_of_long_ago_can_be_undone_too() -> None:
+def test_an_old_exit_can_be_reverted() -> None:
     record = released(10_000 * T)
     count = g.MAX_GONE_KEPT + 20
     for number in range(count):
@@ -94,7 +92,7 @@ def test_an_exit_of_long_ago_can_be_undone_too() -> None:
     assert (left_g(record), record.exits) == ((10_000 - count * 30 + 30) * T, count - 1)
 
 
-def test_a_record_with_as_many_movements_as_there_may_be_fits_into_the_state() -> None:
+def test_a_record_with_the_maximum_number_of_movements_fits_in_the_state() -> None:
     record = released(10**12)
     for number in range(g.MAX_UNDER_WAY):
         assert g.has_room(record, c.make_mrn(number))
@@ -105,7 +103,7 @@ def test_a_record_with_as_many_movements_as_there_may_be_fits_into_the_state() -
     assert decode_declaration(record.encode()) == record
 
 
-def test_recognition_of_the_version_before_carries_what_is_under_way_until_the_partner_decides() -> None:
+def test_the_previous_recognition_covers_movements_in_transit_until_the_partner_decides() -> None:
     record = released()
     corrected = replace(record, version=2, recognition=Recognition(), recognition_before=record.recognition)
     assert (corrected.recognised(), corrected.recognised_under_way()) == (False, True)
@@ -124,7 +122,7 @@ STEPS = st.lists(
 
 
 @given(STEPS)
-def test_it_is_what_a_list_kept_by_hand_says(steps: list[tuple[str, str, int]]) -> None:
+def test_tracking_agrees_with_the_reference_model(steps: list[tuple[str, str, int]]) -> None:
     record, under_way, gone = released(), dict[str, int](), dict[str, int]()
     for step, mrn, tonnes in steps:
         if step == "taken" and mrn not in gone:

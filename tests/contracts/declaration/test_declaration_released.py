@@ -1,7 +1,7 @@
-"""Version 1 of `declaration` decides what it always did: what was decided under it is executed again for ever.
+"""Version 1 of `declaration` behaves as released, because old entries are re-executed under it.
 
-The golden file was written by the program before there was a version 2, as that of `escort` was: every event in every
-status and in every state of the recognition, by everybody who may and by customs of either side.
+The golden file was written before version 2 existed. It covers every event in every status and recognition state, sent
+by every allowed sender and by customs of either side.
 """
 
 from __future__ import annotations
@@ -46,5 +46,5 @@ def transcript() -> str:
     return "\n".join((*status, *recognition)) + "\n"
 
 
-def test_version_1_decides_and_writes_what_it_always_did() -> None:
+def test_version_1_outcomes_and_writes_match_the_golden_file() -> None:
     assert transcript() == GOLDEN.read_text(encoding="ascii")

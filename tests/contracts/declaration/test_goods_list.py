@@ -1,4 +1,4 @@
-"""Declarations of 999 items: the list beside the statement, and what contracts and readers make of it."""
+"""Declarations of up to 999 items: the off-ledger goods list, and how contracts and readers handle it."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ def test_999_items_with_the_longest_descriptions_are_lodged_amended_and_recognis
     assert g.unfold(c.UCR, folded, goods.encode()) == large.content(language=language)
 
 
-def test_a_small_declaration_stays_whole_and_one_that_a_statement_has_no_room_for_does_not() -> None:
+def test_only_a_declaration_too_large_for_a_statement_gets_a_goods_list() -> None:
     small = c.content()
     assert g.fold_if_large(c.UCR, small, large.salts()) == (small, None)
     for content in (large.content(count=100, chars=5), large.content(count=55, language="ru")):
@@ -72,7 +72,7 @@ def test_the_gross_mass_covers_listed_goods_too() -> None:
     assert today.ledger().says(DECLARANT, "lodge", lodging(folded)) is Outcome.GOODS_MASS_EXCEEDS_GROSS_MASS
 
 
-def test_goods_stand_in_the_statement_or_in_a_list_and_not_in_both() -> None:
+def test_goods_are_in_the_statement_or_in_a_list_but_not_both() -> None:
     folded, _ = g.fold(c.UCR, large.content(count=3), large.salts())
     both = {**folded, "goods": large.items(3)}
     neither = {name: value for name, value in folded.items() if name != "goods_list"}
@@ -80,7 +80,7 @@ def test_goods_stand_in_the_statement_or_in_a_list_and_not_in_both() -> None:
     assert today.ledger().says(DECLARANT, "lodge", lodging(neither)) is Outcome.PAYLOAD_FIELD_MISSING
 
 
-# What is read again.
+# Reading a list.
 
 CHANGES: list[tuple[str, Callable[[dict[str, Any], bytes], tuple[dict[str, Any], bytes | None]]]] = [
     ("expected the file with hash", lambda content, raw: (content, None)),
@@ -91,7 +91,7 @@ CHANGES: list[tuple[str, Callable[[dict[str, Any], bytes], tuple[dict[str, Any],
 
 
 @pytest.mark.parametrize(("message", "change"), CHANGES, ids=[message for message, _ in CHANGES])
-def test_a_list_that_is_not_what_the_statement_says_is_refused_by_its_reader(message: str, change: Any) -> None:
+def test_a_list_that_does_not_match_the_statement_is_refused(message: str, change: Any) -> None:
     folded, goods = g.fold(c.UCR, large.content(count=120), large.salts())
     content, raw = change(folded, goods.encode())
     with pytest.raises(Untrue, match=message):
@@ -109,7 +109,7 @@ def test_a_list_that_is_not_what_the_statement_says_is_refused_by_its_reader(mes
         ({"description": ""}, "item 2"),
     ],
 )
-def test_an_item_that_no_declaration_has_stands_in_no_list(change: dict[str, Any], message: str) -> None:
+def test_a_list_with_an_invalid_item_is_refused(change: dict[str, Any], message: str) -> None:
     goods = large.items(3)
     goods[1] = {**goods[1], **change}
     with pytest.raises(Malformed, match=message):
@@ -121,7 +121,7 @@ def test_there_are_at_most_999_items() -> None:
         g.fold(c.UCR, c.content(goods=large.items(1000, chars=5)), large.salts())
 
 
-def test_the_hash_alone_says_nothing_of_goods_that_can_be_guessed() -> None:
+def test_the_hash_does_not_reveal_guessable_goods() -> None:
     """Once the list is deleted: the same goods have another hash with another salt."""
     first, second = (g.fold(c.UCR, large.content(count=1), large.salts(start))[1] for start in (0, 7))
     assert first.items == second.items
@@ -131,7 +131,7 @@ def test_the_hash_alone_says_nothing_of_goods_that_can_be_guessed() -> None:
 # Private fields.
 
 
-def test_everything_that_may_be_private_of_999_items_is_sealed_and_opened_by_both_authorities() -> None:
+def test_all_private_fields_of_999_items_are_sealed_and_opened_by_both_authorities() -> None:
     whole = large.content(language="zh")
     names = every_private_field(whole)
     sealed = seal_content(c.UCR, whole, names, PUBLIC, large.salts())
@@ -167,7 +167,7 @@ def test_a_single_field_of_item_500_is_disclosed_to_a_third_party() -> None:
     assert disclose(raw, b"proof", sealed.openings, ["consignee"], sealed.goods.encode()).goods_list is None
 
 
-def test_an_envelope_is_there_exactly_when_list_or_content_commit_to_something() -> None:
+def test_an_envelope_is_required_exactly_when_there_are_commitments() -> None:
     sealed = seal_content(c.UCR, large.content(count=100), ["goods/3/value"], PUBLIC, large.salts()).content
     without = {name: value for name, value in sealed.items() if name != "envelope_sha256"}
     assert today.ledger().says(DECLARANT, "lodge", lodging(without)) is Outcome.ENVELOPE_MISSING
@@ -176,7 +176,7 @@ def test_an_envelope_is_there_exactly_when_list_or_content_commit_to_something()
     assert today.ledger().says(DECLARANT, "lodge", lodging(more)) is Outcome.ENVELOPE_NOT_EXPECTED
 
 
-def test_customs_corrects_a_large_declaration_without_showing_what_its_list_had_sealed() -> None:
+def test_customs_corrects_a_large_declaration_without_revealing_sealed_fields() -> None:
     whole = large.content(count=100)
     sealed = seal_content(c.UCR, whole, ["goods/3/description"], PUBLIC, large.salts())
     ledger = today.ledger()
@@ -192,7 +192,7 @@ def test_customs_corrects_a_large_declaration_without_showing_what_its_list_had_
     ledger.takes(OFFICER, "correct", {"content": again, "reason": "another grade"})
 
 
-def test_what_large_declarations_declare_counts_in_the_trade_of_the_month() -> None:
+def test_large_declarations_count_in_the_monthly_trade_statistics() -> None:
     for hs, heading in (("100199", "1001"), (None, "several")):
         goods = [{**item, "hs": hs or item["hs"]} for item in large.items(100, chars=5)]
         goods[0]["hs"] = hs or "870323"

@@ -1,4 +1,4 @@
-"""Private fields of a declaration: open or committed, never both, and the record holds what was signed."""
+"""Private fields of a declaration are open or committed, never both, and the record stores what was signed."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ def private(names: list[str] | None = None) -> tuple[dict[str, Any], tuple[Openi
 NAMES = every_private_field(rich_content())
 
 
-def test_every_private_field_is_the_table() -> None:
+def test_every_private_field_lists_the_documented_fields() -> None:
     assert sorted(NAMES) == [
         "consignee",
         "consignor",
@@ -86,7 +86,7 @@ def test_every_private_field_is_the_table() -> None:
 
 
 @given(st.sets(st.sampled_from(NAMES)))
-def test_whatever_is_concealed_is_lodged_nowhere_in_the_record_and_revealed_whole(names: set[str]) -> None:
+def test_concealed_fields_are_absent_from_the_record_and_fully_restored_by_reveal(names: set[str]) -> None:
     concealed, openings = conceal(rich_content(), names, salts())
     if names:
         concealed[ENVELOPE] = bytes(32)
@@ -102,7 +102,7 @@ def test_whatever_is_concealed_is_lodged_nowhere_in_the_record_and_revealed_whol
         assert (text in repr(concealed)) == (name not in names)
 
 
-def test_a_declaration_with_all_committed_is_accepted_and_its_record_comes_back_from_its_bytes() -> None:
+def test_a_fully_committed_declaration_is_accepted_and_its_record_round_trips() -> None:
     ledger = Ledger.of_corridor()
     concealed, openings = private()
     ledger.must("declaration.lodge", DECLARANT, UCR, lodged(concealed))
@@ -142,9 +142,7 @@ REFUSALS: list[tuple[str, dict[str, Any], list[str], Outcome]] = [
 
 
 @pytest.mark.parametrize(("what", "more", "names", "outcome"), REFUSALS, ids=[row[0] for row in REFUSALS])
-def test_fields_that_do_not_fit_together_are_refused(
-    what: str, more: dict[str, Any], names: list[str], outcome: Outcome
-) -> None:
+def test_inconsistent_fields_are_rejected(what: str, more: dict[str, Any], names: list[str], outcome: Outcome) -> None:
     payload = content(**more)
     if names:
         payload["commitments"] = [_commitment(name) for name in names]
@@ -152,7 +150,7 @@ def test_fields_that_do_not_fit_together_are_refused(
 
 
 @pytest.mark.parametrize("gone", ["consignor", "consignee", "description"])
-def test_a_field_that_is_neither_open_nor_committed_is_refused(gone: str) -> None:
+def test_a_field_that_is_neither_open_nor_committed_is_rejected(gone: str) -> None:
     payload = content()
     del (payload["goods"][0] if gone == "description" else payload)[gone]
     ledger = Ledger.of_corridor()
@@ -164,7 +162,7 @@ def test_a_field_that_is_neither_open_nor_committed_is_refused(gone: str) -> Non
         validate_signable("declaration.lodge", UCR, lodged(payload))
 
 
-def test_an_amendment_and_a_correction_are_held_to_the_same_rules() -> None:
+def test_amendments_and_corrections_follow_the_same_rules() -> None:
     ledger = Ledger.of_corridor()
     ledger.must("declaration.lodge", DECLARANT, UCR, lodged(content()))
     ledger.must("declaration.register", "kz-kgd/officer", UCR)
@@ -182,7 +180,7 @@ def test_an_amendment_and_a_correction_are_held_to_the_same_rules() -> None:
 
 
 @pytest.mark.parametrize("name", ["", "hs", "goods/00/value", "goods/100/value", "goods/0/mass_g", "value\n", "ｖalue"])
-def test_other_names_are_not_of_private_fields(name: str) -> None:
+def test_other_names_are_not_private_fields(name: str) -> None:
     with pytest.raises(IdentifierError):
         parse_private_field(name)
 
@@ -195,7 +193,7 @@ def test_a_currency_is_three_capital_letters() -> None:
 
 
 @pytest.mark.parametrize("name", ["goods/2/value", "goods/1/value", "documents/2"])
-def test_what_is_not_there_cannot_be_concealed(name: str) -> None:
+def test_a_missing_field_cannot_be_concealed(name: str) -> None:
     with pytest.raises(Misuse):
         conceal(rich_content(), [name], salts())
 

@@ -1,4 +1,4 @@
-"""Which log keys and CAs count where: read from the state, against a list that the test keeps by hand."""
+"""The validity of log keys and CAs by height, as read from the state, compared with a reference model."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def test_at_first_the_keys_are_those_of_the_genesis_record() -> None:
         assert of("ca", ledger, name) == (Tenure(name, genesis[name].ca_sha256, 0),)
 
 
-def test_a_state_without_governance_has_the_same_tenures() -> None:
+def test_a_state_without_governance_has_the_same_key_history() -> None:
     state = {key: value for key, value in Governed.begin().state.records.items() if not key.startswith("govern")}
     genesis = c.genesis().authorities[0]
     assert read_authority_keys(state, (genesis.name,)).log_keys[genesis.name] == (
@@ -56,7 +56,7 @@ def test_a_state_without_governance_has_the_same_tenures() -> None:
 
 
 @pytest.mark.parametrize("kind", ["log_key", "ca"])
-def test_a_replaced_key_counts_for_its_overlap_and_the_new_one_from_its_height_on(kind: str) -> None:
+def test_a_replaced_key_is_valid_for_its_overlap_and_the_new_one_from_its_height(kind: str) -> None:
     ledger = Governed.begin()
     old = of(kind, ledger)[0].value
     new = c.raw_ed25519("new") if kind == "log_key" else bytes(range(32))
@@ -69,11 +69,11 @@ def test_a_replaced_key_counts_for_its_overlap_and_the_new_one_from_its_height_o
     assert [each.value for each in counting(both, height - 1, time_ms)] == [old]
     assert [each.value for each in counting(both, height, time_ms + 59_999)] == [new, old]
     assert [each.value for each in counting(both, height, time_ms + 60_000)] == [new]
-    # What was signed before, was signed before, however late it is looked at.
+    # An earlier signature stays valid whenever it is verified.
     assert [each.value for each in counting(both, height - 1, time_ms + 10**9)] == [old]
 
 
-def test_without_an_overlap_the_old_key_ends_as_the_new_one_begins() -> None:
+def test_without_an_overlap_the_old_key_expires_when_the_new_one_takes_effect() -> None:
     ledger = Governed.begin()
     old = of("log_key", ledger)[0].value
     height, time_ms = replace_key(ledger, f"{KZ}/1", c.raw_ed25519("new"), None)
@@ -90,7 +90,7 @@ def test_the_other_authority_s_keys_stay_as_they_are() -> None:
     assert of("ca", ledger)[0].until_height is None
 
 
-def test_what_is_only_approved_waits_and_counts_nowhere() -> None:
+def test_an_approved_key_is_pending_and_not_yet_valid() -> None:
     ledger = Governed.begin()
     old = of("log_key", ledger)[0]
     change = {"authority": KZ, "from": old.value, "to": c.raw_ed25519("new")}
@@ -102,7 +102,7 @@ def test_what_is_only_approved_waits_and_counts_nowhere() -> None:
     assert keys.log_keys_at(KZ, height - 1, ledger.now_ms) == (old.value,)
 
 
-def test_what_one_side_alone_has_proposed_does_not_even_wait() -> None:
+def test_a_key_proposed_by_one_side_is_not_pending() -> None:
     ledger = Governed.begin()
     change = {"authority": KZ, "from": of("log_key", ledger)[0].value, "to": c.raw_ed25519("new")}
     ledger.propose(f"{KZ}/1", {"log_key": change})
@@ -112,8 +112,8 @@ def test_what_one_side_alone_has_proposed_does_not_even_wait() -> None:
     assert (keys.log_keys_waiting, len(keys.log_keys[KZ])) == ((), 1)
 
 
-def test_every_change_of_what_counts_rewrites_the_row_that_says_so() -> None:
-    """Validators look again only when that row was written."""
+def test_every_key_change_rewrites_the_invalidation_row() -> None:
+    """Validators reload the keys only when that row is written."""
     ledger = Governed.begin()
     seen = [(read_authority_keys(ledger.state, BOTH), ledger.state.get(CHANGES_WITH))]
     change = {"authority": KZ, "from": of("ca", ledger)[0].value, "to": bytes(range(32)), "overlap_s": 5}
@@ -127,7 +127,7 @@ def test_every_change_of_what_counts_rewrites_the_row_that_says_so() -> None:
         assert row != row_later
 
 
-def test_a_history_that_does_not_fit_together_is_refused() -> None:
+def test_an_inconsistent_history_is_refused() -> None:
     ledger = Governed.begin()
     replace_key(ledger, f"{KZ}/1", c.raw_ed25519("new"), 60)
     without = {key: value for key, value in ledger.state.records.items() if key != proposal_key(f"{KZ}/1")}
@@ -148,11 +148,11 @@ def test_a_history_that_does_not_fit_together_is_refused() -> None:
         max_size=5,
     )
 )
-def test_after_any_rotations_the_same_keys_count_as_in_a_list_kept_by_hand(
+def test_valid_keys_match_the_reference_model_after_any_rotations(
     rotations: list[tuple[str, int | None, int]],
 ) -> None:
     ledger = Governed.begin()
-    # By hand: for each authority what is in force, and what ended, with the block time from which it counts no more.
+    # The model: each authority's current key, and its replaced keys with their expiry times.
     present = {name: of("log_key", ledger, name)[0].value for name in BOTH}
     ended: dict[str, list[tuple[bytes, int]]] = {name: [] for name in BOTH}
     for number, (name, overlap_s, idle) in enumerate(rotations):

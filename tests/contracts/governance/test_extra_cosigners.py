@@ -1,4 +1,4 @@
-"""Both authorities agree on further cosigners: from one height on, on the log, and neither side alone."""
+"""Extra cosigners are agreed on the ledger by both authorities, and apply from a given height."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ def ledger() -> Governed:
     return made
 
 
-def test_a_version_that_others_have_released_refuses_it() -> None:
+def test_earlier_versions_reject_the_change() -> None:
     old = Governed.begin()
     assert old.propose("kz/further", further(DEMANDED)) is Outcome.PAYLOAD_FIELD_UNKNOWN
 
 
-def test_they_count_from_the_height_on_that_both_have_approved(ledger: Governed) -> None:
+def test_cosigners_apply_from_the_height_that_both_approved(ledger: Governed) -> None:
     assert ledger.propose("kz/further", further(DEMANDED)) is Outcome.ACCEPTED
     ledger.until(ledger.height + 10)
     assert read_agreed(ledger.state) is None  # one side alone decides nothing
@@ -38,7 +38,7 @@ def test_they_count_from_the_height_on_that_both_have_approved(ledger: Governed)
     assert read_agreed(ledger.state) == agreed
 
 
-def test_they_are_replaced_and_given_up_by_both(ledger: Governed) -> None:
+def test_both_sides_can_replace_or_remove_the_cosigners(ledger: Governed) -> None:
     ledger.agree("kz/first", further(DEMANDED))
     in_force(ledger, "kz/first")
     assert ledger.propose("kz/blind", further(ONE)) is Outcome.CHANGE_SUPERSEDED
@@ -54,7 +54,7 @@ def test_they_are_replaced_and_given_up_by_both(ledger: Governed) -> None:
     assert read_agreed(ledger.state) is None
 
 
-def test_a_text_that_names_no_further_cosigner_is_refused(ledger: Governed) -> None:
+def test_a_policy_without_cosigners_is_rejected(ledger: Governed) -> None:
     for text in ("nonsense", LINES, f"witness v {ed25519('v')}\nquorum v\n"):
         assert ledger.propose("kz/further", further(text)) is Outcome.GOVERNED_KEY_MALFORMED
     assert ledger.propose("kz/further", further(None)) is Outcome.CHANGE_WITHOUT_EFFECT

@@ -1,7 +1,7 @@
-"""Governance against a dumb oracle: two sides that propose, approve, reject, withdraw and wait, in any order.
+"""Model-based test of governance: two sides propose, approve, reject, withdraw and wait, in any order.
 
-The oracle knows sides, values and heights, and nothing of records, indexes or deadlines. After every step both say the
-same about every proposal and every parameter, and what must always hold is asked of the ledger itself.
+The oracle knows sides, values and heights, but no records, indexes or deadlines. After every step it must agree with
+the ledger on every proposal and parameter, and the invariants are checked on the ledger itself.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ values = st.integers(1_000, 1_004)
 
 @dataclass
 class Paper:
-    """A proposal as people would keep it."""
+    """The oracle's model of a proposal."""
 
     side: str
     changes: dict[str, int]
@@ -50,7 +50,7 @@ class Governing(RuleBasedStateMachine):
     # --- the oracle --------------------------------------------------------------------------------------------------
 
     def _begin_block(self) -> None:
-        """What comes of height and time, before any statement."""
+        """Apply the effects of height and time, before any statement."""
         due = [paper for paper in self.papers.values() if paper.state == g.APPROVED]
         for paper in sorted(due, key=lambda each: each.effect):
             if paper.effect <= self.ledger.height:

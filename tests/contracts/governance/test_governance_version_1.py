@@ -1,9 +1,8 @@
-"""What version 1 of `governance` decides by, held for ever: parameters, their limits, the text of a membership change.
+"""Pins the rules of version 1 of `governance`: parameters, their limits, and the text of a membership change.
 
-Validators of two releases execute one log. A release that adds a parameter, moves a limit, or takes a text that the one
-before refused, decides otherwise about a proposal, and the two come apart: that needs another version of the contract.
-A parameter that is added says since which version of which contract it is governed. So a difference here is not a
-golden file to be written anew.
+Validators of two releases execute one log. A release that adds a parameter, moves a limit or accepts a new text would
+decide a proposal differently, and the validators would diverge. That needs a new contract version, and a new parameter
+must name the version that introduces it. So never regenerate the golden file to fix a difference.
 """
 
 from __future__ import annotations
@@ -30,7 +29,7 @@ HEAD = (
     f"network {'ab' * 32}\nnumber 1\npresent {'cd' * 32}\n"
 )
 VKEY = "kz-kgd-3+2e217857+BAbc+zjTGMDGatkQIxfmEiIiIiIiIiIiIiIiIiIiIiIi"
-# A text, and whether version 1 takes it.
+# A text, and whether version 1 accepts it.
 TEXTS = (
     ("one step", HEAD + "remove kz-kgd-2\n", True),
     ("two steps", HEAD + "promote kz-kgd-3\nremove kz-kgd-2\n", True),
@@ -52,7 +51,7 @@ TEXTS = (
 
 
 def rules() -> list[str]:
-    """One line for each thing that a proposal is held against."""
+    """Return one line for each rule that a proposal is checked against."""
     lines = []
     for name, rule in PARAMETERS.items():
         if rule.since is not None:
@@ -70,7 +69,7 @@ def test_parameters_limits_and_kinds_of_change_are_those_of_version_1() -> None:
 
 
 @pytest.mark.parametrize("name", [name for name, rule in PARAMETERS.items() if rule.since is not None])
-def test_a_parameter_that_came_later_is_unknown_until_the_version_that_brought_it(name: str) -> None:
+def test_a_later_parameter_is_unknown_until_its_version_is_in_force(name: str) -> None:
     rule = PARAMETERS[name]
     assert rule.since is not None
     assert rule.since in CONTRACTS
@@ -85,7 +84,7 @@ def test_a_parameter_that_came_later_is_unknown_until_the_version_that_brought_i
     assert ledger.propose("kz-kgd/3", change) is Outcome.ACCEPTED
 
 
-def test_the_parameters_that_go_together_are_still_the_same() -> None:
+def test_the_consistency_rules_between_parameters_are_unchanged() -> None:
     defaults = {name: rule.default for name, rule in PARAMETERS.items()}
     assert contradiction(defaults.__getitem__) is None
     assert contradiction({**defaults, "iat_skew_soft_s": 61, "iat_skew_hard_s": 60}.__getitem__) is not None
@@ -98,7 +97,7 @@ def test_the_parameters_that_go_together_are_still_the_same() -> None:
 
 
 @pytest.mark.parametrize(("what", "text", "taken"), TEXTS, ids=[what for what, _, _ in TEXTS])
-def test_the_text_of_a_membership_change_is_taken_as_by_version_1(what: str, text: str, taken: bool) -> None:
+def test_membership_change_texts_are_accepted_as_in_version_1(what: str, text: str, taken: bool) -> None:
     if taken:
         assert parse_change(text).text() == text
     else:

@@ -1,4 +1,4 @@
-"""New keys of an authority that both sides agree on: its registrar's, its log's, its CA's."""
+"""Changes of an authority's registrar key, log key and CA, approved by both sides."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ def test_a_lost_registrar_key_is_replaced_by_a_deputy_and_the_other_side(ledger:
     assert ledger.by(KZ, "propose", "kz-kgd/2", payload, key=c.key_of("fresh")) is Outcome.ACCEPTED
 
 
-def test_a_registrar_key_that_both_took_back_stays_set_aside(ledger: Governed) -> None:
+def test_a_withdrawn_registrar_key_stays_reserved(ledger: Governed) -> None:
     ledger.agree(P, new_registrar_key("fresh"))
     for who in (CN, KZ):
         assert ledger.answer("withdraw", P, who) is Outcome.ACCEPTED
@@ -63,7 +63,7 @@ def test_a_registrar_key_that_both_took_back_stays_set_aside(ledger: Governed) -
     assert ledger.propose("kz-kgd/2", new_registrar_key("fresher")) is Outcome.ACCEPTED
 
 
-def test_a_stolen_registrar_key_cannot_hold_up_its_replacement_that_both_sides_sign_ahead(ledger: Governed) -> None:
+def test_a_stolen_registrar_key_cannot_block_a_replacement_signed_in_advance(ledger: Governed) -> None:
     """The thief fills the side's open proposals, and would withdraw or reject whatever it sees on the log."""
     for number in range(MAX_OPEN_PROPOSALS):
         assert ledger.propose(f"kz-kgd/n{number}", LAPSE) is Outcome.ACCEPTED
@@ -84,7 +84,7 @@ def test_a_stolen_registrar_key_cannot_hold_up_its_replacement_that_both_sides_s
     assert ledger.propose("kz-kgd/3", LAPSE) is Outcome.KEY_EXPIRED
 
 
-def test_the_old_registrar_key_counts_for_the_overlap_and_no_longer(ledger: Governed) -> None:
+def test_the_old_registrar_key_is_valid_only_for_the_overlap(ledger: Governed) -> None:
     ledger.agree(P, new_registrar_key("fresh", overlap_s=3_600))
     ledger.until(ledger.proposal(P).effect_height)
     ledger.empty_block()
@@ -93,7 +93,7 @@ def test_the_old_registrar_key_counts_for_the_overlap_and_no_longer(ledger: Gove
     assert ledger.propose("kz-kgd/3", LAPSE) is Outcome.KEY_EXPIRED
 
 
-def test_a_registrars_new_key_is_its_own_from_the_approval_on(ledger: Governed) -> None:
+def test_a_new_registrar_key_is_reserved_at_approval(ledger: Governed) -> None:
     ledger.agree(P, new_registrar_key("fresh"))
     enrolment = {"key": c.key_of("fresh").cose_key, "roles": ["truck"]}
     assert ledger.send("registry.enrol", CN, "cn/truck/t-9", enrolment) is Outcome.KEY_ALREADY_ENROLLED
@@ -108,7 +108,7 @@ def test_a_registrars_new_key_is_its_own_from_the_approval_on(ledger: Governed) 
         ({"authority": "kz-kgd", "from": c.KEYS[KZ].kid, "key": c.KEYS[CN].cose_key}, Outcome.GOVERNED_KEY_TAKEN),
     ],
 )
-def test_a_registrar_key_that_cannot_be_is_not_proposed(
+def test_an_invalid_registrar_key_cannot_be_proposed(
     ledger: Governed, change: dict[str, Any], outcome: Outcome
 ) -> None:
     assert ledger.propose(P, {"registrar_key": change}) is outcome
@@ -146,7 +146,7 @@ def loose_registrar_key() -> dict[str, Any]:
     return {"registrar_key": fields | {"key": spelled_loosely(c.key_of("fresh"))}}
 
 
-def test_since_version_3_a_registrar_key_has_one_spelling_and_an_older_decision_stays(ledger: Governed) -> None:
+def test_since_version_3_a_registrar_key_must_be_canonical_and_older_decisions_stay(ledger: Governed) -> None:
     ledger.agree("kz-kgd/older", loose_registrar_key())
     ledger.under("governance", 3)
     assert ledger.propose(P, new_registrar_key("fresh")) is Outcome.CHANGE_PENDING
@@ -186,7 +186,7 @@ def test_two_authorities_never_get_the_same_key_at_once_or_one_after_the_other(l
     assert ledger.propose("kz-kgd/later", cn) is Outcome.GOVERNED_KEY_TAKEN
 
 
-def test_since_version_3_a_log_key_is_no_registrar_key_at_once_or_one_after_the_other(ledger: Governed) -> None:
+def test_since_version_3_a_log_key_is_never_also_a_registrar_key(ledger: Governed) -> None:
     present = load_authority(Working(ledger.state), "cn-gacc")
     assert present is not None
 

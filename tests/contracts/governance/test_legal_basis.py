@@ -1,4 +1,4 @@
-"""The register of legal bases: nothing is asked as long as it never had an entry, and then exactly what is in it."""
+"""The register of legal bases: any basis is allowed until it has an entry, and then only registered ones."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def recognise(ledger: c.Ledger) -> Outcome:
         ([(AGREEMENT, "5", EFFECTIVE)], Outcome.LEGAL_BASIS_UNKNOWN),
         ([("another agreement", ARTICLE, EFFECTIVE)], Outcome.LEGAL_BASIS_UNKNOWN),
         ([(AGREEMENT, ARTICLE, EFFECTIVE), (AGREEMENT, "5", EFFECTIVE)], Outcome.ACCEPTED),
-        # Taken off again: the register has been, so what is not in it does not count.
+        # Removed again: the register has had an entry, so unregistered bases are rejected.
         ([(AGREEMENT, ARTICLE, EFFECTIVE), (AGREEMENT, ARTICLE, "")], Outcome.LEGAL_BASIS_UNKNOWN),
     ],
 )
@@ -67,12 +67,12 @@ def test_a_basis_may_be_cited_from_its_date_on_in_block_time(monkeypatch: pytest
         assert recognise(accepted((AGREEMENT, ARTICLE, effective))) is outcome
 
 
-def test_a_date_is_that_of_utc_to_the_millisecond() -> None:
+def test_dates_are_utc_to_the_millisecond() -> None:
     assert (date_of(0), date_of(86_399_999), date_of(86_400_000)) == ("1970-01-01", "1970-01-01", "1970-01-02")
     assert date_of(1_709_164_800_000) == "2024-02-29"
 
 
-def test_both_sides_register_a_basis_move_its_date_and_take_it_off() -> None:
+def test_both_sides_register_move_and_remove_a_basis() -> None:
     ledger = Governed.begin()
     basis = {"agreement": AGREEMENT, "article": ARTICLE}
     steps: tuple[tuple[str, dict[str, str], str], ...] = (
@@ -117,7 +117,7 @@ def today_with(ledger: Governed, *changes: dict[str, str]) -> Governed:
 
 
 def cited(register: Governed, effective: str, day: str, hour_utc: int = 12, version: int = 2) -> Outcome:
-    """What becomes of a recognition by the Chinese side that cites a date, at an hour of a day."""
+    """Return the outcome of a Chinese recognition that cites a date, at a given day and hour."""
     ledger = accepted()
     ledger.under("declaration", version)
     rows = {key: raw for key, raw in register.state.records.items() if key.startswith("legal_basis")}
@@ -142,7 +142,7 @@ def test_an_agreement_amended_ten_days_ahead_leaves_no_day_without_a_basis(
     assert (cited(register, EFFECTIVE, day), cited(register, "2026-12-01", day)) == (old, new)
 
 
-def test_an_article_may_have_two_dates_that_both_hold() -> None:
+def test_an_article_may_have_two_valid_dates() -> None:
     register = today_with(Governed.begin(), {"to": EFFECTIVE}, {"to": "2026-11-01"})
     for effective in (EFFECTIVE, "2026-11-01"):
         assert cited(register, effective, "2026-12-01") is Outcome.ACCEPTED
@@ -155,7 +155,7 @@ def test_a_basis_begins_at_midnight_of_the_authority_that_cites_it(hour_utc: int
     assert cited(register, "2026-12-01", "2026-11-30", hour_utc) is outcome
 
 
-def test_the_one_date_of_before_is_the_first_of_several_and_a_wrong_one_is_taken_off() -> None:
+def test_an_existing_single_date_becomes_the_first_of_several_and_a_wrong_one_is_removed() -> None:
     ledger = Governed.begin()
     ledger.agree("kz-kgd/before", {"legal_basis": BASIS | {"to": EFFECTIVE}})
     ledger.until(ledger.proposal("kz-kgd/before").effect_height)
@@ -167,7 +167,7 @@ def test_the_one_date_of_before_is_the_first_of_several_and_a_wrong_one_is_taken
     assert legal_basis_view(row)["dates"] == [{"effective": EFFECTIVE, "until": None}]
 
 
-def test_a_change_of_dates_that_changes_nothing_or_replaces_what_is_not_there_is_refused() -> None:
+def test_a_change_without_effect_or_of_an_unknown_date_is_rejected() -> None:
     ledger = today_with(Governed.begin(), {"to": EFFECTIVE}, {"from": EFFECTIVE, "to": "2026-12-01"})
     for change, outcome in (
         ({"from": EFFECTIVE, "to": "2027-01-01"}, Outcome.CHANGE_SUPERSEDED),  # something follows it already
@@ -192,7 +192,7 @@ OLD, NEW = {"to": JULY}, {"from": JULY, "to": JANUARY}
         ((OLD, NEW, {"from": JANUARY, "to": NEXT_JULY}), ((JULY, NEXT_JULY), (NEXT_JULY, ""))),
         ((OLD, NEW, {"from": JANUARY, "to": "2061-07-01"}), ((JULY, "2061-07-01"), ("2061-07-01", ""))),
         ((OLD, NEW, {"from": JANUARY, "to": "2024-01-01"}), (("2024-01-01", ""),)),
-        ((OLD, NEW, {"to": JULY}), ((JULY, ""), (JANUARY, ""))),  # both are to hold
+        ((OLD, NEW, {"to": JULY}), ((JULY, ""), (JANUARY, ""))),  # both stay valid
         ((OLD, NEW, {"to": "2025-01-01"}, {"from": "2025-01-01", "to": JANUARY}, {"from": JANUARY}),
          (("2025-01-01", ""), (JULY, ""))),
         ((OLD, {"from": JULY, "to": "2026-01-01"}, {"from": "2026-01-01"}), ((JULY, "2026-01-01"),)),  # has been
@@ -201,15 +201,15 @@ OLD, NEW = {"to": JULY}, {"from": JULY, "to": JANUARY}
          ((JULY, "2026-01-01"), ("2026-01-01", JANUARY), (JANUARY, ""))),
     ],
 )  # fmt: skip
-def test_a_date_that_is_called_off_or_moved_before_it_comes_ends_nothing(
+def test_cancelling_or_moving_a_future_date_keeps_the_previous_one_valid(
     changes: tuple[dict[str, str], ...], dates: tuple[tuple[str, str], ...]
 ) -> None:
     register = today_with(Governed.begin(), *changes)
     assert legal_basis_tenures(Working(register.state), AGREEMENT, ARTICLE) == dates
 
 
-def test_what_a_change_means_is_what_it_meant_on_the_day_of_its_proposal() -> None:
-    """Proposed on the last evening of the year, and in force when the date has come: it is called off all the same."""
+def test_a_change_is_evaluated_as_of_the_day_of_its_proposal() -> None:
+    """Proposed on the last evening of the year and in force after the date has begun, it still cancels the date."""
     ledger = today_with(Governed.begin(), {"to": EFFECTIVE}, {"from": EFFECTIVE, "to": "2027-01-01"})
     for hour_utc, dates in ((15, ((EFFECTIVE, ""),)), (16, ((EFFECTIVE, "2027-01-01"),))):  # 16:00 is midnight in China
         late = Governed(c.DictState(dict(ledger.state.records)), ledger.now_ms, ledger.height)
@@ -234,8 +234,8 @@ def test_declarations_of_version_1_cite_each_date_in_its_time() -> None:
 @pytest.mark.parametrize(
     "article", [f"{ARTICLE} ", f" {ARTICLE}", "\uff14", f"{ARTICLE}\u200b", f"{ARTICLE}\ufe0f", " "]
 )
-def test_an_article_is_entered_in_one_spelling(article: str) -> None:
-    """What looks the same as another is told how it is written; what an earlier version took can be taken off."""
+def test_an_article_must_be_entered_in_canonical_form(article: str) -> None:
+    """A lookalike is rejected with its canonical form. Entries from earlier versions can still be removed."""
     ledger = Governed.begin()
     odd = BASIS | {"article": article}
     ledger.agree("kz-kgd/before", {"legal_basis": odd | {"to": EFFECTIVE}})
@@ -251,7 +251,7 @@ def test_an_article_is_entered_in_one_spelling(article: str) -> None:
     assert legal_basis_tenures(Working(ledger.state), AGREEMENT, article) == ()
 
 
-def test_who_cites_what_is_not_in_the_register_reads_what_is() -> None:
+def test_citing_an_unregistered_basis_gives_a_hint() -> None:
     register = today_with(Governed.begin(), {"to": EFFECTIVE})
     rows = {key: raw for key, raw in register.state.records.items() if key.startswith("legal_basis")}
     for basis, said in (
@@ -266,7 +266,7 @@ def test_who_cites_what_is_not_in_the_register_reads_what_is() -> None:
         assert str(ledger.detail).startswith(said)
 
 
-def test_an_article_has_so_many_dates_and_no_more() -> None:
+def test_the_number_of_dates_per_article_is_limited() -> None:
     ledger = Governed.begin().under("governance", 3)
     assert isinstance(ledger, Governed)
     working = Working(ledger.state)
@@ -278,6 +278,6 @@ def test_an_article_has_so_many_dates_and_no_more() -> None:
 
 
 @pytest.mark.parametrize("text", ["", "KZ", "KZ+5", "KZ+0500  CN+0800", "KZ+0500 KZ+0600", "kz+0500", "KZ+0560"])
-def test_zones_of_another_form_are_no_parameter(text: str) -> None:
+def test_malformed_zones_are_rejected(text: str) -> None:
     with pytest.raises(Misuse):
         check_parameter("zones", text)

@@ -1,4 +1,4 @@
-"""Which changes of the membership were decided on the ledger, and which hold by their signatures alone."""
+"""Which membership changes were decided on the ledger, and which are valid by their signatures alone."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def change_of(register: Register, name: str) -> Change:
 
 
 def decide(world: RotatedWorld, name: str, change: Change) -> None:
-    """Both sides, and its height is reached."""
+    """Approve a change by both sides and advance to its height."""
     text = change.text()
     proposal = world.sign(
         f"{KZ}/registrar",
@@ -59,7 +59,7 @@ def audit(world: RotatedWorld, directory: Path, changes: list[Change]) -> AuditR
     return audit_archive(directory, raw, ContractReplay())
 
 
-def test_an_audit_says_which_changes_no_proposal_decided(tmp_path: Path) -> None:
+def test_an_audit_reports_changes_that_no_proposal_decided(tmp_path: Path) -> None:
     world = RotatedWorld()
     changes, register = [], Register.of_genesis(world.genesis)
     for number in (3, 4, 5):
@@ -93,7 +93,7 @@ def test_a_network_without_governance_has_decided_nothing() -> None:
     assert decided_changes({}) == []
 
 
-def test_a_history_that_does_not_fit_together_is_refused() -> None:
+def test_an_inconsistent_history_is_refused() -> None:
     world = RotatedWorld()
     decide(world, f"{KZ}/1", change_of(Register.of_genesis(world.genesis), "kz-kgd-3"))
     state = world.chain.state
@@ -102,5 +102,5 @@ def test_a_history_that_does_not_fit_together_is_refused() -> None:
         def get(self, key: str) -> bytes | None:
             return None if key == proposal_key(f"{KZ}/1") else state.get(key)
 
-    with pytest.raises(UnreadableRecord, match="attributes a change to proposal .*, which did not make it"):
+    with pytest.raises(UnreadableRecord, match=r"attributes a change to proposal .*, which did not make it"):
         decided_changes(Without())

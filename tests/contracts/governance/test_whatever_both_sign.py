@@ -73,7 +73,7 @@ CHANGES = (_parameter, _contract, _legal_basis, _legal_basis, _key, _key, _cosig
 
 
 @pytest.mark.parametrize("seed", range(6))
-def test_whatever_both_sign_the_ledger_goes_on_and_each_side_can_sign_what_comes_next(seed: int) -> None:
+def test_no_approved_changes_halt_the_ledger_or_lock_out_a_side(seed: int) -> None:
     dice, approved = random.Random(seed), 0
     ledger = Governed.begin()
     if seed % 3:

@@ -1,4 +1,4 @@
-"""Names are taken in one spelling, which every Python finds alike."""
+"""The canonical form of names is the same on every Python version."""
 
 from __future__ import annotations
 
@@ -26,16 +26,16 @@ from comity.contracts.kernel.canonical import one_spelling
         (" ", ""),
     ],
 )
-def test_a_name_has_one_spelling(text: str, usual: str) -> None:
+def test_a_name_has_one_canonical_form(text: str, usual: str) -> None:
     assert one_spelling(text) == usual
 
 
 @given(st.text(max_size=40))
-def test_what_is_spelled_so_stays_so(text: str) -> None:
+def test_canonicalisation_is_idempotent(text: str) -> None:
     usual = one_spelling(text)
     assert one_spelling(usual) == usual
 
 
-def test_no_single_character_is_spelled_anew_twice() -> None:
+def test_canonicalisation_is_idempotent_for_every_single_character() -> None:
     found = (one_spelling(chr(code)) for code in range(sys.maxunicode + 1))
     assert all(one_spelling(usual) == usual for usual in set(found))

@@ -1,4 +1,4 @@
-"""A contract that contradicts itself is refused before anything is executed under it, with the row that does."""
+"""An inconsistent contract is refused before it is executed, and the error names the row."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def _row(contract: Contract, key: tuple[str, str]) -> Transition:
 
 
 def _undeclared(ctx: Context) -> Outcome | None:
-    """Holds."""
+    """Always passes."""
     return None
 
 
@@ -99,7 +99,8 @@ BROKEN: list[tuple[str, Callable[[], Contract], str]] = [
         lambda: _with_rows(
             ESCORT, {("sealed", "refuse_start"): replace(_row(ESCORT, ("sealed", "refuse_start")), who=START.who[:1])}
         ),
-        r"row \(sealed, refuse_start\): expected the same senders as in the other rows of refuse_start, got different ones",
+        r"row \(sealed, refuse_start\): expected the same senders as in the other rows of refuse_start, "
+        "got different ones",
     ),
     (
         "an event that makes a record and meets one",
@@ -170,18 +171,20 @@ BROKEN: list[tuple[str, Callable[[], Contract], str]] = [
 
 
 @pytest.mark.parametrize(("what", "make", "message"), BROKEN, ids=[what for what, _, _ in BROKEN])
-def test_is_refused_and_the_row_is_named(what: str, make: Callable[[], Contract], message: str) -> None:
+def test_an_invalid_contract_is_refused_and_the_row_is_named(
+    what: str, make: Callable[[], Contract], message: str
+) -> None:
     with pytest.raises(NotWellFormed, match=message):
         check_contract(make())
 
 
 @pytest.mark.parametrize("name", sorted(TAKEN))
-def test_a_name_under_which_the_state_keeps_something_else_is_no_contracts(name: str) -> None:
+def test_a_reserved_name_is_refused(name: str) -> None:
     with pytest.raises(NotWellFormed, match=f"not a reserved state key prefix, got {name}"):
         check_contract(replace(ESCORT, name=name, record=replace(ESCORT.record, key=lambda sub: f"{name}/{sub}")))
 
 
-def test_whatever_the_state_keeps_beside_the_records_of_contracts_is_a_name_that_is_taken() -> None:
+def test_every_state_key_prefix_that_is_not_a_contract_is_reserved() -> None:
     governed = Governed.begin()
     basis = {"legal_basis": {"agreement": "an agreement", "article": "4", "to": "2025-07-01"}}
     governed.agree("kz/p-1", parameter("corridor_m", 2_500), basis)
@@ -194,11 +197,11 @@ def test_whatever_the_state_keeps_beside_the_records_of_contracts_is_a_name_that
     assert {"due", "governed", "key", "legal_basis", "seal"} <= firsts
 
 
-def test_a_contract_stands_in_the_catalogue_once() -> None:
+def test_a_contract_cannot_be_in_the_catalogue_twice() -> None:
     with pytest.raises(NotWellFormed, match="escort version 1: expected once"):
         _catalogue(ESCORT, DECLARATION, ESCORT)
 
 
 @pytest.mark.parametrize("contract", CONTRACTS.values(), ids=lambda contract: f"{contract.name}-{contract.version}")
-def test_every_contract_of_the_catalogue_is_whole(contract: Contract) -> None:
+def test_every_contract_of_the_catalogue_is_valid(contract: Contract) -> None:
     assert list(complaints(contract)) == []

@@ -1,4 +1,4 @@
-"""The calendar of deadlines against a sorted list."""
+"""The deadline index, compared with a sorted list."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ TIMES = st.integers(0, 12_000)
 
 
 @given(st.lists(st.tuples(st.sampled_from(["set", "lift", "pop", "block"]), TIMES, st.integers(0, 5)), max_size=60))
-def test_the_calendar_agrees_with_a_sorted_list_and_leaves_nothing_behind(steps: list[tuple[str, int, int]]) -> None:
+def test_the_index_agrees_with_a_sorted_list_and_leaves_nothing_behind(steps: list[tuple[str, int, int]]) -> None:
     state = DictState({})
     working = Working(state)
     oracle: list[tuple[int, str]] = []
@@ -49,8 +49,8 @@ def test_a_deadline_is_never_early() -> None:
     assert [deadlines.ceil_s(ms) for ms in (0, 1, 999, 1000, 1001)] == [0, 1, 1, 1, 2]
 
 
-def test_whoever_lets_all_of_its_movements_fall_due_in_one_second_stops_nobody() -> None:
-    """The state takes no list that is longer than a record may be: every validator would halt at that block."""
+def test_too_many_deadlines_in_one_second_spill_into_the_next() -> None:
+    """A list above the state's size limit would halt every validator at that block."""
     filled = tuple(f"escort/26KZ{number:014}" for number in range(37_400))
     hours, minutes = 3600 * 500_000, 60 * 7
     due_s = hours + minutes + 59

@@ -1,4 +1,4 @@
-"""A record amended is the record that `dataclasses.replace` makes, frozen like every other."""
+"""The fast replacement gives the same frozen record as `dataclasses.replace`."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ PARTICIPANT = load_participant(Working(_LEDGER.state), MOVEMENT.truck)
 
 @pytest.mark.parametrize("record", [MOVEMENT, DECLARATION, PARTICIPANT], ids=["movement", "declaration", "participant"])
 @given(data=st.data())
-def test_amending_is_replacing(record: Any, data: st.DataObject) -> None:
+def test_the_result_equals_dataclasses_replace(record: Any, data: st.DataObject) -> None:
     names = data.draw(st.lists(st.sampled_from([each.name for each in fields(record)]), unique=True))
     changes = {name: data.draw(st.integers() | st.text(), name) for name in names}
     before = repr(record)
@@ -34,7 +34,7 @@ def test_amending_is_replacing(record: Any, data: st.DataObject) -> None:
 
 
 @pytest.mark.parametrize("record", [MOVEMENT, DECLARATION, PARTICIPANT], ids=["movement", "declaration", "participant"])
-def test_what_was_amended_is_as_frozen_as_what_was_not(record: Any) -> None:
+def test_the_result_is_frozen(record: Any) -> None:
     with pytest.raises(FrozenInstanceError):
         record.amended(flagged=1).flagged = 2
     with pytest.raises(KeyError, match="colour"):
@@ -50,7 +50,7 @@ class _Derives:
         object.__setattr__(self, "twice", 2 * self.value)
 
 
-def test_a_class_that_derives_a_field_from_others_cannot_be_amended_so() -> None:
+def test_a_class_with_a_derived_field_is_refused() -> None:
     with pytest.raises(TypeError, match="_Derives is not supported: it has __post_init__"):
         amender(_Derives)
 
@@ -64,5 +64,5 @@ class _Plain:
 @pytest.mark.parametrize(
     "record", [_Plain(7), MOVEMENT, DECLARATION, PARTICIPANT], ids=["plain", "movement", "declaration", "participant"]
 )
-def test_a_record_is_amended_whether_or_not_its_class_has_a_way_of_its_own(record: Any) -> None:
+def test_amended_works_with_and_without_a_method_of_the_class(record: Any) -> None:
     assert amended(record, flagged=3) == replace(record, flagged=3)

@@ -127,9 +127,7 @@ def test_an_invalid_identifier_says_which_character_is_wrong(
 
 
 @given(st.sampled_from(VALID), st.text(max_size=40))
-def test_whatever_the_text_it_parses_to_itself_or_is_refused(
-    valid: tuple[Callable[[str], object], str], text: str
-) -> None:
+def test_any_text_parses_to_itself_or_is_refused(valid: tuple[Callable[[str], object], str], text: str) -> None:
     parse, _ = valid
     try:
         value = parse(text)
@@ -218,7 +216,7 @@ def test_every_changed_character_is_caught_exactly_as_the_arithmetic_says(text: 
 
 
 @pytest.mark.parametrize("text", [_valid(text) for text in _CHECKED])
-def test_neighbours_that_change_places_are_caught_exactly_as_the_arithmetic_says(text: str) -> None:
+def test_swapped_neighbours_are_caught_exactly_as_the_arithmetic_says(text: str) -> None:
     for at in range(len(text) - 1):
         changed = text[:at] + text[at + 1] + text[at] + text[at + 2 :]
         if not _has_the_form(changed):

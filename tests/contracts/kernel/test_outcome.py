@@ -1,4 +1,4 @@
-"""Outcome numbers are for ever."""
+"""Outcome codes never change."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ def test_no_number_or_name_ever_given_has_changed() -> None:
     assert {str(outcome.value): outcome.fact for outcome in Outcome} == golden
 
 
-def test_numbers_stand_in_their_blocks_and_in_order() -> None:
+def test_codes_are_in_their_ranges_and_in_order() -> None:
     numbers = [outcome.value for outcome in Outcome]
     assert numbers == sorted(set(numbers))
     assert all(number == 0 or number // 100 in (1, 2, 3, 4, 5, 9) for number in numbers)

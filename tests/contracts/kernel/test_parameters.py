@@ -1,4 +1,4 @@
-"""Parameters: which have a record from the beginning, what holds where there is none, which values may be."""
+"""Parameters: genesis records, defaults and allowed values."""
 
 from __future__ import annotations
 
@@ -41,6 +41,6 @@ def test_every_default_is_within_its_own_limits() -> None:
         ("no_such_thing", 1),
     ],
 )
-def test_a_value_that_a_parameter_may_not_have_is_refused(name: str, value: object) -> None:
+def test_an_invalid_parameter_value_is_refused(name: str, value: object) -> None:
     with pytest.raises(Misuse):
         p.check_parameter(name, value)

@@ -1,4 +1,4 @@
-"""Plain records: what a payload can say of one, and what it cannot, whatever a schema calls its fields."""
+"""Plain records: which fields a payload can set, and which it cannot."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def _context(working: Working, record: Flag | None, payload: dict[str, Any]) -> 
     return Context(working, parameters, 5_000, 3, statement, payload, issuer, record)
 
 
-def test_a_payload_says_what_a_record_is_about_and_never_who_when_in_which_state_or_when_it_is_due() -> None:
+def test_a_payload_cannot_overwrite_fields_that_the_kernel_manages() -> None:
     working = Working(c.DictState({}))
     made = begun(Flag, _context(working, None, FORGED), "made")
     said: dict[str, Any] = {
@@ -63,7 +63,7 @@ def test_a_payload_says_what_a_record_is_about_and_never_who_when_in_which_state
 
 
 def _flags(lower: Transition) -> Contract:
-    """Raised, waved as often as one likes, and lowered: the end."""
+    """Build a contract in which a flag is raised, waved any number of times, and finally lowered."""
     made = Transition(WHO, lambda ctx: begun(Flag, ctx, "raised"), ("raised",))
     return plain_contract(
         Flag,
@@ -83,7 +83,7 @@ def _flags(lower: Transition) -> Contract:
     )
 
 
-def test_what_is_over_is_over_for_the_calendar_too_or_the_contract_is_refused() -> None:
+def test_a_final_state_must_cancel_the_deadline_or_the_contract_is_refused() -> None:
     assert _flags(end(WHO, "lowered")).machines[0].ends == ("lowered",)
     with pytest.raises(NotWellFormed, match=r"row \(raised, lower\) to lowered: expected end, got step"):
         _flags(step(WHO, "lowered"))

@@ -1,4 +1,4 @@
-"""What can never be erased is said beside the field, and listed on one page."""
+"""Fields that can never be erased carry a warning, and are listed in the privacy page."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from comity.contracts.kernel.schema import Schema
 
 PAGE = Path(__file__).resolve().parents[3] / "docs" / "privacy.md"
 FREE_TEXT_CHARS = 100
-# Long texts in which nobody writes what he likes: a treaty, a signed change, a plant, keys, a document, a place.
+# Long texts that are not free text: a treaty, a signed change, a plant, keys, a document, a place.
 NOT_FREE = {"agreement", "change", "name", "to", "number", "numbers", "place"}
 
 
@@ -29,7 +29,7 @@ def free_texts(schema: Schema) -> Iterator[str]:
             yield field.name
 
 
-def test_every_field_in_which_people_write_what_they_like_says_that_it_stays() -> None:
+def test_every_free_text_field_has_a_retention_warning() -> None:
     free = {
         name for contract in CONTRACTS.values() for schema in contract.schemas.values() for name in free_texts(schema)
     }

@@ -1,4 +1,4 @@
-"""The quick look at a payload against the check that decides: what fits, the check lets through."""
+"""The fast test of a payload never accepts what the full check rejects."""
 
 from __future__ import annotations
 
@@ -42,17 +42,17 @@ def _refused(schema: Schema, payload: dict[str, Any]) -> bool:
 
 @given(st.builds(lambda right, odd: {**right, **odd}, _RIGHT, _ODD))
 @settings(max_examples=400)
-def test_what_fits_is_what_the_check_lets_through(payload: dict[str, Any]) -> None:
+def test_the_fast_test_agrees_with_the_full_check(payload: dict[str, Any]) -> None:
     assert EVERYTHING.fits(payload) is not _refused(EVERYTHING, payload)
 
 
 @given(st.dictionaries(st.sampled_from(["x", "y", "z"]), st.booleans() | st.integers(0, 1)))
-def test_exactly_one_of_some_fields_has_to_be_there_to_fit(payload: dict[str, Any]) -> None:
+def test_the_fast_test_enforces_exactly_one(payload: dict[str, Any]) -> None:
     assert EITHER.fits(payload) is not _refused(EITHER, payload)
 
 
 @pytest.mark.parametrize(("kind", "payload"), GOOD)
-def test_a_good_payload_fits_so_that_no_path_is_ever_written_for_it(kind: str, payload: dict[str, Any]) -> None:
+def test_a_valid_payload_takes_the_fast_path(kind: str, payload: dict[str, Any]) -> None:
     name, _, event = kind.partition(".")
     assert CONTRACTS[(name, 1)].schemas[event].fits(payload)
 
@@ -72,7 +72,7 @@ def _with(value: Any, path: tuple[Any, ...], new: Any) -> Any:
 
 @given(st.data())
 @settings(max_examples=300)
-def test_no_payload_of_a_kind_fits_that_its_check_refuses(data: st.DataObject) -> None:
+def test_the_fast_test_accepts_no_invalid_payload_of_any_kind(data: st.DataObject) -> None:
     """Good payloads, each with a value anywhere in it replaced by another, altered or of another type."""
     kind, payload = data.draw(st.sampled_from(GOOD))
     path = data.draw(st.sampled_from(_places(payload)[1:]))

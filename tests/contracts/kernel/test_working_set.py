@@ -1,4 +1,4 @@
-"""Reads through, writes at the end, and records that survive their encoding."""
+"""The working set: read-through, buffered writes, the record cache and record encoding."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def test_a_record_of_another_kind_is_not_read() -> None:
         decode_movement(short)
 
 
-def test_what_ends_as_it_began_is_not_written() -> None:
+def test_an_unchanged_value_is_not_written() -> None:
     state = DictState({"a": cbor.encode([1]), "b": cbor.encode([2])})
     working = Working(state)
     working.put("a", (9,))
@@ -62,7 +62,7 @@ def test_what_ends_as_it_began_is_not_written() -> None:
     assert working.row("b") is None
 
 
-def test_the_memory_of_records_is_bounded_and_keeps_what_is_used() -> None:
+def test_the_record_cache_is_bounded_and_keeps_recently_used_records() -> None:
     memory = RecordMemory(generation_records=4)
     record = AuthorityRecord("kz-kgd", "KZ", "kz-kgd/registrar", b"", b"")
     for number in range(100):
@@ -72,7 +72,7 @@ def test_the_memory_of_records_is_bounded_and_keeps_what_is_used() -> None:
     assert decode_authority(record.encode()) == record
 
 
-def test_the_memory_of_records_is_bounded_in_bytes_too_and_large_records_make_room_for_each_other() -> None:
+def test_the_record_cache_is_also_bounded_in_bytes() -> None:
     memory = RecordMemory(generation_bytes=1_000)
     record = AuthorityRecord("kz-kgd", "KZ", "kz-kgd/registrar", b"", b"")
     large = [b"%03d" % number * 100 for number in range(50)]  # 300 bytes each
@@ -83,7 +83,7 @@ def test_the_memory_of_records_is_bounded_in_bytes_too_and_large_records_make_ro
     kept = [raw for raw in large if memory.get(raw) is not None]
     assert 3 <= len(kept) <= 8
     memory = RecordMemory(generation_bytes=1_000)
-    for raw in large:  # what is forgotten takes no room
+    for raw in large:  # evicted records take no space
         memory.put(raw, record)
         memory.forget(raw)
     for raw in large[:3]:
@@ -92,7 +92,7 @@ def test_the_memory_of_records_is_bounded_in_bytes_too_and_large_records_make_ro
     assert all(memory.get(raw) is record for raw in large[:3])
 
 
-def test_changes_are_the_same_with_a_cold_memory_as_with_a_warm_one() -> None:
+def test_changes_are_the_same_with_a_cold_and_a_warm_cache() -> None:
     warm = s.movement_at("discharged")
     cold = s.movement_at("discharged")
     assert warm.state.records == cold.state.records
@@ -109,7 +109,7 @@ def test_incidents_in_the_record_are_bounded() -> None:
     assert (len(movement.incidents), movement.incident_count) == (MAX_INCIDENTS_KEPT, MAX_INCIDENTS_KEPT + 5)
 
 
-def test_bytes_that_a_block_replaces_are_forgotten_and_reading_them_again_gives_the_same_record() -> None:
+def test_replaced_bytes_are_evicted_and_decode_to_the_same_record_again() -> None:
     state = c.Ledger.of_corridor().state
     key = "registry/kz/truck/t-001"
     memory = RecordMemory()

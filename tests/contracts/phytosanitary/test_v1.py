@@ -73,7 +73,7 @@ def _certificate(ledger: c.Ledger, number: str = NUMBER) -> p.Certificate:
 
 STATES = (*TO, "lapsed")
 SENDERS = {"exporting": ("kz-kgd/officer", "kz-kgd/system"), "importing": ("cn-gacc/officer", "cn-gacc/system")}
-# event | side | from | to. Written from ISPM 12 and the brief, not from the code.
+# event | side | from | to. Written from ISPM 12, not from the code.
 SPECIFICATION = [
     ("issue", "exporting", (ABSENT,), "issued"),
     ("recognise", "importing", ("issued",), "recognised"),
@@ -102,9 +102,7 @@ def test_the_table_is_the_specification() -> None:
 
 
 @pytest.mark.parametrize(("event", "side", "states", "to"), SPECIFICATION, ids=[row[0] for row in SPECIFICATION])
-def test_a_row_is_for_its_side_in_its_states_and_for_nobody_else(
-    event: str, side: str, states: tuple[str, ...], to: str
-) -> None:
+def test_a_row_accepts_only_its_side_and_its_states(event: str, side: str, states: tuple[str, ...], to: str) -> None:
     for state in (ABSENT, *STATES):
         for sender in SENDERS[side]:
             ledger = _at(state)
@@ -123,7 +121,7 @@ def test_a_row_is_for_its_side_in_its_states_and_for_nobody_else(
         assert outcome in (
             Outcome.SIDE_NOT_ALLOWED,
             Outcome.ROLE_NOT_ALLOWED,
-            # Nobody is on the wrong side of what is not there: the number's country and the declaration tell.
+            # A new record has no sides yet: the number's country and the declaration decide.
             *([Outcome.CERTIFICATE_COUNTRY_DIFFERS] if event == "issue" else []),
         )
 
@@ -146,25 +144,25 @@ def test_issuing_takes_the_sides_and_the_reader_from_the_declaration() -> None:
         ("KZ2026", {}, Outcome.SUBJECT_INVALID),
     ],
 )
-def test_a_certificate_that_does_not_fit_is_not_issued(number: str, changed: dict[str, Any], outcome: Outcome) -> None:
+def test_an_invalid_certificate_is_not_issued(number: str, changed: dict[str, Any], outcome: Outcome) -> None:
     ledger = _at(ABSENT)
     assert ledger.send("phytosanitary.issue", KZ, number, {**_payload(ledger), **changed}) is outcome
 
 
-def test_the_other_sides_declarations_are_not_ours_to_certify() -> None:
+def test_a_side_cannot_certify_the_other_sides_declarations() -> None:
     ledger = _at(ABSENT)
     outcome = ledger.send("phytosanitary.issue", "cn-gacc/officer", "CN/2026-1", _payload(ledger))
     assert outcome is Outcome.CERTIFICATE_DECLARATION_UNKNOWN
 
 
 @pytest.mark.parametrize("by", [NUMBER, "KZ/NONE"])
-def test_a_certificate_is_replaced_by_another_one_that_is_there(by: str) -> None:
+def test_a_replacement_certificate_must_exist(by: str) -> None:
     ledger = _at("recognised")
     outcome = ledger.send("phytosanitary.replace", KZ, NUMBER, {"replacement": by, **REASON})
     assert outcome is Outcome.REPLACEMENT_NOT_IN_FORCE
 
 
-def test_a_certificate_is_not_replaced_by_one_that_is_over() -> None:
+def test_a_closed_certificate_cannot_be_a_replacement() -> None:
     ledger = _at("recognised")
     ledger.must("phytosanitary.withdraw", KZ, OTHER, REASON)
     outcome = ledger.send("phytosanitary.replace", KZ, NUMBER, {"replacement": OTHER, **REASON})
@@ -182,7 +180,7 @@ def test_a_certificate_is_used_up_once_and_only_by_a_movement_of_its_goods() -> 
 
 
 @pytest.mark.parametrize("state", ["issued", "recognised", "suspended"])
-def test_what_is_not_used_by_its_last_day_lapses_by_itself(state: str) -> None:
+def test_an_unused_certificate_expires_after_its_last_day(state: str) -> None:
     ledger = _at(state)
     ledger.pass_time(31 * DAY_S)
     record = _certificate(ledger)
@@ -191,7 +189,7 @@ def test_what_is_not_used_by_its_last_day_lapses_by_itself(state: str) -> None:
 
 
 @pytest.mark.parametrize("state", ["used", "refused", "withdrawn", "replaced"])
-def test_what_is_over_has_nothing_falling_due(state: str) -> None:
+def test_a_closed_certificate_has_no_deadline(state: str) -> None:
     ledger = _at(state)
     ledger.must("phytosanitary.withdraw", KZ, OTHER, REASON)
     before = _certificate(ledger)
@@ -211,7 +209,7 @@ def test_a_network_has_the_example_only_if_its_genesis_names_it() -> None:
     assert set(ALWAYS) <= set(usual_versions())
 
 
-def test_a_network_that_runs_takes_it_in_by_a_change_that_both_authorities_approve() -> None:
+def test_a_running_network_adopts_the_contract_by_governance() -> None:
     ledger = Governed.begin()
     for who in ("kz/declarant/agro", "kz/carrier/steppe", KZ):
         registrar, roles = c.CAST[who]
@@ -227,7 +225,7 @@ def test_a_network_that_runs_takes_it_in_by_a_change_that_both_authorities_appro
 
 
 @given(st.sampled_from(STATES))
-def test_a_record_is_the_same_after_the_disk_and_its_view_is_plain(state: str) -> None:
+def test_a_record_survives_encoding_and_its_view_is_plain_data(state: str) -> None:
     record = _certificate(_at(state))
     assert p.Certificate.decode(record.encode()) == record
     view = p.PHYTOSANITARY.record.view(record)
@@ -243,7 +241,7 @@ def test_a_late_statement_is_counted_as_in_every_contract() -> None:
 
 
 @pytest.mark.parametrize("text", ["", "KZ", "KZ/", "kz/1", "KZ/1_", "KZ/" + "1" * 33, "KZ/1\n", "KZ/١"])
-def test_a_number_of_another_form_is_no_certificates(text: str) -> None:
+def test_a_malformed_certificate_number_is_refused(text: str) -> None:
     with pytest.raises(PayloadError):
         validate_subject("phytosanitary.issue", text)
 

@@ -1,4 +1,4 @@
-"""One certificate for many trucks, quarantine that looks again, and wrong clicks: version 2 of the example contract."""
+"""Version 2 of the example contract: one certificate for many trucks, later refusals, and reverted mistakes."""
 
 from __future__ import annotations
 
@@ -50,8 +50,8 @@ def test_each_truck_uses_what_it_brings_and_the_last_one_uses_it_up() -> None:
     assert (record.state, record.uses, record.due_s) == ("used", ((c.MRN, 14 * T), (SECOND, 10 * T)), None)
 
 
-def test_a_last_truck_with_a_small_rest_is_on_the_certificate_though_the_others_brought_nearly_all() -> None:
-    """100 kg of 24 t are less than weighings may differ by, so it counts as used; they come all the same."""
+def test_a_last_truck_may_bring_a_remainder_within_the_tolerance() -> None:
+    """100 kg of 24 t are within the weighing tolerance, so the certificate counts as used before they arrive."""
     ledger = recognised()
     ledger.must("phytosanitary.use_up", CN, NUMBER, {"mrn": c.MRN, "mass_g": 23_900_000})
     assert (certificate(ledger).state, certificate(ledger).left_g()) == ("used", 100_000)
@@ -59,7 +59,7 @@ def test_a_last_truck_with_a_small_rest_is_on_the_certificate_though_the_others_
     assert says(ledger, CN, "use_up", {"mrn": SECOND, "mass_g": 300_000}) is Outcome.CERTIFICATE_MASS_EXCEEDED
     ledger.must("phytosanitary.use_up", CN, NUMBER, {"mrn": SECOND})
     assert certificate(ledger).uses == ((c.MRN, 23_900_000), (SECOND, 100_000))
-    # What weighings may differ by is there once, not for every truck.
+    # The tolerance applies once, not per truck.
     ledger.must("phytosanitary.use_up", CN, NUMBER, {"mrn": SECOND, "mass_g": 220_000})
     ledger.state.records[f"escort/{THIRD}"] = ledger.state.records[f"escort/{c.MRN}"]
     assert says(ledger, CN, "use_up", {"mrn": THIRD, "mass_g": 1}) is Outcome.CERTIFICATE_MASS_EXCEEDED
@@ -67,7 +67,7 @@ def test_a_last_truck_with_a_small_rest_is_on_the_certificate_though_the_others_
     assert says(late, CN, "use_up", {"mrn": SECOND}) is Outcome.CERTIFICATE_TIME_IS_OVER
 
 
-def test_a_certificate_of_which_nothing_is_left_is_for_no_other_truck() -> None:
+def test_a_fully_used_certificate_covers_no_further_truck() -> None:
     ledger = recognised()
     ledger.must("phytosanitary.use_up", CN, NUMBER, {"mrn": c.MRN})
     assert says(ledger, CN, "use_up", {"mrn": SECOND}) is Outcome.CERTIFICATE_MASS_EXCEEDED
@@ -88,7 +88,7 @@ def test_quarantine_refuses_what_it_had_recognised_when_weevils_are_found_in_the
     assert (certificate(ledger).state, certificate(ledger).due_s) == ("refused", None)
 
 
-def test_goods_that_go_back_give_back_what_they_used() -> None:
+def test_returned_goods_release_their_share() -> None:
     ledger = recognised()
     ledger.must("phytosanitary.use_up", CN, NUMBER, {"mrn": c.MRN})
     assert says(ledger, CN, "give_back", {"mrn": SECOND, **REASON}) is Outcome.MOVEMENT_HAS_NOT_USED_IT
@@ -104,7 +104,7 @@ def test_goods_that_go_back_give_back_what_they_used() -> None:
         (KZ, "replace", {"replacement": OTHER, **REASON}, "reopen", "issued"),
     ],
 )
-def test_a_wrong_click_is_taken_back_until_the_last_day(
+def test_a_mistaken_decision_can_be_reverted_until_the_last_day(
     who: str, wrong: str, payload: dict[str, Any], right: str, state: str
 ) -> None:
     ledger = recognised()
@@ -140,7 +140,7 @@ def test_goods_that_were_taken_off_on_the_way_have_not_come_with_the_truck() -> 
     assert says(ledger, CN, "use_up", {"mrn": c.MRN}) is Outcome.MOVEMENT_OF_OTHER_GOODS
 
 
-def test_a_certificate_of_before_the_upgrade_goes_on() -> None:
+def test_a_certificate_from_before_the_upgrade_stays_usable() -> None:
     ledger = recognised(version=1)
     before = ledger.state.records[f"phytosanitary/{NUMBER}"]
     ledger.under("phytosanitary", 2)
@@ -172,7 +172,7 @@ def test_a_certificate_is_for_a_year_at_most_and_for_goods_that_were_declared(
     assert says(ledger, KZ, "issue", payload).fact == fact
 
 
-def test_a_last_day_in_seconds_has_passed() -> None:
+def test_an_expiry_given_in_seconds_is_in_the_past() -> None:
     ledger = s.movement_at("started").under("phytosanitary", 2)
     payload = _payload(ledger)
     payload["valid_until_ms"] //= 1000

@@ -1,4 +1,4 @@
-"""What is offered to a person, held against the kernel: what it takes was offered, and what is refused it refuses."""
+"""Allowed actions agree with execution: accepted statements were offered, and predicted rejections happen."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def offers(book: RealLedger, who: str, contract: str, subject: str) -> list[Poss
     return possible(declared, read_record(contract, raw)[1], read_record("registry", issuer)[1], book.time_ms)
 
 
-def test_whatever_the_ledger_takes_was_offered_to_who_signed_it() -> None:
+def test_every_accepted_statement_was_offered_to_its_signer() -> None:
     book = RealLedger()
     taken = 0
     for kind, iss, sub, payload in (*DECLARED, *CROSSED):
@@ -41,14 +41,14 @@ def test_whatever_the_ledger_takes_was_offered_to_who_signed_it() -> None:
     assert taken > 10
 
 
-def test_a_truck_that_stands_is_for_the_officer_of_the_side_that_has_it() -> None:
+def test_decisions_on_a_stopped_truck_are_offered_to_the_officer_of_the_side_with_custody() -> None:
     book = crossed("start").send(BROKEN)
     assert offered(book, "kz-kgd/officer", "escort", c.MRN) == {"escort.resume": None, "escort.abort": None}
     assert offered(book, "cn-gacc/officer", "escort", c.MRN) == {}
     assert offered(book, "kz-kgd/system", "escort", c.MRN) == {}
 
 
-def test_each_key_of_a_participant_can_be_stopped_and_started_again() -> None:
+def test_each_key_of_a_participant_can_be_suspended_and_resumed() -> None:
     """The payload names the key, so what can be done to any of them is offered."""
     book, registrar, who = RealLedger(), "kz-kgd/registrar", "kz/truck/t-001"
     about_a_key = {"registry.suspend", "registry.resume", "registry.revoke"}
@@ -56,7 +56,7 @@ def test_each_key_of_a_participant_can_be_stopped_and_started_again() -> None:
     assert about_a_key.isdisjoint(offered(book, "cn-gacc/registrar", "registry", who))
 
 
-def test_what_the_record_alone_forbids_is_named_with_the_outcome_of_the_ledger() -> None:
+def test_an_action_that_the_record_forbids_is_listed_with_its_outcome() -> None:
     book = crossed("start")
     refused = offered(book, "kz-kgd/officer", "declaration", c.UCR)
     for kind in ("declaration.clear", "declaration.invalidate"):
@@ -65,7 +65,7 @@ def test_what_the_record_alone_forbids_is_named_with_the_outcome_of_the_ledger()
         book.send(("declaration.invalidate", "kz-kgd/officer", c.UCR, {"reason": "x"}))
 
 
-def test_each_offer_names_a_schema_that_there_is() -> None:
+def test_each_action_names_an_existing_schema() -> None:
     schemas = payload_schemas()
     book = crossed("start").send(BROKEN)
     for who in ("kz-kgd/officer", "cn-gacc/officer", "kz/truck/t-001"):
@@ -73,7 +73,7 @@ def test_each_offer_names_a_schema_that_there_is() -> None:
             assert all(each.schema in schemas for each in offers(book, who, contract, subject))
 
 
-def test_what_may_be_begun_is_for_those_who_may_begin_it() -> None:
+def test_creating_a_record_is_offered_only_to_allowed_senders() -> None:
     book = RealLedger()
     begun = {}
     for who in ("kz-kgd/officer", "cn-gacc/officer", "kz/declarant/agro", "kz/truck/t-001"):

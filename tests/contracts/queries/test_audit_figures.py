@@ -1,4 +1,4 @@
-"""What an audit counts for people, against sorted lists and the exact figures."""
+"""Audit statistics, compared with sorted lists and the exact figures."""
 
 from __future__ import annotations
 
@@ -92,7 +92,7 @@ def test_an_interval_of_a_passage_is_counted_once_whichever_sides_it_is_shown_at
     assert found.times["approach"].keys() == {START_DAY + 1}
 
 
-def test_an_arrival_that_was_taken_back_is_counted_once() -> None:
+def test_a_reverted_arrival_is_counted_once() -> None:
     wrong = statement("escort.arrive", "m")
     found = observed(
         [
@@ -113,7 +113,7 @@ def test_an_arrival_that_was_taken_back_is_counted_once() -> None:
     assert found.all_times("approach").percentile_ms(50) == bin_ms(bin_of(64 * 60_000))
 
 
-def test_no_log_makes_the_figures_outgrow_memory(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_memory_use_is_bounded_for_any_log(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(audit_figures, "MAX_PASSAGES", 5)
     monkeypatch.setattr(audit_figures, "MAX_DAYS", 3)
     monkeypatch.setattr(audit_figures, "MAX_CONTRACTS", 2)

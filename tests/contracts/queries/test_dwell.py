@@ -178,14 +178,14 @@ def test_a_timetable_gives_these_intervals(events: tuple[Event, ...], measured: 
         at(200, "resolve_overdue", decision="abort"),
     ],
 )
-def test_a_passage_that_is_over_is_forgotten(last: Event) -> None:
+def test_a_finished_passage_is_dropped(last: Event) -> None:
     assert ridden(*TRUCK_FIRST)[0] is not None
     assert ridden(*TRUCK_FIRST, last)[0] is None
     assert ridden(*TRUCK_FIRST, last, at(300, "arrive"))[1] == ridden(*TRUCK_FIRST, last)[1]
 
 
 def counted(*events: Event) -> tuple[dwell.Course | None, list[tuple[str, int]]]:
-    """As `ridden`, with decisions that are taken back: `of` names the minute of the decision."""
+    """Like `ridden`, with reverted decisions: `of` is the minute of the decision."""
     course, measured = None, []
     for minute, event, issuer, payload in ((0, "plan", "kz-kgd/officer", PLAN), *events):
         if event == "undo":
@@ -222,25 +222,23 @@ ANSWERED = [("answer", 7), ("border", 42)]
                      id="a report between the decision and its correction"),
     ],
 )  # fmt: skip
-def test_a_decision_that_was_taken_back_is_in_no_figure(
-    events: tuple[Event, ...], measured: list[tuple[str, int]]
-) -> None:
+def test_a_reverted_decision_is_not_counted(events: tuple[Event, ...], measured: list[tuple[str, int]]) -> None:
     assert counted(*HANDED_OVER, *events)[1] == [*ANSWERED, *measured]
 
 
-def test_a_passage_that_was_turned_back_by_mistake_goes_on() -> None:
+def test_a_passage_that_was_turned_back_by_mistake_resumes() -> None:
     events = (*TRUCK_FIRST, at(140, "turn_back"), at(141, "undo", of=140), at(150, "offer"), at(152, "accept"))
     assert counted(*events)[1] == [("answer", 2), ("border", 52)]
 
 
-def test_a_truck_that_reached_another_post_is_back_at_the_first_once_that_is_taken_back() -> None:
+def test_reverting_a_reroute_restores_the_first_post() -> None:
     elsewhere = {"exit_post": "KZ/DOSTYK@45250000,82480000", "entry_post": "CNAKL"}
     over = (at(140, "reroute", **elsewhere), at(150, "reach_border", TRUCK), at(151, "undo", of=140))
     course, _ = counted(*TRUCK_FIRST, *over)
     assert course == dwell.Course(ridden(*TRUCK_FIRST)[0])
 
 
-def test_what_is_kept_of_a_passage_and_ends_too_early_is_refused() -> None:
+def test_a_truncated_stored_passage_is_refused() -> None:
     course, _ = counted(*HANDED_OVER, at(150, "arrive"))
     assert course is not None
     decision = dwell.Decision.decode(course.decision)
@@ -254,7 +252,7 @@ def test_what_is_kept_of_a_passage_and_ends_too_early_is_refused() -> None:
             dwell.Decision.decode(course.decision[:size])
 
 
-def test_what_goes_on_is_remembered() -> None:
+def test_an_active_passage_is_kept() -> None:
     for last in (at(200, "incident", code="01"), at(200, "resolve_overdue", decision="continue", limit_s=60)):
         assert ridden(*TRUCK_FIRST, last)[0] is not None
 
@@ -263,7 +261,7 @@ def test_what_goes_on_is_remembered() -> None:
     "payload",
     [{}, {**PLAN, "exit_post": 7}, {**PLAN, "exit_post": "nowhere"}, {"exit_post": ENTRY, "entry_post": ENTRY}],
 )
-def test_a_plan_of_a_form_that_a_later_version_may_have_is_not_counted_and_harms_nothing(
+def test_a_plan_in_an_unknown_format_is_ignored(
     payload: dict[str, Any],
 ) -> None:
     assert follow(None, "escort.plan", TRUCK, payload, 0) == (None, [])
@@ -272,12 +270,12 @@ def test_a_plan_of_a_form_that_a_later_version_may_have_is_not_counted_and_harms
         follow(passage, event, TRUCK, {}, 8_000_000)
 
 
-def test_every_event_that_is_followed_is_one_of_the_contract() -> None:
+def test_every_tracked_event_exists_in_the_contract() -> None:
     events = {f"escort.{event}" for machine in ESCORT_3.machines for _, event in machine.transitions}
     assert events >= dwell.FOLLOWED
 
 
-def test_a_passage_is_spelled_and_read_again() -> None:
+def test_a_passage_survives_encoding() -> None:
     passage, _ = ridden(*TRUCK_FIRST)
     assert passage is not None
     assert Passage.decode(passage.encode()) == passage
@@ -314,7 +312,7 @@ def test_a_day_may_begin_when_it_does_in_kazakhstan_or_in_china() -> None:
         assert dwell.days_before(begins_ms, offset_min) == (19_994, 20_000)
 
 
-def test_figures_stand_in_one_order_whatever_the_order_of_what_was_measured() -> None:
+def test_figures_are_sorted_regardless_of_input_order() -> None:
     measured = [
         Measured(post, side, name, day * 86_400_000, day)
         for name, interval in INTERVALS.items()
@@ -332,26 +330,26 @@ def test_figures_stand_in_one_order_whatever_the_order_of_what_was_measured() ->
     ("text", "code"),
     [("CNBKT", "CNBKT"), ("KZ/BAKHTY", "KZ/BAKHTY"), ("KZ/BAKHTY@46660000,82750000", "KZ/BAKHTY")],
 )
-def test_a_post_is_one_wherever_exactly_it_is_said_to_stand(text: str, code: str) -> None:
+def test_different_coordinates_count_as_the_same_post(text: str, code: str) -> None:
     assert dwell.parse_post(text) == code
 
 
 @pytest.mark.parametrize(
     ("text", "position"), [("cnbkt", 1), ("CNBK", 5), ("KZ/bakhty", 4), ("KZ/", 4), ("KZ/BAKHTY@1", 12)]
 )
-def test_a_text_that_is_no_post_says_which_character_is_wrong(text: str, position: int) -> None:
+def test_an_invalid_post_names_the_wrong_character(text: str, position: int) -> None:
     with pytest.raises(IdentifierError) as caught:
         dwell.parse_post(text)
     assert caught.value.position == position
 
 
-def test_days_are_counted_from_1970_and_a_week_is_shown_where_nobody_says() -> None:
+def test_days_are_counted_from_1970_and_the_default_period_is_a_week() -> None:
     assert dwell.date_text(dwell.day_number(date(2026, 11, 22))) == "2026-11-22"
     first, last = dwell.days_before(1_795_312_800_000)
     assert (dwell.date_text(first), dwell.date_text(last)) == ("2026-11-16", "2026-11-22")
 
 
-def test_the_page_says_of_every_interval_what_the_program_does() -> None:
+def test_the_page_describes_every_interval_as_the_code_defines_it() -> None:
     page = (Path(__file__).parents[3] / "docs" / "dwell-times.md").read_text()
     rows = [f"| `{name}` | {', '.join(each.sides)} | {each.begins} | {each.ends} |" for name, each in INTERVALS.items()]
     assert [line for line in page.splitlines() if line.startswith("| `")] == rows

@@ -32,11 +32,11 @@ def great_circle_m(one: Position, other: Position) -> float:
         ((46_660_000, 82_749_000), 76.3),  # a thousandth west, at this latitude
     ],
 )
-def test_distances_that_one_can_look_up(at: Position, metres: float) -> None:
+def test_known_distances_are_reproduced(at: Position, metres: float) -> None:
     assert distance_m(at, [BAKHTY]) == pytest.approx(metres, abs=0.2)
 
 
-def test_a_route_goes_on_across_the_line_where_days_change() -> None:
+def test_a_route_may_cross_the_antimeridian() -> None:
     route = [(65_000_000, 179_900_000), (65_000_000, -179_900_000)]
     assert distance_m((65_000_000, 180_000_000), route) == pytest.approx(0, abs=1)
     assert distance_m((65_010_000, -180_000_000), route) == pytest.approx(1_112, abs=5)
@@ -65,7 +65,7 @@ def test_the_distance_to_a_route_is_that_to_its_nearest_point(at: Position, rout
     assert distance_m(at, route) == pytest.approx(nearest, rel=0.02, abs=1_500)
 
 
-def test_a_batch_says_how_many_fixes_were_outside_when_the_first_was_and_how_far_the_farthest() -> None:
+def test_deviation_reports_the_count_the_first_and_the_farthest_fix_outside() -> None:
     # 0, 556, 1668, 2780 and 0 m north of the post, which the route leads away from to the east.
     norths = (0, 5_000, 15_000, 25_000, 0)
     fixes = [Fix(1_000 * (n + 1), BAKHTY[0] + north, BAKHTY[1] - 1) for n, north in enumerate(norths)]
@@ -77,7 +77,7 @@ def test_a_batch_says_how_many_fixes_were_outside_when_the_first_was_and_how_far
     assert (inside.outside, inside.left_at_ms) == (0, None)
 
 
-def test_a_place_whose_position_nobody_knows_is_not_guessed() -> None:
+def test_an_unknown_position_is_not_guessed() -> None:
     assert positions_of(["KZ/BAKHTY@46660000,82750000", "CNBKT"], {"CNBKT": BAKETU}) == (BAKHTY, BAKETU)
     with pytest.raises(Misuse, match="position of CNBKT is not known"):
         positions_of(["CNBKT"], {})

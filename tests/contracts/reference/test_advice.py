@@ -1,4 +1,4 @@
-"""Every outcome says what it means and what helps, and names the statements that can meet it."""
+"""Every outcome has an explanation, advice, and a list of the statement kinds that can get it."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ def test_every_outcome_has_a_meaning_and_advice(outcome: Outcome) -> None:
     assert advice.do
 
 
-def test_a_number_without_advice_is_told_with_what_to_do_about_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_advice_raises_an_error_that_says_where_to_add_it(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delitem(ADVICE, Outcome.SEAL_NOT_INTACT)
     with pytest.raises(LookupError, match=r"325 seal_not_intact has no row in contracts/reference/advice\.py"):
         advice_of(Outcome.SEAL_NOT_INTACT)
 
 
-def test_every_outcome_but_those_of_the_kernel_is_met_by_some_kind_of_statement() -> None:
+def test_every_contract_outcome_is_reachable_by_some_statement_kind() -> None:
     kinds = kinds_by_outcome()
     unmet = {outcome for outcome in Outcome if outcome not in kinds and outcome not in STATEMENT_OUTCOMES}
     assert {outcome for outcome in unmet if outcome is not Outcome.ACCEPTED and outcome < 900} == set()
@@ -39,7 +39,7 @@ def test_a_page_of_outcomes_has_an_anchor_for_each() -> None:
     assert headings == [anchor(outcome) for outcome in Outcome]
 
 
-def test_a_kind_that_meets_an_outcome_is_one_of_those_that_the_page_names() -> None:
+def test_an_observed_outcome_lists_the_kind_that_got_it() -> None:
     ledger = s.declaration_at("registered")
     payload = {"number": "no number of this country"}
     assert ledger.send("declaration.accept", "kz-kgd/officer", c.UCR, payload) is Outcome.DECLARATION_NUMBER_INVALID

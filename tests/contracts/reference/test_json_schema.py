@@ -1,4 +1,4 @@
-"""The schema documents against the check that decides: what one takes the other takes."""
+"""The JSON Schema documents accept the same payloads as the contracts' own check."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def test_what_the_contract_accepts_the_schema_accepts(kind: str, payload: dict[s
     VALIDATORS[kind].validate(as_json(payload))
 
 
-def test_every_type_says_something_in_json_schema() -> None:
+def test_every_type_has_a_json_schema() -> None:
     def types(schema: Schema) -> list[Type]:
         return [field.type for field in schema.fields] + [t for _, inner in schema.maps() for t in types(inner)]
 
@@ -64,7 +64,7 @@ def test_every_type_says_something_in_json_schema() -> None:
 
 
 @pytest.mark.parametrize(("parse", "form"), FORMS.items(), ids=lambda value: getattr(value, "__name__", ""))
-def test_the_example_of_a_form_is_an_identifier(parse: Any, form: Any) -> None:
+def test_the_example_of_a_pattern_is_a_valid_identifier(parse: Any, form: Any) -> None:
     parse(form["examples"][0])
 
 
@@ -73,7 +73,7 @@ NEARLY = st.text(alphabet="AZ09az./@_-,UJ中 ", max_size=20)
 
 
 @given(NEARLY | st.sampled_from(["KZ/BAKHTY@1,2", "KZ/BAKHTY@-90000000,1", "CNBKT", "fleet/A-1", "KZ/京1", "A" * 35]))
-def test_a_form_refuses_no_identifier(candidate: str) -> None:
+def test_a_pattern_accepts_every_valid_identifier(candidate: str) -> None:
     for parse, validator in FORM_VALIDATORS.items():
         try:
             parse(candidate)
@@ -98,7 +98,7 @@ _ODD = st.dictionaries(st.sampled_from([field.name for field in EVERYTHING.field
 
 
 def _pictures_alike(schema: Schema, payload: dict[str, Any]) -> bool:
-    """Bytes and their hex look alike in JSON: where one stands for the other the picture cannot tell them apart."""
+    """Bytes and their hex string look the same in JSON, so the schema cannot distinguish them."""
     by_name = {field.name: field.type.json_schema for field in schema.fields}
     return any(
         isinstance(value, str if "contentEncoding" in by_name.get(name, {}) else bytes)
@@ -107,7 +107,7 @@ def _pictures_alike(schema: Schema, payload: dict[str, Any]) -> bool:
 
 
 @given(st.builds(lambda right, odd: {**right, **odd}, _RIGHT, _ODD))
-def test_schema_and_check_agree_on_everything_that_json_schema_can_say(payload: dict[str, Any]) -> None:
+def test_schema_and_check_agree_on_everything_that_json_schema_can_express(payload: dict[str, Any]) -> None:
     if _pictures_alike(EVERYTHING, payload):
         return
     refused = _accepts(EVERYTHING, payload)
@@ -116,7 +116,7 @@ def test_schema_and_check_agree_on_everything_that_json_schema_can_say(payload: 
 
 
 @given(st.dictionaries(st.sampled_from(["x", "y"]), st.booleans()))
-def test_exactly_one_of_some_fields_is_said_in_the_schema(payload: dict[str, Any]) -> None:
+def test_the_schema_expresses_exactly_one(payload: dict[str, Any]) -> None:
     valid = jsonschema.Draft202012Validator(EITHER.json_schema()).is_valid(payload)
     assert valid == (_accepts(EITHER, payload) is None)
 

@@ -31,13 +31,13 @@ def keys_of(ledger: c.Ledger, authority: str = "kz-kgd") -> EnvelopeKeys | None:
     return load_envelope_keys(Working(ledger.state), authority)
 
 
-def test_there_is_no_record_before_the_first_key_so_the_state_of_older_networks_is_as_it_was() -> None:
+def test_no_record_exists_before_the_first_key() -> None:
     ledger = c.Ledger.of_corridor()
     assert keys_of(ledger) is None
     assert not any(name.startswith("envelope_keys/") for name in ledger.state.records)
 
 
-def test_the_newest_key_is_current_and_the_one_before_is_kept_with_its_end() -> None:
+def test_the_newest_key_is_current_and_the_previous_one_is_kept_with_its_end_time() -> None:
     ledger = c.Ledger.of_corridor()
     ledger.must(KIND, REGISTRAR, REGISTRAR, publish(1))
     first_ms = ledger.now_ms - 1000
@@ -72,13 +72,13 @@ def test_nobody_publishes_for_the_other_side() -> None:
     assert ledger.send(KIND, "kz-kgd/officer", REGISTRAR, publish(1)) is Outcome.ROLE_NOT_ALLOWED
 
 
-def test_the_subject_is_the_authoritys_registrar_so_that_there_is_one_place_to_look() -> None:
+def test_the_subject_must_be_the_authoritys_registrar() -> None:
     ledger = c.Ledger.of_corridor()
     refusal = ledger.send(KIND, REGISTRAR, "kz-kgd/officer", publish(1))
     assert refusal is Outcome.ENVELOPE_KEY_NOT_OF_AUTHORITY
 
 
-def test_a_key_given_up_does_not_come_back() -> None:
+def test_a_replaced_key_cannot_be_published_again() -> None:
     ledger = c.Ledger.of_corridor()
     ledger.must(KIND, REGISTRAR, REGISTRAR, publish(1))
     assert ledger.send(KIND, REGISTRAR, REGISTRAR, publish(1)) is Outcome.ENVELOPE_KEY_ALREADY_PUBLISHED

@@ -22,7 +22,7 @@ def _states(ledger: c.Ledger) -> list[str]:
     return [key.state for key in ledger.participant(TRUCK).keys]
 
 
-def test_everything_a_participant_could_sign_with_is_stopped_in_one_statement() -> None:
+def test_one_statement_disables_all_keys_of_a_participant() -> None:
     for event, state in (("suspend_all", "suspended"), ("revoke_all", "revoked")):
         ledger = _two_keys()
         ledger.must(f"registry.{event}", REGISTRAR, TRUCK, LOST)
@@ -34,7 +34,7 @@ def test_everything_a_participant_could_sign_with_is_stopped_in_one_statement() 
         assert ledger.send(f"registry.{event}", REGISTRAR, TRUCK, LOST) is Outcome.REGISTRY_TRANSITION_NOT_ALLOWED
 
 
-def test_it_comes_back_key_by_key_and_a_revoked_one_with_a_new_key_only() -> None:
+def test_keys_are_resumed_one_by_one_and_a_revoked_participant_needs_a_new_key() -> None:
     ledger = _two_keys()
     ledger.must("registry.suspend_all", REGISTRAR, TRUCK, LOST)
     ledger.must("registry.resume", REGISTRAR, TRUCK, {"kid": c.key_of("second").kid, "reason": "found"})
@@ -47,7 +47,7 @@ def test_it_comes_back_key_by_key_and_a_revoked_one_with_a_new_key_only() -> Non
     assert _states(ledger) == ["revoked", "revoked", "active"]
 
 
-def test_what_was_suspended_before_stays_as_it_was_noted() -> None:
+def test_an_already_suspended_key_keeps_its_record() -> None:
     ledger = _two_keys()
     ledger.must("registry.suspend", REGISTRAR, TRUCK, {"kid": c.KEYS[TRUCK].kid, "reason": "looked into"})
     before = ledger.participant(TRUCK).keys[0]
@@ -70,7 +70,7 @@ def test_roles_count_from_the_change_on_and_not_before() -> None:
 
 
 @pytest.mark.parametrize("event", ["suspend_all", "revoke_all", "change_roles"])
-def test_only_a_registrar_of_its_own_authority_says_so(event: str) -> None:
+def test_only_a_registrar_of_the_same_authority_may_send_these_events(event: str) -> None:
     ledger = c.Ledger.of_corridor()
     payload = {**LOST, "roles": ["truck"]} if event == "change_roles" else LOST
     assert ledger.send(f"registry.{event}", OTHER_REGISTRAR, TRUCK, payload) is Outcome.SIDE_NOT_ALLOWED

@@ -21,7 +21,7 @@ def enrol(version: int = 3, **more: Any) -> tuple[c.Ledger, Outcome]:
     return ledger, ledger.send("registry.enrol", REGISTRAR, GATE, payload)
 
 
-def test_the_post_is_kept_at_the_end_of_the_record_and_only_where_there_is_one() -> None:
+def test_the_post_is_encoded_last_and_only_if_set() -> None:
     without, outcome = enrol()
     assert outcome is Outcome.ACCEPTED
     ledger, outcome = enrol(post=POST)
@@ -47,7 +47,7 @@ def test_the_post_is_kept_at_the_end_of_the_record_and_only_where_there_is_one()
         ({"post": POST, "version": 2}, Outcome.PAYLOAD_FIELD_UNKNOWN),
     ],
 )
-def test_a_post_is_a_terminals_and_in_its_own_country(more: dict[str, Any], outcome: Outcome) -> None:
+def test_only_a_terminal_has_a_post_and_only_in_its_own_country(more: dict[str, Any], outcome: Outcome) -> None:
     assert enrol(**more)[1] is outcome
 
 

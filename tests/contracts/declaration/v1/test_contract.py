@@ -42,7 +42,7 @@ def test_a_lodged_declaration_keeps_who_lodged_what_and_when() -> None:
         ({"content": c.content(gross_mass_g=33_000_000)}, Outcome.ACCEPTED),
     ],
 )
-def test_what_is_lodged_must_hang_together(changes: dict[str, Any], outcome: Outcome) -> None:
+def test_an_inconsistent_declaration_is_rejected(changes: dict[str, Any], outcome: Outcome) -> None:
     assert _lodge(**changes) is outcome
 
 
@@ -80,7 +80,7 @@ NEW_CONTENT = c.content(gross_mass_g=34_000_000, consignee="Urumqi Mill")
 ASK = {"content": NEW_CONTENT, "reason": "weighed again"}
 
 
-def test_an_accepted_amendment_is_a_new_version_that_must_be_recognised_anew() -> None:
+def test_an_accepted_amendment_is_a_new_version_that_must_be_recognised_again() -> None:
     ledger = s.declaration_at(d.ACCEPTED)
     ledger.must("declaration.recognise", PARTNER, c.UCR, c.decision(number=c.make_cn_number(1)))
     ledger.must("declaration.request_amendment", DECLARANT, c.UCR, ASK)
@@ -109,7 +109,7 @@ def test_a_refused_amendment_changes_neither_content_nor_recognition() -> None:
     assert after.amendment is None
 
 
-def test_a_registered_declaration_gets_its_number_with_the_answer_to_its_amendment() -> None:
+def test_a_registered_declaration_gets_its_number_with_the_decision_on_its_amendment() -> None:
     for event, more in (("accept_amendment", {}), ("refuse_amendment", {"reason": "no"})):
         ledger = s.declaration_at(d.REGISTERED)
         ledger.must("declaration.request_amendment", DECLARANT, c.UCR, ASK)
@@ -121,7 +121,7 @@ def test_a_registered_declaration_gets_its_number_with_the_answer_to_its_amendme
         assert ledger.declaration(c.UCR).number == c.make_kz_number(3)
 
 
-def test_an_amendment_is_asked_once_answered_once_and_stands_in_the_way_of_release() -> None:
+def test_an_amendment_is_requested_once_decided_once_and_blocks_release() -> None:
     ledger = s.declaration_at(d.ACCEPTED)
     for event in ("accept_amendment", "refuse_amendment"):
         payload = {"reason": "x"} if event.startswith("refuse") else {}
@@ -135,7 +135,7 @@ def test_an_amendment_is_asked_once_answered_once_and_stands_in_the_way_of_relea
     ledger.must("declaration.release", HOME, c.UCR, {})
 
 
-def test_an_amendment_is_the_lodgers_own_to_ask() -> None:
+def test_only_the_lodging_declarant_can_request_an_amendment() -> None:
     ledger = s.declaration_at(d.ACCEPTED)
     outcome = ledger.send("declaration.request_amendment", "kz/declarant/other", c.UCR, ASK)
     assert outcome is Outcome.SIDE_NOT_ALLOWED
@@ -178,13 +178,13 @@ def test_invalidation_before_release_needs_the_declarants_request() -> None:
         assert ledger.declaration(c.UCR).reasons == ("asked",)
 
 
-def test_a_declaration_whose_invalidation_is_asked_is_not_released() -> None:
+def test_a_pending_invalidation_request_blocks_release() -> None:
     ledger = s.declaration_at(d.ACCEPTED)
     ledger.must("declaration.request_invalidation", DECLARANT, c.UCR, {"reason": "not sent"})
     assert ledger.send("declaration.release", HOME, c.UCR, {}) is Outcome.INVALIDATION_PENDING
 
 
-def test_a_declaration_on_the_way_is_neither_cleared_nor_invalidated() -> None:
+def test_a_declaration_in_transit_is_neither_cleared_nor_invalidated() -> None:
     ledger = s.movement_at("started")
     assert ledger.send("declaration.clear", HOME, c.UCR, {}) is Outcome.DECLARATION_IN_MOVEMENT
     assert ledger.send("declaration.invalidate", HOME, c.UCR, {"reason": "x"}) is Outcome.DECLARATION_IN_MOVEMENT
@@ -192,7 +192,7 @@ def test_a_declaration_on_the_way_is_neither_cleared_nor_invalidated() -> None:
         assert s.movement_at(ended).send("declaration.invalidate", HOME, c.UCR, {"reason": "x"}) is Outcome.ACCEPTED
 
 
-def test_goods_that_have_left_are_cleared_without_more_and_their_declaration_is_past_invalidating() -> None:
+def test_exited_goods_are_cleared_without_further_proof_and_cannot_be_invalidated() -> None:
     ledger = s.movement_at("discharged")
     assert ledger.declaration(c.UCR).exits == 1
     refused = ledger.send("declaration.invalidate", HOME, c.UCR, {"reason": "x"})
@@ -202,7 +202,7 @@ def test_goods_that_have_left_are_cleared_without_more_and_their_declaration_is_
 
 
 @pytest.mark.parametrize("ended", ["returned", "aborted", "refused"])
-def test_an_exit_that_no_movement_made_needs_another_proof(ended: str) -> None:
+def test_an_exit_without_a_movement_needs_another_proof(ended: str) -> None:
     ledger = s.movement_at(ended)
     assert ledger.declaration(c.UCR).exits == 0
     assert ledger.send("declaration.clear", HOME, c.UCR, {}) is Outcome.EXIT_NOT_CONFIRMED
@@ -212,7 +212,7 @@ def test_an_exit_that_no_movement_made_needs_another_proof(ended: str) -> None:
     assert (proof.kind, proof.number, proof.sha256) == tuple(s.EVIDENCE.values())
 
 
-def test_a_correction_by_customs_ends_an_amendment_that_was_pending() -> None:
+def test_a_correction_by_customs_discards_a_pending_amendment() -> None:
     ledger = s.declaration_at("accepted")
     ask = {"content": c.content(consignee="Somebody else"), "reason": "typing error"}
     ledger.must("declaration.request_amendment", "kz/declarant/agro", c.UCR, ask)
@@ -236,7 +236,7 @@ def test_an_amendment_outlives_a_control_that_finds_nothing() -> None:
     assert ledger.declaration(c.UCR).version == 2
 
 
-def test_recognition_waits_for_acceptance_and_does_not_for_release() -> None:
+def test_recognition_requires_acceptance_but_not_release() -> None:
     payload = c.decision(number=c.make_cn_number(1))
     for status, expected in (
         (d.LODGED, Outcome.DECLARATION_NOT_ACCEPTED),

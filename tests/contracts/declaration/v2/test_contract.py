@@ -1,4 +1,4 @@
-"""What really happens to declarations at the border, situation by situation; what each needs was refused before."""
+"""Border scenarios that version 2 of `declaration` supports and version 1 rejected."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ ASK = {"content": HEAVIER, **REASON}
 
 
 def carry(ledger: Today, mrn: str, mass_g: int, *, gone: bool = True) -> None:
-    """What an escort writes into the declaration when a truck is loaded, and when it has ended over there."""
+    """Update the declaration as `escort` does when a truck is loaded and when it exits."""
     record = taken(ledger.declaration(c.UCR), mrn, mass_g)
     ledger.state.records[declaration_key(c.UCR)] = (exited(record, mrn) if gone else record).encode()
 
@@ -45,7 +45,7 @@ def test_three_hundred_tonnes_are_cleared_when_the_tenth_truck_has_left_and_not_
 @pytest.mark.parametrize(
     "why", [{"rest": "the buyer has cancelled four trucks"}, {"evidence": s.EVIDENCE}], ids=["said", "proven"]
 )
-def test_what_does_not_come_any_more_is_said_with_a_reason_or_proven_otherwise(why: dict[str, Any]) -> None:
+def test_clearing_with_goods_remaining_needs_a_reason_or_other_proof(why: dict[str, Any]) -> None:
     ledger = today.to("recognise", gross_mass_g=300 * T)
     assert ledger.says(OFFICER, "clear", {"rest": "nothing comes"}) is Outcome.EXIT_NOT_CONFIRMED  # invalidate it
     carry(ledger, c.MRN, 180 * T)
@@ -53,7 +53,7 @@ def test_what_does_not_come_any_more_is_said_with_a_reason_or_proven_otherwise(w
     assert (record.status, record.reasons) == (d.CLEARED, tuple(why[name] for name in why if name == "rest"))
 
 
-def test_a_declaration_that_was_under_way_at_the_upgrade_is_cleared_by_the_rule_of_before() -> None:
+def test_a_declaration_in_transit_at_the_upgrade_is_cleared_by_the_old_rule() -> None:
     ledger = s.movement_at("discharged").under("declaration", 2)
     assert ledger.declaration(c.UCR).consignment is None
     ledger.must("declaration.clear", OFFICER, c.UCR)
@@ -78,7 +78,7 @@ def test_a_mistake_found_after_release_is_amended_and_the_status_stays(status: s
     assert (record.status, record.recognised()) == (status, True)
 
 
-def test_trucks_under_way_go_on_by_the_recognition_of_before_until_the_partner_decides() -> None:
+def test_trucks_in_transit_use_the_previous_recognition_until_the_partner_decides() -> None:
     corrected = today.to("recognise")
     corrected.takes(OFFICER, "correct", ASK)
     record = corrected.declaration(c.UCR)
@@ -92,14 +92,14 @@ def test_trucks_under_way_go_on_by_the_recognition_of_before_until_the_partner_d
         assert (record.recognised_under_way(), record.recognition_before) == (goes_on, None)
 
 
-def test_a_recognition_that_did_not_stand_carries_nothing_over_a_correction() -> None:
+def test_a_recognition_that_was_not_in_force_does_not_survive_a_correction() -> None:
     for event in ("suspend_recognition", "withdraw_recognition"):
         ledger = today.to("recognise")
         ledger.takes(PARTNER, event, c.decision())
         assert not ledger.takes(OFFICER, "correct", ASK).recognised_under_way()
 
 
-def test_what_the_partner_refuses_for_a_mistake_is_corrected_and_recognised_under_the_same_numbers() -> None:
+def test_a_declaration_refused_for_a_mistake_is_corrected_and_recognised_under_the_same_numbers() -> None:
     ledger = today.to("release")
     ledger.takes(PARTNER, "refuse_recognition", c.decision(reason="wrong consignee"))
     ledger.takes(DECLARANT, "request_amendment", ASK)
@@ -114,17 +114,17 @@ def test_after_release_the_declarant_may_still_ask_to_withdraw_it() -> None:
     assert ledger.takes(OFFICER, "refuse_invalidation", {"reason": "loaded already"}).invalidation_reason == ""
 
 
-def test_a_correction_that_does_not_hang_together_changes_nothing() -> None:
+def test_an_inconsistent_correction_changes_nothing() -> None:
     ledger = today.to("recognise")
     light = {"content": c.content(gross_mass_g=1), **REASON}
     for who, event in ((DECLARANT, "request_amendment"), (OFFICER, "correct")):
         assert ledger.says(who, event, light) is Outcome.GOODS_MASS_EXCEEDS_GROSS_MASS
 
 
-# A declaration that is withdrawn, or no longer recognised, while its truck stands at the line.
+# Invalidation and loss of recognition while a truck is at the border.
 
 
-def test_a_declaration_is_not_pulled_from_under_a_truck_at_the_line_and_its_recognition_can_be() -> None:
+def test_with_a_truck_at_the_border_the_recognition_can_be_withdrawn_but_not_the_declaration() -> None:
     ledger = s.movement_at("offered").under("declaration", 2)
     assert ledger.send("declaration.invalidate", OFFICER, c.UCR, REASON) is Outcome.DECLARATION_IN_MOVEMENT
     ledger.must("declaration.withdraw_recognition", PARTNER, c.UCR, c.decision(reason="forged permit"))
@@ -136,7 +136,7 @@ def test_a_declaration_is_not_pulled_from_under_a_truck_at_the_line_and_its_reco
     ledger.must("declaration.invalidate", OFFICER, c.UCR, REASON)
 
 
-# Wrong clicks.
+# Decisions made by mistake.
 
 
 @pytest.mark.parametrize("wrong", ["refuse_recognition", "withdraw_recognition"])
@@ -156,7 +156,7 @@ WRONG_ENDS = [
 
 
 @pytest.mark.parametrize(("last", "event", "payload", "before"), WRONG_ENDS)
-def test_an_end_by_a_wrong_click_is_taken_back_by_an_officer(
+def test_an_officer_reopens_a_declaration_closed_by_mistake(
     last: str, event: str, payload: dict[str, Any], before: str
 ) -> None:
     ledger = today.to(last)
@@ -168,14 +168,14 @@ def test_an_end_by_a_wrong_click_is_taken_back_by_an_officer(
     assert record.content == d.content_of(c.content())
 
 
-def test_an_end_of_before_the_upgrade_is_taken_back_too() -> None:
+def test_a_declaration_closed_before_the_upgrade_can_be_reopened() -> None:
     for status, before in ((d.REJECTED, d.LODGED), (d.REFUSED, d.ACCEPTED), (d.CLEARED, d.RELEASED)):
         ledger = s.declaration_at(status).under("declaration", 2)
         ledger.must("declaration.reopen", OFFICER, c.UCR, REASON)
         assert ledger.declaration(c.UCR).status == before
 
 
-def test_a_release_is_taken_back_as_long_as_nothing_is_on_a_truck_or_gone() -> None:
+def test_a_release_can_be_reverted_while_no_goods_are_loaded_or_exited() -> None:
     ledger = today.to("recognise")
     carry(ledger, c.MRN, 30 * T, gone=False)
     assert ledger.says(OFFICER, "reopen", REASON) is Outcome.DECLARATION_IN_MOVEMENT
@@ -193,7 +193,7 @@ def dangerous(**said: str) -> dict[str, Any]:
     return {"goods": [{"hs": "271012", "description": "petrol", "mass_g": 30 * T, "dangerous": said}]}
 
 
-def test_dangerous_goods_say_what_they_are_to_whoever_sees_the_declaration() -> None:
+def test_dangerous_goods_appear_in_the_view() -> None:
     ledger = today.to("release", **dangerous(un="1203", **{"class": "3"}, packing_group="II"))
     record = ledger.declaration(c.UCR)
     shown = declaration_view(record)["content"]["goods"][0]["dangerous"]
@@ -230,7 +230,7 @@ def test_dangerous_goods_cannot_be_committed_to() -> None:
 # Numbers.
 
 
-def test_a_number_of_another_declaration_is_given_back_and_the_other_gets_it() -> None:
+def test_a_misassigned_number_is_freed_for_the_right_declaration() -> None:
     """Number 2 is B's; it was typed into A."""
     ledger = today.to("register")
     ledger.takes(SYSTEM, "accept", {"number": c.make_kz_number(2)})
@@ -242,14 +242,14 @@ def test_a_number_of_another_declaration_is_given_back_and_the_other_gets_it() -
     assert ledger.says(OFFICER, "correct_number", right) is Outcome.DECLARATION_NUMBER_NOT_ITS_OWN
 
 
-def test_the_number_of_a_declaration_that_is_over_becomes_free_for_the_one_in_its_place() -> None:
+def test_the_number_of_a_closed_declaration_can_be_freed_for_its_replacement() -> None:
     ledger = today.another(today.to("recognise"), "register")
     free = {"wrong": c.make_kz_number(1), **REASON}
     assert ledger.says(OFFICER, "correct_number", free) is Outcome.DECLARATION_NUMBER_MISSING
     ledger.takes(OFFICER, "invalidate", REASON)
     assert ledger.takes(OFFICER, "correct_number", free).number == ""
     ledger.takes(SYSTEM, "accept", {"number": c.make_kz_number(1)}, OTHER)
-    # Reopened, it is accepted anew under a number of its own.
+    # After reopening, it is accepted again under a new number.
     assert ledger.takes(OFFICER, "reopen", REASON).status == d.REGISTERED
     ledger.takes(SYSTEM, "accept", {"number": c.make_kz_number(7)})
 
@@ -276,7 +276,7 @@ def test_the_partner_corrects_its_own_number_and_no_other() -> None:
         (c.make_cn_number(5), Outcome.DECLARATION_NUMBER_INVALID),
     ],
 )
-def test_a_number_of_a_day_that_has_not_come_is_refused(number: str, outcome: Outcome) -> None:
+def test_a_number_dated_in_the_future_is_rejected(number: str, outcome: Outcome) -> None:
     assert today.to("register").says(SYSTEM, "accept", {"number": number}) is outcome
 
 
@@ -288,14 +288,14 @@ def test_a_number_of_a_day_that_has_not_come_is_refused(number: str, outcome: Ou
         ("943020271000000001", Outcome.DECLARATION_NUMBER_DATE_AHEAD),
     ],
 )
-def test_the_partners_number_says_import_and_no_later_year(number: str, outcome: Outcome) -> None:
+def test_the_partners_number_must_be_an_import_number_of_no_future_year(number: str, outcome: Outcome) -> None:
     assert today.to("release").says(PARTNER, "recognise", c.decision(number=number)) is outcome
 
 
 # Who reads, and who acts.
 
 
-def test_a_carrier_named_by_mistake_is_not_one_of_its_own_any_more_also_after_the_end() -> None:
+def test_a_wrongly_named_carrier_loses_access_even_after_the_declaration_is_closed() -> None:
     own = d.DECLARATION.record.visible_to
     ledger = today.ledger()
     ledger.takes(DECLARANT, "lodge", {**c.DECLARATION_STEPS[0][2], "carrier": "cn/carrier/silk"})
@@ -311,7 +311,7 @@ def test_a_carrier_named_by_mistake_is_not_one_of_its_own_any_more_also_after_th
     assert own(ledger.takes(OFFICER, "name_carrier", REASON)) == {DECLARANT}
 
 
-def test_a_company_that_took_another_over_amends_and_withdraws_what_that_had_lodged() -> None:
+def test_a_successor_amends_and_withdraws_its_predecessors_declarations() -> None:
     ledger, heir = today.to("register"), "kz/declarant/other"
     assert ledger.says(heir, "request_amendment", ASK) is Outcome.SIDE_NOT_ALLOWED
     succeed = {"successor": heir, "reason": "merger"}

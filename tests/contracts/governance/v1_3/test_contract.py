@@ -1,4 +1,4 @@
-"""Governance, attacks first: what one side alone, a late word, or a word about something else must not bring about."""
+"""Governance under attack: one side alone, a late approval or an approval of something else must change nothing."""
 
 from __future__ import annotations
 
@@ -79,7 +79,7 @@ def test_no_side_takes_a_proposal_id_of_the_other(ledger: Governed) -> None:
     assert ledger.propose("kz/9", LAPSE) is Outcome.ACCEPTED
 
 
-def test_neither_side_alone_takes_back_what_both_approved(ledger: Governed) -> None:
+def test_neither_side_alone_can_withdraw_an_approved_proposal(ledger: Governed) -> None:
     ledger.agree(P, LAPSE)
     assert ledger.answer("withdraw", P, KZ) is Outcome.ACCEPTED
     assert ledger.answer("withdraw", P, KZ_DEPUTY) is Outcome.SIDE_ALREADY_WITHDREW
@@ -88,7 +88,7 @@ def test_neither_side_alone_takes_back_what_both_approved(ledger: Governed) -> N
     assert ledger.in_force("offer_lapse_s") == 3_600
 
 
-def test_both_together_take_back_what_has_not_taken_effect(ledger: Governed) -> None:
+def test_both_sides_can_withdraw_a_proposal_before_it_takes_effect(ledger: Governed) -> None:
     ledger.agree(P, LAPSE, height=ledger.height + 10)
     assert ledger.answer("withdraw", P, KZ) is Outcome.ACCEPTED
     assert ledger.answer("withdraw", P, CN) is Outcome.ACCEPTED
@@ -98,7 +98,7 @@ def test_both_together_take_back_what_has_not_taken_effect(ledger: Governed) -> 
     assert ledger.in_force("offer_lapse_s") == PARAMETERS["offer_lapse_s"].default
 
 
-def test_a_registrar_whose_key_is_revoked_takes_part_no_more(ledger: Governed) -> None:
+def test_a_revoked_registrar_key_cannot_take_part(ledger: Governed) -> None:
     kid = DEPUTY_KEYS[CN_DEPUTY].kid
     ledger.propose(P, LAPSE)
     ledger.must("registry.revoke", CN, CN_DEPUTY, {"kid": kid, "reason": "lost"})
@@ -114,10 +114,10 @@ def test_an_approval_given_before_its_key_was_revoked_stays(ledger: Governed) ->
     assert ledger.empty_block() == 1
 
 
-# Something else than what was read.
+# Approving a different proposal.
 
 
-def test_an_approval_of_another_statement_is_refused(ledger: Governed) -> None:
+def test_an_approval_of_another_statement_is_rejected(ledger: Governed) -> None:
     ledger.propose(P, LAPSE)
     ledger.propose("kz-kgd/2", WIDER)
     other = ledger.proposal("kz-kgd/2").statement
@@ -125,14 +125,14 @@ def test_an_approval_of_another_statement_is_refused(ledger: Governed) -> None:
     assert ledger.answer("reject", P, proposal=bytes(32)) is Outcome.PROPOSAL_DIFFERS
 
 
-def test_an_id_is_used_once_so_that_nothing_can_be_put_in_the_place_of_what_was_read(ledger: Governed) -> None:
+def test_a_proposal_id_cannot_be_reused(ledger: Governed) -> None:
     ledger.propose(P, LAPSE)
     assert ledger.propose(P, WIDER) is Outcome.PROPOSAL_ALREADY_MADE
     assert ledger.answer("withdraw", P, KZ) is Outcome.ACCEPTED
     assert ledger.propose(P, WIDER) is Outcome.PROPOSAL_ALREADY_MADE
 
 
-def test_an_approval_twice_is_refused(ledger: Governed) -> None:
+def test_a_second_approval_is_rejected(ledger: Governed) -> None:
     ledger.agree(P, LAPSE)
     assert ledger.answer("approve", P) is Outcome.PROPOSAL_TRANSITION_NOT_ALLOWED
     ledger.until(ledger.proposal(P).effect_height)
@@ -190,7 +190,7 @@ def test_a_statement_in_the_block_of_the_height_is_judged_by_the_new_parameter(l
 # Time.
 
 
-def test_a_proposal_lapses_and_then_cannot_be_approved_even_in_the_same_block(ledger: Governed) -> None:
+def test_an_expired_proposal_cannot_be_approved_even_in_the_same_block(ledger: Governed) -> None:
     ledger.propose(P, LAPSE)
     due_ms = next_deadline_ms(ledger.state)
     assert due_ms is not None
@@ -201,7 +201,7 @@ def test_a_proposal_lapses_and_then_cannot_be_approved_even_in_the_same_block(le
     assert next_deadline_ms(ledger.state) is None
 
 
-def test_an_approval_a_millisecond_before_the_lapse_counts(ledger: Governed) -> None:
+def test_an_approval_a_millisecond_before_expiry_counts(ledger: Governed) -> None:
     ledger.propose(P, LAPSE)
     due_ms = next_deadline_ms(ledger.state)
     assert due_ms is not None
@@ -210,10 +210,10 @@ def test_an_approval_a_millisecond_before_the_lapse_counts(ledger: Governed) -> 
     assert next_deadline_ms(ledger.state) is None
 
 
-# Two proposals about one thing.
+# Two proposals on one topic.
 
 
-def test_of_two_about_one_thing_the_first_to_be_approved_wins(ledger: Governed) -> None:
+def test_of_two_proposals_on_one_topic_the_first_approved_wins(ledger: Governed) -> None:
     ledger.propose(P, LAPSE)
     ledger.propose("kz-kgd/2", WIDER)
     ledger.propose(Q, WIDER, parameter("offer_lapse_s", 900), who=CN)
@@ -223,7 +223,7 @@ def test_of_two_about_one_thing_the_first_to_be_approved_wins(ledger: Governed) 
     assert ledger.answer("approve", Q, KZ) is Outcome.PROPOSAL_TRANSITION_NOT_ALLOWED
 
 
-def test_what_waits_for_its_height_cannot_be_proposed_about(ledger: Governed) -> None:
+def test_a_topic_with_a_pending_change_cannot_be_proposed_again(ledger: Governed) -> None:
     ledger.agree(P, LAPSE)
     assert ledger.propose(Q, parameter("offer_lapse_s", 900), who=CN) is Outcome.CHANGE_PENDING
     ledger.until(ledger.proposal(P).effect_height)
@@ -251,7 +251,7 @@ def test_all_changes_of_a_proposal_take_effect_together(ledger: Governed) -> Non
     assert [ledger.in_force(name) for name in ("offer_lapse_s", "corridor_m", "posts")] == [3_600, 3_000, "CNBKT"]
 
 
-def test_one_bad_change_refuses_all(ledger: Governed) -> None:
+def test_one_invalid_change_rejects_the_whole_proposal(ledger: Governed) -> None:
     assert ledger.propose(P, LAPSE, parameter("corridor_m", 9)) is Outcome.PARAMETER_OUT_OF_LIMITS
     assert g.load_proposal(Working(ledger.state), P) is None
 
@@ -292,25 +292,23 @@ def test_what_may_be_proposed(ledger: Governed, changes: list[dict[str, Any]], o
         {"log_key": {"authority": "kz-kgd", "from": b"short", "to": bytes(32)}},
     ],
 )
-def test_a_change_of_another_shape_is_refused_before_anything_is_looked_up(
-    ledger: Governed, change: dict[str, Any]
-) -> None:
+def test_a_malformed_change_is_rejected_before_any_lookup(ledger: Governed, change: dict[str, Any]) -> None:
     assert 105 <= ledger.propose(P, change) <= 109
 
 
-def test_two_parameters_that_go_together_are_compared_with_what_waits(ledger: Governed) -> None:
+def test_related_parameters_are_checked_against_pending_values(ledger: Governed) -> None:
     ledger.agree(P, parameter("iat_skew_soft_s", 3_600))
     assert ledger.propose(Q, parameter("iat_skew_hard_s", 1_800), who=CN) is Outcome.PARAMETERS_CONTRADICT
 
 
-def test_two_parameters_go_together_before_the_one_that_waits_takes_effect_as_well(ledger: Governed) -> None:
-    """It may be taken back, and its height is another: until then the hard limit would be below the soft one."""
+def test_related_parameters_are_also_checked_against_current_values(ledger: Governed) -> None:
+    """The pending change may be withdrawn or come later: until then the hard limit would be below the soft one."""
     ledger.agree(P, parameter("iat_skew_soft_s", 60), height=ledger.height + 1_000)
     assert ledger.propose(Q, parameter("iat_skew_hard_s", 120), who=CN) is Outcome.PARAMETERS_CONTRADICT
     assert ledger.propose(Q, parameter("iat_skew_hard_s", 300), who=CN) is Outcome.ACCEPTED
 
 
-def test_what_the_genesis_record_contradicts_itself_in_stands_in_the_way_of_nothing_else() -> None:
+def test_a_contradiction_in_the_genesis_record_does_not_block_other_changes() -> None:
     ledger = Governed.begin(iat_skew_soft_s=3_600, iat_skew_hard_s=1_800)
     basis = {"legal_basis": {"agreement": "Smart Customs pilot", "article": "4", "to": "2026-01-01"}}
     assert ledger.propose("kz-kgd/2", basis) is Outcome.ACCEPTED
@@ -321,7 +319,7 @@ def test_what_the_genesis_record_contradicts_itself_in_stands_in_the_way_of_noth
     assert ledger.propose(Q, repaired, who=CN) is Outcome.ACCEPTED
 
 
-def test_a_side_that_proposes_without_end_leaves_the_other_room(ledger: Governed) -> None:
+def test_one_side_cannot_exhaust_the_other_sides_open_proposals(ledger: Governed) -> None:
     for number in range(MAX_OPEN_PROPOSALS):
         assert ledger.propose(f"kz-kgd/n{number}", LAPSE) is Outcome.ACCEPTED
     assert ledger.propose("kz-kgd/more", LAPSE) is Outcome.OPEN_PROPOSAL_LIMIT_REACHED
@@ -333,7 +331,7 @@ def test_a_side_that_proposes_without_end_leaves_the_other_room(ledger: Governed
 # Contracts that this program does not have.
 
 
-def test_a_program_stops_before_the_block_whose_contract_it_does_not_have(ledger: Governed) -> None:
+def test_execution_halts_before_a_block_with_an_unsupported_contract_version(ledger: Governed) -> None:
     ledger.agree(P, contract("escort", 1, 99, "9.0.0"))
     height = ledger.proposal(P).effect_height
     assert [str(each) for each in missing_ahead(ledger.state)] == [
@@ -345,7 +343,7 @@ def test_a_program_stops_before_the_block_whose_contract_it_does_not_have(ledger
     with pytest.raises(ReleaseNeeded, match=r"release 9\.0\.0"):
         BlockExecution(ledger.state, ledger.now_ms, ledger.height).begin()
     assert ledger.state.records == before
-    # Nor does it go on where somebody caught that and sends a statement nevertheless.
+    # It also halts if the caller catches the error and executes a statement anyway.
     lodged = c.fake_statement("declaration.lodge", "kz/declarant/agro", c.UCR, {}, ledger.now_ms // 1000)
     execution = BlockExecution(ledger.state, ledger.now_ms, ledger.height)
     for _ in range(2):
@@ -353,15 +351,15 @@ def test_a_program_stops_before_the_block_whose_contract_it_does_not_have(ledger
             execution.execute(lodged, c.CHECK)
 
 
-def test_a_program_stops_before_a_contract_whose_name_it_has_never_heard(ledger: Governed) -> None:
+def test_execution_halts_before_an_unknown_contract(ledger: Governed) -> None:
     ledger.agree(P, contract("quotas", 0, 1, "3.0.0"))
     ledger.until(ledger.proposal(P).effect_height)
     with pytest.raises(ReleaseNeeded, match="no version of it"):
         ledger.execution().begin()
 
 
-def test_a_program_that_has_no_rules_for_what_waits_does_not_try_them(ledger: Governed) -> None:
-    """A state that came as a snapshot may be of a `governance` whose records are not those of this program."""
+def test_an_unsupported_governance_version_halts_before_reading_pending_changes(ledger: Governed) -> None:
+    """A state restored from a snapshot may have `governance` records that this program cannot read."""
     ledger.agree(P, contract("governance", 1, 9, "9.0.0"))
     ledger.until(ledger.proposal(P).effect_height)
     ledger.state.records["governed/contracts"] = encode(["governance", 9, "9.0.0"])
@@ -370,7 +368,7 @@ def test_a_program_that_has_no_rules_for_what_waits_does_not_try_them(ledger: Go
         ledger.execution().begin()
 
 
-def test_both_sides_can_take_back_a_contract_that_nobody_has(ledger: Governed) -> None:
+def test_both_sides_can_withdraw_an_unsupported_contract_version(ledger: Governed) -> None:
     ledger.agree(P, contract("escort", 1, 99, "9.0.0"))
     for who in (CN, KZ):
         assert ledger.answer("withdraw", P, who) is Outcome.ACCEPTED
@@ -378,7 +376,7 @@ def test_both_sides_can_take_back_a_contract_that_nobody_has(ledger: Governed) -
     ledger.until(ledger.height + LEAD + 1)
 
 
-def test_a_proposed_contract_that_is_not_here_is_told_before_anybody_approves_it(ledger: Governed) -> None:
+def test_an_unsupported_proposed_version_is_reported_before_approval(ledger: Governed) -> None:
     ledger.propose(P, contract("escort", 1, 99, "9.0.0"))
     assert [each.height for each in missing_ahead(ledger.state)] == [0]
 
@@ -415,7 +413,7 @@ def test_a_parameter_that_came_with_a_version_of_a_contract_is_unknown_until_tha
 
 
 def test_both_sides_bring_version_2_of_the_escort_into_force_on_a_ledger_with_movements() -> None:
-    """What ended under version 1 can be reported of from the height on, and not before."""
+    """Movements that ended under version 1 accept late reports from that height on, and not before."""
     ledger = Governed(s.movement_at("discharged", 1).state, c.OPEN_MS + 100_000, 100)
     ledger.state.records.update({k: v for k, v in genesis_state(genesis()).items() if k not in ledger.state.records})
     ledger.state.records[parameter_key("effect_lead_blocks")] = encode_parameter(LEAD)
@@ -429,7 +427,7 @@ def test_both_sides_bring_version_2_of_the_escort_into_force_on_a_ledger_with_mo
 
 
 @pytest.mark.parametrize(("version", "outcome"), [(2, Outcome.CHANGE_SUPERSEDED), (3, None)])
-def test_since_version_3_a_wrong_number_keeps_no_later_change_of_the_membership_off_the_ledger(
+def test_since_version_3_a_wrong_number_does_not_block_later_membership_changes(
     ledger: Governed, version: int, outcome: Outcome | None
 ) -> None:
     """Both sides had signed a change with the highest number that there is."""
@@ -444,7 +442,7 @@ def test_since_version_3_a_wrong_number_keeps_no_later_change_of_the_membership_
     assert changes_refusal(ctx, (("membership", last.text()),)) is Outcome.CHANGE_SUPERSEDED
 
 
-def test_since_version_3_no_authority_loses_its_official_time_by_an_oversight(ledger: Governed) -> None:
+def test_since_version_3_zones_must_cover_every_authority(ledger: Governed) -> None:
     ledger.under("governance", 3).under("declaration", 2)
     present = PARAMETERS["zones"].default
     for to in ("CN+0800", "CN+0800 KG+0600"):
@@ -453,7 +451,7 @@ def test_since_version_3_no_authority_loses_its_official_time_by_an_oversight(le
     assert ledger.propose("kz-kgd/1", parameter("zones", f"{present} KG+0600")) is Outcome.ACCEPTED
 
 
-def test_since_version_3_a_slip_of_the_pen_does_not_use_up_the_versions_of_a_contract(ledger: Governed) -> None:
+def test_since_version_3_a_typing_error_cannot_exhaust_contract_versions(ledger: Governed) -> None:
     assert ledger.propose("kz-kgd/before", contract("escort", 1, 10_000)) is Outcome.ACCEPTED
     ledger.under("governance", 3)
     for present, to, outcome in (

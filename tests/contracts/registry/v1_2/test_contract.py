@@ -1,4 +1,4 @@
-"""The registry: keys count where they are used, names and keys have one owner, nobody locks an authority out."""
+"""The registry: key validity, unique ownership of names and keys, and protection against locking out an authority."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def test_a_participant_belongs_to_the_authority_of_the_registrar_and_to_its_name
     assert ledger.send("registry.enrol", REGISTRAR, "kz-kgd/officer-2", payload) is Outcome.ACCEPTED
 
 
-def test_a_registrar_of_the_other_side_has_no_say() -> None:
+def test_a_registrar_of_the_other_side_is_rejected() -> None:
     ledger = _enrolled()
     kid = c.key_of("one").kid
     for event in ("suspend", "revoke", "resume"):
@@ -79,7 +79,7 @@ def test_a_key_has_one_owner_for_ever_even_after_it_was_revoked() -> None:
 
 
 @pytest.mark.parametrize("key", [b"\x00", b"\xa1\x01\x01", b"\xff" * 40])
-def test_a_key_that_is_none_is_refused(key: bytes) -> None:
+def test_a_malformed_key_is_rejected(key: bytes) -> None:
     ledger = c.Ledger.of_corridor()
     assert ledger.send("registry.enrol", REGISTRAR, NEW, {"key": key, "roles": ["truck"]}) is Outcome.KEY_MALFORMED
 
@@ -91,7 +91,7 @@ def test_keys_of_every_algorithm_are_enrolled() -> None:
     assert ledger.participant(NEW).keys[0].alg == ES256
 
 
-def test_a_key_counts_at_the_position_at_which_it_is_used() -> None:
+def test_a_key_must_be_valid_at_the_log_position_where_it_is_used() -> None:
     ledger = _enrolled()
     kid = {"kid": c.key_of("one").kid, "reason": "x"}
     assert _lodge(ledger, "one", "T-1") is Outcome.ACCEPTED
@@ -107,7 +107,7 @@ def test_a_key_counts_at_the_position_at_which_it_is_used() -> None:
         assert outcome is Outcome.REGISTRY_TRANSITION_NOT_ALLOWED
 
 
-def test_a_key_counts_within_its_window_and_the_window_is_half_open() -> None:
+def test_a_key_is_valid_within_its_half_open_window() -> None:
     ledger = c.Ledger.of_corridor()
     opens_ms = ledger.now_ms + 10_000
     window = {"valid_from_ms": opens_ms, "valid_until_ms": opens_ms + 10_000}
@@ -122,7 +122,7 @@ def test_a_key_counts_within_its_window_and_the_window_is_half_open() -> None:
         assert _lodge(ledger, "one", f"T-{at_ms}") is expected
 
 
-def test_a_window_that_is_empty_or_over_is_refused() -> None:
+def test_an_empty_or_expired_window_is_rejected() -> None:
     ledger = c.Ledger.of_corridor()
     for window in (
         {"valid_from_ms": ledger.now_ms + 9_000, "valid_until_ms": ledger.now_ms + 9_000},
@@ -132,7 +132,7 @@ def test_a_window_that_is_empty_or_over_is_refused() -> None:
         assert outcome is Outcome.KEY_VALIDITY_EMPTY
 
 
-def test_both_keys_count_during_the_overlap_and_only_the_new_one_after() -> None:
+def test_both_keys_are_valid_during_the_overlap_and_only_the_new_one_after() -> None:
     ledger = _enrolled()
     rotate = {"key": _key("two"), "replaces": c.key_of("one").kid, "overlap_s": 60}
     ledger.must("registry.rotate", REGISTRAR, NEW, rotate)
@@ -154,7 +154,7 @@ def test_a_rotation_replaces_only_a_key_of_the_participant() -> None:
     assert outcome is Outcome.PARTICIPANT_UNKNOWN
 
 
-def test_keys_that_stand_are_limited_and_ended_ones_make_room() -> None:
+def test_valid_keys_are_limited_and_expired_ones_make_room() -> None:
     ledger = _enrolled()
     for number in range(1, MAX_KEYS):
         ledger.must("registry.rotate", REGISTRAR, NEW, {"key": _key(f"key {number}")})

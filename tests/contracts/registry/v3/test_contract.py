@@ -1,4 +1,4 @@
-"""Companies change their names and are bought: what a registrar says of them, and what it may not."""
+"""Version 3 of the registry: renamed companies, successors, canonical keys and plausible validity periods."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def test_a_successor_is_another_declarant_of_the_same_authority(who: str) -> Non
     assert ledger().send("registry.succeed", REGISTRAR, COMPANY, succeed) is Outcome.SUCCESSOR_UNKNOWN
 
 
-def test_a_successor_of_a_successor_acts_too_and_a_circle_comes_to_an_end() -> None:
+def test_succession_is_transitive_and_a_cycle_terminates() -> None:
     found = ledger()
     for number in range(MAX_SUCCESSIONS + 2):
         found.state.records[successor_key(f"kz/{number}")] = encode([f"kz/{number + 1}"])
@@ -49,7 +49,7 @@ def test_a_successor_of_a_successor_acts_too_and_a_circle_comes_to_an_end() -> N
 NEW = "kz/truck/t-900"
 
 
-def test_a_revoked_key_does_not_come_back_in_another_spelling() -> None:
+def test_a_revoked_key_cannot_be_enrolled_in_another_encoding() -> None:
     found = ledger()
     key = c.key_of("one")
     found.must("registry.enrol", REGISTRAR, NEW, {"key": key.cose_key, "roles": ["truck"]})
@@ -59,7 +59,7 @@ def test_a_revoked_key_does_not_come_back_in_another_spelling() -> None:
     assert found.send("registry.rotate", REGISTRAR, NEW, {"key": again["key"]}) is Outcome.KEY_MALFORMED
 
 
-def test_a_key_that_an_earlier_version_took_in_another_spelling_stays_and_does_not_come_back_in_its_own() -> None:
+def test_a_non_canonical_key_from_an_earlier_version_stays_and_cannot_be_enrolled_again() -> None:
     found = c.Ledger.of_corridor().under("registry", 2)
     key = c.key_of("one")
     loose = PublicKey.from_cose_key(spelled_loosely(key))
@@ -72,7 +72,7 @@ def test_a_key_that_an_earlier_version_took_in_another_spelling_stays_and_does_n
     assert found.under("registry", 2).send("registry.enrol", REGISTRAR, "kz/truck/t-901", again) is Outcome.ACCEPTED
 
 
-def test_before_version_3_nobody_knows_of_it() -> None:
+def test_earlier_versions_do_not_have_these_events() -> None:
     found = c.Ledger.of_corridor().under("registry", 2)
     assert found.send("registry.succeed", REGISTRAR, COMPANY, {"reason": "x"}) is Outcome.KIND_UNKNOWN
 
@@ -93,7 +93,7 @@ DAY_MS = 86_400_000
     ],
 )
 @pytest.mark.parametrize("event", ["enrol", "rotate"])
-def test_a_key_begins_and_ends_when_keys_do(event: str, window: dict[str, int], fact: str) -> None:
+def test_a_validity_period_must_be_plausible(event: str, window: dict[str, int], fact: str) -> None:
     found = ledger()
     times = {name: found.now_ms + from_now_ms for name, from_now_ms in window.items()}
     key = {"key": c.key_of("one").cose_key, **({"roles": ["truck"]} if event == "enrol" else {})}
@@ -101,8 +101,8 @@ def test_a_key_begins_and_ends_when_keys_do(event: str, window: dict[str, int], 
     assert outcome.fact == fact
 
 
-def test_a_time_in_seconds_is_no_beginning_of_a_key() -> None:
-    """It would count at once, though the registrar meant next week."""
+def test_a_start_time_in_seconds_is_rejected() -> None:
+    """The key would be valid immediately, although the registrar meant next week."""
     found = ledger()
     next_week = {"valid_from_ms": found.now_ms // 1000 + 7 * 86_400}
     enrol = {"key": c.key_of("one").cose_key, "roles": ["truck"], **next_week}
