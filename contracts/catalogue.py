@@ -3,8 +3,8 @@
 Nothing is ever removed from it, because old entries are re-executed under their original versions. To add a contract,
 add it here: its validation, documentation and lookup are derived from its definition.
 
-Which contracts a network uses is decided by its genesis record and by governance. Those in `ALWAYS` are in every
-network.
+Which contracts a network uses is decided by its genesis record and by governance. Those in `MANDATORY_CONTRACTS` are in
+every network.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from comity.contracts.escort.v1_2.contract import ESCORT, ESCORT_2
 from comity.contracts.escort.v3.contract import ESCORT_3
 from comity.contracts.governance.v1_3.contract import GOVERNANCE, GOVERNANCE_2, GOVERNANCE_3
 from comity.contracts.governance.v4.contract import GOVERNANCE_4
-from comity.contracts.kernel.contract_validation import NotWellFormed, check_contract
+from comity.contracts.kernel.contract_validation import InvalidContract, check_contract
 from comity.contracts.kernel.machine import Contract, RecordType
 from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.contracts.phytosanitary.v1 import PHYTOSANITARY
@@ -29,7 +29,7 @@ from comity.contracts.registry.v1_2.contract import REGISTRY, REGISTRY_2
 from comity.contracts.registry.v3.contract import REGISTRY_3
 
 # Present in every network, in version 1 unless the genesis record names another. Existing ledgers depend on this.
-ALWAYS = ("registry", "declaration", "escort")
+MANDATORY_CONTRACTS = ("registry", "declaration", "escort")
 # Example contracts. A new network has them only on request.
 EXAMPLES = ("phytosanitary",)
 
@@ -39,7 +39,7 @@ def _catalogue(*contracts: Contract) -> dict[tuple[str, int], Contract]:
     for contract in contracts:
         check_contract(contract)
         if (contract.name, contract.version) in catalogue:
-            raise NotWellFormed(f"contract {contract.name} version {contract.version}: expected once, got it twice")
+            raise InvalidContract(f"contract {contract.name} version {contract.version}: expected once, got it twice")
         catalogue[(contract.name, contract.version)] = contract
     return catalogue
 
@@ -78,7 +78,7 @@ def newest_versions() -> dict[str, int]:
     return {name: versions[name][0] for name in CONTRACT_NAMES}
 
 
-def usual_versions() -> dict[str, int]:
+def default_versions() -> dict[str, int]:
     """Return the default versions for a new network: the newest version of every contract except the examples."""
     known = [(name, version) for name, version in CONTRACTS if name not in EXAMPLES]
     return {name: max(version for other, version in known if other == name) for name, _ in known}

@@ -17,9 +17,9 @@ from functools import lru_cache
 from hashlib import sha256
 from typing import Any, TypeVar
 
-from comity.contracts.catalogue import ALWAYS, CONTRACT_NAMES, CONTRACTS
+from comity.contracts.catalogue import CONTRACT_NAMES, CONTRACTS, MANDATORY_CONTRACTS
 from comity.contracts.governance.record import ROOT as GOVERNED
-from comity.contracts.governance.v1_3.contract import fire_heights
+from comity.contracts.governance.v1_3.contract import apply_scheduled_proposals
 from comity.contracts.governance.v4.binding import SINCE_VERSION, genesis_sha256_in, must_bind, other_ledger_detail
 from comity.contracts.kernel.deadlines import first_due_s, next_deadline_ms, take_due
 from comity.contracts.kernel.fast_replace import amended
@@ -27,22 +27,22 @@ from comity.contracts.kernel.identifiers import IdentifierError, parse_participa
 from comity.contracts.kernel.machine import (
     ABSENT,
     REGISTRAR,
+    AllowedSender,
     Context,
     Contract,
     ContractBug,
-    Lapse,
+    DeadlineContext,
     Machine,
     Transition,
-    Who,
 )
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import encode_parameter, genesis_parameters, parameter_key, read_parameters
 from comity.contracts.kernel.schema import PayloadError, Schema
-from comity.contracts.kernel.working_set import Revocable, StateView, Working, row_of
+from comity.contracts.kernel.working_set import RevertibleWorkingSet, StateView, WorkingSet, row_of
 from comity.contracts.registry.record import (
     ACTIVE,
     AuthorityRecord,
-    Key,
+    EnrolledKey,
     Participant,
     authority_key,
     key_index_key,
@@ -60,8 +60,8 @@ from comity.ledger.tlog.entry import Genesis
 
 __all__ = ["BlockExecution", "execute_block", "genesis_state", "next_deadline_ms"]
 
-MAX_REMEMBERED_SUBJECTS = 4096
-MAX_REMEMBERED_RULES = 64
+SUBJECT_CACHE_SIZE = 4096
+RULES_CACHE_SIZE = 64
 
 CheckSignature = Callable[[Statement, PublicKey], None]
 R = TypeVar("R")
@@ -75,7 +75,7 @@ class _Event:
     machine: Machine
     name: str
     schema: Schema
-    who: tuple[Who, ...]
+    who: tuple[AllowedSender, ...]
     roles: frozenset[str]
     creates: Transition | None
 
@@ -111,7 +111,7 @@ class _Rules:
     checks_binding: bool
 
 
-@lru_cache(MAX_REMEMBERED_RULES)
+@lru_cache(RULES_CACHE_SIZE)
 def _rules_of(records: tuple[bytes | None, ...]) -> _Rules:
     """Build a block's rules from the state values at `_CONTRACT_KEYS`, each a contract's version or None."""
     contracts: dict[str, Contract] = {}
@@ -131,7 +131,7 @@ def _rules_of(records: tuple[bytes | None, ...]) -> _Rules:
     return _Rules(contracts, events, frozenset(unknown), checks_binding)
 
 
-@lru_cache(MAX_REMEMBERED_SUBJECTS)
+@lru_cache(SUBJECT_CACHE_SIZE)
 def _check_subject(parse: Callable[[str], object], sub: str) -> None:
     """Raise IdentifierError unless `sub` parses. Successes are cached, because a subject has many statements."""
     parse(sub)
@@ -151,7 +151,7 @@ def genesis_state(genesis: Genesis) -> dict[str, bytes]:
         if (name, version) not in CONTRACTS:
             raise Misuse(f"genesis names an unknown contract: got {name} version {version}")
     for name in CONTRACT_NAMES:
-        if name in ALWAYS or name in genesis.contracts:
+        if name in MANDATORY_CONTRACTS or name in genesis.contracts:
             state[contract_key(name)] = encode([genesis.contracts.get(name, 1)])
     if "governance" in genesis.contracts:
         names = [authority.name for authority in genesis.authorities]
@@ -180,7 +180,7 @@ def genesis_state(genesis: Genesis) -> dict[str, bytes]:
             statement=None,
             description="registrar named by the genesis record",
             keys=(
-                Key(
+                EnrolledKey(
                     key.kid,
                     key.alg,
                     key.cose_key,
@@ -207,8 +207,8 @@ class BlockExecution:
     """
 
     def __init__(self, state: StateView, time_ms: int, height: int, *, each_fits: bool = False) -> None:
-        self._revocable = Revocable(state) if each_fits else None
-        self._working = self._revocable or Working(state)
+        self._revocable = RevertibleWorkingSet(state) if each_fits else None
+        self._working = self._revocable or WorkingSet(state)
         self._time_ms = time_ms
         self._height = height
         self._state = state
@@ -239,7 +239,7 @@ class BlockExecution:
         """
         if self._begun:
             return
-        self.fired += fire_heights(self._working, self._height, self._time_ms)
+        self.fired += apply_scheduled_proposals(self._working, self._height, self._time_ms)
         if self.fired:
             changes = self._working.changes()
 
@@ -268,7 +268,9 @@ class BlockExecution:
         rule = deadlines.rules.get(state) if isinstance(state, str) else None
         if record is None or rule is None or deadlines.due_s(record) != due_s:
             raise ContractBug(f"deadline {due_s} of {record_key} does not match the record: got {record!r:.200}")
-        moved = rule.effect(Lapse(self._working, self._parameters, self._time_ms, self._height, due_s, rule, record))
+        moved = rule.effect(
+            DeadlineContext(self._working, self._parameters, self._time_ms, self._height, due_s, rule, record)
+        )
         reached = machine.state_of(moved, {})
         if reached != rule.to:
             raise ContractBug(f"deadline of {record_key} ends in {reached!r}: the table has {rule.to}")

@@ -6,8 +6,8 @@ numbers, goods codes and plates. `in_latin_letters` does the same for text typed
 (nearly any upper-case text could be a UCR or a seal number), so the strictest kinds come first, starting with those
 that have a check digit.
 
-`as_written` is for searching and comparing: it converts to the canonical form. `exactly` is for data that will be
-signed: it returns the text unchanged, or raises an error that suggests the probable form.
+`normalise_identifier` is for searching and comparing: it converts to the canonical form. `require_canonical` is for
+data that will be signed: it returns the text unchanged, or raises an error that suggests the probable form.
 
 Whether the thing exists is answered by the ledger (`comity find`) and the operator's reference tables.
 """
@@ -32,7 +32,7 @@ _SIZE_AND_TYPE = re.compile(r"(.{11})[0-9A-Z]{2}[A-Z][0-9]")
 
 
 @dataclass(frozen=True, slots=True)
-class Kind:
+class IdentifierKind:
     """A kind of identifier. `certain` means that its format is distinctive (check digit, date or fixed prefix)."""
 
     name: str
@@ -42,47 +42,49 @@ class Kind:
     certain: bool = False
 
 
-KINDS: dict[str, Kind] = {
+KINDS: dict[str, IdentifierKind] = {
     kind.name: kind
     for kind in (
-        Kind(
+        IdentifierKind(
             "container",
             i.parse_container,
             "container, ISO 6346",
             "3 letters, one of U J Z R, 6 digits, check digit",
             True,
         ),
-        Kind(
+        IdentifierKind(
             "mrn",
             i.parse_mrn,
             "movement reference number",
             "year 2, country 2, 12 of A-Z0-9, 1 of A-Z0-9, check digit",
             True,
         ),
-        Kind(
+        IdentifierKind(
             "kz_number",
             i.parse_kz_number,
             "declaration number of Kazakhstan",
             "NNNNN/ddmmyy/NNNNNNN, or 398NNNNN/yymmdd/NNNNNNN for transit and express",
             True,
         ),
-        Kind(
+        IdentifierKind(
             "cn_number",
             i.parse_cn_number,
             "declaration number of China",
             "18 digits: office 4, year 4, 1 import or 0 export, serial 9",
             True,
         ),
-        Kind("vehicle", i.parse_vehicle, "vehicle", "CC/PLATE, or fleet/ID of an unmanned one", True),
-        Kind("place", i.parse_place, "place", "UN/LOCODE, or CC/NAME@latitude,longitude in micro-degrees"),
-        Kind("hs", i.parse_hs, "goods code, Harmonized System", "6 digits, or 10 of a country that begin with them"),
-        Kind("ucr", i.parse_ucr, "unique consignment reference", "1 to 35 of A-Z0-9-/"),
-        Kind("seal", i.parse_seal, "seal number", "1 to 20 of A-Z0-9-/"),
-        Kind("seal_class", i.parse_seal_class, "seal class, ISO 17712", "I, S or H"),
-        Kind("mass", i.parse_mass, "mass in grams", "whole grams, no leading zero"),
-        Kind("participant", i.parse_participant_id, "participant", "1 to 64 of a-z0-9./_-"),
-        Kind("country", i.parse_country, "country, ISO 3166-1", "2 letters"),
-        Kind("date", i.parse_date, "date", "YYYY-MM-DD"),
+        IdentifierKind("vehicle", i.parse_vehicle, "vehicle", "CC/PLATE, or fleet/ID of an unmanned one", True),
+        IdentifierKind("place", i.parse_place, "place", "UN/LOCODE, or CC/NAME@latitude,longitude in micro-degrees"),
+        IdentifierKind(
+            "hs", i.parse_hs, "goods code, Harmonized System", "6 digits, or 10 of a country that begin with them"
+        ),
+        IdentifierKind("ucr", i.parse_ucr, "unique consignment reference", "1 to 35 of A-Z0-9-/"),
+        IdentifierKind("seal", i.parse_seal, "seal number", "1 to 20 of A-Z0-9-/"),
+        IdentifierKind("seal_class", i.parse_seal_class, "seal class, ISO 17712", "I, S or H"),
+        IdentifierKind("mass", i.parse_mass, "mass in grams", "whole grams, no leading zero"),
+        IdentifierKind("participant", i.parse_participant_id, "participant", "1 to 64 of a-z0-9./_-"),
+        IdentifierKind("country", i.parse_country, "country, ISO 3166-1", "2 letters"),
+        IdentifierKind("date", i.parse_date, "date", "YYYY-MM-DD"),
     )
 }
 
@@ -91,10 +93,10 @@ _BY_PARSER = {kind.parse: kind for kind in KINDS.values()}
 
 
 @dataclass(frozen=True, slots=True)
-class Reading:
+class ParsedIdentifier:
     """A text parsed as one kind of identifier."""
 
-    kind: Kind
+    kind: IdentifierKind
     value: Any
 
     @property
@@ -125,9 +127,9 @@ class Identification:
     """The result of `identify`: the kinds that match, the errors of the others, and suggested corrections."""
 
     text: str
-    readings: tuple[Reading, ...]
-    errors: tuple[tuple[Kind, i.IdentifierError], ...]
-    meant: tuple[tuple[Kind, str], ...]
+    readings: tuple[ParsedIdentifier, ...]
+    errors: tuple[tuple[IdentifierKind, i.IdentifierError], ...]
+    meant: tuple[tuple[IdentifierKind, str], ...]
 
 
 def identify(text: str, kinds: tuple[str, ...] = ()) -> Identification:
@@ -137,9 +139,9 @@ def identify(text: str, kinds: tuple[str, ...] = ()) -> Identification:
         if kinds and name not in kinds:
             continue
         try:
-            readings.append(Reading(kind, kind.parse(text)))
+            readings.append(ParsedIdentifier(kind, kind.parse(text)))
         except i.IdentifierError as error:
-            errors.append((kind, explained(kind.parse, text, error) if made_a_number(text) else error))
+            errors.append((kind, with_hint(kind.parse, text, error) if made_a_number(text) else error))
             corrected = canonical(kind, text) or in_latin_letters(kind, text)
             if corrected is not None and (kind.certain or kinds):
                 meant.append((kind, corrected))
@@ -147,7 +149,7 @@ def identify(text: str, kinds: tuple[str, ...] = ()) -> Identification:
     return Identification(text, tuple(readings), tuple(errors), tuple(meant))
 
 
-def canonical(kind: Kind, text: str) -> str | None:
+def canonical(kind: IdentifierKind, text: str) -> str | None:
     """Return the canonical identifier that a non-canonical text probably means, or None."""
     as_written = text if kind.name == "participant" else _upper(text)
     candidates = [plainly(as_written)]
@@ -162,7 +164,7 @@ def canonical(kind: Kind, text: str) -> str | None:
     return next((candidate for candidate in candidates if candidate != text and _parses(kind, candidate)), None)
 
 
-def in_latin_letters(kind: Kind, text: str) -> str | None:
+def in_latin_letters(kind: IdentifierKind, text: str) -> str | None:
     """Return the identifier that was typed in Cyrillic lookalike letters or on a Russian keyboard layout, or None."""
     for letters in (LOOK_ALIKES, RUSSIAN_KEYS):
         latin = text.translate(letters)
@@ -173,25 +175,25 @@ def in_latin_letters(kind: Kind, text: str) -> str | None:
     return None
 
 
-def as_written(parse: Parse, text: str) -> str:
+def normalise_identifier(parse: Parse, text: str) -> str:
     """Return the canonical form of an identifier that a person typed. Raises IdentifierError if there is none."""
     kind = _BY_PARSER.get(parse)
     corrected = None if kind is None or _parses(kind, text) else canonical(kind, text)
-    return exactly(parse, text) if corrected is None else corrected
+    return require_canonical(parse, text) if corrected is None else corrected
 
 
-def exactly(parse: Parse, text: str) -> str:
+def require_canonical(parse: Parse, text: str) -> str:
     """Return the text if it is a canonical identifier. Otherwise raise IdentifierError, with a suggestion if
     possible.
     """
     try:
         parse(text)
     except i.IdentifierError as error:
-        raise explained(parse, text, error) from error
+        raise with_hint(parse, text, error) from error
     return text
 
 
-def explained(parse: Parse, text: str, error: i.IdentifierError) -> i.IdentifierError:
+def with_hint(parse: Parse, text: str, error: i.IdentifierError) -> i.IdentifierError:
     """Return the error with a hint added: the identifier that was probably meant, or how a spreadsheet damaged it."""
     kind = _BY_PARSER.get(parse)
     if kind is None or len(text) > MAX_TEXT_CHARS:
@@ -208,7 +210,7 @@ def explained(parse: Parse, text: str, error: i.IdentifierError) -> i.Identifier
     return i.IdentifierError(error.kind, error.position, error.expected, f"{error.got}; {hint}")
 
 
-def _parses(kind: Kind, text: str) -> bool:
+def _parses(kind: IdentifierKind, text: str) -> bool:
     try:
         kind.parse(text)
     except i.IdentifierError:

@@ -14,7 +14,7 @@ from comity.contracts.catalogue import CONTRACTS, contract_of, kind_parts
 from comity.contracts.declaration.sealed_field_rules import sealed_fields_fault
 from comity.contracts.declaration.v3.content_rules import Fault, consistency_fault, figures_fault
 from comity.contracts.declaration.v3.payloads import MAX_DOCUMENTS
-from comity.contracts.identify import exactly
+from comity.contracts.identify import require_canonical
 from comity.contracts.kernel.identifiers import IdentifierError
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import PayloadError, Schema
@@ -45,7 +45,7 @@ def _with_suggestion(error: PayloadError) -> PayloadError:
     """Return the error with a suggested identifier added, if there is one."""
     if error.identifier is not None:
         try:
-            exactly(*error.identifier)
+            require_canonical(*error.identifier)
         except IdentifierError as told:
             return PayloadError(error.outcome, error.path, str(told))
     return error
@@ -57,7 +57,7 @@ def validate_subject(kind: str, sub: str) -> None:
     if contract is None:
         raise PayloadError(Outcome.KIND_UNKNOWN, "", f"expected a kind that a contract knows, got {kind}")
     try:
-        exactly(contract.subject.parse, sub)
+        require_canonical(contract.subject.parse, sub)
     except IdentifierError as error:
         raise PayloadError(Outcome.SUBJECT_INVALID, "sub", str(error)) from error
 

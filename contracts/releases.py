@@ -1,8 +1,8 @@
 """Checks whether this program supports the contract versions that are in force or proposed.
 
 If a version in force is not supported, `ReleaseNeeded` is raised and the validator halts before the block: nothing is
-executed, written or signed. `missing_ahead` reports such a version in advance, so that the operator can upgrade in
-time.
+executed, written or signed. `upcoming_unsupported_versions` reports such a version in advance, so that the operator can
+upgrade in time.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.governance.changes import fields_of
 from comity.contracts.governance.record import CONTRACT_LIST, OPEN_LIST, SCHEDULE, load_proposal
-from comity.contracts.kernel.working_set import StateView, Working
+from comity.contracts.kernel.working_set import StateView, WorkingSet
 
 
 class ReleaseNeeded(Exception):
@@ -20,7 +20,7 @@ class ReleaseNeeded(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class Missing:
+class UnsupportedVersion:
     """A proposed contract version that this program does not support. `height` is 0 until all have approved it."""
 
     contract: str
@@ -39,7 +39,7 @@ class Missing:
         )
 
 
-def check_release(working: Working) -> None:
+def check_release(working: WorkingSet) -> None:
     """Raise ReleaseNeeded unless this program supports every contract version that governance brought into force."""
     row = working.row(CONTRACT_LIST)
     if row is None:
@@ -55,9 +55,9 @@ def check_release(working: Working) -> None:
             )
 
 
-def missing_ahead(state: StateView) -> list[Missing]:
+def upcoming_unsupported_versions(state: StateView) -> list[UnsupportedVersion]:
     """Return the approved or proposed contract versions that this program does not support, earliest first."""
-    working = Working(state)
+    working = WorkingSet(state)
     waiting = working.row(SCHEDULE) or ()
     names = [(int(waiting[index]), str(waiting[index + 1])) for index in range(0, len(waiting), 2)]
     names += [(0, str(name)) for name in working.row(OPEN_LIST) or ()]
@@ -69,5 +69,5 @@ def missing_ahead(state: StateView) -> list[Missing]:
                 continue
             fields = fields_of(change)
             if (fields["name"], fields["to"]) not in CONTRACTS:
-                found.append(Missing(fields["name"], fields["to"], fields["release"], name, height))
+                found.append(UnsupportedVersion(fields["name"], fields["to"], fields["release"], name, height))
     return found

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Mapping
 
 from comity.contracts.execute import BlockExecution, genesis_state
 from comity.contracts.governance.authority_keys import read_authority_keys
-from comity.contracts.governance.extra_cosigners import read_agreed
+from comity.contracts.governance.extra_cosigners import read_agreed_cosigners
 from comity.contracts.governance.membership_decisions import decided_changes
 from comity.contracts.kernel.working_set import StateView
 from comity.ledger.algorithms import PublicKey
@@ -45,7 +45,7 @@ class ContractReplay:
         return read_authority_keys(state, authorities).log_keys
 
     def further_cosigners(self, state: StateView) -> Agreed | None:
-        return read_agreed(state)
+        return read_agreed_cosigners(state)
 
     def decided_changes(self, state: StateView) -> list[str]:
         return decided_changes(state)

@@ -41,7 +41,7 @@ class Fix(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Summary:
+class BatchSummary:
     """Statistics of a telemetry batch."""
 
     fixes: int
@@ -98,12 +98,12 @@ def _fixes_of(value: object) -> tuple[Fix, ...]:
     return tuple(fixes)
 
 
-def summary_of(fixes: Sequence[Fix]) -> Summary:
+def summary_of(fixes: Sequence[Fix]) -> BatchSummary:
     gap_ms, gap_at_ms = max(
         ((after.at_ms - before.at_ms, -before.at_ms) for before, after in pairwise(fixes)),
         default=(0, -fixes[0].at_ms),
     )
-    return Summary(
+    return BatchSummary(
         fixes=len(fixes),
         from_ms=fixes[0].at_ms,
         until_ms=fixes[-1].at_ms,
@@ -124,7 +124,7 @@ def batch_payload(raw: bytes) -> dict[str, int | bytes]:
     }
 
 
-def check_batch(raw: bytes, signed: Mapping[str, object]) -> Summary:
+def check_batch(raw: bytes, signed: Mapping[str, object]) -> BatchSummary:
     """Verify a batch against the signed hash, count and times, and return its summary. Raises Untrue if they differ."""
     got = hashlib.sha256(raw).digest()
     if got != signed.get("sha256"):

@@ -19,7 +19,7 @@ from typing import Any, Protocol
 
 from comity.api.attachments.envelope import Envelope, seal_envelope
 from comity.contracts.declaration.commitments import Opening, Salts
-from comity.contracts.declaration.goods_list import GoodsList, check_whole, fold_if_large, unfold
+from comity.contracts.declaration.goods_list import GoodsList, check_full_content, fold_if_large, unfold
 from comity.contracts.declaration.private_fields import ENVELOPE, conceal, private_fields_refusal, reveal
 from comity.contracts.declaration.v3.payloads import IMPORT_FIGURES
 from comity.contracts.kernel.schema import PayloadError
@@ -78,7 +78,7 @@ def unseal_content(
     Raises Untrue unless the openings match the commitments and the result could have been lodged openly.
     """
     try:
-        check_whole(content)
+        check_full_content(content)
         unfolded = unfold(subject, content, goods_list)
     except PayloadError as error:
         raise Untrue("content_refused", str(error)) from error
@@ -87,7 +87,7 @@ def unseal_content(
         raise Untrue("content_refused", refusal.fact.replace("_", " "))
     revealed = reveal(unfolded, openings)
     try:
-        check_whole(revealed)
+        check_full_content(revealed)
     except PayloadError as error:
         raise Untrue("revealed_content_refused", f"a sealed value is not valid in a declaration: {error}") from error
     return revealed

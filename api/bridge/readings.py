@@ -16,7 +16,7 @@ from comity.api.bridge.passage import INTACT, LaneReadings
 from comity.api.bridge.report import Unreadable, parse_json_object
 from comity.contracts.documents.crossing_pass import parse_pass
 from comity.contracts.documents.pass_code import pass_of
-from comity.contracts.identify import as_written
+from comity.contracts.identify import normalise_identifier
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container, parse_seal, parse_vehicle
 from comity.ledger.errors import Malformed
 from comity.ledger.parsing.codes import LOOK_ALIKES
@@ -111,7 +111,7 @@ def _vehicle(value: Any, country: str) -> str:
     text = (value if "/" in value or not country else f"{country}/{value}").strip().translate(LOOK_ALIKES)
     if not text.lower().startswith("fleet/"):
         text = text.replace("-", "").replace(".", "")  # as some countries print them
-    vehicle = as_written(parse_vehicle, text)
+    vehicle = normalise_identifier(parse_vehicle, text)
     of, _, plate = vehicle.partition("/")
     if plate.replace("-", "") in _NOTHING_READ or (of != "fleet" and not any(map(str.isdigit, plate))):
         raise Unreadable(f"no plate was read: {value[:40]!r}")
@@ -141,7 +141,7 @@ def _identified(parse: Callable[[str], object], texts: Sequence[str]) -> tuple[d
     found, faults = {}, []
     for text in texts:
         try:
-            found[text] = as_written(parse, text)
+            found[text] = normalise_identifier(parse, text)
         except IdentifierError as error:
             faults.append((text, error))
     if faults and not found:

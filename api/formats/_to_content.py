@@ -17,7 +17,7 @@ from comity.api.money import MINOR_UNIT_DIGITS, USUAL_MINOR_UNIT_DIGITS
 from comity.contracts.declaration.quantities import DECIMALS
 from comity.contracts.declaration.v3.content_rules import consistency_fault, mass_fault
 from comity.contracts.declaration.v3.payloads import CONTENT_3, DOCUMENT_3, GOODS_ITEM_3, MAX_DOCUMENTS
-from comity.contracts.identify import as_written
+from comity.contracts.identify import normalise_identifier
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container
 from comity.contracts.kernel.schema import PayloadError, Schema
 
@@ -231,7 +231,7 @@ class ContentBuilder:
         valid = []
         for index, number in enumerate(numbers):
             try:
-                valid.append(as_written(parse_container, number))
+                valid.append(normalise_identifier(parse_container, number))
             except IdentifierError as error:
                 self._problem(f"{field}[{index}]", f"{number:.40}: {error}")
         return list(dict.fromkeys(valid))

@@ -21,9 +21,9 @@ from comity.api.formats.report import Report
 from comity.api.formats.ucr import derived_ucrs
 from comity.api.wco import importer as wco
 from comity.api.wco.xml_reader import XmlRefused
-from comity.contracts.declaration.goods_list import check_whole, fold_if_large
+from comity.contracts.declaration.goods_list import check_full_content, fold_if_large
 from comity.contracts.declaration.private_fields import default_sealed_fields
-from comity.contracts.identify import exactly
+from comity.contracts.identify import require_canonical
 from comity.contracts.kernel.identifiers import IdentifierError, parse_ucr
 from comity.contracts.kernel.schema import PayloadError
 from comity.contracts.payloads import validate_payload
@@ -224,7 +224,7 @@ def _subjects(declaration: Declaration, options: ImportOptions, report: Report) 
         report.note(f"the UCR is derived from the {basis}")
         return derived_ucrs(declaration)
     try:
-        return (exactly(parse_ucr, given),)
+        return (require_canonical(parse_ucr, given),)
     except IdentifierError as error:
         report.problem(str(error), "subject")
         return ("",)
@@ -273,7 +273,7 @@ def _check_contract(kind: str, subject: str, payload: dict[str, Any], version: i
     if report.problems:
         return
     try:
-        check_whole(payload["content"])
+        check_full_content(payload["content"])
         # Whoever signs makes the goods list, with a secret salt.
         folded, goods = fold_if_large(subject, payload["content"], bytes)
         validate_payload(kind, payload | {"content": folded})

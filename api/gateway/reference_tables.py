@@ -27,7 +27,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from comity.contracts.identify import as_written
+from comity.contracts.identify import normalise_identifier
 from comity.contracts.kernel.identifiers import IdentifierError, parse_hs, parse_place
 from comity.contracts.kernel.schema import Schema, Type
 from comity.contracts.payloads import SCHEMAS
@@ -241,7 +241,7 @@ def read_locodes(path: Path) -> dict[str, Locode]:
         if not location or row.get("change", "").upper() in (LOCODE_REMOVED, LOCODE_ALIAS):
             continue
         try:
-            code = as_written(parse_place, country + location)
+            code = normalise_identifier(parse_place, country + location)
         except IdentifierError as error:
             raise TableError(f"{path}:{line}: {error}") from error
         if not name or len(name) > MAX_NAME_CHARS:

@@ -16,7 +16,7 @@ from comity.api.wco.mapping import ValueDisposition
 from comity.api.wco.units import MeasureError, amount, count, mass_g
 from comity.api.wco.xml_reader import Element
 from comity.contracts.declaration.content_schemas import MAX_LISTED_ITEMS
-from comity.contracts.identify import as_written, exactly
+from comity.contracts.identify import normalise_identifier, require_canonical
 from comity.contracts.kernel.dangerous_goods import parse_un_number
 from comity.contracts.kernel.identifiers import IdentifierError, parse_container, parse_country, parse_hs, parse_seal
 from comity.ledger.parsing.codes import code_digits
@@ -43,7 +43,7 @@ def checked_identifier(
 ) -> str:
     """Return the text if it is a valid identifier. Otherwise record a problem and return ""."""
     try:
-        return exactly(parse, text)
+        return require_canonical(parse, text)
     except IdentifierError as error:
         leaves.fault(element, to, str(error))
         return ""
@@ -359,7 +359,7 @@ class ContentReader:
         if element is None or not text:
             return ""
         try:
-            number = as_written(parse_container, text)
+            number = normalise_identifier(parse_container, text)
         except IdentifierError as error:
             self._leaves.fault(element, to, str(error))
             return text

@@ -630,12 +630,39 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "Reads": "PendingReads",
     },
     "contracts.catalogue": {
+        "ALWAYS": "MANDATORY_CONTRACTS",
         "LATER": "compat._removed:LATER",
+        "usual_versions": "default_versions",
     },
     "contracts.declaration.consignment": {
         "Consignment": "contracts.declaration.consignment_record:Consignment",
-        "MAX_REMEMBERED_ENTRIES": "contracts.declaration.consignment_record:MAX_REMEMBERED_ENTRIES",
+        "MAX_REMEMBERED_ENTRIES": "contracts.declaration.consignment_record:ENTRY_CACHE_SIZE",
+        "all_is_gone": "has_fully_exited",
+        "came_back": "revert_exit",
         "consignment_of": "contracts.declaration.consignment_record:consignment_of",
+        "exited": "record_exit",
+        "given_back": "cancel_loading",
+        "left_g": "remaining_g",
+        "left_to_take_g": "loadable_g",
+        "taken": "record_loading",
+    },
+    "contracts.declaration.goods_list": {
+        "check_whole": "check_full_content",
+    },
+    "contracts.declaration.numbers": {
+        "right_number_is_good": "replacement_number_is_valid",
+        "wrong_number_is_its_own": "wrong_number_belongs_to_declaration",
+    },
+    "contracts.declaration.record": {
+        "MAX_REMEMBERED_STARTS": "PREFIX_CACHE_SIZE",
+    },
+    "contracts.declaration.sealed_field_rules": {
+        "opens_what_was_sealed": "reveals_sealed_field",
+        "what_was_sealed_stays_sealed": "sealed_fields_stay_sealed",
+    },
+    "contracts.declaration.v1.contract": {
+        "home_number_is_good": "home_number_is_valid",
+        "partner_number_is_good": "partner_number_is_valid",
     },
     "contracts.declaration.v1.payloads": {
         "COMMITMENT": "contracts.declaration.content_schemas:COMMITMENT",
@@ -764,8 +791,101 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "WHO_SEES": "OBSERVERS",
         "terminal_is_of_its_way": "terminal_is_on_route",
     },
+    "contracts.execute": {
+        "MAX_REMEMBERED_RULES": "RULES_CACHE_SIZE",
+        "MAX_REMEMBERED_SUBJECTS": "SUBJECT_CACHE_SIZE",
+    },
+    "contracts.governance.authority_keys": {
+        "CHANGES_WITH": "INVALIDATION_KEY",
+        "Waiting": "PendingKey",
+    },
+    "contracts.governance.changes": {
+        "Effect": "ChangeContext",
+        "Kind": "ChangeKind",
+    },
+    "contracts.governance.extra_cosigners": {
+        "FURTHER": "EXTRA_COSIGNERS_KEY",
+        "read_agreed": "read_agreed_cosigners",
+    },
     "contracts.governance.legal_basis": {
         "DAY_MS": "contracts.queries.dwell:DAY_MS",
+        "Tenure": "ValidityPeriod",
+        "legal_basis_holds_today": "legal_basis_is_valid_today",
+        "legal_basis_tenures": "legal_basis_periods",
+        "put_legal_basis_tenures": "put_legal_basis_periods",
+        "tenures_after": "periods_after_change",
+        "tenures_of": "periods_from_row",
+    },
+    "contracts.governance.record": {
+        "now_key": "last_change_key",
+    },
+    "contracts.governance.v1_3.contract": {
+        "another_can_be_open": "open_proposals_are_below_limit",
+        "fire_heights": "apply_scheduled_proposals",
+        "id_is_of_the_own_side": "id_is_in_own_namespace",
+        "it_is_of_the_own_side": "sender_side_is_proposer",
+        "it_is_the_proposal_that_was_read": "proposal_matches",
+    },
+    "contracts.identify": {
+        "Kind": "IdentifierKind",
+        "Reading": "ParsedIdentifier",
+        "as_written": "normalise_identifier",
+        "exactly": "require_canonical",
+        "explained": "with_hint",
+    },
+    "contracts.kernel.canonical": {
+        "one_spelling": "canonical_text",
+    },
+    "contracts.kernel.container_types": {
+        "usual_tare_g": "typical_tare_g",
+    },
+    "contracts.kernel.contract_validation": {
+        "NotWellFormed": "InvalidContract",
+        "TAKEN": "RESERVED_NAMES",
+        "complaints": "find_problems",
+    },
+    "contracts.kernel.deadlines": {
+        "lift_deadline": "cancel_deadline",
+    },
+    "contracts.kernel.fast_replace": {
+        "amender": "make_replacer",
+    },
+    "contracts.kernel.identifier_forms": {
+        "FORMS": "IDENTIFIER_PATTERNS",
+    },
+    "contracts.kernel.machine": {
+        "Lapse": "DeadlineContext",
+        "Who": "AllowedSender",
+    },
+    "contracts.kernel.official_time": {
+        "day_in": "local_date",
+        "zones_of": "parse_zones",
+    },
+    "contracts.kernel.parameters": {
+        "FIRST": "GENESIS_PARAMETERS",
+        "MAX_REMEMBERED_SETS": "PARAMETER_CACHE_SIZE",
+        "contradiction": "find_contradiction",
+    },
+    "contracts.kernel.plain_record": {
+        "begun": "create_record",
+    },
+    "contracts.kernel.retention_warnings": {
+        "LASTING": "RETENTION_WARNINGS",
+    },
+    "contracts.kernel.schema": {
+        "MAX_REMEMBERED_IDENTIFIERS": "IDENTIFIER_CACHE_SIZE",
+    },
+    "contracts.kernel.working_set": {
+        "ANY_KEY_CHARS": "SAFE_KEY_CHARS",
+        "ANY_VALUE_BYTES": "SAFE_VALUE_BYTES",
+        "MAX_REMEMBERED_BYTES": "RECORD_CACHE_BYTES",
+        "MAX_REMEMBERED_RECORDS": "RECORD_CACHE_SIZE",
+        "MAX_REMEMBERED_ROWS": "ROW_CACHE_SIZE",
+        "MAX_REMEMBERED_ROW_BYTES": "MAX_CACHED_ROW_BYTES",
+        "RecordMemory": "RecordCache",
+        "Revocable": "RevertibleWorkingSet",
+        "Working": "WorkingSet",
+        "remembered": "cached_record",
     },
     "contracts.phytosanitary": {
         "Certificate": "contracts.phytosanitary.v1:Certificate",
@@ -786,27 +906,86 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "issue": "contracts.phytosanitary.v1:issue",
         "last_day_is_ahead": "contracts.phytosanitary.v1:last_day_is_ahead",
         "movement_carries_the_goods": "contracts.phytosanitary.v1:movement_carries_the_goods",
-        "number_is_of_the_own_country": "contracts.phytosanitary.v1:number_is_of_the_own_country",
+        "number_is_of_the_own_country": "contracts.phytosanitary.v1:number_matches_issuer_country",
         "parse_certificate_number": "contracts.phytosanitary.v1:parse_certificate_number",
         "replacement_is_in_force": "contracts.phytosanitary.v1:replacement_is_in_force",
+    },
+    "contracts.phytosanitary.v2": {
+        "CertificateInParts": "DivisibleCertificate",
+        "its_last_day_is_ahead": "certificate_has_not_expired",
+        "its_mass_is_declared": "mass_is_declared",
+    },
+    "contracts.queries.allowed_actions": {
+        "Possible": "AllowedAction",
+        "possible": "allowed_actions",
+    },
+    "contracts.queries.audit_figures": {
+        "Figures": "AuditStatistics",
+        "MAX_OVER": "MAX_FINISHED_PASSAGES",
+        "Times": "DurationHistogram",
+    },
+    "contracts.queries.dwell": {
+        "Course": "PassageState",
+        "Decision": "ReversibleDecision",
+        "FOLLOWED": "TRACKED_KINDS",
+        "Figure": "DwellStatistic",
+        "LogReading": "DwellLogReader",
+        "MAX_REMEMBERED_PLACES": "PLACE_CACHE_SIZE",
+        "Measured": "Measurement",
+        "begin_of": "day_start_ms",
+        "days_before": "default_period",
+        "encoded": "encode_report",
+        "follow": "advance_passage",
+        "go_on": "advance_state",
+    },
+    "contracts.queries.governed_settings": {
+        "further_cosigners_view": "extra_cosigners_view",
+    },
+    "contracts.queries.lists": {
+        "Share": "TradeShare",
+        "deciding": "row_inputs",
+    },
+    "contracts.queries.route_deviation": {
+        "Deviation": "RouteDeviation",
+    },
+    "contracts.queries.trade": {
+        "Trade": "TradeTotal",
     },
     "contracts.registry.v1_2.contract": {
         "ACTIVE": "contracts.registry.record:ACTIVE",
         "AUTHORITY_TAG": "contracts.registry.record:AUTHORITY_TAG",
         "AuthorityRecord": "contracts.registry.record:AuthorityRecord",
-        "Key": "contracts.registry.record:Key",
+        "Key": "EnrolledKey",
         "PARTICIPANT_TAG": "contracts.registry.record:PARTICIPANT_TAG",
         "Participant": "contracts.registry.record:Participant",
         "REVOKED": "contracts.registry.record:REVOKED",
         "SUSPENDED": "contracts.registry.record:SUSPENDED",
+        "authority_is_its_own": "authority_matches_registrar",
         "authority_key": "contracts.registry.record:authority_key",
         "decode_authority": "contracts.registry.record:decode_authority",
         "decode_participant": "contracts.registry.record:decode_participant",
+        "it_is_not_governed": "key_is_not_governed",
+        "it_is_not_the_authoritys_registrar": "participant_is_not_main_registrar",
         "key_index_key": "contracts.registry.record:key_index_key",
         "load_authority": "contracts.registry.record:load_authority",
         "load_participant": "contracts.registry.record:load_participant",
         "lookup": "contracts.registry.record:lookup",
         "participant_key": "contracts.registry.record:participant_key",
+        "replaced_key_is_its_own": "replaced_key_belongs_to_participant",
+    },
+    "contracts.registry.v3.contract": {
+        "it_is_a_terminal_of_this_country": "post_is_valid_for_terminal",
+        "key_has_its_one_spelling": "key_is_canonical",
+        "key_is_new_in_any_spelling": "key_is_new_in_any_encoding",
+        "post_is_of_a_terminal_here": "post_is_valid_for_enrolment",
+        "validity_is_that_of_a_key": "validity_is_plausible",
+    },
+    "contracts.releases": {
+        "Missing": "UnsupportedVersion",
+        "missing_ahead": "upcoming_unsupported_versions",
+    },
+    "contracts.telemetry": {
+        "Summary": "BatchSummary",
     },
     "ledger.chain.increment_builder": {
         "is_taking_over": "is_merge_unfinished",

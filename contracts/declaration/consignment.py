@@ -3,15 +3,16 @@
 A declaration of 300 t may travel on ten trucks over three days, so its record keeps the mass loaded by each movement.
 The contract `escort` calls these functions:
 
-- `taken`: the goods are loaded, or their mass has changed. Call it at the start too, for plans that were loaded before
+- `record_loading`: the goods are loaded, or their mass has changed. Call it at the start too, for plans that were
+  loaded before
   mass was tracked.
-- `given_back`: the plan is abandoned, or the goods returned before they counted as an exit.
-- `exited`: the movement has ended on the partner's side.
-- `came_back`: an exit is reverted, and the goods may leave again.
+- `cancel_loading`: the plan is abandoned, or the goods returned before they counted as an exit.
+- `record_exit`: the movement has ended on the partner's side.
+- `revert_exit`: an exit is reverted, and the goods may leave again.
 
 They are pure: each returns a new record, with any other changes passed in `also`. They do not change `movements_open`.
-A declaration that had movements before tracking existed has no mass limit: `taken` leaves it unchanged, and only its
-exits are counted.
+A declaration that had movements before tracking existed has no mass limit: `record_loading` leaves it unchanged, and
+only its exits are counted.
 """
 
 from __future__ import annotations
@@ -38,12 +39,12 @@ def is_counted(record: Declaration) -> bool:
 
 
 def has_room(record: Declaration, mrn: str) -> bool:
-    """Return whether the declaration can have this movement in transit. Check this before `taken`."""
+    """Return whether the declaration can have this movement in transit. Check this before `record_loading`."""
     count = record.consignment
     return count is None or len(count.under_way) < MAX_UNDER_WAY or any(mrn == known for known, _ in count.under_way)
 
 
-def taken(record: Declaration, mrn: str, mass_g: int, **also: Any) -> Declaration:
+def record_loading(record: Declaration, mrn: str, mass_g: int, **also: Any) -> Declaration:
     """Record that a movement has loaded `mass_g` (0 if not weighed), replacing its earlier mass."""
     if is_counted(record):
         count = record.consignment or _EMPTY
@@ -53,7 +54,7 @@ def taken(record: Declaration, mrn: str, mass_g: int, **also: Any) -> Declaratio
     return record.amended(**also) if also else record
 
 
-def given_back(record: Declaration, mrn: str, **also: Any) -> Declaration:
+def cancel_loading(record: Declaration, mrn: str, **also: Any) -> Declaration:
     """Release the mass that a movement had loaded, if any, so that it can be loaded again."""
     count = record.consignment
     if count is not None and _mass_of(count.under_way, mrn):
@@ -61,7 +62,7 @@ def given_back(record: Declaration, mrn: str, **also: Any) -> Declaration:
     return record.amended(**also) if also else record
 
 
-def exited(record: Declaration, mrn: str, mass_g: int | None = None, **also: Any) -> Declaration:
+def record_exit(record: Declaration, mrn: str, mass_g: int | None = None, **also: Any) -> Declaration:
     """Record a movement's exit. `mass_g`, if given, replaces the mass recorded at loading."""
     count, exits = record.consignment, record.exits + 1
     if count is None:
@@ -76,7 +77,7 @@ def exited(record: Declaration, mrn: str, mass_g: int | None = None, **also: Any
     return record.amended(exits=exits, consignment=counted, **also)
 
 
-def came_back(record: Declaration, mrn: str, mass_g: int = 0) -> Declaration:
+def revert_exit(record: Declaration, mrn: str, mass_g: int = 0) -> Declaration:
     """Revert an exit because the goods have returned. `mass_g` is used if the exit is no longer stored individually."""
     count = record.consignment
     if count is None:
@@ -85,7 +86,7 @@ def came_back(record: Declaration, mrn: str, mass_g: int = 0) -> Declaration:
         return record.amended(exits=record.exits - 1, consignment=replace(count, gone=_without(count.gone, mrn)))
     movements, earlier_g = count.gone_earlier
     if _mass_of(count.under_way, mrn) or not movements:
-        return given_back(record, mrn)
+        return cancel_loading(record, mrn)
     earlier = (movements - 1, max(0, earlier_g - mass_g))
     return record.amended(exits=record.exits - 1, consignment=replace(count, gone_earlier=earlier))
 
@@ -96,7 +97,7 @@ def counted_g(record: Declaration, mrn: str) -> int:
     return 0 if count is None else sum(_mass_of((*count.under_way, *count.gone), mrn))
 
 
-def left_g(record: Declaration, mrn: str = "") -> int | None:
+def remaining_g(record: Declaration, mrn: str = "") -> int | None:
     """Return the declared mass that is not loaded yet: negative if exceeded, None if there is no limit.
 
     The mass of the movement `mrn` is not subtracted, because it is about to be replaced.
@@ -107,13 +108,13 @@ def left_g(record: Declaration, mrn: str = "") -> int | None:
     return record.may_carry_g() - count.gone_g() - sum(g for known, g in count.under_way if known != mrn)
 
 
-def left_to_take_g(record: Declaration, tolerance: Parameters, mrn: str = "") -> int | None:
+def loadable_g(record: Declaration, tolerance: Parameters, mrn: str = "") -> int | None:
     """Return the mass that may still be loaded, including the weighing tolerance, or None if there is no limit."""
-    rest_g = left_g(record, mrn)
+    rest_g = remaining_g(record, mrn)
     return None if rest_g is None else max(0, rest_g + tolerance_g(record.may_carry_g(), tolerance))
 
 
-def all_is_gone(record: Declaration, tolerance: Parameters) -> bool:
+def has_fully_exited(record: Declaration, tolerance: Parameters) -> bool:
     """Return whether nothing is in transit and the declared mass has exited. Without tracking, any exit is enough."""
     count = record.consignment
     if count is None:

@@ -9,9 +9,9 @@ from typing import Any
 from comity.ledger.cbor import encode, head
 
 # Encoded entries are cached, because all are written again whenever one movement loads or exits.
-MAX_REMEMBERED_ENTRIES = 4_096
+ENTRY_CACHE_SIZE = 4_096
 _START = head(4, 3)
-_encode_entry = lru_cache(MAX_REMEMBERED_ENTRIES)(encode)
+_encode_entry = lru_cache(ENTRY_CACHE_SIZE)(encode)
 
 
 @dataclass(frozen=True, slots=True)

@@ -160,7 +160,7 @@ def summary_of(goods: GoodsList) -> dict[str, Any]:
     return summary | {"mass_g": mass_g, "hs": sorted({item["hs"] for item in goods.items})}
 
 
-def check_whole(content: Content) -> None:
+def check_full_content(content: Content) -> None:
     """Raise PayloadError unless the content is valid, whether its items go in the statement or in a goods list."""
     items, head = content.get(GOODS), content
     if isinstance(items, list) and MAX_GOODS_ITEMS < len(items) <= MAX_LISTED_ITEMS:

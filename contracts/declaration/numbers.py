@@ -21,7 +21,7 @@ from comity.contracts.declaration.record import (
 )
 from comity.contracts.kernel.identifiers import NATIONAL_NUMBERS, CnNumber, IdentifierError, KzNumber, parse_ucr
 from comity.contracts.kernel.machine import Context, refuses
-from comity.contracts.kernel.official_time import day_in
+from comity.contracts.kernel.official_time import local_date
 from comity.contracts.kernel.outcome import Outcome
 
 # Statuses in which a declaration has a number of the home authority.
@@ -45,7 +45,7 @@ def _number_refusal(ctx: Context) -> Outcome | None:
         number = NATIONAL_NUMBERS.get(country, parse_ucr)(text)
     except IdentifierError:
         return Outcome.DECLARATION_NUMBER_INVALID
-    today = day_in(country, ctx.time_ms, ctx.parameters.zones)
+    today = local_date(country, ctx.time_ms, ctx.parameters.zones)
     if isinstance(number, KzNumber) and number.date.isoformat() > today:
         return Outcome.DECLARATION_NUMBER_DATE_AHEAD
     if isinstance(number, CnNumber):
@@ -76,7 +76,7 @@ def number_is_given_once(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.DECLARATION_NUMBER_NOT_ITS_OWN)
-def wrong_number_is_its_own(ctx: Context) -> Outcome | None:
+def wrong_number_belongs_to_declaration(ctx: Context) -> Outcome | None:
     """The number being corrected is one that the sender's authority gave this declaration."""
     holder = ctx.working.row(number_key(ctx.issuer.country, ctx.payload["wrong"]))
     own = holder is not None and holder[0] == ctx.record.ucr
@@ -84,7 +84,7 @@ def wrong_number_is_its_own(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.DECLARATION_NUMBER_ALREADY_GIVEN, Outcome.DECLARATION_NUMBER_MISSING, *_NUMBER_REFUSALS)
-def right_number_is_good(ctx: Context) -> Outcome | None:
+def replacement_number_is_valid(ctx: Context) -> Outcome | None:
     """The replacement number is valid. It is left out if the declaration has another number or needs none."""
     record: Declaration = ctx.record
     if _by_home(ctx):

@@ -19,9 +19,9 @@ from comity.contracts.declaration.additions import NO_ADDITIONS, Additions, Impo
 from comity.contracts.declaration.consignment_record import Consignment, consignment_of
 from comity.contracts.declaration.content_schemas import CONTENT_2
 from comity.contracts.declaration.list_summary import listed_codes
-from comity.contracts.kernel.fast_replace import amender
+from comity.contracts.kernel.fast_replace import make_replacer
 from comity.contracts.kernel.schema import PayloadError
-from comity.contracts.kernel.working_set import Working, record_fields
+from comity.contracts.kernel.working_set import WorkingSet, record_fields
 from comity.ledger.cbor import decode, encode, encode_sequence, head
 
 TAG = "declaration.v1"
@@ -30,8 +30,8 @@ _START = head(4, _FIELDS + 1) + encode(TAG)
 _START_WITH_EXTENSION = head(4, _FIELDS + 2) + encode(TAG)
 _NULL, _EMPTY, _THREE, _FOUR = encode(None), encode(""), head(4, 3), head(4, 4)
 # The fields before the content are cached in encoded form: they change with the status, but not with movements.
-MAX_REMEMBERED_STARTS = 4_096
-_encode_before = lru_cache(MAX_REMEMBERED_STARTS)(encode_sequence)
+PREFIX_CACHE_SIZE = 4_096
+_encode_before = lru_cache(PREFIX_CACHE_SIZE)(encode_sequence)
 # Most declarations have no amendment, invalidation request or control.
 _NO_REQUESTS = (None, "", "", "", "", ())
 _NO_REQUESTS_ENCODED = encode_sequence(_NO_REQUESTS)
@@ -305,7 +305,7 @@ class Declaration:
         return _FOUR + taken + before + ended_from + encode(self.recognised_g)
 
 
-_amend = amender(Declaration)
+_amend = make_replacer(Declaration)
 
 
 def _content_of_fields(fields: Any) -> Content:
@@ -479,5 +479,5 @@ def number_key(country: str, number: str) -> str:
     return f"number/{country.lower()}/{number}"
 
 
-def load_declaration(working: Working, ucr: str) -> Declaration | None:
+def load_declaration(working: WorkingSet, ucr: str) -> Declaration | None:
     return working.record(declaration_key(ucr), Declaration, decode_declaration)

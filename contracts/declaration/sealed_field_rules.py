@@ -52,10 +52,10 @@ def _open_fields(content: Content) -> dict[str, list[object]]:
     }
 
 
-def opens_what_was_sealed(before: Content, payload: Mapping[str, Any]) -> bool:
+def reveals_sealed_field(before: Content, payload: Mapping[str, Any]) -> bool:
     """Return whether new content shows a value of a sealed kind that was not open before."""
     after = content_of(payload)
-    sealed = sealed_sorts(before)
+    sealed = sealed_field_kinds(before)
     if not sealed:
         return False
     known, shown = _open_fields(before), _open_fields(after)
@@ -65,18 +65,18 @@ def opens_what_was_sealed(before: Content, payload: Mapping[str, Any]) -> bool:
     of_items = {sort for sort in sealed if sort.startswith("goods/")}
     if "documents" in payload.get("goods_list", ()):
         of_items |= sealed & {"documents"}
-    return after.listed is not None and not of_items <= sealed_sorts(after)
+    return after.listed is not None and not of_items <= sealed_field_kinds(after)
 
 
-def sealed_sorts(content: Content) -> set[str]:
+def sealed_field_kinds(content: Content) -> set[str]:
     """Return the kinds of field that a content has sealed, such as `consignee` and `goods/value`."""
     listed = () if content.listed is None else content.listed.sealed
     return {_field_kind(name) for name, _ in content.commitments} | {f"goods/{name}" for name in listed}
 
 
 @refuses(Outcome.SEALED_FIELD_OPENED)
-def what_was_sealed_stays_sealed(ctx: Context) -> Outcome | None:
+def sealed_fields_stay_sealed(ctx: Context) -> Outcome | None:
     """Content written by customs does not reveal anything that the declarant has sealed."""
     content = ctx.payload.get("content")
-    opened = content is not None and opens_what_was_sealed(ctx.record.content, content)
+    opened = content is not None and reveals_sealed_field(ctx.record.content, content)
     return Outcome.SEALED_FIELD_OPENED if opened else None

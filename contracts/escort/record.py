@@ -18,8 +18,8 @@ from operator import attrgetter
 from typing import Any, cast
 
 from comity.contracts.escort.record_extension import EMPTY_EXTENSION, REPORT_FIELDS, MovementExtension, decode_extension
-from comity.contracts.kernel.fast_replace import amender
-from comity.contracts.kernel.working_set import Working, record_fields
+from comity.contracts.kernel.fast_replace import make_replacer
+from comity.contracts.kernel.working_set import WorkingSet, record_fields
 from comity.ledger.cbor import decode, encode, encode_sequence, head
 
 TAG = "movement.v1"
@@ -291,7 +291,7 @@ _V2_NAMES = ("late_reports", "journey_ended_ms", "vehicle_since_ms", "former_tru
 _V2_DEFAULTS = (0, None, None, ())
 _V3_NAMES = ("particulars", "before")
 _PROGRESS_NAMES = tuple(name for name in _NAMES if name not in _PARTS + _TRACKING_NAMES + _V2_NAMES + _V3_NAMES)
-_amend = amender(Movement)
+_amend = make_replacer(Movement)
 _progress = attrgetter(*_PROGRESS_NAMES)
 _tracking = attrgetter(*_TRACKING_NAMES)
 _v2_fields = attrgetter(*_V2_NAMES)
@@ -430,7 +430,7 @@ def seal_key(seal: str) -> str:
     return f"seal/{seal}"
 
 
-def load_movement(working: Working, mrn: str) -> Movement | None:
+def load_movement(working: WorkingSet, mrn: str) -> Movement | None:
     return working.record(movement_key(mrn), Movement, decode_movement)
 
 

@@ -12,7 +12,7 @@ from functools import lru_cache
 from operator import attrgetter
 from typing import Any
 
-from comity.contracts.kernel.fast_replace import amender
+from comity.contracts.kernel.fast_replace import make_replacer
 from comity.ledger.cbor import encode
 
 MAX_KEPT = 16  # most recent controls, sightings, corrections and gates kept per movement
@@ -78,7 +78,7 @@ REPORT_FIELDS = (
 )
 _NAMES = tuple(each.name for each in fields(MovementExtension))
 _DEFAULTS = tuple(each.default for each in fields(MovementExtension))
-_amend = amender(MovementExtension)
+_amend = make_replacer(MovementExtension)
 _values_of = attrgetter(*_NAMES)
 EMPTY_EXTENSION = MovementExtension()
 

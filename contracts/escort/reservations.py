@@ -41,7 +41,7 @@ from comity.contracts.escort.record import (
 )
 from comity.contracts.kernel.machine import ContractBug
 from comity.contracts.kernel.parameters import Parameters
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 
 # Reservation status of a movement's goods in a declaration: not reserved, in transit, or exited.
 FREE, UNDER_WAY, GONE = range(3)
@@ -89,13 +89,13 @@ def shares_of(record: Movement) -> tuple[tuple[str, int], ...]:
 
 def remaining_mass_g(declaration: Declaration, mrn: str) -> int:
     """Return the mass still available to this movement, without tolerance; the declared mass if it is not tracked."""
-    left_g = consignment.left_g(declaration, mrn)
+    left_g = consignment.remaining_g(declaration, mrn)
     return declaration.may_carry_g() if left_g is None else max(0, left_g)
 
 
 def max_load_g(declarations: list[Declaration], parameters: Parameters, mrn: str) -> int | None:
     """Return the largest load that the declarations together allow, or None if there is no limit."""
-    left = [consignment.left_to_take_g(each, parameters, mrn) for each in declarations]
+    left = [consignment.loadable_g(each, parameters, mrn) for each in declarations]
     known = [each for each in left if each is not None]
     return sum(known) if known and len(known) == len(left) else None
 
@@ -127,7 +127,7 @@ def allocate_mass(
 # Updates after a decision.
 
 
-def update_reservations(working: Working, before: Movement, after: Movement) -> None:
+def update_reservations(working: WorkingSet, before: Movement, after: Movement) -> None:
     """Update the container index and the declarations for a change of the movement record."""
     same_load = before.plan is after.plan
     if same_load and before.state in NOT_STARTED and after.state in NOT_STARTED:
@@ -204,7 +204,7 @@ def _status_for(record: Movement, ucr: str, movement: int) -> int:
     return FREE
 
 
-def _recount(working: Working, mrn: str, ucr: str, stands: tuple[int, int], mass_g: int | None) -> None:
+def _recount(working: WorkingSet, mrn: str, ucr: str, stands: tuple[int, int], mass_g: int | None) -> None:
     """Update a declaration's counts for a status change. If `mass_g` is None, keep the mass counted before."""
     was, now = stands
     declaration = load_declaration(working, ucr)
@@ -213,12 +213,12 @@ def _recount(working: Working, mrn: str, ucr: str, stands: tuple[int, int], mass
     if mass_g is None:
         mass_g = consignment.counted_g(declaration, mrn)
     if was == GONE:
-        declaration = consignment.came_back(declaration, mrn, mass_g)
+        declaration = consignment.revert_exit(declaration, mrn, mass_g)
     movements_open = declaration.movements_open + (now == UNDER_WAY) - (was == UNDER_WAY)
     if now == UNDER_WAY:
-        declaration = consignment.taken(declaration, mrn, mass_g, movements_open=movements_open)
+        declaration = consignment.record_loading(declaration, mrn, mass_g, movements_open=movements_open)
     elif now == GONE:
-        declaration = consignment.exited(declaration, mrn, mass_g, movements_open=movements_open)
+        declaration = consignment.record_exit(declaration, mrn, mass_g, movements_open=movements_open)
     elif was != GONE:
-        declaration = consignment.given_back(declaration, mrn, movements_open=movements_open)
+        declaration = consignment.cancel_loading(declaration, mrn, movements_open=movements_open)
     working.put(declaration_key(ucr), declaration)

@@ -14,13 +14,13 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from comity.contracts.governance.changes import fields_of, topic_of
-from comity.contracts.governance.record import IN_FORCE, SCHEDULE, Proposal, load_proposal, now_key, pending_key
-from comity.contracts.kernel.working_set import StateView, UnreadableRecord, Working
+from comity.contracts.governance.record import IN_FORCE, SCHEDULE, Proposal, last_change_key, load_proposal, pending_key
+from comity.contracts.kernel.working_set import StateView, UnreadableRecord, WorkingSet
 from comity.contracts.registry.record import load_authority
 from comity.ledger.tlog.key_periods import Tenure, Tenures, counting
 
 # This key is rewritten whenever a proposal is approved, withdrawn or takes effect, so it can invalidate a cache.
-CHANGES_WITH = SCHEDULE
+INVALIDATION_KEY = SCHEDULE
 
 LOG_KEY = "log_key"
 CA = "ca"
@@ -28,7 +28,7 @@ _FIELD = {LOG_KEY: "log_key", CA: "ca_sha256"}
 
 
 @dataclass(frozen=True, slots=True)
-class Waiting:
+class PendingKey:
     """An approved log key or CA that takes effect at a future height."""
 
     authority: str
@@ -43,8 +43,8 @@ class AuthorityKeys:
 
     log_keys: Tenures
     cas: Tenures
-    log_keys_waiting: tuple[Waiting, ...] = ()
-    cas_waiting: tuple[Waiting, ...] = ()
+    log_keys_waiting: tuple[PendingKey, ...] = ()
+    cas_waiting: tuple[PendingKey, ...] = ()
 
     def log_keys_at(self, authority: str, height: int, time_ms: int) -> tuple[bytes, ...]:
         """Return the authority's log keys that are valid at this height and time, current key first."""
@@ -67,7 +67,7 @@ class AuthorityKeys:
 
 def read_authority_keys(state: StateView, authorities: Iterable[str]) -> AuthorityKeys:
     """Read the key history of these authorities. Raises UnreadableRecord if the state is inconsistent."""
-    working, names = Working(state), tuple(authorities)
+    working, names = WorkingSet(state), tuple(authorities)
     return AuthorityKeys(
         {name: _key_history(working, LOG_KEY, name) for name in names},
         {name: _key_history(working, CA, name) for name in names},
@@ -76,12 +76,12 @@ def read_authority_keys(state: StateView, authorities: Iterable[str]) -> Authori
     )
 
 
-def _key_history(working: Working, kind: str, name: str) -> tuple[Tenure, ...]:
+def _key_history(working: WorkingSet, kind: str, name: str) -> tuple[Tenure, ...]:
     authority = load_authority(working, name)
     if authority is None:
         return ()
     topic = f"{kind}/{name}"
-    row = working.row(now_key(topic))
+    row = working.row(last_change_key(topic))
     value: bytes = getattr(authority, _FIELD[kind])
     proposal_id = None if row is None else str(row[0])
     found: list[Tenure] = []
@@ -104,14 +104,14 @@ def _previous_proposal(proposal: Proposal, topic: str) -> str | None:
     return next((name for other, name in proposal.previous if other == topic), None)
 
 
-def _pending_keys(working: Working, kind: str, name: str) -> tuple[Waiting, ...]:
+def _pending_keys(working: WorkingSet, kind: str, name: str) -> tuple[PendingKey, ...]:
     topic = f"{kind}/{name}"
     row = working.row(pending_key(topic))
     proposal = None if row is None else load_proposal(working, str(row[0]))
     if proposal is None:
         return ()
     return tuple(
-        Waiting(name, fields_of(change)["to"], proposal.effect_height, proposal.id)
+        PendingKey(name, fields_of(change)["to"], proposal.effect_height, proposal.id)
         for change in proposal.changes
         if topic_of(change) == topic
     )

@@ -14,41 +14,41 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
-from comity.contracts.governance.extra_cosigners import FURTHER, TOPIC, agreed_text, fingerprint
+from comity.contracts.governance.extra_cosigners import EXTRA_COSIGNERS_KEY, TOPIC, agreed_text, fingerprint
 from comity.contracts.governance.legal_basis import (
     MAX_DATES,
     legal_basis_date,
     legal_basis_key,
-    legal_basis_tenures,
+    legal_basis_periods,
+    periods_after_change,
     put_legal_basis,
-    put_legal_basis_tenures,
-    tenures_after,
+    put_legal_basis_periods,
 )
 from comity.contracts.governance.record import (
     CONTRACT_LIST,
     Change,
     authorities,
+    last_change_key,
     load_proposal,
     network_hash,
-    now_key,
     pending_key,
 )
 from comity.contracts.kernel.machine import Context
-from comity.contracts.kernel.official_time import day_in, zones_of
+from comity.contracts.kernel.official_time import local_date, parse_zones
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import (
     PARAMETERS,
     check_parameter,
-    contradiction,
     decode_parameter,
     encode_parameter,
+    find_contradiction,
     parameter_key,
 )
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.registry.record import (
     ACTIVE,
     REVOKED,
-    Key,
+    EnrolledKey,
     Participant,
     authority_key,
     key_index_key,
@@ -73,10 +73,10 @@ _UNIQUE_PER_AUTHORITY = {"registrar_key": "key", "log_key": "to", "ca": "to"}
 
 
 @dataclass(frozen=True, slots=True)
-class Effect:
+class ChangeContext:
     """The context in which an approved change takes effect."""
 
-    working: Working
+    working: WorkingSet
     proposal: str
     statement: bytes  # id of the proposing statement
     by: str
@@ -86,13 +86,13 @@ class Effect:
 
 
 @dataclass(frozen=True, slots=True)
-class Kind:
+class ChangeKind:
     """The rules for one kind of change. `refusal` checks a single change against the state, and never writes."""
 
     fields: tuple[str, ...]
     topic: Callable[[Fields], str]
     refusal: Callable[[Context, Fields], Outcome | None]
-    effect: Callable[[Effect, Fields], None]
+    effect: Callable[[ChangeContext, Fields], None]
 
 
 def change_of(entry: Mapping[str, Any]) -> Change:
@@ -105,7 +105,7 @@ def fields_of(change: Change) -> Fields:
     return dict(zip(KINDS[str(change[0])].fields, change[1:], strict=True))
 
 
-def kind_of(change: Change) -> Kind:
+def kind_of(change: Change) -> ChangeKind:
     return KINDS[str(change[0])]
 
 
@@ -134,7 +134,7 @@ def changes_refusal(ctx: Context, changes: tuple[Change, ...]) -> Outcome | None
     return _contradiction(ctx.working, changes)
 
 
-def _pending_change(working: Working, topic: str) -> Change | None:
+def _pending_change(working: WorkingSet, topic: str) -> Change | None:
     """Return the approved change on this topic that has not taken effect yet, or None."""
     row = working.row(pending_key(topic))
     proposal = None if row is None else load_proposal(working, str(row[0]))
@@ -142,7 +142,7 @@ def _pending_change(working: Working, topic: str) -> Change | None:
     return next((change for change in changes if topic_of(change) == topic), None)
 
 
-def _shares_key_between_authorities(working: Working, changes: tuple[Change, ...]) -> bool:
+def _shares_key_between_authorities(working: WorkingSet, changes: tuple[Change, ...]) -> bool:
     """Return whether these and the pending changes would give two authorities the same key or CA.
 
     Current values are compared by each kind's `refusal`.
@@ -155,7 +155,7 @@ def _shares_key_between_authorities(working: Working, changes: tuple[Change, ...
     return False
 
 
-def _reuses_log_key(working: Working, changes: tuple[Change, ...]) -> bool:
+def _reuses_log_key(working: WorkingSet, changes: tuple[Change, ...]) -> bool:
     """Return whether these changes would make a log key also a key of a registrar or another participant."""
     new = [(each[0], fields_of(each)) for each in changes]
     log_keys = {fields["to"] for kind, fields in new if kind == "log_key"}
@@ -170,7 +170,7 @@ def _reuses_log_key(working: Working, changes: tuple[Change, ...]) -> bool:
     return not registrars.isdisjoint(log_keys)
 
 
-def _contradiction(working: Working, changes: tuple[Change, ...]) -> Outcome | None:
+def _contradiction(working: WorkingSet, changes: tuple[Change, ...]) -> Outcome | None:
     """Check that the new parameter values are consistent with both the current and the pending values of the others.
 
     Both matter, because a pending change has its own height and may be withdrawn. A contradiction that these changes do
@@ -188,7 +188,7 @@ def _contradiction(working: Working, changes: tuple[Change, ...]) -> Outcome | N
         waiting = None if name in new else _pending_change(working, f"parameter/{name}")
         return now(name) if waiting is None else _parameter_value(waiting[3])
 
-    wrong = contradiction(now) or contradiction(later)
+    wrong = find_contradiction(now) or find_contradiction(later)
     return Outcome.PARAMETERS_CONTRADICT if wrong and concerned else None
 
 
@@ -201,7 +201,7 @@ def _parameter_value(value: object) -> int | str:
     return value
 
 
-def _parameter(working: Working, name: str) -> int | str:
+def _parameter(working: WorkingSet, name: str) -> int | str:
     row = working.row(parameter_key(name))
     return PARAMETERS[name].default if row is None else decode_parameter(encode(row))
 
@@ -215,7 +215,7 @@ def _parameter_refusal(ctx: Context, change: Fields) -> Outcome | None:
     except Misuse:
         return Outcome.PARAMETER_OUT_OF_LIMITS
     if name == "zones" and contract_version(ctx.working, "governance") >= 3:
-        without = _countries(ctx.working) - {country for country, _ in zones_of(change["to"])}
+        without = _countries(ctx.working) - {country for country, _ in parse_zones(change["to"])}
         if without:
             ctx.detail = (
                 f"parameter zones: expected also {', '.join(sorted(without))}, whose days would be those of UTC"
@@ -224,19 +224,19 @@ def _parameter_refusal(ctx: Context, change: Fields) -> Outcome | None:
     return _replacement_refusal(_parameter(ctx.working, name), change)
 
 
-def _countries(working: Working) -> set[str]:
+def _countries(working: WorkingSet) -> set[str]:
     """Return the countries of the governing authorities."""
     found = (load_authority(working, name) for name in authorities(working))
     return {each.country for each in found if each is not None}
 
 
-def _is_introduced(working: Working, name: str) -> bool:
+def _is_introduced(working: WorkingSet, name: str) -> bool:
     """Return whether the contract version that introduced a parameter is in force. Until then, it is unknown."""
     since = PARAMETERS[name].since
     return since is None or contract_version(working, since[0]) >= since[1]
 
 
-def _parameter_effect(effect: Effect, change: Fields) -> None:
+def _parameter_effect(effect: ChangeContext, change: Fields) -> None:
     effect.working.put(parameter_key(change["name"]), parameter_row(_parameter_value(change["to"])))
 
 
@@ -257,7 +257,7 @@ def _replacement_refusal(present: object, change: Fields) -> Outcome | None:
 # Contracts.
 
 
-def contract_version(working: Working, name: str) -> int:
+def contract_version(working: WorkingSet, name: str) -> int:
     """Return the version of a contract that is in force, or 0 if the network does not use it."""
     row = working.row(f"contract/{name}")
     return 0 if row is None else int(row[0])
@@ -276,7 +276,7 @@ def _contract_refusal(ctx: Context, change: Fields) -> Outcome | None:
     return Outcome.CONTRACT_VERSION_NOT_HIGHER
 
 
-def _contract_effect(effect: Effect, change: Fields) -> None:
+def _contract_effect(effect: ChangeContext, change: Fields) -> None:
     working, name = effect.working, change["name"]
     working.put(f"contract/{name}", (change["to"],))
     row = working.row(CONTRACT_LIST) or ()
@@ -305,17 +305,17 @@ def _registrar_refusal(ctx: Context, change: Fields) -> Outcome | None:
     return Outcome.GOVERNED_KEY_TAKEN if taken else None
 
 
-def _is_strict_about_keys(working: Working) -> bool:
+def _is_strict_about_keys(working: WorkingSet) -> bool:
     """Return whether keys must be canonical and have a single purpose, as they must since version 3."""
     return contract_version(working, "governance") >= 3
 
 
-def _registrar(working: Working, name: str) -> Participant | None:
+def _registrar(working: WorkingSet, name: str) -> Participant | None:
     authority = load_authority(working, name)
     return None if authority is None else load_participant(working, authority.registrar)
 
 
-def reserve_keys(working: Working, changes: Iterable[Change]) -> None:
+def reserve_keys(working: WorkingSet, changes: Iterable[Change]) -> None:
     """Reserve a registrar's new key at approval, so that nobody else can enrol it before it takes effect."""
     for change in changes:
         if change[0] == "registrar_key":
@@ -325,7 +325,7 @@ def reserve_keys(working: Working, changes: Iterable[Change]) -> None:
                 working.put(key_index_key(PublicKey.from_cose_key(fields["key"]).kid), (registrar.id,))
 
 
-def _registrar_effect(effect: Effect, change: Fields) -> None:
+def _registrar_effect(effect: ChangeContext, change: Fields) -> None:
     registrar = _registrar(effect.working, change["authority"])
     if registrar is None:
         raise LookupError(f"authority {change['authority']} has no registrar")
@@ -340,7 +340,7 @@ def _registrar_effect(effect: Effect, change: Fields) -> None:
         if len(keys) >= MAX_KEYS and (old.state == REVOKED or old.expired(effect.time_ms)):
             keys.remove(old)
     keys.append(
-        Key(
+        EnrolledKey(
             kid=public.kid,
             alg=public.alg,
             cose_key=public.cose_key,
@@ -374,8 +374,8 @@ def _authority_refusal(field: str) -> Callable[[Context, Fields], Outcome | None
     return refusal
 
 
-def _authority_effect(field: str, topic: str) -> Callable[[Effect, Fields], None]:
-    def effect_of(effect: Effect, change: Fields) -> None:
+def _authority_effect(field: str, topic: str) -> Callable[[ChangeContext, Fields], None]:
+    def effect_of(effect: ChangeContext, change: Fields) -> None:
         authority = load_authority(effect.working, change["authority"])
         if authority is None:
             raise LookupError(f"authority {change['authority']} does not exist")
@@ -395,7 +395,7 @@ def overlap_key(topic: str, authority: str) -> str:
 # The legal basis.
 
 
-def _has_several_dates(working: Working) -> bool:
+def _has_several_dates(working: WorkingSet) -> bool:
     """Return whether an article may have several dates, as it may since version 3."""
     return contract_version(working, "governance") >= 3
 
@@ -411,7 +411,7 @@ def _legal_basis_refusal(ctx: Context, change: Fields) -> Outcome | None:
 
 def _dates_refusal(ctx: Context, change: Fields) -> Outcome | None:
     """Check a change of dates. `from` must be an open-ended date, or absent to add another date."""
-    tenures = legal_basis_tenures(ctx.working, change["agreement"], change["article"])
+    tenures = legal_basis_periods(ctx.working, change["agreement"], change["article"])
     if change["from"] is not None and (change["from"], "") not in tenures:
         return Outcome.CHANGE_SUPERSEDED
     proposed_ms = ctx.time_ms if ctx.record is None else ctx.record.approvals[0].time_ms
@@ -422,25 +422,25 @@ def _dates_refusal(ctx: Context, change: Fields) -> Outcome | None:
     return Outcome.LEGAL_BASIS_DATE_LIMIT_REACHED if open_after > max(open_before, MAX_DATES) else None
 
 
-def _dates_after(working: Working, change: Fields, proposed_ms: int) -> tuple[tuple[str, str], ...]:
+def _dates_after(working: WorkingSet, change: Fields, proposed_ms: int) -> tuple[tuple[str, str], ...]:
     """Return the dates after the change, evaluated as of the day of the proposal, which is what both sides approved."""
-    tenures = legal_basis_tenures(working, change["agreement"], change["article"])
+    tenures = legal_basis_periods(working, change["agreement"], change["article"])
     before = change["from"]
     has_begun = before is not None and before <= _latest_day(working, proposed_ms)
-    return tenures_after(tenures, before, change["to"], has_begun)
+    return periods_after_change(tenures, before, change["to"], has_begun)
 
 
-def _latest_day(working: Working, time_ms: int) -> str:
+def _latest_day(working: WorkingSet, time_ms: int) -> str:
     """Return the latest local date of any authority, since a basis that has begun there may have been cited."""
-    zones = zones_of(str(_parameter(working, "zones")))
-    return max(day_in(country, time_ms, zones) for country in _countries(working))
+    zones = parse_zones(str(_parameter(working, "zones")))
+    return max(local_date(country, time_ms, zones) for country in _countries(working))
 
 
-def _legal_basis_effect(effect: Effect, change: Fields) -> None:
+def _legal_basis_effect(effect: ChangeContext, change: Fields) -> None:
     agreement, article = change["agreement"], change["article"]
     if _has_several_dates(effect.working):
         tenures = _dates_after(effect.working, change, effect.proposed_ms or effect.time_ms)
-        put_legal_basis_tenures(effect.working, agreement, article, tenures)
+        put_legal_basis_periods(effect.working, agreement, article, tenures)
         return
     put_legal_basis(effect.working, agreement, article, change["to"] or "")
 
@@ -462,13 +462,13 @@ def _membership_refusal(ctx: Context, change: Fields) -> Outcome | None:
     return Outcome.CHANGE_SUPERSEDED if superseded else None
 
 
-def last_membership_number(working: Working) -> int:
+def last_membership_number(working: WorkingSet) -> int:
     """Return the number of the last membership change decided on the ledger, or 0."""
     row = working.row("governed/membership")
     return int(row[0]) if row else 0
 
 
-def _membership_effect(effect: Effect, change: Fields) -> None:
+def _membership_effect(effect: ChangeContext, change: Fields) -> None:
     effect.working.put("governed/membership", (parse_change(change["change"]).number, effect.proposal))
 
 
@@ -494,53 +494,55 @@ def _cosigners_refusal(ctx: Context, change: Fields) -> Outcome | None:
     return None
 
 
-def _cosigners_effect(effect: Effect, change: Fields) -> None:
-    effect.working.put(FURTHER, None if change["to"] is None else (change["to"],))
+def _cosigners_effect(effect: ChangeContext, change: Fields) -> None:
+    effect.working.put(EXTRA_COSIGNERS_KEY, None if change["to"] is None else (change["to"],))
 
 
-KINDS: dict[str, Kind] = {
-    "parameter": Kind(
+KINDS: dict[str, ChangeKind] = {
+    "parameter": ChangeKind(
         ("name", "from", "to"), lambda change: f"parameter/{change['name']}", _parameter_refusal, _parameter_effect
     ),
-    "contract": Kind(
+    "contract": ChangeKind(
         ("name", "from", "to", "release"),
         lambda change: f"contract/{change['name']}",
         _contract_refusal,
         _contract_effect,
     ),
-    "registrar_key": Kind(
+    "registrar_key": ChangeKind(
         ("authority", "from", "key", "overlap_s"),
         lambda change: f"registrar_key/{change['authority']}",
         _registrar_refusal,
         _registrar_effect,
     ),
-    "log_key": Kind(
+    "log_key": ChangeKind(
         ("authority", "from", "to", "overlap_s"),
         lambda change: f"log_key/{change['authority']}",
         _authority_refusal("log_key"),
         _authority_effect("log_key", "log_key"),
     ),
-    "ca": Kind(
+    "ca": ChangeKind(
         ("authority", "from", "to", "overlap_s"),
         lambda change: f"ca/{change['authority']}",
         _authority_refusal("ca_sha256"),
         _authority_effect("ca_sha256", "ca"),
     ),
-    "legal_basis": Kind(
+    "legal_basis": ChangeKind(
         ("agreement", "article", "from", "to"),
         lambda change: legal_basis_key(change["agreement"], change["article"]),
         _legal_basis_refusal,
         _legal_basis_effect,
     ),
-    "membership": Kind(("change",), lambda change: "membership", _membership_refusal, _membership_effect),
-    "further_cosigners": Kind(("from", "to"), lambda change: TOPIC, _cosigners_refusal, _cosigners_effect),
+    "membership": ChangeKind(("change",), lambda change: "membership", _membership_refusal, _membership_effect),
+    "further_cosigners": ChangeKind(("from", "to"), lambda change: TOPIC, _cosigners_refusal, _cosigners_effect),
 }
 
 
-def take_effect(effect: Effect, changes: Iterable[Change]) -> None:
+def take_effect(effect: ChangeContext, changes: Iterable[Change]) -> None:
     """Apply the changes of an approved proposal that has reached its height. This cannot be rejected."""
     for change in changes:
         topic = topic_of(change)
         kind_of(change).effect(effect, fields_of(change))
         effect.working.put(pending_key(topic), None)
-        effect.working.put(now_key(topic), (effect.proposal, effect.height, effect.time_ms, effect.statement.hex()))
+        effect.working.put(
+            last_change_key(topic), (effect.proposal, effect.height, effect.time_ms, effect.statement.hex())
+        )

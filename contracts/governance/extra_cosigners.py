@@ -8,22 +8,22 @@ from __future__ import annotations
 
 from hashlib import sha256
 
-from comity.contracts.governance.record import now_key
-from comity.contracts.kernel.working_set import StateView, UnreadableRecord, Working
+from comity.contracts.governance.record import last_change_key
+from comity.contracts.kernel.working_set import StateView, UnreadableRecord, WorkingSet
 from comity.ledger.tlog.agreed_cosigners import Agreed
 
-FURTHER = "governed/further"
+EXTRA_COSIGNERS_KEY = "governed/further"
 TOPIC = "further_cosigners"
 
 
 def agreed_keys() -> list[str]:
-    """Return the state keys that `read_agreed` reads."""
-    return [FURTHER, now_key(TOPIC)]
+    """Return the state keys that `read_agreed_cosigners` reads."""
+    return [EXTRA_COSIGNERS_KEY, last_change_key(TOPIC)]
 
 
-def agreed_text(working: Working) -> str | None:
+def agreed_text(working: WorkingSet) -> str | None:
     """Return the agreed policy text, or None if there is none."""
-    row = working.row(FURTHER)
+    row = working.row(EXTRA_COSIGNERS_KEY)
     return None if row is None else str(row[0])
 
 
@@ -32,13 +32,13 @@ def fingerprint(text: str | None) -> bytes | None:
     return None if text is None else sha256(text.encode()).digest()
 
 
-def read_agreed(state: StateView) -> Agreed | None:
+def read_agreed_cosigners(state: StateView) -> Agreed | None:
     """Return the agreed extra cosigners and the height from which they apply, or None. Raises UnreadableRecord."""
-    working = Working(state)
+    working = WorkingSet(state)
     text = agreed_text(working)
     if text is None:
         return None
-    row = working.row(now_key(TOPIC))
+    row = working.row(last_change_key(TOPIC))
     if row is None:
-        raise UnreadableRecord(f"{FURTHER}: the state names no proposal that set it")
+        raise UnreadableRecord(f"{EXTRA_COSIGNERS_KEY}: the state names no proposal that set it")
     return Agreed(text, int(row[1]), int(row[2]), str(row[0]))

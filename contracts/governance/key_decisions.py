@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 from comity.contracts.governance.changes import fields_of, topic_of
 from comity.contracts.governance.extra_cosigners import TOPIC as FURTHER_COSIGNERS
-from comity.contracts.governance.record import load_proposal, now_key
-from comity.contracts.kernel.working_set import StateView, UnreadableRecord, Working
+from comity.contracts.governance.record import last_change_key, load_proposal
+from comity.contracts.kernel.working_set import StateView, UnreadableRecord, WorkingSet
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,13 +28,13 @@ def key_topics(authorities: Iterable[str]) -> list[str]:
 
 def read_key_decisions(state: StateView, authorities: Iterable[str]) -> list[KeyDecision]:
     """Return the decisions, oldest first. Raises UnreadableRecord."""
-    working = Working(state)
+    working = WorkingSet(state)
     found = [each for topic in key_topics(authorities) for each in _decisions(working, topic)]
     return sorted(found, key=lambda each: (each.height, each.topic))
 
 
-def _decisions(working: Working, topic: str) -> Iterator[KeyDecision]:
-    row = working.row(now_key(topic))
+def _decisions(working: WorkingSet, topic: str) -> Iterator[KeyDecision]:
+    row = working.row(last_change_key(topic))
     proposal_id = None if row is None else str(row[0])
     while proposal_id is not None:
         proposal = load_proposal(working, proposal_id)

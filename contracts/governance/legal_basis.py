@@ -16,11 +16,11 @@ from __future__ import annotations
 
 from hashlib import sha256
 
-from comity.contracts.kernel.canonical import one_spelling
+from comity.contracts.kernel.canonical import canonical_text
 from comity.contracts.kernel.machine import Context, refuses
-from comity.contracts.kernel.official_time import date_of, day_in
+from comity.contracts.kernel.official_time import date_of, local_date
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working_set import Row, Working
+from comity.contracts.kernel.working_set import Row, WorkingSet
 from comity.ledger.cbor import encode
 
 # This key exists once the register has had an entry.
@@ -30,32 +30,32 @@ MAX_DATES = 16
 MAX_DATES_KEPT = 64
 
 # The first day of validity, and the first day after it (empty if open-ended).
-Tenure = tuple[str, str]
+ValidityPeriod = tuple[str, str]
 
 
 def legal_basis_key(agreement: str, article: str) -> str:
     return f"{REGISTER}/{sha256(encode((agreement, article))).hexdigest()}"
 
 
-def legal_basis_date(working: Working, agreement: str, article: str) -> str:
+def legal_basis_date(working: WorkingSet, agreement: str, article: str) -> str:
     """Return an article's effective date, or an empty string if it is not registered."""
     row = working.row(legal_basis_key(agreement, article))
     return "" if row is None else str(row[2])
 
 
-def put_legal_basis(working: Working, agreement: str, article: str, effective: str) -> None:
+def put_legal_basis(working: WorkingSet, agreement: str, article: str, effective: str) -> None:
     """Register a legal basis, or remove it if the date is empty."""
     working.put(legal_basis_key(agreement, article), (agreement, article, effective))
     working.put(REGISTER, (1,))
 
 
-def legal_basis_tenures(working: Working, agreement: str, article: str) -> tuple[Tenure, ...]:
+def legal_basis_periods(working: WorkingSet, agreement: str, article: str) -> tuple[ValidityPeriod, ...]:
     """Return all validity periods of an article, earliest first."""
     row = working.row(legal_basis_key(agreement, article))
-    return () if row is None else tenures_of(row)
+    return () if row is None else periods_from_row(row)
 
 
-def tenures_of(row: Row) -> tuple[Tenure, ...]:
+def periods_from_row(row: Row) -> tuple[ValidityPeriod, ...]:
     """Decode the validity periods of a register row. After agreement and article comes one date, or pairs of dates."""
     dates = tuple(str(value) for value in row[2:])
     if len(dates) == 1:
@@ -63,7 +63,9 @@ def tenures_of(row: Row) -> tuple[Tenure, ...]:
     return tuple(zip(dates[::2], dates[1::2], strict=True))
 
 
-def put_legal_basis_tenures(working: Working, agreement: str, article: str, tenures: tuple[Tenure, ...]) -> None:
+def put_legal_basis_periods(
+    working: WorkingSet, agreement: str, article: str, tenures: tuple[ValidityPeriod, ...]
+) -> None:
     """Store an article's validity periods. Beyond `MAX_DATES_KEPT`, drop those that ended first."""
     kept = sorted(tenures)
     while len(kept) > MAX_DATES_KEPT and (ended := [tenure for tenure in kept if tenure[1]]):
@@ -74,9 +76,9 @@ def put_legal_basis_tenures(working: Working, agreement: str, article: str, tenu
     working.put(REGISTER, (1,))
 
 
-def tenures_after(
-    tenures: tuple[Tenure, ...], before: str | None, after: str | None, has_begun: bool
-) -> tuple[Tenure, ...]:
+def periods_after_change(
+    tenures: tuple[ValidityPeriod, ...], before: str | None, after: str | None, has_begun: bool
+) -> tuple[ValidityPeriod, ...]:
     """Return an article's validity periods after the date `before` is replaced by `after`. Either may be None.
 
     A date that `has_begun` stays valid until its replacement begins. A date that has not begun, or that is corrected to
@@ -103,11 +105,11 @@ def legal_basis_is_registered(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.LEGAL_BASIS_UNKNOWN, Outcome.LEGAL_BASIS_NOT_EFFECTIVE)
-def legal_basis_holds_today(ctx: Context) -> Outcome | None:
+def legal_basis_is_valid_today(ctx: Context) -> Outcome | None:
     """The legal basis is registered with this date and is valid today in the authority's country; or the register has
     never had an entry.
     """
-    return _refusal_on(ctx, day_in(ctx.issuer.country, ctx.time_ms, ctx.parameters.zones))
+    return _refusal_on(ctx, local_date(ctx.issuer.country, ctx.time_ms, ctx.parameters.zones))
 
 
 def _refusal_on(ctx: Context, today: str) -> Outcome | None:
@@ -115,7 +117,7 @@ def _refusal_on(ctx: Context, today: str) -> Outcome | None:
         return None
     basis = ctx.payload["legal_basis"]
     agreement, article, effective = basis["agreement"], basis["article"], basis["effective"]
-    tenures = legal_basis_tenures(ctx.working, agreement, article)
+    tenures = legal_basis_periods(ctx.working, agreement, article)
     for date, until in tenures:
         if date == effective and (not until or today < until):
             return Outcome.LEGAL_BASIS_NOT_EFFECTIVE if today < date else None
@@ -123,13 +125,15 @@ def _refusal_on(ctx: Context, today: str) -> Outcome | None:
     return Outcome.LEGAL_BASIS_UNKNOWN
 
 
-def _what_to_cite(working: Working, agreement: str, article: str, tenures: tuple[Tenure, ...], today: str) -> str:
+def _what_to_cite(
+    working: WorkingSet, agreement: str, article: str, tenures: tuple[ValidityPeriod, ...], today: str
+) -> str:
     """Return a hint about which legal basis the signer should have cited."""
     valid_dates = [date for date, until in tenures if date <= today and (not until or today < until)]
     if valid_dates:
         return f"legal_basis.effective: expected {' or '.join(valid_dates)}"
-    canonical = one_spelling(agreement), one_spelling(article)
-    if canonical != (agreement, article) and legal_basis_tenures(working, *canonical):
+    canonical = canonical_text(agreement), canonical_text(article)
+    if canonical != (agreement, article) and legal_basis_periods(working, *canonical):
         return (
             f"legal_basis: expected agreement {canonical[0]!r}, article {canonical[1]!r}, as the register spells them"
         )

@@ -7,16 +7,16 @@ decision is on the ledger too. An audit reports changes without such a decision.
 from __future__ import annotations
 
 from comity.contracts.governance.changes import membership_text
-from comity.contracts.governance.record import IN_FORCE, load_proposal, now_key
-from comity.contracts.kernel.working_set import StateView, UnreadableRecord, Working
+from comity.contracts.governance.record import IN_FORCE, last_change_key, load_proposal
+from comity.contracts.kernel.working_set import StateView, UnreadableRecord, WorkingSet
 
 TOPIC = "membership"
 
 
 def decided_changes(state: StateView) -> list[str]:
     """Return the texts of the membership changes in force, newest first. Raises UnreadableRecord."""
-    working = Working(state)
-    row = working.row(now_key(TOPIC))
+    working = WorkingSet(state)
+    row = working.row(last_change_key(TOPIC))
     proposal_id = None if row is None else str(row[0])
     found = []
     while proposal_id is not None:

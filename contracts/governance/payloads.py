@@ -6,7 +6,7 @@ import re
 from dataclasses import replace
 from typing import Any
 
-from comity.contracts.kernel.canonical import one_spelling
+from comity.contracts.kernel.canonical import canonical_text
 from comity.contracts.kernel.identifiers import IdentifierError, parse_date, parse_participant_id
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import (
@@ -180,13 +180,13 @@ def _legal_basis_change_3() -> Type:
 
     def odd(value: Any) -> str | None:
         names = ("agreement", "article") if "to" in value else ()
-        return next((name for name in names if one_spelling(value[name]) != value[name]), None)
+        return next((name for name in names if canonical_text(value[name]) != value[name]), None)
 
     def check(path: str, value: Any) -> None:
         basis.check(path, value)
         name = odd(value)
         if name is not None:
-            canonical = one_spelling(value[name])
+            canonical = canonical_text(value[name])
             expected = repr(canonical) if canonical else "letters or digits"
             raise PayloadError(
                 Outcome.PAYLOAD_FIELD_OUT_OF_LIMITS, f"{path}.{name}", f"expected {expected}, got {value[name]!r}"

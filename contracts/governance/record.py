@@ -21,7 +21,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any, cast
 
-from comity.contracts.kernel.working_set import Row, Working, encode_record, record_fields
+from comity.contracts.kernel.working_set import Row, WorkingSet, encode_record, record_fields
 from comity.ledger.cbor import Encodable
 
 TAG = "proposal.v1"
@@ -126,7 +126,7 @@ def proposal_key(proposal_id: str) -> str:
     return f"governance/{proposal_id}"
 
 
-def load_proposal(working: Working, proposal_id: str) -> Proposal | None:
+def load_proposal(working: WorkingSet, proposal_id: str) -> Proposal | None:
     return working.record(proposal_key(proposal_id), Proposal, decode_proposal)
 
 
@@ -134,26 +134,26 @@ def pending_key(topic: str) -> str:
     return f"governed/pending/{topic}"
 
 
-def now_key(topic: str) -> str:
+def last_change_key(topic: str) -> str:
     return f"governed/now/{topic}"
 
 
-def authorities(working: Working) -> tuple[str, ...]:
+def authorities(working: WorkingSet) -> tuple[str, ...]:
     """Return the authorities that must approve every change, in genesis order."""
     return tuple(str(name) for name in (working.row(ROOT) or ())[1:])
 
 
-def network_hash(working: Working) -> str:
+def network_hash(working: WorkingSet) -> str:
     """Return the SHA-256 of the genesis record in hex, by which a membership change identifies its network."""
     row = working.row(ROOT)
     return str(row[0]) if row else ""
 
 
-def open_proposals(working: Working) -> tuple[str, ...]:
+def open_proposals(working: WorkingSet) -> tuple[str, ...]:
     return tuple(str(name) for name in working.row(OPEN_LIST) or ())
 
 
-def schedule(working: Working) -> tuple[tuple[int, str], ...]:
+def schedule(working: WorkingSet) -> tuple[tuple[int, str], ...]:
     """Return the height and id of each approved proposal that is waiting, in the order in which they take effect."""
     row = working.row(SCHEDULE)
     return pairs(row) if row else ()
@@ -163,9 +163,9 @@ def pairs(row: Row) -> tuple[tuple[int, str], ...]:
     return tuple((int(row[index]), str(row[index + 1])) for index in range(0, len(row), 2))
 
 
-def put_open(working: Working, names: tuple[str, ...]) -> None:
+def put_open(working: WorkingSet, names: tuple[str, ...]) -> None:
     working.put(OPEN_LIST, names or None)
 
 
-def put_schedule(working: Working, waiting: tuple[tuple[int, str], ...]) -> None:
+def put_schedule(working: WorkingSet, waiting: tuple[tuple[int, str], ...]) -> None:
     working.put(SCHEDULE, tuple(value for entry in waiting for value in entry) or None)

@@ -18,7 +18,7 @@ _NUMBER_SIGN = "№"
 _INVISIBLE = frozenset("\u00ad\u034f") | frozenset(map(chr, range(0xFE00, 0xFE10)))
 
 
-def one_spelling(text: str) -> str:
+def canonical_text(text: str) -> str:
     """Return the canonical form of a name, or an empty string if it has no allowed characters."""
     known = "".join(map(_visible, text))
     normalised = _NUMBER_SIGN.join(normalize("NFKC", part) for part in known.split(_NUMBER_SIGN))

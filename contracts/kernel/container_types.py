@@ -41,7 +41,7 @@ def parse_container_type(text: str) -> str:
 
 
 @lru_cache(256)
-def usual_tare_g(code: str) -> int:
+def typical_tare_g(code: str) -> int:
     """Return the typical empty mass, in grams, of a container with this size and type code."""
     length, height, letter = code[0], code[1], code[2]
     long = length not in _SHORT

@@ -1,7 +1,7 @@
 """Checks the tables of every contract in the catalogue for mistakes, before anything is executed.
 
 Tests may never reach some mistakes: an unreachable state, an event without a payload schema, a guard that returns an
-outcome of another contract. `check_contract` raises `NotWellFormed` and names the contract and the row. The behaviour
+outcome of another contract. `check_contract` raises `InvalidContract` and names the contract and the row. The behaviour
 of guards and effects is not checked here.
 """
 
@@ -17,7 +17,7 @@ Row = tuple[tuple[str, str], Transition]
 
 # State key prefixes used by indexes, the kernel and governance. A contract with one of these names would read those
 # rows as its own records and halt every validator.
-TAKEN = frozenset(
+RESERVED_NAMES = frozenset(
     (
         "authority",
         "container",
@@ -35,21 +35,21 @@ TAKEN = frozenset(
 )
 
 
-class NotWellFormed(Exception):
+class InvalidContract(Exception):
     """A contract's definition is inconsistent. The message names the contract, the row and what was expected."""
 
 
 def check_contract(contract: Contract) -> None:
     """Raise NotWellFormed unless the contract's definition is complete and consistent."""
-    for problem in complaints(contract):
-        raise NotWellFormed(f"contract {contract.name} version {contract.version}: {problem}")
+    for problem in find_problems(contract):
+        raise InvalidContract(f"contract {contract.name} version {contract.version}: {problem}")
 
 
-def complaints(contract: Contract) -> Iterator[str]:
+def find_problems(contract: Contract) -> Iterator[str]:
     """Yield one message for each mistake in a contract's definition."""
     if "/" in contract.name or "." in contract.name or not contract.name:
         yield f"name: expected a word without / and ., got {contract.name!r}"
-    if contract.name in TAKEN:
+    if contract.name in RESERVED_NAMES:
         yield f"name: expected a name that is not a reserved state key prefix, got {contract.name}"
     if contract.record.key("x") != f"{contract.name}/x":
         yield f"records: expected keys {contract.name}/<subject>, got {contract.record.key('<subject>')}"

@@ -16,7 +16,7 @@ from bisect import insort
 from collections.abc import Iterator
 from typing import Any, cast
 
-from comity.contracts.kernel.working_set import Row, StateView, Working
+from comity.contracts.kernel.working_set import Row, StateView, WorkingSet
 from comity.ledger.state.statemap import MAX_STATE_KEY_BYTES, MAX_STATE_VALUE_BYTES
 
 ROOT = "due"
@@ -47,7 +47,7 @@ def _second_key(due_s: int) -> str:
     return f"{ROOT}/{hours}/{minute}/{second}"
 
 
-def _row(working: Working, key: str) -> Row:
+def _row(working: WorkingSet, key: str) -> Row:
     return working.row(key) or ()
 
 
@@ -69,7 +69,7 @@ def _has_room(due: Row, record_key: str) -> bool:
     return _ARRAY_HEAD_BYTES + keys * _TEXT_HEAD_BYTES + len(texts) <= MAX_STATE_VALUE_BYTES
 
 
-def set_deadline(working: Working, due_s: int, record_key: str) -> int:
+def set_deadline(working: WorkingSet, due_s: int, record_key: str) -> int:
     """Schedule `record_key` at `due_s`, or at the first later second with room, and return that second.
 
     The key must not be scheduled for that second already.
@@ -92,19 +92,19 @@ def set_deadline(working: Working, due_s: int, record_key: str) -> int:
     return due_s
 
 
-def lift_deadline(working: Working, due_s: int, record_key: str) -> None:
+def cancel_deadline(working: WorkingSet, due_s: int, record_key: str) -> None:
     """Cancel a deadline that `set_deadline` scheduled."""
     _set_due_keys(working, due_s, _without(_row(working, _second_key(due_s)), record_key))
 
 
-def take_due(working: Working, due_s: int) -> tuple[str, ...]:
+def take_due(working: WorkingSet, due_s: int) -> tuple[str, ...]:
     """Remove all deadlines of one second and return their record keys."""
     keys = due_at(working, due_s)
     _set_due_keys(working, due_s, ())
     return keys
 
 
-def _set_due_keys(working: Working, due_s: int, left: Row) -> None:
+def _set_due_keys(working: WorkingSet, due_s: int, left: Row) -> None:
     """Replace the keys that are due in one second, and prune index levels that become empty."""
     working.put(_second_key(due_s), left or None)
     if left:
@@ -116,7 +116,7 @@ def _set_due_keys(working: Working, due_s: int, left: Row) -> None:
             return
 
 
-def first_deadline_s(working: Working) -> int | None:
+def first_deadline_s(working: WorkingSet) -> int | None:
     """Return the earliest second that has a deadline, or None."""
     hours = working.row(ROOT)
     if not hours:
@@ -126,7 +126,7 @@ def first_deadline_s(working: Working) -> int | None:
     return int(hours[0]) * 3600 + int(minute) * 60 + int(second)
 
 
-def first_due_s(working: Working, time_ms: int) -> int | None:
+def first_due_s(working: WorkingSet, time_ms: int) -> int | None:
     """Return the earliest deadline that has passed at `time_ms`, or None. Usually only the list of hours is read."""
     hours = working.row(ROOT)
     if not hours or int(hours[0]) * 3_600_000 > time_ms:
@@ -135,12 +135,12 @@ def first_due_s(working: Working, time_ms: int) -> int | None:
     return None if due_s is None or due_s * 1000 > time_ms else due_s
 
 
-def due_at(working: Working, due_s: int) -> tuple[str, ...]:
+def due_at(working: WorkingSet, due_s: int) -> tuple[str, ...]:
     """Return the keys of the records that are due in one second."""
     return tuple(str(value) for value in _row(working, _second_key(due_s)))
 
 
 def next_deadline_ms(state: StateView) -> int | None:
     """Return the time of the next deadline, or None. Reads the state between two blocks."""
-    due_s = first_deadline_s(Working(state))
+    due_s = first_deadline_s(WorkingSet(state))
     return None if due_s is None else due_s * 1000

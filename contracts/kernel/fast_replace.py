@@ -4,7 +4,7 @@ A movement has about thirty fields, and every statement creates a copy in which 
 each field through `object.__setattr__`, which is slow. Here the fields are set on a *draft*, whose class has the same
 slots but is not frozen. The finished draft is then given the frozen class. Drafts never leave this module.
 
-Classes with `__post_init__` or with fields excluded from `__init__` are not supported; `amender` refuses them.
+Classes with `__post_init__` or with fields excluded from `__init__` are not supported; `make_replacer` refuses them.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from typing import Any, TypeVar, cast
 R = TypeVar("R")
 
 
-def amender(kind: type[R]) -> Callable[[R, dict[str, Any]], R]:
+def make_replacer(kind: type[R]) -> Callable[[R, dict[str, Any]], R]:
     """Return a function that copies a record of `kind` with some fields changed. `kind` must have slots."""
     names = tuple(each.name for each in fields(kind))  # type: ignore[arg-type]
     if hasattr(kind, "__post_init__") or not all(each.init for each in fields(kind)):  # type: ignore[arg-type]

@@ -38,7 +38,7 @@ def _form(pattern: str, example: str) -> dict[str, Any]:
 
 _DEGREES = "-?[0-9]{1,9}"
 
-FORMS: Mapping[Callable[[str], object], Mapping[str, Any]] = {
+IDENTIFIER_PATTERNS: Mapping[Callable[[str], object], Mapping[str, Any]] = {
     parse_ucr: _form(f"[A-Z0-9/-]{{1,{MAX_UCR_CHARS}}}", "26KZBKT/000123"),
     parse_mrn: _form("[0-9]{2}[A-Z]{2}[A-Z0-9]{13}[0-9]", "19GBCKKCQSXV2FGVA8"),
     parse_container: _form("[A-Z]{3}[UJZR][0-9]{7}", "CSQU3054383"),

@@ -24,7 +24,7 @@ from typing import Any, Generic, Protocol, TypeVar
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import Parameters
 from comity.contracts.kernel.schema import Schema
-from comity.contracts.kernel.working_set import Record, Working
+from comity.contracts.kernel.working_set import Record, WorkingSet
 from comity.ledger.statement import Statement
 
 # The state of a record that does not exist yet.
@@ -75,7 +75,7 @@ class Issuer(Protocol):
 class Context:
     """The input of guards and effects for one statement. `record` is the subject's record, or None if it has none."""
 
-    working: Working
+    working: WorkingSet
     parameters: Parameters
     time_ms: int
     height: int  # of the block that contains the statement
@@ -112,7 +112,7 @@ def refusals(guard: Guard) -> tuple[Outcome, ...]:
 
 
 @dataclass(frozen=True, slots=True)
-class Who:
+class AllowedSender:
     """An allowed sender: a role, and a predicate for the side that the sender must be on. The side takes its function's
     name.
     """
@@ -123,7 +123,7 @@ class Who:
 
 @dataclass(frozen=True, slots=True)
 class Transition:
-    who: tuple[Who, ...]
+    who: tuple[AllowedSender, ...]
     effect: Effect
     to: tuple[str, ...]
     guards: tuple[Guard, ...] = ()
@@ -156,10 +156,10 @@ class Machine:
 
 
 @dataclass(slots=True)
-class Lapse:
+class DeadlineContext:
     """The input of a deadline's effect: the record whose deadline has passed, and the current block."""
 
-    working: Working
+    working: WorkingSet
     parameters: Parameters
     time_ms: int
     height: int
@@ -174,7 +174,7 @@ class DeadlineRule:
 
     to: str
     reason: str
-    effect: Callable[[Lapse], Any]
+    effect: Callable[[DeadlineContext], Any]
 
 
 @dataclass(frozen=True, slots=True)
@@ -214,7 +214,7 @@ class RecordType(Generic[R]):
     type: type[R]
     key: Callable[[str], str]
     decode: Callable[[bytes], R]
-    load: Callable[[Working, str], R | None]
+    load: Callable[[WorkingSet, str], R | None]
     view: Callable[[R], dict[str, Any]]
     visible_to: Callable[[R], frozenset[str]]
 

@@ -25,7 +25,7 @@ def date_of(time_ms: int) -> str:
     return datetime.date.fromordinal(_EPOCH_ORDINAL + time_ms // DAY_MS).isoformat()
 
 
-def zones_of(text: str) -> Zones:
+def parse_zones(text: str) -> Zones:
     """Parse the `zones` parameter, such as `CN+0800 KZ+0500`. Raises Misuse if it is invalid."""
     zones: list[tuple[str, int]] = []
     for entry in text.split(" "):
@@ -40,10 +40,10 @@ def zones_of(text: str) -> Zones:
 
 
 def check_zones(text: str) -> None:
-    zones_of(text)
+    parse_zones(text)
 
 
-def day_in(country: str, time_ms: int, zones: Zones) -> str:
+def local_date(country: str, time_ms: int, zones: Zones) -> str:
     """Return the local date in `country` at a block time, such as `2026-11-22`. Countries without a zone use UTC."""
     ahead_min = next((minutes for name, minutes in zones if name == country), 0)
     return date_of(time_ms + ahead_min * MINUTE_MS)

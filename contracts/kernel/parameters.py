@@ -1,8 +1,9 @@
 """Governed parameters: contract settings that the two authorities can change together.
 
-Each is a record `parameter/<name>` with `[format, value]`. The genesis state contains those in `FIRST` and those that
-the genesis record names; all others use their default. They are changed through `contracts.governance.v1_3.contract`. A
-genesis record or proposal with an unknown name or an out-of-range value is not accepted.
+Each is a record `parameter/<name>` with `[format, value]`. The genesis state contains those in `GENESIS_PARAMETERS` and
+those that the genesis record names; all others use their default. They are changed through
+`contracts.governance.v1_3.contract`. A genesis record or proposal with an unknown name or an out-of-range value is not
+accepted.
 
 Never change the name, limits or default of a released parameter: two releases would decide the same proposal
 differently. Add a new version of `governance` instead. A new parameter names the contract version that uses it
@@ -17,14 +18,14 @@ from dataclasses import dataclass
 from functools import lru_cache
 
 from comity.contracts.kernel.identifiers import IdentifierError, parse_place
-from comity.contracts.kernel.official_time import Zones, check_zones, zones_of
+from comity.contracts.kernel.official_time import Zones, check_zones, parse_zones
 from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.ledger.cbor import decode, encode
 from comity.ledger.errors import Misuse
 
 FORMAT = 1
 MAX_POSTS = 64
-MAX_REMEMBERED_SETS = 16
+PARAMETER_CACHE_SIZE = 16
 DAY_S = 86_400
 # The values of `bound_roles`. Its limits never change, so a role that is added later is covered by `all` only.
 NO_ROLES, ALL_ROLES = "none", "all"
@@ -165,7 +166,7 @@ PARAMETERS: dict[str, IntegerParameter | TextParameter] = {
     ),
 }
 # The original parameters. Every genesis state has a record for each, so that existing ledgers replay unchanged.
-FIRST = (
+GENESIS_PARAMETERS = (
     "iat_skew_soft_s",
     "iat_skew_hard_s",
     "mass_tolerance_permille",
@@ -181,7 +182,7 @@ def parameter_key(name: str) -> str:
     return f"parameter/{name}"
 
 
-_NAMES = (*FIRST, *(name for name in PARAMETERS if name not in FIRST))
+_NAMES = (*GENESIS_PARAMETERS, *(name for name in PARAMETERS if name not in GENESIS_PARAMETERS))
 _KEYS = tuple(map(parameter_key, _NAMES))
 
 
@@ -210,7 +211,7 @@ def check_parameter(name: str, value: object) -> None:
         rule.check(value)
 
 
-def contradiction(get: Callable[[str], int | str]) -> str | None:
+def find_contradiction(get: Callable[[str], int | str]) -> str | None:
     """Return a message if individually valid parameter values contradict each other, otherwise None."""
     soft, hard = get("iat_skew_soft_s"), get("iat_skew_hard_s")
     if int(soft) > int(hard):
@@ -222,7 +223,11 @@ def genesis_parameters(named: Mapping[str, int | str]) -> dict[str, int | str]:
     """Return the parameters that have a record in the genesis state, with their initial values."""
     for name, value in sorted(named.items()):
         check_parameter(name, value)
-    return {name: named.get(name, rule.default) for name, rule in PARAMETERS.items() if name in FIRST or name in named}
+    return {
+        name: named.get(name, rule.default)
+        for name, rule in PARAMETERS.items()
+        if name in GENESIS_PARAMETERS or name in named
+    }
 
 
 def parameter_value(get: Callable[[str], bytes | None], name: str) -> int | str:
@@ -265,19 +270,19 @@ class Parameters:
 def read_parameters(get: Callable[[str], bytes | None]) -> Parameters:
     """Read all parameters from the state. Raises UnreadableRecord if a mandatory parameter record is missing."""
     records = tuple(map(get, _KEYS))
-    if None in records[: len(FIRST)]:
+    if None in records[: len(GENESIS_PARAMETERS)]:
         raise UnreadableRecord(f"state has no parameter record: expected {_KEYS[records.index(None)]}")
     return _parameters_of(records)
 
 
-@lru_cache(MAX_REMEMBERED_SETS)
+@lru_cache(PARAMETER_CACHE_SIZE)
 def _parameters_of(records: tuple[bytes | None, ...]) -> Parameters:
     values = {
         name: PARAMETERS[name].default if raw is None else decode_parameter(raw)
         for name, raw in zip(_NAMES, records, strict=True)
     }
     posts = frozenset(post_codes(str(values.pop("posts"))))
-    zones = zones_of(str(values.pop("zones")))
+    zones = parse_zones(str(values.pop("zones")))
     bound_roles = str(values.pop("bound_roles"))
     return Parameters(
         posts=posts, zones=zones, bound_roles=bound_roles, **{name: int(value) for name, value in values.items()}

@@ -17,29 +17,29 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, fields, replace
 from typing import Any, ClassVar, TypeVar
 
-from comity.contracts.kernel.contract_validation import NotWellFormed
-from comity.contracts.kernel.deadlines import lift_deadline, set_deadline
+from comity.contracts.kernel.contract_validation import InvalidContract
+from comity.contracts.kernel.deadlines import cancel_deadline, set_deadline
 from comity.contracts.kernel.machine import (
     DEADLINE,
     OFFICER,
     SYSTEM,
+    AllowedSender,
     Context,
     Contract,
+    DeadlineContext,
     DeadlineRule,
     Deadlines,
     Effect,
     Guard,
-    Lapse,
     Machine,
     RecordType,
     Subject,
     Transition,
     Transitions,
-    Who,
 )
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import Schema
-from comity.contracts.kernel.working_set import Working, encode_record, record_fields
+from comity.contracts.kernel.working_set import WorkingSet, encode_record, record_fields
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -89,18 +89,18 @@ def _plain(value: Any) -> Any:
     return [_plain(entry) for entry in value] if isinstance(value, tuple) else value
 
 
-def load_plain(record: type[P], working: Working, subject: str) -> P | None:
+def load_plain(record: type[P], working: WorkingSet, subject: str) -> P | None:
     return working.record(record.key(subject), record, record.decode)
 
 
-def customs_of(field: str, meaning: str) -> tuple[Who, ...]:
+def customs_of(field: str, meaning: str) -> tuple[AllowedSender, ...]:
     """Return the senders for officers and systems of the authority named in `field`. Any side may create a record."""
 
     def side(ctx: Context) -> bool:
         return ctx.record is None or getattr(ctx.record, field) == ctx.issuer.authority
 
     side.__name__, side.__doc__ = field, meaning
-    return (Who(OFFICER, side), Who(SYSTEM, side))
+    return (AllowedSender(OFFICER, side), AllowedSender(SYSTEM, side))
 
 
 # Fields that the kernel manages. A payload field of the same name never overwrites them.
@@ -117,7 +117,7 @@ def _fields_from_payload(record: type[PlainRecord], ctx: Context) -> dict[str, A
     }
 
 
-def begun(record: type[P], ctx: Context, state: str, **values: Any) -> P:
+def create_record(record: type[P], ctx: Context, state: str, **values: Any) -> P:
     """Create a record in its initial state. If `values` has `due_s`, schedule that deadline."""
     common = {"subject": ctx.statement.sub, "state": state, "since_ms": ctx.time_ms, "by": ctx.issuer.id}
     created = record(**{**common, "statement": ctx.statement.id, **_fields_from_payload(record, ctx), **values})
@@ -135,7 +135,7 @@ def _transition_effect(state: str, *, over: bool) -> Effect:
         record: PlainRecord = ctx.record
         changes = _fields_from_payload(type(record), ctx)
         if over and record.due_s is not None:
-            lift_deadline(ctx.working, record.due_s, record.key(record.subject))
+            cancel_deadline(ctx.working, record.due_s, record.key(record.subject))
             changes["due_s"] = None
         since = {"since_ms": ctx.time_ms, "by": ctx.issuer.id, "statement": ctx.statement.id}
         return replace(record, **{"reason": "", **changes, **since, "state": state})
@@ -144,17 +144,17 @@ def _transition_effect(state: str, *, over: bool) -> Effect:
     return effect
 
 
-def step(who: tuple[Who, ...], state: str, *guards: Guard) -> Transition:
+def step(who: tuple[AllowedSender, ...], state: str, *guards: Guard) -> Transition:
     """Return a transition to a non-final state."""
     return Transition(who, _transition_effect(state, over=False), (state,), guards)
 
 
-def end(who: tuple[Who, ...], state: str, *guards: Guard) -> Transition:
+def end(who: tuple[AllowedSender, ...], state: str, *guards: Guard) -> Transition:
     """Return a transition to a final state, which cancels the record's deadline."""
     return Transition(who, _transition_effect(state, over=True), (state,), guards)
 
 
-def _lapse(lapse: Lapse) -> PlainRecord:
+def _lapse(lapse: DeadlineContext) -> PlainRecord:
     record: PlainRecord = lapse.record
     since: dict[str, Any] = {"since_ms": lapse.time_ms, "by": DEADLINE, "statement": None, "due_s": None}
     return replace(record, state=lapse.rule.to, reason=lapse.rule.reason, **since)
@@ -184,7 +184,7 @@ def plain_contract(
         over = _CANCELS_DEADLINE.get(row.effect)
         if over is not None and over != set(row.to).issubset(ends):  # or a deadline would be lost or left behind
             expected, got = ("step", "end") if over else ("end", "step")
-            raise NotWellFormed(f"row ({origin}, {event}) to {', '.join(row.to)}: expected {expected}, got {got}")
+            raise InvalidContract(f"row ({origin}, {event}) to {', '.join(row.to)}: expected {expected}, got {got}")
     unknown, exists, not_allowed = (Outcome(number) for number in outcomes[:3])
     deadlines = None
     if lapse is not None:

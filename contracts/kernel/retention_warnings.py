@@ -12,7 +12,7 @@ from types import MappingProxyType
 
 _TEXT = "Never erased. Write what matters, without names or prices."
 _OPEN = "Never erased where it is shown openly. Commit to it, or write nothing about a person."
-LASTING: Mapping[str, str] = MappingProxyType(
+RETENTION_WARNINGS: Mapping[str, str] = MappingProxyType(
     {
         **dict.fromkeys(
             (

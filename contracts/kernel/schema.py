@@ -18,10 +18,10 @@ from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import Any
 
-from comity.contracts.kernel.identifier_forms import FORMS
+from comity.contracts.kernel.identifier_forms import IDENTIFIER_PATTERNS
 from comity.contracts.kernel.identifiers import IdentifierError
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.retention_warnings import LASTING
+from comity.contracts.kernel.retention_warnings import RETENTION_WARNINGS
 
 Check = Callable[[str, object], None]
 # A fast test. It may be False for a valid value, but is never True for an invalid one.
@@ -29,7 +29,7 @@ Fits = Callable[[object], bool]
 SHA256_BYTES = 32
 MAX_TEXT_CHARS = 500
 # Parsed identifiers cached per type: the statements of a movement repeat the same ones.
-MAX_REMEMBERED_IDENTIFIERS = 4096
+IDENTIFIER_CACHE_SIZE = 4096
 
 _find_control = re.compile(r"[\x00-\x09\x0b-\x1f]").search
 
@@ -149,8 +149,8 @@ class Schema:
             described = dict(entry.type.json_schema)
             if entry.meaning:
                 described["description"] = entry.meaning
-            if entry.name in LASTING:
-                described["$comment"] = LASTING[entry.name]
+            if entry.name in RETENTION_WARNINGS:
+                described["$comment"] = RETENTION_WARNINGS[entry.name]
             properties[entry.name] = described
         schema: dict[str, Any] = {
             "type": "object",
@@ -286,7 +286,7 @@ def identifier(parse: Callable[[str], object], what: str) -> Type:
         except IdentifierError as error:
             raise PayloadError(Outcome.PAYLOAD_IDENTIFIER_INVALID, path, str(error), (parse, value)) from error
 
-    cached_parse = lru_cache(MAX_REMEMBERED_IDENTIFIERS)(parse)
+    cached_parse = lru_cache(IDENTIFIER_CACHE_SIZE)(parse)
 
     def fits(value: object) -> bool:
         if type(value) is not str:
@@ -297,7 +297,9 @@ def identifier(parse: Callable[[str], object], what: str) -> Type:
             return False
         return True
 
-    return Type(check, what, {"type": "string", "title": what, **FORMS.get(parse, {})}, parse=parse, fits=fits)
+    return Type(
+        check, what, {"type": "string", "title": what, **IDENTIFIER_PATTERNS.get(parse, {})}, parse=parse, fits=fits
+    )
 
 
 def list_of(element: Type, fewest: int, most: int, *, unique: bool = False) -> Type:

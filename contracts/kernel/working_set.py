@@ -18,16 +18,16 @@ from comity.ledger.errors import Malformed
 from comity.ledger.state.statemap import MAX_STATE_KEY_BYTES, MAX_STATE_VALUE_BYTES
 
 # About 2 KB each: enough for every record that a thousand concurrent crossings touch.
-MAX_REMEMBERED_RECORDS = 12_288
+RECORD_CACHE_SIZE = 12_288
 # Total encoded size. A sender can make a record thirty times its usual size.
-MAX_REMEMBERED_BYTES = 32 * 1024 * 1024
+RECORD_CACHE_BYTES = 32 * 1024 * 1024
 # Every block reads the same short index rows. Longer rows change with nearly every block, so they are not cached.
-MAX_REMEMBERED_ROWS = 8_192
-MAX_REMEMBERED_ROW_BYTES = 128
+ROW_CACHE_SIZE = 8_192
+MAX_CACHED_ROW_BYTES = 128
 
 # A value up to this size is within both the size and the item limit, so it needs no further check.
-ANY_VALUE_BYTES = min(MAX_CBOR_ITEMS, MAX_STATE_VALUE_BYTES)
-ANY_KEY_CHARS = MAX_STATE_KEY_BYTES // 4
+SAFE_VALUE_BYTES = min(MAX_CBOR_ITEMS, MAX_STATE_VALUE_BYTES)
+SAFE_KEY_CHARS = MAX_STATE_KEY_BYTES // 4
 # Space that statements must leave free in a record, because a deadline's write cannot be rejected.
 ROOM_FOR_DEADLINES_BYTES = 64 * 1024
 
@@ -48,13 +48,13 @@ class Record(Protocol):
 R = TypeVar("R", bound=Record)
 
 
-class RecordMemory:
+class RecordCache:
     """A cache of decoded records keyed by their bytes. It has two generations, and evicts the older one all at once."""
 
     def __init__(
         self,
-        generation_records: int = MAX_REMEMBERED_RECORDS // 2,
-        generation_bytes: int = MAX_REMEMBERED_BYTES // 2,
+        generation_records: int = RECORD_CACHE_SIZE // 2,
+        generation_bytes: int = RECORD_CACHE_BYTES // 2,
     ) -> None:
         self._generation_records = generation_records
         self._generation_bytes = generation_bytes
@@ -87,7 +87,7 @@ class RecordMemory:
         self._old.pop(raw, None)
 
 
-def remembered(raw: bytes) -> Record | None:
+def cached_record(raw: bytes) -> Record | None:
     """Return the cached record for these bytes, if execution has recently decoded or written it."""
     return _CACHE.get(raw)
 
@@ -96,16 +96,16 @@ class UnreadableRecord(Exception):
     """A state record cannot be decoded. This is never an outcome: it means that the state is invalid."""
 
 
-_CACHE = RecordMemory()
+_CACHE = RecordCache()
 _UNREAD = object()
 
 
-class Working:
+class WorkingSet:
     """The state as a block sees it: the previous state, overlaid with the block's pending writes."""
 
     __slots__ = ("_before", "_memory", "_puts", "_read", "_view")
 
-    def __init__(self, view: StateView, memory: RecordMemory = _CACHE) -> None:
+    def __init__(self, view: StateView, memory: RecordCache = _CACHE) -> None:
         self._view = view
         self._memory = memory
         self._before: dict[str, bytes | None] = {}
@@ -173,7 +173,7 @@ class Working:
     def fits(self, changes: Mapping[str, bytes | None]) -> bool:
         """Return whether these changes are within the state's size limits and can be decoded again."""
         return all(
-            (len(key) <= ANY_KEY_CHARS and (raw is None or len(raw) <= ANY_VALUE_BYTES))
+            (len(key) <= SAFE_KEY_CHARS and (raw is None or len(raw) <= SAFE_VALUE_BYTES))
             or _is_within_limits(key, raw, isinstance(self._puts[key], tuple))
             for key, raw in changes.items()
         )
@@ -193,7 +193,7 @@ def _is_within_limits(key: str, raw: bytes | None, is_row: bool) -> bool:
     return True
 
 
-class Revocable(Working):
+class RevertibleWorkingSet(WorkingSet):
     """A working set that can revert the writes made since `begin`.
 
     It is slower, so it is used only to re-execute a block whose writes exceed the state's limits.
@@ -246,12 +246,12 @@ def _decode_row(raw: bytes) -> Row | None:
     return row if len(row) == len(fields) else None
 
 
-_short_row = lru_cache(MAX_REMEMBERED_ROWS)(_decode_row)
+_short_row = lru_cache(ROW_CACHE_SIZE)(_decode_row)
 
 
 def row_of(key: str, raw: bytes) -> Row:
     """Decode the index row stored at `key`. Raises UnreadableRecord if the bytes are not one."""
-    row = _short_row(raw) if len(raw) <= MAX_REMEMBERED_ROW_BYTES else _decode_row(raw)
+    row = _short_row(raw) if len(raw) <= MAX_CACHED_ROW_BYTES else _decode_row(raw)
     if row is None:
         raise UnreadableRecord(f"record {key}: expected an array of integers and texts, got {raw[:40].hex()}")
     return row

@@ -24,7 +24,15 @@ from comity.contracts.kernel.deadlines import ceil_s
 from comity.contracts.kernel.identifiers import IdentifierError, parse_mrn, parse_ucr
 from comity.contracts.kernel.machine import ABSENT, Context, Subject, Transition, Transitions, refuses
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.plain_record import PlainRecord, begun, customs_of, end, load_plain, plain_contract, step
+from comity.contracts.kernel.plain_record import (
+    PlainRecord,
+    create_record,
+    customs_of,
+    end,
+    load_plain,
+    plain_contract,
+    step,
+)
 from comity.contracts.kernel.schema import Field, Schema, identifier, integer, list_of, map_of, sha256, text
 
 
@@ -54,7 +62,7 @@ IMPORTING = customs_of("importing", "The authority on whose side the certificate
 
 
 @refuses(Outcome.CERTIFICATE_COUNTRY_DIFFERS)
-def number_is_of_the_own_country(ctx: Context) -> Outcome | None:
+def number_matches_issuer_country(ctx: Context) -> Outcome | None:
     """The number begins with the country of the issuing authority."""
     return None if ctx.statement.sub[:2] == ctx.issuer.country else Outcome.CERTIFICATE_COUNTRY_DIFFERS
 
@@ -94,10 +102,12 @@ def issue(ctx: Context) -> Certificate:
     declaration: Any = load_declaration(ctx.working, ctx.payload["ucr"])
     sides = {"exporting": declaration.home, "importing": declaration.partner, "declarant": declaration.declarant}
     plants = tuple((plant["name"], plant["mass_g"]) for plant in ctx.payload["plants"])
-    return begun(Certificate, ctx, "issued", **sides, plants=plants, due_s=ceil_s(ctx.payload["valid_until_ms"]))
+    return create_record(
+        Certificate, ctx, "issued", **sides, plants=plants, due_s=ceil_s(ctx.payload["valid_until_ms"])
+    )
 
 
-ISSUE = (number_is_of_the_own_country, goods_are_declared_here, last_day_is_ahead)
+ISSUE = (number_matches_issuer_country, goods_are_declared_here, last_day_is_ahead)
 TRANSITIONS: Transitions = {
     (ABSENT, "issue"): Transition(EXPORTING, issue, ("issued",), ISSUE),
     ("issued", "recognise"): step(IMPORTING, "recognised"),

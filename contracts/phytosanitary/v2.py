@@ -23,7 +23,7 @@ from typing import Any, cast
 from comity.contracts.declaration.consignment import tolerance_g
 from comity.contracts.declaration.record import Declaration, load_declaration
 from comity.contracts.escort.record import load_movement
-from comity.contracts.kernel.deadlines import ceil_s, lift_deadline, set_deadline
+from comity.contracts.kernel.deadlines import cancel_deadline, ceil_s, set_deadline
 from comity.contracts.kernel.machine import Context, Effect, Transition, Transitions, refuses
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.plain_record import load_plain, plain_contract
@@ -48,7 +48,7 @@ _ACTIVE_STATES = ("issued", "recognised", "suspended")
 
 
 @dataclass(frozen=True, kw_only=True)
-class CertificateInParts(Certificate):
+class DivisibleCertificate(Certificate):
     """A certificate that also records the mass used by each movement, and keeps its expiry time in every state."""
 
     TAG = "phytosanitary.v2"
@@ -70,13 +70,13 @@ class CertificateInParts(Certificate):
         return max(0, self.certified_g() - sum(mass_g for known, mass_g in self.uses if known != mrn))
 
 
-def _upgrade_record(before: Certificate) -> CertificateInParts:
+def _upgrade_record(before: Certificate) -> DivisibleCertificate:
     """Upgrade a version 1 record. A used one was fully used by one movement; one in a final state has no expiry
     time.
     """
     values = {each.name: getattr(before, each.name) for each in fields(before)}
     uses = ((before.mrn, sum(mass_g for _, mass_g in before.plants)),) if before.mrn else ()
-    return CertificateInParts(**values, uses=uses, valid_until_s=before.due_s or 0)
+    return DivisibleCertificate(**values, uses=uses, valid_until_s=before.due_s or 0)
 
 
 # Guards.
@@ -90,7 +90,7 @@ def last_day_is_within_a_year(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.CERTIFICATE_MASS_NOT_DECLARED)
-def its_mass_is_declared(ctx: Context) -> Outcome | None:
+def mass_is_declared(ctx: Context) -> Outcome | None:
     """The certified mass does not exceed the declared gross mass, within the weighing tolerance."""
     declaration = cast(Declaration, load_declaration(ctx.working, ctx.payload["ucr"]))
     declared_g = declaration.content.gross_mass_g
@@ -100,7 +100,7 @@ def its_mass_is_declared(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.CERTIFICATE_TIME_IS_OVER)
-def its_last_day_is_ahead(ctx: Context) -> Outcome | None:
+def certificate_has_not_expired(ctx: Context) -> Outcome | None:
     """The certificate has not expired."""
     return None if ctx.record.valid_until_s > ceil_s(ctx.time_ms) else Outcome.CERTIFICATE_TIME_IS_OVER
 
@@ -119,7 +119,7 @@ def movement_brings_the_goods(ctx: Context) -> Outcome | None:
 @refuses(Outcome.CERTIFICATE_MASS_EXCEEDED)
 def mass_is_certified(ctx: Context) -> Outcome | None:
     """The movement's mass does not exceed the certificate's unused mass, within the weighing tolerance."""
-    record: CertificateInParts = ctx.record
+    record: DivisibleCertificate = ctx.record
     mrn = ctx.payload["mrn"]
     others_g = sum(mass_g for known, mass_g in record.uses if known != mrn)
     within_g = record.certified_g() + tolerance_g(record.certified_g(), ctx.parameters) - others_g
@@ -137,7 +137,7 @@ def movement_has_used_it(ctx: Context) -> Outcome | None:
 @refuses(Outcome.REPLACEMENT_NOT_IN_FORCE)
 def the_replacement_is_in_force(ctx: Context) -> Outcome | None:
     """The replacement is a different certificate for the same goods, and is issued or recognised."""
-    other = load_plain(CertificateInParts, ctx.working, ctx.payload["replacement"])
+    other = load_plain(DivisibleCertificate, ctx.working, ctx.payload["replacement"])
     fits = other is not None and other.subject != ctx.statement.sub and other.ucr == ctx.record.ucr
     in_force = other is not None and other.state in ("issued", "recognised")
     return None if fits and in_force else Outcome.REPLACEMENT_NOT_IN_FORCE
@@ -146,12 +146,12 @@ def the_replacement_is_in_force(ctx: Context) -> Outcome | None:
 # Effects.
 
 
-def _with_state(ctx: Context, state: str, **changes: Any) -> CertificateInParts:
+def _with_state(ctx: Context, state: str, **changes: Any) -> DivisibleCertificate:
     """Return the certificate in a new state, with its deadline scheduled only while that state is active."""
-    record: CertificateInParts = ctx.record
+    record: DivisibleCertificate = ctx.record
     due_s, key = record.due_s, record.key(record.subject)
     if due_s is not None and state not in _ACTIVE_STATES:
-        lift_deadline(ctx.working, due_s, key)
+        cancel_deadline(ctx.working, due_s, key)
         due_s = None
     elif due_s is None and state in _ACTIVE_STATES:
         due_s = set_deadline(ctx.working, record.valid_until_s, key)
@@ -164,21 +164,21 @@ def _transition_to(state: str) -> Effect:
     return lambda ctx: _with_state(ctx, state)
 
 
-def issue_in_parts(ctx: Context) -> CertificateInParts:
+def issue_in_parts(ctx: Context) -> DivisibleCertificate:
     return _upgrade_record(issue(ctx))
 
 
-def replaced(ctx: Context) -> CertificateInParts:
+def replaced(ctx: Context) -> DivisibleCertificate:
     return _with_state(ctx, "replaced", replacement=ctx.payload["replacement"])
 
 
-def reopened(ctx: Context) -> CertificateInParts:
+def reopened(ctx: Context) -> DivisibleCertificate:
     """Return the certificate to the state `issued`, and clear its replacement."""
     return _with_state(ctx, "issued", replacement="")
 
 
-def use_up(ctx: Context) -> CertificateInParts:
-    record: CertificateInParts = ctx.record
+def use_up(ctx: Context) -> DivisibleCertificate:
+    record: DivisibleCertificate = ctx.record
     mrn = ctx.payload["mrn"]
     others = tuple(use for use in record.uses if use[0] != mrn)
     uses = (*others, (mrn, ctx.payload.get("mass_g", record.left_g(mrn))))
@@ -187,14 +187,14 @@ def use_up(ctx: Context) -> CertificateInParts:
     return _with_state(ctx, "used" if used_up else "recognised", uses=uses, mrn=mrn)
 
 
-def give_back(ctx: Context) -> CertificateInParts:
+def give_back(ctx: Context) -> DivisibleCertificate:
     uses = tuple(use for use in ctx.record.uses if use[0] != ctx.payload["mrn"])
     return _with_state(ctx, "recognised", uses=uses, mrn=uses[-1][0] if uses else "")
 
 
 # The table.
 
-_EFFECTS: dict[str, Callable[[Context], CertificateInParts]] = {
+_EFFECTS: dict[str, Callable[[Context], DivisibleCertificate]] = {
     "issue": issue_in_parts,
     "replace": replaced,
     "use_up": use_up,
@@ -204,7 +204,7 @@ _EFFECTS: dict[str, Callable[[Context], CertificateInParts]] = {
 def _upgrade_row(event: str, row: Transition) -> Transition:
     effect = _EFFECTS.get(event) or _transition_to(row.to[0])
     if event == "issue":
-        return replace(row, effect=effect, guards=(*row.guards, last_day_is_within_a_year, its_mass_is_declared))
+        return replace(row, effect=effect, guards=(*row.guards, last_day_is_within_a_year, mass_is_declared))
     if event == "replace":
         return replace(row, effect=effect, guards=(the_replacement_is_in_force,))
     if event != "use_up":
@@ -213,19 +213,19 @@ def _upgrade_row(event: str, row: Transition) -> Transition:
 
 
 _REFUSE = Transition(IMPORTING, _transition_to("refused"), ("refused",))
-_GIVE_BACK = Transition(IMPORTING, give_back, ("recognised",), (movement_has_used_it, its_last_day_is_ahead))
+_GIVE_BACK = Transition(IMPORTING, give_back, ("recognised",), (movement_has_used_it, certificate_has_not_expired))
 # The certificate is used up to within the weighing tolerance, but a last truck may still bring the remainder.
 _USE_UP_REST = replace(
     _upgrade_row("use_up", TRANSITIONS["recognised", "use_up"]),
-    guards=(movement_brings_the_goods, its_last_day_is_ahead, mass_is_certified),
+    guards=(movement_brings_the_goods, certificate_has_not_expired, mass_is_certified),
 )
-_REOPEN = Transition(EXPORTING, reopened, ("issued",), (its_last_day_is_ahead,))
+_REOPEN = Transition(EXPORTING, reopened, ("issued",), (certificate_has_not_expired,))
 TRANSITIONS_2: Transitions = {
     **{key: _upgrade_row(key[1], row) for key, row in TRANSITIONS.items()},
     ("recognised", "refuse"): _REFUSE,
     ("suspended", "refuse"): _REFUSE,
     ("refused", "recognise"): Transition(
-        IMPORTING, _transition_to("recognised"), ("recognised",), (its_last_day_is_ahead,)
+        IMPORTING, _transition_to("recognised"), ("recognised",), (certificate_has_not_expired,)
     ),
     ("recognised", "give_back"): _GIVE_BACK,
     ("used", "use_up"): _USE_UP_REST,
@@ -246,7 +246,7 @@ SCHEMAS_2 = {
 STATES_2 = {**STATES, "used": "all the goods came, with the movements that are named"}
 
 PHYTOSANITARY_2 = plain_contract(
-    CertificateInParts,
+    DivisibleCertificate,
     version=2,
     title=PHYTOSANITARY.title,
     subject=PHYTOSANITARY.subject,

@@ -21,7 +21,7 @@ from comity.contracts.registry.record import Participant
 
 
 @dataclass(frozen=True, slots=True)
-class Possible:
+class AllowedAction:
     """An event that a participant may sign. `refused` is the outcome that would reject it now, if one is known."""
 
     kind: str
@@ -46,13 +46,13 @@ class _Placeholder:
 _UNKNOWN: Any = _Placeholder()
 
 
-def possible(contract: Contract, record: Any, issuer: Participant, time_ms: int) -> list[Possible]:
+def allowed_actions(contract: Contract, record: Any, issuer: Participant, time_ms: int) -> list[AllowedAction]:
     """Return the events for which `issuer` is an allowed sender in the record's state, in table order.
 
     Pass None as `record` for a subject that has no record yet.
     """
     context = Context(_UNKNOWN, _UNKNOWN, time_ms, 0, _UNKNOWN, _UNKNOWN, issuer, record)
-    found: dict[str, Possible] = {}
+    found: dict[str, AllowedAction] = {}
     for machine in contract.machines:
         try:
             states = {ABSENT if record is None else machine.state_of(record, _UNKNOWN)}
@@ -63,7 +63,7 @@ def possible(contract: Contract, record: Any, issuer: Participant, time_ms: int)
             is_open = kind in found and found[kind].refused is None
             if begins in states and not is_open and _is_allowed_sender(row, context):
                 refused = next(_refusals(row, context), None)
-                found[kind] = Possible(kind, schema_name(contract, event), row.to, refused)
+                found[kind] = AllowedAction(kind, schema_name(contract, event), row.to, refused)
     return list(found.values())
 
 

@@ -13,7 +13,7 @@ from collections import OrderedDict
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from comity.contracts.queries.dwell import DAY_MS, FOLLOWED, INTERVALS, Course, Measured, go_on
+from comity.contracts.queries.dwell import DAY_MS, INTERVALS, TRACKED_KINDS, Measurement, PassageState, advance_state
 from comity.ledger.audit.chunks import Chunk
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.entry import MAX_BLOCK_STATEMENTS, BlockRecord, Genesis
@@ -21,7 +21,7 @@ from comity.ledger.tlog.entry import MAX_BLOCK_STATEMENTS, BlockRecord, Genesis
 # Active passages that are tracked. Beyond this, the oldest are dropped and counted in `forgotten`.
 MAX_PASSAGES = 100_000
 # Finished passages kept in case their last decision is reverted. Beyond this, a reversal is ignored.
-MAX_OVER = 10_000
+MAX_FINISHED_PASSAGES = 10_000
 # Distinct days (more than a century) and contracts. Any more are merged into the last day or into `OTHERS`.
 MAX_DAYS = 40_000
 MAX_CONTRACTS = 64
@@ -41,7 +41,7 @@ def bin_ms(number: int) -> int:
 
 
 @dataclass(slots=True)
-class Times:
+class DurationHistogram:
     """A histogram of durations."""
 
     bins: dict[int, int] = field(default_factory=dict)
@@ -64,21 +64,21 @@ class Times:
 
 
 @dataclass(slots=True)
-class Figures:
+class AuditStatistics:
     """Collects the statistics of an audit. Call `observe` with every chunk, in order."""
 
     # Number of statements by UTC day and contract.
     days: dict[int, dict[str, int]] = field(default_factory=dict)
     blocks: dict[int, int] = field(default_factory=dict)
     # Histograms by interval and by the UTC day on which it ended.
-    times: dict[str, dict[int, Times]] = field(default_factory=lambda: {name: {} for name in INTERVALS})
+    times: dict[str, dict[int, DurationHistogram]] = field(default_factory=lambda: {name: {} for name in INTERVALS})
     forgotten: int = 0
     first_ms: int = 0
     last_ms: int = 0
     _pending: list[Statement] = field(default_factory=list)
-    _passages: OrderedDict[str, Course] = field(default_factory=OrderedDict)
+    _passages: OrderedDict[str, PassageState] = field(default_factory=OrderedDict)
     _contracts: set[str] = field(default_factory=set)
-    _finished: OrderedDict[str, Course] = field(default_factory=OrderedDict)
+    _finished: OrderedDict[str, PassageState] = field(default_factory=OrderedDict)
 
     def observe(self, chunk: Chunk, skip: int) -> None:
         """Count the entries of a chunk, except the first `skip`, which an earlier audit covered."""
@@ -98,7 +98,7 @@ class Figures:
             contract = self._contract(statement.kind.partition(".")[0])
             counts = self.days.setdefault(day, {})
             counts[contract] = counts.get(contract, 0) + 1
-            if statement.kind in FOLLOWED:
+            if statement.kind in TRACKED_KINDS:
                 self._follow(statement, record.time_ms)
         self._pending.clear()
 
@@ -115,10 +115,10 @@ class Figures:
 
     def _follow(self, statement: Statement, time_ms: int) -> None:
         before = self._passages.pop(statement.sub, None) or self._finished.pop(statement.sub, None)
-        after, measured, undone = go_on(before, statement, time_ms)
+        after, measured, undone = advance_state(before, statement, time_ms)
         if after is not None and after.passage is None:
             self._finished[statement.sub] = after
-            if len(self._finished) > MAX_OVER:
+            if len(self._finished) > MAX_FINISHED_PASSAGES:
                 self._finished.popitem(last=False)
         elif after is not None:
             self._passages[statement.sub] = after
@@ -129,14 +129,14 @@ class Figures:
         if undone is not None:
             self._count(undone.measured, -1)
 
-    def _count(self, measured: Iterable[Measured], times: int) -> None:
+    def _count(self, measured: Iterable[Measurement], times: int) -> None:
         """Count each interval once, even if it is measured for both sides."""
         for interval, took_ms, ended_ms in {(each.interval, each.took_ms, each.ended_ms) for each in measured}:
-            self.times[interval].setdefault(self._day(ended_ms), Times()).add(took_ms, times)
+            self.times[interval].setdefault(self._day(ended_ms), DurationHistogram()).add(took_ms, times)
 
-    def all_times(self, interval: str) -> Times:
+    def all_times(self, interval: str) -> DurationHistogram:
         """Return an interval's histogram over all days."""
-        total = Times()
+        total = DurationHistogram()
         for times in self.times[interval].values():
             total.count += times.count
             for number, count in times.bins.items():

@@ -3,9 +3,10 @@
 The functions are pure and use only integers, so both authorities and any auditor get byte-identical figures.
 `INTERVALS` defines the start and end of each interval; `docs/dwell-times.md` explains them.
 
-A `Passage` is the tracking state of a movement in progress. `follow` takes its next accepted statement, and returns the
-new passage and the intervals that ended. An interval that never ends is not counted, nor is one ended by a decision
-that was later reverted: a `Course` also records what the last decision changed, and `go_on` tracks both.
+A `Passage` is the tracking state of a movement in progress. `advance_passage` takes its next accepted statement, and
+returns the new passage and the intervals that ended. An interval that never ends is not counted, nor is one ended by a
+decision that was later reverted: a `PassageState` also records what the last decision changed, and `advance_state`
+tracks both.
 
 Percentiles are nearest-rank: p50 of n values is the ceil(n / 2)-th smallest, p95 the ceil(19 n / 20)-th. So each figure
 is a measured value.
@@ -34,7 +35,7 @@ DAY_MS = 86_400_000
 MAX_DAYS = 92
 DEFAULT_DAYS = 7
 MAX_PASSAGE_BYTES = 1024
-MAX_REMEMBERED_PLACES = 1024
+PLACE_CACHE_SIZE = 1024
 PERCENTILES = (50, 95)
 MINUTE_MS = 60_000
 # The range of UTC offsets in use worldwide.
@@ -85,7 +86,7 @@ _ENDING = frozenset(
     f"escort.{event}"
     for event in ("refuse_start", "abort", "turn_back", "discharge", "recover", "forward", "send_back", "give_up")
 )
-FOLLOWED = _ENDING | frozenset(
+TRACKED_KINDS = _ENDING | frozenset(
     f"escort.{event}"
     for event in (
         "plan",
@@ -145,7 +146,7 @@ _UNSET = 2**64 - 1
 
 
 @dataclass(frozen=True, slots=True)
-class Measured:
+class Measurement:
     """One measured interval of a passage at one post. It counts for the day on which it ended."""
 
     post: str
@@ -161,7 +162,7 @@ class _Step:
     def __init__(self, passage: Passage, time_ms: int) -> None:
         self.passage = passage
         self.time_ms = time_ms
-        self.measured: list[Measured] = []
+        self.measured: list[Measurement] = []
 
     def ended(self, interval: str, began_ms: int | None, ended_ms: int | None = None) -> None:
         """Record an interval for each side that it counts for. Does nothing if it never began."""
@@ -170,7 +171,7 @@ class _Step:
         ended_ms = self.time_ms if ended_ms is None else ended_ms
         for side in INTERVALS[interval].sides:
             post = self.passage.exit_post if side == DEPARTURE else self.passage.entry_post
-            self.measured.append(Measured(post, side, interval, ended_ms, max(0, ended_ms - began_ms)))
+            self.measured.append(Measurement(post, side, interval, ended_ms, max(0, ended_ms - began_ms)))
 
     def change(self, **changes: Any) -> None:
         self.passage = self.passage._replace(**changes)
@@ -211,9 +212,9 @@ class _Step:
         self.change(arrived_ms=self.time_ms)
 
 
-def follow(
+def advance_passage(
     passage: Passage | None, kind: str, issuer: str, payload: Mapping[Any, Any], time_ms: int
-) -> tuple[Passage | None, list[Measured]]:
+) -> tuple[Passage | None, list[Measurement]]:
     """Apply an accepted statement, and return the new passage and the intervals that ended.
 
     The passage is None before the plan and after the movement has finished.
@@ -258,13 +259,13 @@ def follow(
     return step.passage, step.measured
 
 
-class Decision(NamedTuple):
+class ReversibleDecision(NamedTuple):
     """What is needed to revert a decision's effect on a passage."""
 
     before: Passage
     statement: bytes
     entry: int  # the statement's log index
-    measured: tuple[Measured, ...]  # the intervals that it ended
+    measured: tuple[Measurement, ...]  # the intervals that it ended
 
     def encode(self) -> bytes:
         rows = [
@@ -274,7 +275,7 @@ class Decision(NamedTuple):
         return b"".join((_DECISION.pack(self.statement, self.entry, len(rows)), *rows, self.before.encode()))
 
     @classmethod
-    def decode(cls, raw: bytes) -> Decision:
+    def decode(cls, raw: bytes) -> ReversibleDecision:
         try:
             statement, entry, count = _DECISION.unpack_from(raw)
             end = _DECISION.size + count * _MEASURED.size
@@ -284,9 +285,9 @@ class Decision(NamedTuple):
             raise Malformed("bad_passage", f"a decision that cannot be read: {error}") from error
         before = Passage.decode(raw[end:])
         measured = tuple(
-            Measured(before.exit_post, DEPARTURE, name, ended_ms, took_ms)
+            Measurement(before.exit_post, DEPARTURE, name, ended_ms, took_ms)
             if departs
-            else Measured(before.entry_post, DESTINATION, name, ended_ms, took_ms)
+            else Measurement(before.entry_post, DESTINATION, name, ended_ms, took_ms)
             for name, (_, departs, ended_ms, took_ms) in zip(names, rows, strict=True)
         )
         return cls(before, statement, entry, measured)
@@ -298,7 +299,7 @@ _MEASURED = struct.Struct(">B?QQ")
 _DECISION = struct.Struct(">32sQB")
 
 
-class Course(NamedTuple):
+class PassageState(NamedTuple):
     """A passage with its last reversible decision, which stays encoded until a correction needs it."""
 
     passage: Passage | None  # None once it has finished
@@ -310,32 +311,32 @@ class Course(NamedTuple):
         return len(raw).to_bytes(2, "big") + raw + self.decision
 
     @classmethod
-    def decode(cls, raw: bytes) -> Course:
+    def decode(cls, raw: bytes) -> PassageState:
         end = 2 + int.from_bytes(raw[:2], "big")
         if len(raw) < end:
             raise Malformed("bad_passage", f"expected {end} bytes, got {len(raw)}")
         return cls(None if end == 2 else Passage.decode(raw[2:end]), raw[end:])
 
 
-def go_on(
-    course: Course | None, statement: Statement, time_ms: int, entry: int = 0
-) -> tuple[Course | None, list[Measured], Decision | None]:
+def advance_state(
+    course: PassageState | None, statement: Statement, time_ms: int, entry: int = 0
+) -> tuple[PassageState | None, list[Measurement], ReversibleDecision | None]:
     """Apply an accepted statement. Return the new state, the intervals that ended, and the reverted decision if any."""
     kind, payload = statement.kind, statement.payload
     if kind == "escort.undo":
-        decision = Decision.decode(course.decision) if course is not None and course.decision else None
+        decision = ReversibleDecision.decode(course.decision) if course is not None and course.decision else None
         if decision is None or decision.statement != payload.get("statement"):
             return course, [], None  # the reverted statement had no effect on dwell times
-        return Course(decision.before), [], decision
+        return PassageState(decision.before), [], decision
     before = None if course is None else course.passage
-    passage, measured = follow(before, kind, statement.iss, payload, time_ms)
+    passage, measured = advance_passage(before, kind, statement.iss, payload, time_ms)
     if course is not None and not measured and (passage == before or kind == "escort.reach_border"):
         # This statement is not a relevant decision, so the previous one can still be reverted.
         return course._replace(passage=passage), measured, None
     if before is None or kind in _IRREVERSIBLE:
-        return (None if passage is None else Course(passage)), measured, None
-    decision = Decision(before, statement.id, entry, tuple(measured))
-    return Course(passage, decision.encode()), measured, None
+        return (None if passage is None else PassageState(passage)), measured, None
+    decision = ReversibleDecision(before, statement.id, entry, tuple(measured))
+    return PassageState(passage, decision.encode()), measured, None
 
 
 def _passage_from_plan(payload: Mapping[Any, Any]) -> Passage | None:
@@ -351,7 +352,7 @@ def _passage_from_plan(payload: Mapping[Any, Any]) -> Passage | None:
         return None
 
 
-@lru_cache(MAX_REMEMBERED_PLACES)
+@lru_cache(PLACE_CACHE_SIZE)
 def post_code(place: str) -> str:
     """Return a post's code without its position, so that different coordinates count as the same post."""
     return parse_place(place).code
@@ -369,10 +370,10 @@ def parse_post(text: str) -> str:
 
 
 @dataclass(slots=True)
-class LogReading:
+class DwellLogReader:
     """Reads a log from the start and collects the measured intervals, without keeping the entries."""
 
-    measured: list[Measured]
+    measured: list[Measurement]
     last_time_ms: int = 0  # of the last block, or of the genesis
     size: int = 0  # number of entries in the blocks that were read
 
@@ -381,8 +382,8 @@ class LogReading:
 
         Later entries are consumed but ignored, so that a hashing iterator runs to its end.
         """
-        courses: dict[str, Course] = {}
-        wrong: Counter[Measured] = Counter()
+        courses: dict[str, PassageState] = {}
+        wrong: Counter[Measurement] = Counter()
         block: list[Statement] = []
         for index, raw in enumerate(entries):
             if index >= size:
@@ -401,18 +402,18 @@ class LogReading:
         if wrong:
             self.measured[:] = _without(self.measured, wrong)
 
-    def _apply(self, courses: dict[str, Course], statement: Statement) -> tuple[Measured, ...]:
+    def _apply(self, courses: dict[str, PassageState], statement: Statement) -> tuple[Measurement, ...]:
         """Apply one statement, and return the measurements that it reverts."""
-        if statement.kind not in FOLLOWED:
+        if statement.kind not in TRACKED_KINDS:
             return ()
-        after, measured, undone = go_on(courses.pop(statement.sub, None), statement, self.last_time_ms)
+        after, measured, undone = advance_state(courses.pop(statement.sub, None), statement, self.last_time_ms)
         if after is not None:
             courses[statement.sub] = after
         self.measured += measured
         return () if undone is None else undone.measured
 
 
-def _without(measured: list[Measured], wrong: Counter[Measured]) -> list[Measured]:
+def _without(measured: list[Measurement], wrong: Counter[Measurement]) -> list[Measurement]:
     """Return the measurements without one occurrence of each reverted one."""
     kept = []
     for each in measured:
@@ -427,7 +428,7 @@ def _without(measured: list[Measured], wrong: Counter[Measured]) -> list[Measure
 
 
 @dataclass(frozen=True, slots=True)
-class Figure:
+class DwellStatistic:
     """Statistics of one interval at one side of a post, for one day or (if `day` is None) for the entire period."""
 
     post: str
@@ -450,18 +451,18 @@ def day_of(time_ms: int, utc_offset_min: int = 0) -> int:
     return (time_ms + utc_offset_min * MINUTE_MS) // DAY_MS
 
 
-def begin_of(day: int, utc_offset_min: int = 0) -> int:
+def day_start_ms(day: int, utc_offset_min: int = 0) -> int:
     """Return the start of a day in Unix milliseconds."""
     return day * DAY_MS - utc_offset_min * MINUTE_MS
 
 
-def days_before(time_ms: int, utc_offset_min: int = 0) -> tuple[int, int]:
+def default_period(time_ms: int, utc_offset_min: int = 0) -> tuple[int, int]:
     """Return the first and last day of the default period: the week ending at `time_ms`."""
     last = day_of(time_ms, utc_offset_min)
     return last - DEFAULT_DAYS + 1, last
 
 
-def figures(measured: Iterable[Measured], utc_offset_min: int = 0) -> list[Figure]:
+def figures(measured: Iterable[Measurement], utc_offset_min: int = 0) -> list[DwellStatistic]:
     """Aggregate measurements by post, side and interval: first for the entire period, then for each day."""
     took: dict[tuple[str, str, str], dict[int, list[int]]] = {}
     for each in measured:
@@ -474,7 +475,7 @@ def figures(measured: Iterable[Measured], utc_offset_min: int = 0) -> list[Figur
         everything = sorted(each for day in days.values() for each in day)
         for day, values in ((None, everything), *((day, sorted(days[day])) for day in sorted(days))):
             p50_ms, p95_ms = (nearest_rank(values, percentile) for percentile in PERCENTILES)
-            found.append(Figure(post, side, interval, day, len(values), p50_ms, p95_ms, values[-1]))
+            found.append(DwellStatistic(post, side, interval, day, len(values), p50_ms, p95_ms, values[-1]))
     return found
 
 
@@ -492,7 +493,7 @@ def document(
     first_day: int,
     last_day: int,
     post: str,
-    found: Iterable[Figure],
+    found: Iterable[DwellStatistic],
     utc_offset_min: int = 0,
 ) -> dict[str, Any]:
     """Build the dwell time report for the first `size` entries of the log `origin`.
@@ -523,6 +524,6 @@ def document(
     }
 
 
-def encoded(shown: Mapping[str, Any]) -> bytes:
+def encode_report(shown: Mapping[str, Any]) -> bytes:
     """Return the canonical encoding of a report, which the two sides compare."""
     return json.dumps(shown, separators=(",", ":"), ensure_ascii=False).encode()

@@ -11,11 +11,11 @@ from typing import Any, cast
 from comity.contracts.catalogue import CONTRACT_NAMES, CONTRACTS
 from comity.contracts.governance.authority_keys import CA, LOG_KEY, AuthorityKeys
 from comity.contracts.governance.changes import contract_version
-from comity.contracts.governance.extra_cosigners import agreed_keys, read_agreed
-from comity.contracts.governance.legal_basis import tenures_of
-from comity.contracts.governance.record import CONTRACT_LIST, OPEN_LIST, ROOT, SCHEDULE, now_key, pending_key
+from comity.contracts.governance.extra_cosigners import agreed_keys, read_agreed_cosigners
+from comity.contracts.governance.legal_basis import periods_from_row
+from comity.contracts.governance.record import CONTRACT_LIST, OPEN_LIST, ROOT, SCHEDULE, last_change_key, pending_key
 from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter, parameter_key, parameter_value
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.ledger.cbor import decode
 from comity.ledger.tlog.agreed_cosigners import parse_agreed
 
@@ -27,14 +27,14 @@ def parameter_keys() -> list[str]:
     topics = [f"parameter/{name}" for name in PARAMETERS]
     return [
         *(parameter_key(name) for name in PARAMETERS),
-        *map(now_key, topics),
+        *map(last_change_key, topics),
         *map(pending_key, topics),
     ]
 
 
 def parameters_view(records: Mapping[str, bytes]) -> list[View]:
     """Return each parameter with its value, limits, last change and pending change."""
-    working = Working(records)
+    working = WorkingSet(records)
     return [
         {
             "name": name,
@@ -50,15 +50,15 @@ def parameters_view(records: Mapping[str, bytes]) -> list[View]:
 
 
 def contract_keys() -> list[str]:
-    """Return the state keys that `contracts_view` and `further_cosigners_view` read."""
+    """Return the state keys that `contracts_view` and `extra_cosigners_view` read."""
     topics = [f"contract/{name}" for name in CONTRACT_NAMES]
     lists = [ROOT, OPEN_LIST, SCHEDULE, CONTRACT_LIST, *agreed_keys()]
-    return [*lists, *topics, *map(now_key, topics), *map(pending_key, topics)]
+    return [*lists, *topics, *map(last_change_key, topics), *map(pending_key, topics)]
 
 
 def contracts_view(records: Mapping[str, bytes]) -> list[View]:
     """Return each contract of the network with its version, last change, pending change and supported versions."""
-    working = Working(records)
+    working = WorkingSet(records)
     return [
         {
             "name": name,
@@ -106,9 +106,9 @@ def authority_keys_view(keys: AuthorityKeys) -> list[View]:
     return found
 
 
-def further_cosigners_view(records: Mapping[str, bytes]) -> View | None:
+def extra_cosigners_view(records: Mapping[str, bytes]) -> View | None:
     """Return the extra cosigners that both authorities have agreed on, or None."""
-    agreed = read_agreed(records)
+    agreed = read_agreed_cosigners(records)
     if agreed is None:
         return None
     return {
@@ -119,9 +119,9 @@ def further_cosigners_view(records: Mapping[str, bytes]) -> View | None:
     }
 
 
-def topic_view(working: Working, topic: str) -> View:
+def topic_view(working: WorkingSet, topic: str) -> View:
     """Return the proposal that last changed a topic and the pending one. Each is None if there is none."""
-    now, pending = working.row(now_key(topic)), working.row(pending_key(topic))
+    now, pending = working.row(last_change_key(topic)), working.row(pending_key(topic))
     since = None if now is None else dict(zip(("proposal", "height", "time_ms", "statement"), now, strict=True))
     return {"since": since, "pending": None if pending is None else str(pending[0])}
 
@@ -132,7 +132,7 @@ def legal_basis_view(raw: bytes) -> View:
     `effective` is the latest open-ended date, which the next change of the article replaces.
     """
     row = tuple(str(value) for value in cast(Any, decode(raw)))
-    tenures = tenures_of(row)
+    tenures = periods_from_row(row)
     return {
         "agreement": row[0],
         "article": row[1],

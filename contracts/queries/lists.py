@@ -151,7 +151,7 @@ SEVERAL = "several"
 
 
 @dataclass(frozen=True, slots=True)
-class Share:
+class TradeShare:
     """A declaration's contribution to one month's trade in one Harmonized System heading and direction."""
 
     month: str
@@ -162,7 +162,7 @@ class Share:
     recognised_g: int | None  # None unless the partner recognises the current version
 
 
-def shares_of(record: Any) -> tuple[Share, ...]:
+def shares_of(record: Any) -> tuple[TradeShare, ...]:
     """Return a declaration's contributions to trade statistics; none unless it is accepted and still valid.
 
     The month is the UTC month of lodging, so that later decisions do not change it.
@@ -173,7 +173,7 @@ def shares_of(record: Any) -> tuple[Share, ...]:
     masses = net_masses(record.content, HEADING_DIGITS, SEVERAL)
     recognised = record.recognised()
     return tuple(
-        Share(month, heading, record.home, record.partner, mass_g, mass_g if recognised else None)
+        TradeShare(month, heading, record.home, record.partner, mass_g, mass_g if recognised else None)
         for heading, mass_g in sorted(masses.items())
     )
 
@@ -207,7 +207,7 @@ _MOVEMENT_ROW_INPUTS = attrgetter(
 )
 
 
-def deciding(record: Any) -> Any:
+def row_inputs(record: Any) -> Any:
     """Return a value that changes whenever a record's rows may change, or None if they must always be recomputed.
 
     A movement changes with every position report, but its rows rarely do.

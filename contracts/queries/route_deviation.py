@@ -27,7 +27,7 @@ Position = tuple[int, int]
 
 
 @dataclass(frozen=True, slots=True)
-class Deviation:
+class RouteDeviation:
     """How far the fixes of a batch deviate from the route and its corridor."""
 
     corridor_m: int
@@ -54,14 +54,14 @@ def positions_of(places: Sequence[str], known: Mapping[str, Position]) -> tuple[
     return tuple(found)
 
 
-def deviation(fixes: Sequence[Fix], route: Sequence[Position], corridor_m: int) -> Deviation:
+def deviation(fixes: Sequence[Fix], route: Sequence[Position], corridor_m: int) -> RouteDeviation:
     """Measure the distance of every fix from the route. Raises Misuse if either is empty."""
     if not route or not fixes:
         raise Misuse(f"expected a route and fixes, got {len(route)} positions and {len(fixes)} fixes")
     distances = [distance_m((fix.latitude_udeg, fix.longitude_udeg), route) for fix in fixes]
     outside = [fix for fix, metres in zip(fixes, distances, strict=True) if metres > corridor_m]
     farthest = max(range(len(fixes)), key=distances.__getitem__)
-    return Deviation(
+    return RouteDeviation(
         corridor_m=corridor_m,
         fixes=len(fixes),
         outside=len(outside),

@@ -12,14 +12,14 @@ from typing import Any, NamedTuple
 
 from comity.contracts.declaration.record import Content
 from comity.contracts.declaration.v3.net_mass import net_masses
-from comity.contracts.queries.lists import SEVERAL, Share, shares_of
+from comity.contracts.queries.lists import SEVERAL, TradeShare, shares_of
 
 MAX_MONTHS = 24
 _CODE_DIGITS = 10
 MONTH = r"^20[0-9]{2}-(0[1-9]|1[0-2])$"
 
 
-class Trade(NamedTuple):
+class TradeTotal(NamedTuple):
     """Totals for one heading, month and direction: what the home side accepted, and how much the partner recognises."""
 
     month: str
@@ -32,17 +32,17 @@ class Trade(NamedTuple):
     recognised_g: int
 
 
-def group_of(share: Share) -> tuple[str, str, str, str]:
+def group_of(share: TradeShare) -> tuple[str, str, str, str]:
     """Return the key by which shares are grouped and sorted."""
     return share.month, share.heading, share.home, share.partner
 
 
-def counts_of(share: Share) -> tuple[int, int, int, int]:
+def counts_of(share: TradeShare) -> tuple[int, int, int, int]:
     """Return what a share adds to the totals of its group."""
     return 1, share.declared_g, int(share.recognised_g is not None), share.recognised_g or 0
 
 
-def trade_of(records: Iterable[Any], first_month: str, last_month: str) -> list[Trade]:
+def trade_of(records: Iterable[Any], first_month: str, last_month: str) -> list[TradeTotal]:
     """Sum the trade of all records in a range of months."""
     sums: dict[tuple[str, str, str, str], tuple[int, ...]] = {}
     for record in records:
@@ -51,7 +51,7 @@ def trade_of(records: Iterable[Any], first_month: str, last_month: str) -> list[
                 group, counts = group_of(share), counts_of(share)
                 before = sums.get(group, (0,) * len(counts))
                 sums[group] = tuple(old + new for old, new in zip(before, counts, strict=True))
-    return [Trade(*group, *sums[group]) for group in sorted(sums)]
+    return [TradeTotal(*group, *sums[group]) for group in sorted(sums)]
 
 
 class GoodsTotal(NamedTuple):

@@ -14,7 +14,7 @@ import hashlib
 from dataclasses import dataclass
 from typing import Any, cast
 
-from comity.contracts.kernel.working_set import Working, encode_record, record_fields
+from comity.contracts.kernel.working_set import WorkingSet, encode_record, record_fields
 
 TAG = "envelope_keys.v1"
 X25519_KEY_BYTES = 32
@@ -76,7 +76,7 @@ def decode_envelope_keys(raw: bytes) -> EnvelopeKeys:
     return EnvelopeKeys(authority, tuple(EnvelopeKey(*row) for row in rows))
 
 
-def load_envelope_keys(working: Working, authority: str) -> EnvelopeKeys | None:
+def load_envelope_keys(working: WorkingSet, authority: str) -> EnvelopeKeys | None:
     return working.record(envelope_keys_key(authority), EnvelopeKeys, decode_envelope_keys)
 
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any, cast
 
-from comity.contracts.kernel.fast_replace import amender
-from comity.contracts.kernel.working_set import StateView, Working, encode_record, record_fields
+from comity.contracts.kernel.fast_replace import make_replacer
+from comity.contracts.kernel.working_set import StateView, WorkingSet, encode_record, record_fields
 from comity.ledger.cbor import encode, head
 
 PARTICIPANT_TAG = "participant.v1"
@@ -19,7 +19,7 @@ REVOKED = "revoked"
 
 
 @dataclass(frozen=True, slots=True)
-class Key:
+class EnrolledKey:
     """A participant's key. `since_ms`, `by` and `statement` describe its last state change; `statement` is None at
     genesis.
     """
@@ -51,11 +51,11 @@ class Participant:
     enrolled_ms: int
     statement: bytes | None
     description: str
-    keys: tuple[Key, ...]
+    keys: tuple[EnrolledKey, ...]
     flagged: int = 0
     post: str = ""  # the only post that a terminal may report for; encoded last, and only if set
 
-    def key(self, kid: bytes) -> Key | None:
+    def key(self, kid: bytes) -> EnrolledKey | None:
         for key in self.keys:
             if key.kid == kid:
                 return key
@@ -98,13 +98,13 @@ class Participant:
         )
 
 
-_amend = amender(Participant)
+_amend = make_replacer(Participant)
 
 
 def decode_participant(raw: bytes) -> Participant:
     fields = cast(Any, record_fields(PARTICIPANT_TAG, raw, 10 + raw.startswith(_START_WITH_POST)))
     fields[3] = tuple(fields[3])
-    fields[8] = tuple(Key(*key) for key in fields[8])
+    fields[8] = tuple(EnrolledKey(*key) for key in fields[8])
     return Participant(*fields)
 
 
@@ -138,14 +138,14 @@ def key_index_key(kid: bytes) -> str:
     return f"key/{kid.hex()}"
 
 
-def load_participant(working: Working, participant_id: str) -> Participant | None:
+def load_participant(working: WorkingSet, participant_id: str) -> Participant | None:
     return working.record(participant_key(participant_id), Participant, decode_participant)
 
 
-def load_authority(working: Working, name: str) -> AuthorityRecord | None:
+def load_authority(working: WorkingSet, name: str) -> AuthorityRecord | None:
     return working.record(authority_key(name), AuthorityRecord, decode_authority)
 
 
 def lookup(state: StateView, participant_id: str) -> Participant | None:
     """Return a participant from the current state, or None. Gateways use this to identify a caller."""
-    return load_participant(Working(state), participant_id)
+    return load_participant(WorkingSet(state), participant_id)

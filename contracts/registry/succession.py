@@ -6,7 +6,7 @@ successor. Existing records keep the original id.
 
 from __future__ import annotations
 
-from comity.contracts.kernel.working_set import UnreadableRecord, Working
+from comity.contracts.kernel.working_set import UnreadableRecord, WorkingSet
 from comity.ledger.cbor import decode
 
 # A successor may have a successor. Longer chains than this are not followed.
@@ -25,13 +25,13 @@ def successor_in_row(raw: bytes) -> str:
     return row[0]
 
 
-def successor_of(working: Working, participant_id: str) -> str:
+def successor_of(working: WorkingSet, participant_id: str) -> str:
     """Return the id of the participant's successor, or an empty string."""
     row = working.row(successor_key(participant_id))
     return "" if row is None else str(row[0])
 
 
-def acts_for(working: Working, who: str, participant_id: str) -> bool:
+def acts_for(working: WorkingSet, who: str, participant_id: str) -> bool:
     """Return whether `who` is the participant or one of its direct or indirect successors."""
     for _ in range(MAX_SUCCESSIONS + 1):
         if participant_id == who:

@@ -89,11 +89,11 @@ def read_scanned(path: Path) -> bytes:
 
 def canonical_identifier(parse: Callable[[str], object], text: str, what: str) -> str:
     """Return the canonical form of an identifier that a user typed. Exit with an error if it is invalid."""
-    from comity.contracts.identify import as_written
+    from comity.contracts.identify import normalise_identifier
     from comity.contracts.kernel.identifiers import IdentifierError
 
     try:
-        return as_written(parse, text)
+        return normalise_identifier(parse, text)
     except IdentifierError as error:
         stop(f"{what}: {error}", EXIT_USAGE)
 

@@ -10,11 +10,11 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final
 
-from comity.contracts.catalogue import CONTRACTS, usual_versions
+from comity.contracts.catalogue import CONTRACTS, default_versions
 from comity.contracts.execute import BlockExecution, genesis_state
 from comity.contracts.kernel.deadlines import due_at, first_deadline_s
 from comity.contracts.kernel.machine import ABSENT, Contract, Machine
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.statement import Statement
 from comity.ledger.tlog.entry import BlockRecord, Genesis
@@ -47,7 +47,7 @@ OUT_OF_REACH: Final = {
 
 def every_row(versions: Mapping[str, int] | None = None) -> set[RowTaken]:
     """All that a run can take, of the contracts that are counted; in the newest versions unless others are named."""
-    known = {**usual_versions(), **(versions or {})}
+    known = {**default_versions(), **(versions or {})}
     return {row for name in COUNTED for row in _rows_of(CONTRACTS[name, known[name]])} - OUT_OF_REACH.keys()
 
 
@@ -76,11 +76,11 @@ class RowsTaken:
     state: dict[str, bytes]
     taken: set[RowTaken] = field(default_factory=set)
     codes: set[str] = field(default_factory=set)  # of incidents
-    versions: Mapping[str, int] = field(default_factory=usual_versions)  # of the contracts that the run began with
+    versions: Mapping[str, int] = field(default_factory=default_versions)  # of the contracts that the run began with
 
     @classmethod
     def from_genesis(cls, genesis: Genesis) -> RowsTaken:
-        return cls(dict(genesis_state(genesis)), versions={**usual_versions(), **genesis.contracts})
+        return cls(dict(genesis_state(genesis)), versions={**default_versions(), **genesis.contracts})
 
     def _counted(self, name: str) -> Contract:
         return CONTRACTS[name, self.versions[name]]
@@ -99,7 +99,7 @@ class RowsTaken:
         """A block begins: note and fire what is due."""
         before: dict[str, str] = {}
         contract: Any = self._counted("escort")
-        due_s = first_deadline_s(working := Working(self))
+        due_s = first_deadline_s(working := WorkingSet(self))
         if due_s is not None and due_s * 1000 <= time_ms:
             hours = working.row("due") or ()
             for key in _due_keys(working, hours, time_ms):
@@ -110,7 +110,7 @@ class RowsTaken:
         execution.begin()
         self._write(execution.changes)
         for subject, state in before.items():
-            to = contract.record.load(Working(self), subject).state
+            to = contract.record.load(WorkingSet(self), subject).state
             self.taken.add(RowTaken(contract.name, state, DEADLINE_EVENT, to))
 
     def take(self, statement: Statement, time_ms: int, height: int) -> str:
@@ -119,14 +119,14 @@ class RowsTaken:
         name, _, event = statement.kind.partition(".")
         contract = self._counted(name) if name in COUNTED else None
         payload: Any = statement.payload
-        before = None if contract is None else contract.record.load(Working(self), statement.sub)
+        before = None if contract is None else contract.record.load(WorkingSet(self), statement.sub)
         execution = BlockExecution(self, time_ms, height)
         outcome = execution.execute(statement, _believe)
         self._write(execution.changes)
         if outcome.accepted and contract is not None:
             state_of = _machine_of(contract, event).state_of
             came = ABSENT if before is None else str(state_of(before, payload))
-            went = str(state_of(contract.record.load(Working(self), statement.sub), payload))
+            went = str(state_of(contract.record.load(WorkingSet(self), statement.sub), payload))
             self.taken.add(RowTaken(name, came, event, went))
             if statement.kind == "escort.incident":
                 self.codes.add(str(payload["code"]))
@@ -167,7 +167,7 @@ class RowsTaken:
         return {"contracts": contracts, "incidents": incidents, "out_of_reach": out_of_reach}
 
 
-def _due_keys(working: Working, hours: Iterable[int | str], time_ms: int) -> Iterator[str]:
+def _due_keys(working: WorkingSet, hours: Iterable[int | str], time_ms: int) -> Iterator[str]:
     """The keys of all records that are due by a time."""
     for hour in hours:
         for minute in working.row(f"due/{hour}") or ():

@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from html import escape
 from itertools import pairwise
 
-from comity.contracts.kernel.machine import ABSENT, Contract, Machine, Side, Transition, Who
+from comity.contracts.kernel.machine import ABSENT, AllowedSender, Contract, Machine, Side, Transition
 from comity.nodes.docgen.diagram_layout import Box, Layout, lay_out
 
 MARGIN = 28.0
@@ -57,7 +57,7 @@ def _words(name: str) -> str:
     return name.replace("_", " ")
 
 
-def _senders(who: Sequence[Who]) -> tuple[tuple[str, Side], ...]:
+def _senders(who: Sequence[AllowedSender]) -> tuple[tuple[str, Side], ...]:
     """Group the sender roles by side, in table order: (`officer, system`, departure)."""
     by_side: dict[Side, list[str]] = {}
     for each in who:

@@ -16,7 +16,7 @@ from comity.contracts.escort.incidents import INCIDENTS
 from comity.contracts.kernel.machine import ABSENT, ROLES, Contract, Guard, Machine, Transition, refusals
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter
-from comity.contracts.kernel.retention_warnings import LASTING
+from comity.contracts.kernel.retention_warnings import RETENTION_WARNINGS
 from comity.contracts.kernel.schema import Schema
 from comity.contracts.reference.advice import STATEMENT_OUTCOMES, advice_of, kinds_by_outcome
 
@@ -154,7 +154,7 @@ def _schema(schema: Schema) -> Iterator[str]:
     yield "| --- | --- | --- | --- |"
     for field in schema.fields:
         needed = "required" if field.required else "optional"
-        lasting = "[never erased](privacy.md#what-can-never-be-erased)" if field.name in LASTING else ""
+        lasting = "[never erased](privacy.md#what-can-never-be-erased)" if field.name in RETENTION_WARNINGS else ""
         meaning = "; ".join(filter(None, (field.meaning, lasting)))
         yield f"| `{field.name}` | {needed} | {field.type.description} | {meaning} |"
     if schema.exactly_one:

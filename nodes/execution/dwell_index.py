@@ -16,7 +16,14 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from comity.contracts.queries.dwell import FOLLOWED, INTERVALS, Course, Measured, begin_of, go_on
+from comity.contracts.queries.dwell import (
+    INTERVALS,
+    TRACKED_KINDS,
+    Measurement,
+    PassageState,
+    advance_state,
+    day_start_ms,
+)
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import LedgerError, UnknownDurableState
 from comity.ledger.statement import Statement
@@ -46,13 +53,13 @@ def dwell_writes(
     """Return the index writes for the statements of one block. `get` reads what earlier blocks wrote."""
     writes: dict[bytes, bytes | None] = {}
     for index, statement in enumerate(statements, first):
-        if statement.kind not in FOLLOWED:
+        if statement.kind not in TRACKED_KINDS:
             continue
         key = PASSAGE + statement.sub.encode()
         stored = writes[key] if key in writes else get(key)
         try:
-            before = None if stored is None else Course.decode(stored)
-            after, measured, undone = go_on(before, statement, time_ms, index)
+            before = None if stored is None else PassageState.decode(stored)
+            after, measured, undone = advance_state(before, statement, time_ms, index)
         except LedgerError as error:
             raise UnknownDurableState(f"passage {statement.sub} in the index cannot be read: {error}") from error
         if after != before:
@@ -76,23 +83,23 @@ def completed_intervals(writes: Mapping[bytes, bytes | None]) -> Iterator[tuple[
                 yield interval, side, took_ms
 
 
-def measured_in(store: Store, post: str, first_day: int, last_day: int, size: int, most: int) -> Iterator[Measured]:
+def measured_in(store: Store, post: str, first_day: int, last_day: int, size: int, most: int) -> Iterator[Measurement]:
     """Yield the intervals that ended on these UTC days. `passages_in` also gives their entries."""
     return (each for each, _ in passages_in(store, post, DwellRange(first_day, last_day, size), most))
 
 
-def passages_in(store: Store, post: str, span: DwellRange, most: int) -> Iterator[tuple[Measured, int]]:
+def passages_in(store: Store, post: str, span: DwellRange, most: int) -> Iterator[tuple[Measurement, int]]:
     """Yield the intervals that ended on these days, each with the entry that completed it.
 
     An empty `post` means all posts. Raises TooMany if there are more than `most`.
     """
-    start = begin_of(span.first_day, span.utc_offset_min).to_bytes(8, "big")
-    stop = begin_of(span.last_day + 1, span.utc_offset_min).to_bytes(8, "big")
+    start = day_start_ms(span.first_day, span.utc_offset_min).to_bytes(8, "big")
+    stop = day_start_ms(span.last_day + 1, span.utc_offset_min).to_bytes(8, "big")
     count = 0
     for name in [post.encode()] if post else list(_posts(store)):
         prefix = INTERVAL + name + b"\x00"
         # Intervals with the same end time. A cancelling row has that time too, and sorts after the row that it cancels.
-        same_end: dict[tuple[int, str, str], Measured] = {}
+        same_end: dict[tuple[int, str, str], Measurement] = {}
         latest_ms = 0
         for key, value in store.iterate(prefix + start, prefix + stop):
             place = key[len(prefix) :]
@@ -108,13 +115,13 @@ def passages_in(store: Store, post: str, span: DwellRange, most: int) -> Iterato
                 yield from ((each, at) for (at, *_), each in same_end.items())
                 same_end, latest_ms = {}, ended_ms
             if reverted is None:
-                same_end[entry, interval, side] = Measured(name.decode(), side, interval, ended_ms, took_ms)
+                same_end[entry, interval, side] = Measurement(name.decode(), side, interval, ended_ms, took_ms)
             else:
                 same_end.pop((reverted, interval, side), None)
         yield from ((each, at) for (at, *_), each in same_end.items())
 
 
-def longest_first(found: Iterable[tuple[Measured, int]], interval: str, side: str) -> list[tuple[Measured, int]]:
+def longest_first(found: Iterable[tuple[Measurement, int]], interval: str, side: str) -> list[tuple[Measurement, int]]:
     """Select the passages of one interval and side (empty for any), and sort them by duration, deterministically."""
     wanted = [each for each in found if each[0].interval == interval and side in ("", each[0].side)]
     return sorted(wanted, key=lambda each: (-each[0].took_ms, each[0].ended_ms, each[1], each[0].post))

@@ -22,7 +22,7 @@ from typing import TypeAlias
 import structlog
 
 from comity.contracts.execute import BlockExecution, execute_block, next_deadline_ms
-from comity.contracts.governance.authority_keys import CHANGES_WITH, AuthorityKeys, read_authority_keys
+from comity.contracts.governance.authority_keys import INVALIDATION_KEY, AuthorityKeys, read_authority_keys
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.releases import ReleaseNeeded
 from comity.ledger.chain.chain import Chain
@@ -338,7 +338,7 @@ class BlockProcessor:
             self._state_lists.added()
         self._state.written(changes)
         self.next_due_ms = next_deadline_ms(self._chain.state)
-        if CHANGES_WITH in changes:
+        if INVALIDATION_KEY in changes:
             self.keys = read_authority_keys(self._chain.state, self._authorities)
 
     def _execute_what_fits(

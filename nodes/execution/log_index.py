@@ -23,7 +23,7 @@ from typing import Protocol
 
 import structlog
 
-from comity.contracts.queries.dwell import Measured
+from comity.contracts.queries.dwell import Measurement
 from comity.contracts.queries.mentions import BATCH, mentions
 from comity.ledger import cbor
 from comity.ledger.chain.chain import Chain
@@ -233,11 +233,13 @@ class LogIndex:
             )
         return found, False
 
-    def measured(self, post: str, first_day: int, last_day: int, size: int, utc_offset_min: int = 0) -> list[Measured]:
+    def measured(
+        self, post: str, first_day: int, last_day: int, size: int, utc_offset_min: int = 0
+    ) -> list[Measurement]:
         """Return the intervals that ended on these days, as of the first `size` entries. Raises Incomplete, TooMany."""
         return [each for each, _ in self.passages(post, DwellRange(first_day, last_day, size, utc_offset_min))]
 
-    def passages(self, post: str, span: DwellRange) -> list[tuple[Measured, int]]:
+    def passages(self, post: str, span: DwellRange) -> list[tuple[Measurement, int]]:
         """Return the intervals that ended on these days, each with its completing entry. Raises Incomplete, TooMany."""
         if not self.complete:
             raise IndexIncomplete(self.covered, self._chain.size)

@@ -33,9 +33,18 @@ from itertools import islice
 from typing import Any, cast
 
 from comity.contracts.catalogue import read_record
-from comity.contracts.kernel.working_set import remembered
-from comity.contracts.queries.lists import FACETS, NUMBER_BYTES, NUMBERED, Row, Share, deciding, rows_of, shares_of
-from comity.contracts.queries.trade import Trade, counts_of, group_of
+from comity.contracts.kernel.working_set import cached_record
+from comity.contracts.queries.lists import (
+    FACETS,
+    NUMBER_BYTES,
+    NUMBERED,
+    Row,
+    TradeShare,
+    row_inputs,
+    rows_of,
+    shares_of,
+)
+from comity.contracts.queries.trade import TradeTotal, counts_of, group_of
 from comity.ledger import cbor
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import Malformed, Misuse
@@ -173,10 +182,10 @@ class StateLists:
         self, writes: dict[bytes, bytes | None], key: str, raw: bytes | None, changes: Mapping[str, bytes | None]
     ) -> None:
         """Replace a record's old rows with its current ones."""
-        record = None if raw is None else remembered(raw) or read_record(key.partition("/")[0], raw)[1]
+        record = None if raw is None else cached_record(raw) or read_record(key.partition("/")[0], raw)[1]
         if key.startswith(DECLARED):
             self._add_up(writes, key, record)
-        decides = deciding(record)
+        decides = row_inputs(record)
         known = self._rows.get(key)
         if known is not None and decides is not None and known[0] == decides:
             return
@@ -220,7 +229,7 @@ class StateLists:
         raw = changes.get(key) or self._chain.state.get(key)
         if raw is None:
             return None
-        declaration: Any = remembered(raw) or read_record("declaration", raw)[1]
+        declaration: Any = cached_record(raw) or read_record("declaration", raw)[1]
         if len(self._declarants) >= DECLARANT_CACHE_SIZE:
             self._declarants.clear()
         self._declarants[ucr] = str(declaration.declarant)
@@ -275,7 +284,7 @@ class StateLists:
         rows = chained.from_iterable(self._rows_in(group, b"", False) for group in groups)
         return sum(1 for _ in islice(rows, min(count_to, COUNT_MAX)))
 
-    def trade(self, first_month: str, last_month: str) -> list[Trade]:
+    def trade(self, first_month: str, last_month: str) -> list[TradeTotal]:
         """Return the trade totals of these months (as `2026-12`), by month, heading and sides. Raises Incomplete."""
         self._begin_read()
         found = []
@@ -283,7 +292,7 @@ class StateLists:
             sums: Any = cbor.decode(value, max_bytes=MAX_ROWS_BYTES)
             if sums[0]:
                 month, heading, home, partner = key[len(TRADE) :].decode().split("\x00")
-                found.append(Trade(month, heading, home, partner, *sums))
+                found.append(TradeTotal(month, heading, home, partner, *sums))
         return found
 
     def _begin_read(self) -> None:
@@ -324,7 +333,7 @@ class StateLists:
             yield key[len(group) :]
 
 
-def _group_and_sums(share: Share) -> list[bytes | int]:
+def _group_and_sums(share: TradeShare) -> list[bytes | int]:
     return ["\x00".join(group_of(share)).encode(), *counts_of(share)]
 
 

@@ -13,7 +13,7 @@ from dataclasses import replace
 
 from comity.contracts.governance.authority_keys import read_authority_keys
 from comity.contracts.governance.key_decisions import key_topics, read_key_decisions
-from comity.contracts.governance.record import now_key
+from comity.contracts.governance.record import last_change_key
 from comity.ledger.chain.chain import Chain
 from comity.ledger.tlog.key_periods import Tenure, Tenures
 from comity.ledger.tlog.policy import Pin
@@ -93,7 +93,7 @@ class HistoryDrafter:
         chain, growths = self._chain, self._chain.growths
         if growths % 2:
             return False
-        decided_by = [chain.state.get(now_key(topic)) for topic in key_topics(self._authorities)]
+        decided_by = [chain.state.get(last_change_key(topic)) for topic in key_topics(self._authorities)]
         if decided_by == self._decided_by:
             return True
         decisions = tuple(

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import suppress
 
-from comity.contracts.governance.extra_cosigners import read_agreed
+from comity.contracts.governance.extra_cosigners import read_agreed_cosigners
 from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.ledger.chain.chain import Chain
 from comity.ledger.errors import LedgerError
@@ -35,7 +35,7 @@ class AgreedPolicyReader:
     def __call__(self) -> Policy:
         members = self._members()
         with suppress(LedgerError, UnreadableRecord):
-            agreed = read_agreed(self._chain.state)
+            agreed = read_agreed_cosigners(self._chain.state)
             if self._made != (members, agreed):
                 from_size = 0 if agreed is None else self._chain.block(agreed.from_height).first + 1
                 self._policy = members if agreed is None else with_agreed(members, parse_agreed(agreed.text))

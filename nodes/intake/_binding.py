@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from comity.contracts.governance.v4.binding import must_bind, other_ledger_detail, required_roles
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.registry.record import load_participant
 from comity.ledger.binding import genesis_sha256_of, is_bound, is_bound_elsewhere
 from comity.ledger.chain.chain import Chain
@@ -42,7 +42,7 @@ class BindingCheck:
         if is_bound(statement.cti):
             return False
         state = self._chain.state
-        issuer = load_participant(Working(state), statement.iss)
+        issuer = load_participant(WorkingSet(state), statement.iss)
         if issuer is None:
             return False
         if must_bind(required_roles(state.get), issuer.roles):

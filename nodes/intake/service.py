@@ -397,7 +397,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
             utc_offset_min=span.utc_offset_min,
         )
 
-        def count() -> list[dwell.Figure]:
+        def count() -> list[dwell.DwellStatistic]:
             return dwell.figures(self._log_index.measured(request.post, *span), span.utc_offset_min)
 
         try:
@@ -423,7 +423,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         await self._admit(context)
         span, final_size = await self._span(request.within, context)
 
-        def counted() -> list[tuple[dwell.Measured, int]]:
+        def counted() -> list[tuple[dwell.Measurement, int]]:
             return longest_first(self._log_index.passages(request.within.post, span), request.interval, request.side)
 
         try:
@@ -464,7 +464,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
             )
         first_day, last_day = request.first_day, request.last_day
         if not last_day:
-            first_day, last_day = dwell.days_before(time_ms, offset_min)
+            first_day, last_day = dwell.default_period(time_ms, offset_min)
         if not first_day <= last_day < first_day + dwell.MAX_DAYS:
             detail = f"days: expected 1 to {dwell.MAX_DAYS}, got {last_day - first_day + 1}"
             await context.abort(grpc.StatusCode.INVALID_ARGUMENT, detail)

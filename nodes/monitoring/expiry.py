@@ -19,7 +19,7 @@ from itertools import islice
 from comity.api.gateway.expiry import DAY_MS, WARNING_DAYS, ExpiryTime, certificate_expiries, expiring_soon
 from comity.contracts.kernel.working_set import StateView, UnreadableRecord
 from comity.contracts.registry.record import ACTIVE, Participant, decode_authority, decode_participant
-from comity.contracts.releases import Missing, missing_ahead
+from comity.contracts.releases import UnsupportedVersion, upcoming_unsupported_versions
 from comity.ledger.errors import LedgerError
 from comity.nodes.clock import Clock
 from comity.nodes.config import ValidatorConfig
@@ -128,7 +128,7 @@ class ExpiryMonitor:
         self._clock = clock
         self._certificates = own_certificates(config, files)
         self._keys: list[ExpiryTime] = []
-        self._releases: list[Missing] = []
+        self._releases: list[UnsupportedVersion] = []
         self._refreshed_s: float | None = None
 
     def endings(self) -> list[ExpiryTime]:
@@ -142,7 +142,7 @@ class ExpiryMonitor:
         self._refresh()
         return self._scanner.counted
 
-    def releases_needed(self) -> list[Missing]:
+    def releases_needed(self) -> list[UnsupportedVersion]:
         """Return the approved or proposed contracts that this release does not have."""
         self._refresh()
         return self._releases
@@ -156,7 +156,7 @@ class ExpiryMonitor:
             with suppress(LedgerError, UnreadableRecord):
                 found = {participant.id: participant for participant in self._participants()}
                 self._keys = [each for who in sorted(found) for each in key_expiries(found[who], now_ms)]
-                self._releases = missing_ahead(self._state)
+                self._releases = upcoming_unsupported_versions(self._state)
                 self._scanner.walk(now_ms)
 
     def nearing(self) -> list[ExpiryTime]:

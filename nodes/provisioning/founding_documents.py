@@ -23,7 +23,7 @@ from itertools import combinations
 
 from comity.api.runtime.proxies import is_loopback
 from comity.contracts.catalogue import CONTRACTS
-from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter, check_parameter, contradiction
+from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter, check_parameter, find_contradiction
 from comity.ledger.algorithms import EDDSA, PublicKey
 from comity.ledger.errors import LedgerError, Malformed, Misuse, Untrue
 from comity.ledger.tlog.entry import MAX_CA_CERTIFICATE_BYTES, MAX_TIME_MS, Genesis, GenesisAuthority, GenesisValidator
@@ -289,7 +289,7 @@ def parse_terms(data: bytes) -> NetworkTerms:
     )
     if terms.text() != text:
         raise _bad_terms("terms are not in their canonical form")
-    wrong = contradiction(lambda name: parameters.get(name, PARAMETERS[name].default))
+    wrong = find_contradiction(lambda name: parameters.get(name, PARAMETERS[name].default))
     if wrong is not None:
         raise _bad_terms(wrong)
     return terms

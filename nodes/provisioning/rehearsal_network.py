@@ -30,7 +30,7 @@ from pathlib import Path
 from typing import Any
 
 from comity.api.attachments.envelope import EnvelopePrivateKey
-from comity.contracts.catalogue import CONTRACTS, newest_versions, usual_versions
+from comity.contracts.catalogue import CONTRACTS, default_versions, newest_versions
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.errors import LedgerError
 from comity.ledger.parsing.toml_text import TomlText
@@ -367,7 +367,7 @@ def setting_files(
 
 def newest_contracts() -> dict[str, int]:
     """Return the default contracts of a new network: the newest version of each, except examples."""
-    return usual_versions()
+    return default_versions()
 
 
 def contracts_of(named: Sequence[str]) -> dict[str, int]:

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from comity.contracts.declaration.record import Content, Declaration, Recognition
 from comity.contracts.escort.record import Custody, Movement, Plan
-from comity.contracts.registry.record import ACTIVE, Key, Participant
+from comity.contracts.registry.record import ACTIVE, EnrolledKey, Participant
 from comity.ledger.algorithms import EDDSA, ES256, PrivateKey
 from tests.api.fakes import FakeLedger
 
@@ -37,7 +37,7 @@ def participant(
     participant_id: str, key: PrivateKey, roles: tuple[str, ...], *, state: str = ACTIVE, until_ms: int | None = None
 ) -> Participant:
     public = key.public
-    enrolled = Key(public.kid, public.alg, public.cose_key, 0, until_ms, state, 0, "kz-kgd/registrar", None)
+    enrolled = EnrolledKey(public.kid, public.alg, public.cose_key, 0, until_ms, state, 0, "kz-kgd/registrar", None)
     authority = "kz-kgd" if participant_id.startswith("kz") else "cn-gacc"
     country = authority[:2].upper()
     return Participant(

@@ -11,7 +11,7 @@ import pytest
 
 from comity.api.attachments.erasure import sign_request
 from comity.api.client.http import Client, TokenSigner
-from comity.contracts.kernel.identifier_forms import FORMS
+from comity.contracts.kernel.identifier_forms import IDENTIFIER_PATTERNS
 from comity.contracts.kernel.identifiers import parse_container, parse_participant_id, parse_seal, parse_vehicle
 from comity.nodes.demo.traffic import WAITS
 from tests.browser.corridor import CN, KZ, Corridor, come_in, fill_in, final, go, speak
@@ -309,7 +309,8 @@ _SPELLED = """import('/console/forms.js').then(({ spelled }) =>
 
 def test_a_number_is_signed_as_the_ledger_spells_it_however_it_was_typed(officer: Page) -> None:
     seal, container, plate, person = (
-        FORMS[each]["pattern"] for each in (parse_seal, parse_container, parse_vehicle, parse_participant_id)
+        IDENTIFIER_PATTERNS[each]["pattern"]
+        for each in (parse_seal, parse_container, parse_vehicle, parse_participant_id)
     )
     typed = {
         (seal, " hs 0508 9077 "): "HS05089077",

@@ -17,7 +17,7 @@ from comity.contracts.escort.record import Movement, load_movement
 from comity.contracts.execute import BlockExecution, execute_block, genesis_state
 from comity.contracts.kernel.identifiers import iso6346_check_digit
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.reference.advice import kinds_by_outcome
 from comity.contracts.registry.record import Participant, load_participant
 from comity.ledger.algorithms import EDDSA, PrivateKey, PublicKey
@@ -255,19 +255,19 @@ class Ledger:
         return Ledger(DictState(self.state.records), self.now_ms, self.height)
 
     def declaration(self, ucr: str) -> Declaration:
-        record = load_declaration(Working(self.state), ucr)
+        record = load_declaration(WorkingSet(self.state), ucr)
         if record is None:
             raise AssertionError(f"no declaration {ucr}")
         return record
 
     def movement(self, mrn: str) -> Movement:
-        record = load_movement(Working(self.state), mrn)
+        record = load_movement(WorkingSet(self.state), mrn)
         if record is None:
             raise AssertionError(f"no movement {mrn}")
         return record
 
     def participant(self, name: str) -> Participant:
-        record = load_participant(Working(self.state), name)
+        record = load_participant(WorkingSet(self.state), name)
         if record is None:
             raise AssertionError(f"no participant {name}")
         return record

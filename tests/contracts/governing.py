@@ -9,7 +9,7 @@ from comity.contracts.execute import BlockExecution, genesis_state
 from comity.contracts.governance.record import Proposal, load_proposal
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import PARAMETERS, parameter_value
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.tlog.entry import Genesis
 from tests.contracts import corridor as c
@@ -39,7 +39,7 @@ class Governed(c.Ledger):
         return ledger
 
     def proposal(self, name: str) -> Proposal:
-        record = load_proposal(Working(self.state), name)
+        record = load_proposal(WorkingSet(self.state), name)
         if record is None:
             raise AssertionError(f"no proposal {name}")
         return record

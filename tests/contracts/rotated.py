@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from comity.contracts.governance.record import load_proposal
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.replay import ContractReplay
 from comity.ledger import cbor
 from comity.ledger.algorithms import PrivateKey
@@ -66,7 +66,7 @@ class RotatedWorld(World):
         """The height at which it takes effect."""
         proposal = self.propose(name, change)
         self.append(self.sign(f"{CN}/registrar", "governance.approve", name, {"proposal": proposal}))
-        record = load_proposal(Working(self.chain.state), name)
+        record = load_proposal(WorkingSet(self.chain.state), name)
         if record is None:
             raise AssertionError(name)
         return record.effect_height

@@ -20,7 +20,7 @@ from comity.contracts.execute import BlockExecution, next_deadline_ms
 from comity.contracts.kernel.deadlines import due_at
 from comity.contracts.kernel.machine import ABSENT
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.ledger.statement import Statement
 from tests.contracts import corridor as c
 from tests.contracts import stages as s
@@ -402,7 +402,7 @@ class Crossings(RuleBasedStateMachine):
     @invariant()
     def the_calendar_has_the_deadlines_of_the_movements_and_no_other(self) -> None:
         deadlines = [(record.deadline_s, record.plan.mrn) for record in self._movements() if record.deadline_s]
-        working = Working(self.ledger.state)
+        working = WorkingSet(self.ledger.state)
         for due_s, mrn in deadlines:
             assert f"escort/{mrn}" in due_at(working, due_s)
         seconds = [key for key in self.ledger.state.records if key.startswith("due/") and key.count("/") == 3]

@@ -8,7 +8,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity.contracts.identify import KINDS, as_written, canonical, exactly, identify, in_latin_letters
+from comity.contracts.identify import (
+    KINDS,
+    canonical,
+    identify,
+    in_latin_letters,
+    normalise_identifier,
+    require_canonical,
+)
 from comity.contracts.kernel.identifiers import IdentifierError, parse_cn_number, parse_container, parse_hs, parse_seal
 
 # One of each kind, and the kinds that its text is beside that one.
@@ -80,14 +87,14 @@ def test_lookalike_letters_of_another_alphabet_are_detected(kind: str, text: str
 
 
 def test_queries_accept_loose_spelling_and_statements_do_not() -> None:
-    assert as_written(parse_container, "csqu 305438-3") == "CSQU3054383"
+    assert normalise_identifier(parse_container, "csqu 305438-3") == "CSQU3054383"
     with pytest.raises(IdentifierError, match=r"'С' \(cyrillic capital letter es\); CSQU3054383 would be one"):
-        as_written(parse_container, "СSQU3054383")
-    assert exactly(parse_container, "CSQU3054383") == "CSQU3054383"
+        normalise_identifier(parse_container, "СSQU3054383")
+    assert require_canonical(parse_container, "CSQU3054383") == "CSQU3054383"
     with pytest.raises(IdentifierError, match="got ' '; CSQU3054383 would be one"):
-        exactly(parse_container, "CSQU 3054383")
+        require_canonical(parse_container, "CSQU 3054383")
     with pytest.raises(IdentifierError, match=r"expected check digit 3, got '4'$"):
-        exactly(parse_container, "CSQU3054384")
+        require_canonical(parse_container, "CSQU3054384")
 
 
 @pytest.mark.parametrize(
@@ -101,7 +108,7 @@ def test_queries_accept_loose_spelling_and_statements_do_not() -> None:
 )
 def test_spreadsheet_damage_to_a_code_is_named(parse: Callable[[str], object], text: str, says: str) -> None:
     with pytest.raises(IdentifierError, match=says):
-        exactly(parse, text)
+        require_canonical(parse, text)
 
 
 def test_errors_are_ordered_by_how_much_of_the_text_matched() -> None:

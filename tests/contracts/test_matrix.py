@@ -16,7 +16,7 @@ from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.execute import BlockExecution, genesis_state
 from comity.contracts.governance.record import load_proposal
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.phytosanitary.v1 import PHYTOSANITARY as PHYTOSANITARY_CONTRACT
 from comity.ledger.algorithms import PublicKey
 from tests.contracts import corridor as c
@@ -251,7 +251,7 @@ def _subject(contract: str, state: str) -> str:
 def _proposal_payload(event: str, state: str, ledger: c.Ledger) -> dict[str, Any]:
     if event == "propose":
         return {"title": "for the test", "changes": [CHANGE]}
-    record = load_proposal(Working(ledger.state), _subject("governance", state))
+    record = load_proposal(WorkingSet(ledger.state), _subject("governance", state))
     named = {"proposal": bytes(32) if record is None else record.statement}
     return named if event == "approve" else {**named, "reason": "x"}
 
@@ -370,11 +370,11 @@ def test_each_prepared_ledger_is_in_its_named_state() -> None:
         named = {"unrecognised": "refused", "moving": "released", "exited": "released", "returned": "released"}
         assert named.get(state, state.partition("+")[0]) in names
     for state in PROPOSAL_STATES[1:]:
-        proposal = load_proposal(Working(proposal_in(state).state), _subject("governance", state))
+        proposal = load_proposal(WorkingSet(proposal_in(state).state), _subject("governance", state))
         assert proposal is not None
         assert proposal.state == state.partition("+")[0]
     for state in CERTIFICATE_STATES[1:]:
-        certificate = PHYTOSANITARY_CONTRACT.record.load(Working(certificate_in(state).state), CERTIFICATE)
+        certificate = PHYTOSANITARY_CONTRACT.record.load(WorkingSet(certificate_in(state).state), CERTIFICATE)
         assert certificate is not None
         assert certificate.state == state
     for state in PARTICIPANT_STATES[1:-1]:

@@ -19,8 +19,8 @@ from comity.contracts.catalogue import CONTRACTS, read_record
 from comity.contracts.execute import contract_key
 from comity.contracts.kernel.machine import ABSENT, Context
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.plain_record import begun, load_plain, plain_contract
-from comity.contracts.kernel.working_set import RecordMemory, UnreadableRecord, Working
+from comity.contracts.kernel.plain_record import create_record, load_plain, plain_contract
+from comity.contracts.kernel.working_set import RecordCache, UnreadableRecord, WorkingSet
 from comity.contracts.phytosanitary import v1 as p
 from comity.ledger.cbor import decode, encode
 from tests.contracts import corridor as c
@@ -48,7 +48,7 @@ def _issue(ctx: Context) -> Later:
     before = p.issue(ctx)
     values = {each.name: getattr(before, each.name) for each in fields(before)}
     common = ("subject", "state", "since_ms", "by", "statement")
-    return begun(Later, ctx, "issued", **{name: value for name, value in values.items() if name not in common})
+    return create_record(Later, ctx, "issued", **{name: value for name, value in values.items() if name not in common})
 
 
 LATER = plain_contract(
@@ -134,9 +134,9 @@ def test_execution_under_the_first_version_does_not_depend_on_cached_records() -
 @pytest.mark.parametrize("order", [(p.Certificate, Later), (Later, p.Certificate)])
 def test_each_version_gets_its_own_record_of_the_same_bytes(order: tuple[type[p.Certificate], ...]) -> None:
     ledger = begun_under_1()
-    memory = RecordMemory()
+    memory = RecordCache()
     for kind in (*order, *order):
-        found = load_plain(kind, Working(ledger.state, memory), FIRST)
+        found = load_plain(kind, WorkingSet(ledger.state, memory), FIRST)
         assert type(found) is kind
 
 
@@ -144,7 +144,7 @@ def test_a_record_that_nobody_touches_still_lapses_under_the_later_version() -> 
     ledger = in_force(begun_under_1(), 99)
     ledger.pass_time(2 * 10**6)
     assert tag(ledger, FIRST) == "phytosanitary.v99"
-    found = load_plain(Later, Working(ledger.state), FIRST)
+    found = load_plain(Later, WorkingSet(ledger.state), FIRST)
     assert found is not None
     assert (found.state, found.inspector) == ("lapsed", "unknown")
 

@@ -6,7 +6,7 @@ import pytest
 
 from comity.contracts.execute import BlockExecution, execute_block
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working_set import ROOM_FOR_DEADLINES_BYTES, Working
+from comity.contracts.kernel.working_set import ROOM_FOR_DEADLINES_BYTES, WorkingSet
 from comity.ledger.cbor import MAX_CBOR_ITEMS, encode
 from comity.ledger.state.statemap import MAX_STATE_KEY_BYTES, MAX_STATE_VALUE_BYTES, check_sizes
 from tests.contracts import border as b
@@ -83,7 +83,7 @@ def test_only_the_overflowing_statement_of_a_block_is_rejected_and_an_audit_agre
     ],
 )
 def test_the_state_accepts_only_values_within_its_limits(key: str, row: tuple[int | str, ...], fits: bool) -> None:
-    working = Working(c.DictState({}))
+    working = WorkingSet(c.DictState({}))
     working.put(key, row)
     assert working.changes() == {key: encode(row)}
     assert working.fits(working.changes()) is fits

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from comity.contracts.documents import crossing_pass
-from comity.contracts.registry.record import Key, Participant, participant_key
+from comity.contracts.registry.record import EnrolledKey, Participant, participant_key
 from comity.ledger import merkle
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.algorithms.eddsa import Signer
@@ -83,7 +83,7 @@ def transparent() -> bytes:
 def status() -> status_proof.StatusProof:
     """Of a truck, in a state of three records and a log of four entries."""
     public = corridor.TRUCK.public
-    key = Key(public.kid, public.alg, public.cose_key, corridor.TIME_S * 1000, None, "active", 0, "kz", None)
+    key = EnrolledKey(public.kid, public.alg, public.cose_key, corridor.TIME_S * 1000, None, "active", 0, "kz", None)
     truck = Participant("kz/truck/t-001", "kz-kgd", "KZ", ("truck",), "kz-kgd/registrar", 0, None, "", (key,))
     store = MemoryStore()
     state = StateMap(store)

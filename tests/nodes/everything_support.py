@@ -7,7 +7,7 @@ from typing import Any
 
 from comity.contracts.escort.record import load_movement
 from comity.contracts.kernel.deadlines import next_deadline_ms
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.telemetry import Fix, batch_payload, encode_telemetry
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import Statement, sign_statement
@@ -100,6 +100,6 @@ class Playing:
             self._close([])
 
     def state(self, mrn: str) -> str:
-        record = load_movement(Working(self.rows), mrn)
+        record = load_movement(WorkingSet(self.rows), mrn)
         assert record is not None
         return record.state

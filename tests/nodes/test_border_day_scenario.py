@@ -7,7 +7,7 @@ import pytest
 from comity.contracts.catalogue import CONTRACTS, newest_versions
 from comity.contracts.declaration.record import load_declaration
 from comity.contracts.escort.record import load_movement
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.nodes.demo.authoring.scenario import shipped_scenario
 from comity.nodes.demo.authoring.scenario_file import load_scenario
 from comity.nodes.demo.authoring.script import Script, write_script
@@ -38,7 +38,7 @@ def test_every_story_of_the_day_ends_as_it_says(script: Script) -> None:
     playing = Playing(load_scenario(shipped_scenario("border-day")))
     for story in script.stories():
         playing.play(story)
-    working = Working(playing.rows)
+    working = WorkingSet(playing.rows)
     for story in script.crossings:
         movement = load_movement(working, story.subject)
         assert movement is not None

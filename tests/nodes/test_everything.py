@@ -15,7 +15,7 @@ from comity.contracts.catalogue import contract_of
 from comity.contracts.escort.record import load_movement
 from comity.contracts.execute import BlockExecution
 from comity.contracts.kernel.parameters import encode_parameter, parameter_key
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.statement import sign_statement
 from comity.nodes.demo.authoring.scaling import with_crossings
@@ -52,7 +52,7 @@ def test_every_kind_of_incident_happens(played: tuple[Scenario, Script, Playing]
 def test_every_story_ends_where_the_scenario_says(played: tuple[Scenario, Script, Playing]) -> None:
     _, script, playing = played
     for story in script.crossings:
-        record = load_movement(Working(playing.rows), story.subject)
+        record = load_movement(WorkingSet(playing.rows), story.subject)
         assert record is not None
         assert (record.state, record.custody.authority) == (story.final_state, story.custody), story.subject
 

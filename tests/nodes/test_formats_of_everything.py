@@ -15,7 +15,7 @@ from comity.api.history import Authority, History, RecordedStatement
 from comity.api.wco.notifications import ROWS, NothingToNotify, notifications_document
 from comity.contracts.declaration.record import load_declaration
 from comity.contracts.escort.record import Movement, load_movement
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.nodes.demo.authoring.scenario import shipped_scenario
 from comity.nodes.demo.authoring.scenario_file import load_scenario
 from comity.nodes.demo.authoring.script import write_script
@@ -32,7 +32,7 @@ class Tales:
         for story in write_script(scenario).stories():
             self.playing.play(story)
         self.authorities = tuple(sorted((Authority(a.name, a.country) for a in scenario.authorities), key=str))
-        self.working = Working(self.playing.rows)
+        self.working = WorkingSet(self.playing.rows)
 
     def subjects(self, contract: str) -> list[str]:
         return list(dict.fromkeys(s.sub for _, _, s in self.playing.accepted if s.kind.partition(".")[0] == contract))

@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 
 from comity.contracts.catalogue import CONTRACTS
-from comity.contracts.releases import missing_ahead
+from comity.contracts.releases import upcoming_unsupported_versions
 from comity.contracts.replay import ContractReplay
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.audit.run import audit_archive
@@ -63,7 +63,7 @@ def test_a_program_without_the_version_halts_before_the_block_and_goes_on_once_i
     with earlier_program():
         for index, payload in enumerate(governed.order[:2], 1):
             old.execution.execute(index, payload, 0)
-        assert [each.release for each in missing_ahead(old.chain.state)] == ["2.0.0"]
+        assert [each.release for each in upcoming_unsupported_versions(old.chain.state)] == ["2.0.0"]
         before = old.whole()
         with pytest.raises(ExecutionHalted, match=r"registry version 2 is in force.*install release 2\.0\.0"):
             old.execution.execute(3, governed.order[2], 0)

@@ -20,7 +20,7 @@ from click.testing import CliRunner
 from comity.api.client.http import AsyncClient, TokenSigner
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.declaration.goods_list import fold
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.replay import ContractReplay
 from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.ledger.audit.run import audit_archive
@@ -55,7 +55,7 @@ class Border(Governed):
 
     def state(self, story: Story) -> str:
         contract = CONTRACTS[story.contract, AFTER[story.contract]]
-        record = contract.record.load(Working(self.node.chain.state), story.subject)
+        record = contract.record.load(WorkingSet(self.node.chain.state), story.subject)
         return str(contract.machines[0].state_of(record, {}))
 
 

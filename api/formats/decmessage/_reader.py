@@ -17,7 +17,7 @@ from comity.api.formats.interface import InputFile, ReadOptions
 from comity.api.formats.report import Fate, Report
 from comity.api.formats.xml import Element
 from comity.contracts.declaration.v3.payloads import MAX_DESCRIPTION_CHARS, MAX_NATIONAL_FIELDS
-from comity.contracts.identify import as_written
+from comity.contracts.identify import normalise_identifier
 from comity.contracts.kernel.identifiers import IdentifierError, parse_cn_number
 from comity.ledger.parsing.codes import code_digits, plainly
 from comity.ledger.parsing.text import NotUnderstood
@@ -182,7 +182,7 @@ class _Reader:
         number = head.find("EntryId")
         if number.take("number"):
             try:
-                declaration.number = as_written(parse_cn_number, number.text)
+                declaration.number = normalise_identifier(parse_cn_number, number.text)
             except IdentifierError as error:
                 number.fault("number", str(error))
         head.find("SeqNo").skip("the single window's own reference, not the customs number")

@@ -20,7 +20,7 @@ from comity.api.formats.errors import FormatError
 from comity.api.formats.interface import InputFile
 from comity.api.formats.report import Report
 from comity.api.formats.xml import Element
-from comity.contracts.identify import as_written
+from comity.contracts.identify import normalise_identifier
 from comity.contracts.kernel.identifiers import IdentifierError, parse_cn_number
 
 ACTIONS = ("none", "failure", "declare", "control", "release_on_guarantee", "release", "clear", "cancel")
@@ -114,7 +114,7 @@ def _result(root: Element, tables: CodeTables) -> Receipt:
         raise FormatError("bad_table", message, found=f"code table {_TABLE}")
     entry = root.find("ENTRY_ID")
     try:
-        number = as_written(parse_cn_number, entry.text) if entry.text else ""
+        number = normalise_identifier(parse_cn_number, entry.text) if entry.text else ""
     except IdentifierError as error:
         if action not in ("none", "failure"):
             raise FormatError("malformed", str(error), where=entry.path) from error

@@ -16,7 +16,7 @@ from comity.api.gateway.access import Principal
 from comity.api.gateway.core import Gateway
 from comity.api.gateway.models import ProblemDocument
 from comity.api.problems import CONTENT_TYPE, PROBLEMS, Problem, type_of
-from comity.contracts.identify import exactly
+from comity.contracts.identify import require_canonical
 from comity.contracts.kernel.identifiers import IdentifierError
 
 PROBLEM_SCHEMA = {"$ref": f"#/components/schemas/{ProblemDocument.__name__}"}
@@ -109,7 +109,7 @@ async def read_body(request: Request, limit_bytes: int, timeout_s: float | None 
 def validate_identifier(parse: Callable[[str], object], text: str) -> str:
     """Validate an identifier from a URL and return it. Raises a Problem that may suggest the intended one."""
     try:
-        return exactly(parse, text)
+        return require_canonical(parse, text)
     except IdentifierError as error:
         raise Problem("bad_identifier", str(error)) from error
 

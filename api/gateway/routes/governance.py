@@ -29,9 +29,9 @@ from comity.contracts.governance.payloads import parse_proposal_id
 from comity.contracts.governance.record import OPEN_LIST, ROOT, SCHEDULE, decode_proposal, pairs, proposal_key
 from comity.contracts.governance.views import proposal_view
 from comity.contracts.kernel.identifiers import IdentifierError
-from comity.contracts.kernel.working_set import UnreadableRecord, Working
+from comity.contracts.kernel.working_set import UnreadableRecord, WorkingSet
 from comity.contracts.queries import governed_settings
-from comity.contracts.releases import missing_ahead
+from comity.contracts.releases import upcoming_unsupported_versions
 
 LEGAL_BASIS_PREFIX = "legal_basis/"
 MAX_LEGAL_BASES = 200
@@ -130,7 +130,7 @@ async def get_parameters(gateway: GatewayDep, consistency: Consistency = "local"
 )
 async def get_governance(gateway: GatewayDep, consistency: Consistency = "local") -> Response:
     records, size = await _records(gateway, governed_settings.contract_keys(), consistency)
-    working = Working(records)
+    working = WorkingSet(records)
     opened = [str(name) for name in working.row(OPEN_LIST) or ()]
     approved = [name for _, name in pairs(working.row(SCHEDULE) or ())]
     # Read after the lists, so a proposal may already be in a later state.
@@ -146,8 +146,8 @@ async def get_governance(gateway: GatewayDep, consistency: Consistency = "local"
         "contracts": governed_settings.contracts_view(records),
         "legal_basis": [governed_settings.legal_basis_view(record.value) for record in bases.records],
         "keys": governed_settings.authority_keys_view(keys),
-        "further_cosigners": governed_settings.further_cosigners_view(records),
-        "missing": [str(each) for each in missing_ahead({**records, **proposals})],
+        "further_cosigners": governed_settings.extra_cosigners_view(records),
+        "missing": [str(each) for each in upcoming_unsupported_versions({**records, **proposals})],
     }
     return json_response(document, 200, NO_STORE)
 

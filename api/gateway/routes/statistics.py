@@ -152,7 +152,7 @@ async def get_dwell_times(gateway: GatewayDep, caller: CallerDep, within: Within
         raise Problem("not_found")
     reply = await gateway.pool.dwell(within)
     found = [
-        dwell.Figure(
+        dwell.DwellStatistic(
             each.post,
             each.side,
             each.interval,
@@ -173,7 +173,7 @@ async def get_dwell_times(gateway: GatewayDep, caller: CallerDep, within: Within
         found,
         reply.utc_offset_min,
     )
-    return Response(dwell.encoded(shown), 200, NO_STORE, media_type="application/json")
+    return Response(dwell.encode_report(shown), 200, NO_STORE, media_type="application/json")
 
 
 @router.get(

@@ -35,7 +35,7 @@ from comity.contracts.catalogue import CONTRACT_NAMES, contract_of, read_record
 from comity.contracts.execute import contract_key
 from comity.contracts.kernel.identifiers import IdentifierError
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.queries.allowed_actions import Possible, possible
+from comity.contracts.queries.allowed_actions import AllowedAction, allowed_actions
 from comity.contracts.queries.lists import DECLARATIONS, RECOGNISED, TRADE, WORK
 from comity.contracts.queries.trade import MONTH
 from comity.ledger.cbor import decode
@@ -302,10 +302,12 @@ class _AllowedActions:
         contract = contract_of(name, self._versions.get(name))
         if contract is None:
             return []
-        return [_document(each) for each in possible(contract, record, self._issuer, time.time_ns() // 1_000_000)]
+        return [
+            _document(each) for each in allowed_actions(contract, record, self._issuer, time.time_ns() // 1_000_000)
+        ]
 
 
-def _document(each: Possible) -> dict[str, Any]:
+def _document(each: AllowedAction) -> dict[str, Any]:
     return {
         "kind": each.kind,
         "schema": f"/v1/schemas/{each.schema}",

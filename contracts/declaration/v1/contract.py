@@ -60,6 +60,7 @@ from comity.contracts.kernel.machine import (
     DECLARANT,
     OFFICER,
     SYSTEM,
+    AllowedSender,
     Context,
     Contract,
     Machine,
@@ -67,7 +68,6 @@ from comity.contracts.kernel.machine import (
     Subject,
     Transition,
     Transitions,
-    Who,
     refuses,
 )
 from comity.contracts.kernel.outcome import Outcome
@@ -179,7 +179,7 @@ def _number_refusal(ctx: Context, country: str) -> Outcome | None:
 
 
 @refuses(Outcome.DECLARATION_NUMBER_INVALID, Outcome.DECLARATION_NUMBER_TAKEN)
-def home_number_is_good(ctx: Context) -> Outcome | None:
+def home_number_is_valid(ctx: Context) -> Outcome | None:
     """The home authority's number has its country's form and belongs to no other declaration."""
     return _number_refusal(ctx, ctx.record.home_country)
 
@@ -199,7 +199,7 @@ def home_number_is_given_once(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.DECLARATION_NUMBER_INVALID, Outcome.DECLARATION_NUMBER_TAKEN)
-def partner_number_is_good(ctx: Context) -> Outcome | None:
+def partner_number_is_valid(ctx: Context) -> Outcome | None:
     """The partner's number has its country's form and belongs to no other declaration."""
     return _number_refusal(ctx, ctx.record.partner_country)
 
@@ -432,12 +432,12 @@ def withdraw_recognition(ctx: Context) -> Declaration:
 
 # Tables.
 
-_DECLARANT = (Who(DECLARANT, lodger),)
-_HOME = (Who(OFFICER, home), Who(SYSTEM, home))
-_PARTNER = (Who(OFFICER, partner), Who(SYSTEM, partner))
+_DECLARANT = (AllowedSender(DECLARANT, lodger),)
+_HOME = (AllowedSender(OFFICER, home), AllowedSender(SYSTEM, home))
+_PARTNER = (AllowedSender(OFFICER, partner), AllowedSender(SYSTEM, partner))
 
 _LODGE = Transition(
-    (Who(DECLARANT, home),),
+    (AllowedSender(DECLARANT, home),),
     lodge,
     (LODGED,),
     (
@@ -475,7 +475,7 @@ TRANSITIONS: Transitions = {
     (LODGED, "register"): Transition(_HOME, register, (REGISTERED,)),
     (LODGED, "reject"): _REJECT,
     (REGISTERED, "reject"): _REJECT,
-    (REGISTERED, "accept"): Transition(_HOME, accept, (ACCEPTED,), (home_number_is_good,)),
+    (REGISTERED, "accept"): Transition(_HOME, accept, (ACCEPTED,), (home_number_is_valid,)),
     (ACCEPTED, "control"): Transition(_HOME, control, (UNDER_CONTROL,)),
     (UNDER_CONTROL, "control_result"): Transition(
         _HOME,
@@ -510,7 +510,7 @@ RECOGNITION_TRANSITIONS: Transitions = {
         _PARTNER,
         recognise,
         (RECOGNISED,),
-        (version_is_current, declaration_is_accepted, legal_basis_is_registered, partner_number_is_good),
+        (version_is_current, declaration_is_accepted, legal_basis_is_registered, partner_number_is_valid),
     ),
     (NONE, "refuse_recognition"): Transition(
         _PARTNER, refuse_recognition, (REFUSED,), (version_is_current, declaration_is_accepted)

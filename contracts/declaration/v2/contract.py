@@ -24,13 +24,13 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any, cast
 
-from comity.contracts.declaration.consignment import all_is_gone
+from comity.contracts.declaration.consignment import has_fully_exited
 from comity.contracts.declaration.numbers import (
     correct_number,
     number_can_be_given,
     number_is_given_once,
-    right_number_is_good,
-    wrong_number_is_its_own,
+    replacement_number_is_valid,
+    wrong_number_belongs_to_declaration,
 )
 from comity.contracts.declaration.private_fields import PRIVATE_FIELD_REFUSALS
 from comity.contracts.declaration.record import (
@@ -50,21 +50,21 @@ from comity.contracts.declaration.record import (
     Recognition,
     content_of,
 )
-from comity.contracts.declaration.sealed_field_rules import sealed_fields_fault, what_was_sealed_stays_sealed
+from comity.contracts.declaration.sealed_field_rules import sealed_fields_fault, sealed_fields_stay_sealed
 from comity.contracts.declaration.v1 import contract as d
 from comity.contracts.declaration.v2.payloads import SCHEMAS_2
-from comity.contracts.governance.legal_basis import legal_basis_holds_today, legal_basis_is_registered
+from comity.contracts.governance.legal_basis import legal_basis_is_registered, legal_basis_is_valid_today
 from comity.contracts.kernel.machine import (
     ABSENT,
     DECLARANT,
     OFFICER,
     SYSTEM,
+    AllowedSender,
     Context,
     Effect,
     Guard,
     Transition,
     Transitions,
-    Who,
     refuses,
 )
 from comity.contracts.kernel.outcome import Outcome
@@ -125,7 +125,7 @@ def all_has_left_or_the_rest_stays(ctx: Context) -> Outcome | None:
         return None
     if not record.exits:
         return Outcome.EXIT_NOT_CONFIRMED
-    complete = record.consignment is None or all_is_gone(record, ctx.parameters) or "rest" in ctx.payload
+    complete = record.consignment is None or has_fully_exited(record, ctx.parameters) or "rest" in ctx.payload
     return None if complete else Outcome.GOODS_STILL_TO_COME
 
 
@@ -201,18 +201,18 @@ def _discarding_previous_recognition(effect: Effect) -> Effect:
 
 # Tables.
 
-_DECLARANT = (Who(DECLARANT, lodger),)
-_HOME = (Who(OFFICER, d.home), Who(SYSTEM, d.home))
-_BOTH = (*_HOME, Who(OFFICER, d.partner), Who(SYSTEM, d.partner))
+_DECLARANT = (AllowedSender(DECLARANT, lodger),)
+_HOME = (AllowedSender(OFFICER, d.home), AllowedSender(SYSTEM, d.home))
+_BOTH = (*_HOME, AllowedSender(OFFICER, d.partner), AllowedSender(SYSTEM, d.partner))
 _CONTENT_GUARDS = (goods_fit_gross_mass, private_fields_are_committed)
 # Replacements for guards of version 1.
 _GUARDS: dict[Guard, Guard] = {
-    d.home_number_is_good: number_can_be_given,
-    d.partner_number_is_good: number_can_be_given,
+    d.home_number_is_valid: number_can_be_given,
+    d.partner_number_is_valid: number_can_be_given,
     d.home_number_is_given_once: number_is_given_once,
     d.no_movement_is_under_way: nothing_is_on_a_vehicle,
     d.the_exit_is_confirmed: all_has_left_or_the_rest_stays,
-    legal_basis_is_registered: legal_basis_holds_today,
+    legal_basis_is_registered: legal_basis_is_valid_today,
     d.goods_fit_gross_mass: goods_fit_gross_mass,
     d.private_fields_are_committed: private_fields_are_committed,
 }
@@ -223,7 +223,7 @@ def _upgrade_row(state: str, event: str, row: Transition) -> Transition:
     """Convert a transition of version 1 to version 2."""
     guards = tuple(_GUARDS.get(guard, guard) for guard in row.guards)
     if event == "control_result":
-        guards = (*guards, what_was_sealed_stays_sealed)
+        guards = (*guards, sealed_fields_stay_sealed)
     row = replace(row, guards=guards)
     if state != ABSENT and row.who[0].role == DECLARANT:
         return replace(row, who=_DECLARANT)
@@ -247,12 +247,12 @@ def _after_release(state: str) -> Transitions:
         (state, "refuse_amendment"): Transition(
             _HOME, refuse_amendment, (state,), (d.amendment_is_pending, number_is_given_once)
         ),
-        (state, "correct"): Transition(_HOME, correct, (state,), (*_CONTENT_GUARDS, what_was_sealed_stays_sealed)),
+        (state, "correct"): Transition(_HOME, correct, (state,), (*_CONTENT_GUARDS, sealed_fields_stay_sealed)),
     }
 
 
 def _reopen(*to: str, guards: tuple[Guard, ...] = ()) -> Transition:
-    return Transition((Who(OFFICER, d.home),), reopen, to, guards)
+    return Transition((AllowedSender(OFFICER, d.home),), reopen, to, guards)
 
 
 TRANSITIONS_2: Transitions = {
@@ -272,7 +272,7 @@ TRANSITIONS_2: Transitions = {
     },
     **{
         (state, "correct_number"): Transition(
-            _BOTH, correct_number, (state,), (wrong_number_is_its_own, right_number_is_good)
+            _BOTH, correct_number, (state,), (wrong_number_belongs_to_declaration, replacement_number_is_valid)
         )
         for state in STATUSES
         if state not in (LODGED, REJECTED)

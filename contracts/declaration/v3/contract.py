@@ -32,12 +32,12 @@ from comity.contracts.kernel.machine import (
     DECLARANT,
     OFFICER,
     SYSTEM,
+    AllowedSender,
     Context,
     Effect,
     Guard,
     Transition,
     Transitions,
-    Who,
     refuses,
 )
 from comity.contracts.kernel.outcome import Outcome
@@ -130,7 +130,7 @@ def _tracking_content(effect: Effect) -> Effect:
 _GUARDS: dict[Guard, tuple[Guard, ...]] = {
     v2.goods_fit_gross_mass: (goods_fit_gross_mass, content_is_consistent),
     v2.private_fields_are_committed: (private_fields_are_committed,),
-    numbers.right_number_is_good: (imports.corrected_number_is_good,),
+    numbers.replacement_number_is_valid: (imports.corrected_number_is_good,),
 }
 # The events that can change the content, or begin or end an amendment.
 _TRACKED = (
@@ -155,8 +155,8 @@ def _upgraded(event: str, row: Transition) -> Transition:
 
 
 _DECLARANT_OR_CUSTOMS = (
-    Who(DECLARANT, v2.lodger),
-    *(Who(role, side) for side in (v1.home, v1.partner) for role in (OFFICER, SYSTEM)),
+    AllowedSender(DECLARANT, v2.lodger),
+    *(AllowedSender(role, side) for side in (v1.home, v1.partner) for role in (OFFICER, SYSTEM)),
 )
 
 TRANSITIONS_3: Transitions = {

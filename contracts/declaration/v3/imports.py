@@ -29,21 +29,21 @@ from comity.contracts.declaration.numbers import (
 )
 from comity.contracts.declaration.numbers import (
     number_can_be_given,
-    right_number_is_good,
+    replacement_number_is_valid,
 )
 from comity.contracts.declaration.private_fields import PRIVATE_FIELD_REFUSALS
 from comity.contracts.declaration.record import NONE, Declaration, number_key
-from comity.contracts.declaration.sealed_field_rules import sealed_sorts
+from comity.contracts.declaration.sealed_field_rules import sealed_field_kinds
 from comity.contracts.declaration.v1 import contract as v1
 from comity.contracts.declaration.v3.content_rules import figures_fault
 from comity.contracts.kernel.machine import (
     OFFICER,
     SYSTEM,
+    AllowedSender,
     Context,
     Machine,
     Transition,
     Transitions,
-    Who,
     refusals,
     refuses,
 )
@@ -89,7 +89,7 @@ def sealed_values_stay_sealed(ctx: Context) -> Outcome | None:
     """The figures have no open value if the exporter sealed a value: the two are usually the same price."""
     figures = ctx.payload.get("figures", {"goods": ()})
     has_open_value = any("value" in holder for holder in (figures, *figures["goods"]))
-    if has_open_value and not sealed_sorts(ctx.record.content).isdisjoint(("value", "goods/value")):
+    if has_open_value and not sealed_field_kinds(ctx.record.content).isdisjoint(("value", "goods/value")):
         ctx.detail = "figures: expected values as commitments, because the export declaration has sealed its own"
         return Outcome.SEALED_FIELD_OPENED
     return None
@@ -144,13 +144,13 @@ def _misnumbered(ctx: Context) -> ImportDeclaration | None:
     return None if found is None or found.state == CANCELLED else found
 
 
-@refuses(Outcome.NOTHING_CHANGES, *refusals(right_number_is_good))
+@refuses(Outcome.NOTHING_CHANGES, *refusals(replacement_number_is_valid))
 def corrected_number_is_good(ctx: Context) -> Outcome | None:
     """The right number is another one, and can be given. It is left out only where no number is needed any more."""
     if ctx.payload.get("number") == ctx.payload["wrong"]:
         return Outcome.NOTHING_CHANGES
     if _misnumbered(ctx) is None:
-        return right_number_is_good(ctx)
+        return replacement_number_is_valid(ctx)
     if "number" not in ctx.payload:
         return Outcome.DECLARATION_NUMBER_MISSING
     taken = _state(ctx.record, ctx.payload) not in (NONE, CANCELLED)
@@ -233,7 +233,7 @@ def correct_number(ctx: Context) -> Declaration:
 
 # The table.
 
-_PARTNER = (Who(OFFICER, v1.partner), Who(SYSTEM, v1.partner))
+_PARTNER = (AllowedSender(OFFICER, v1.partner), AllowedSender(SYSTEM, v1.partner))
 _FIGURES_ARE_VALID = (figures_are_well_formed, sealed_values_stay_sealed, import_fits_record)
 _IN_ORDER = (receipt_is_not_outdated,)
 _DECLARE = Transition(

@@ -68,16 +68,16 @@ from comity.contracts.kernel.machine import (
     OFFICER,
     TERMINAL,
     TRUCK,
+    AllowedSender,
     Contract,
+    DeadlineContext,
     DeadlineRule,
     Deadlines,
-    Lapse,
     Machine,
     RecordType,
     Subject,
     Transition,
     Transitions,
-    Who,
 )
 from comity.contracts.kernel.outcome import Outcome
 
@@ -175,7 +175,7 @@ TRANSITIONS: Transitions = {
     # Tracking matters most when a movement is overdue.
     (OVERDUE, "position"): _position(OVERDUE),
     (STARTED, "reach_border"): Transition(
-        (Who(TRUCK, by.its_truck), Who(TERMINAL, by.departure)),
+        (AllowedSender(TRUCK, by.its_truck), AllowedSender(TERMINAL, by.departure)),
         do.reach_border,
         (STARTED, AT_BORDER),
         (guard.border_is_not_yet_reported,),
@@ -201,9 +201,9 @@ TRANSITIONS: Transitions = {
         (*by.DESTINATION, *by.DESTINATION_TERMINAL), do.refuse_handover, (AT_BORDER,)
     ),
     # A truck that is finally refused, or no longer recognised, must be able to leave the border.
-    (AT_BORDER, "turn_back"): Transition((Who(OFFICER, by.departure),), do.turn_back, (RETURNED,)),
+    (AT_BORDER, "turn_back"): Transition((AllowedSender(OFFICER, by.departure),), do.turn_back, (RETURNED,)),
     (DISPUTED, "resolve"): Transition(
-        (Who(OFFICER, by.either),),
+        (AllowedSender(OFFICER, by.either),),
         do.resolve,
         (DISPUTED, HANDED_OVER, RETURNED),
         (guard.what_was_open_is_sealed, *_NEW_SEALS_FIT),
@@ -258,7 +258,7 @@ _ENDING = ("turn_back", "resolve", "arrive", "incident", "abort", "resolve_overd
 
 
 def _report(state: str) -> Transition:
-    who = (Who(TRUCK, reports.its_truck_now_or_before),)
+    who = (AllowedSender(TRUCK, reports.its_truck_now_or_before),)
     return Transition(
         who, reports.position, (state,), (reports.report_is_of_its_journey, reports.report_is_not_too_late)
     )
@@ -280,7 +280,7 @@ TRANSITIONS_2: Transitions = {
 }
 
 
-def _lapsed(lapse: Lapse, **changes: Any) -> Movement:
+def _lapsed(lapse: DeadlineContext, **changes: Any) -> Movement:
     record: Movement = lapse.record
     return record.amended(
         state=lapse.rule.to,
@@ -293,12 +293,12 @@ def _lapsed(lapse: Lapse, **changes: Any) -> Movement:
     )
 
 
-def overdue(lapse: Lapse) -> Movement:
+def overdue(lapse: DeadlineContext) -> Movement:
     """Mark the movement overdue, and keep its previous state for the officer who resolves it."""
     return _lapsed(lapse, came_from=lapse.record.state)
 
 
-def offer_lapses(lapse: Lapse) -> Movement:
+def offer_lapses(lapse: DeadlineContext) -> Movement:
     return _lapsed(lapse, came_from="", offer=None)
 
 

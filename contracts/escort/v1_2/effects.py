@@ -48,9 +48,9 @@ from comity.contracts.escort.record import (
     seal_key,
 )
 from comity.contracts.escort.v1_2 import guards as guard
-from comity.contracts.kernel.deadlines import ceil_s, lift_deadline, set_deadline
+from comity.contracts.kernel.deadlines import cancel_deadline, ceil_s, set_deadline
 from comity.contracts.kernel.machine import Context, ContractBug
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 
 MAX_INCIDENTS_KEPT = 16
 
@@ -74,18 +74,18 @@ def _deadline(ctx: Context, limit_s: int | None) -> int | None:
     record: Movement = ctx.record
     key = movement_key(record.plan.mrn)
     if record.deadline_s is not None:
-        lift_deadline(ctx.working, record.deadline_s, key)
+        cancel_deadline(ctx.working, record.deadline_s, key)
     if limit_s is None:
         return None
     return set_deadline(ctx.working, ceil_s(ctx.time_ms) + limit_s, key)
 
 
-def _free_containers(working: Working, plan: Plan) -> None:
+def _free_containers(working: WorkingSet, plan: Plan) -> None:
     for container in plan.containers:
         working.put(container_key(container), None)
 
 
-def _count_open(working: Working, plan: Plan, step: int, exits: int = 0) -> None:
+def _count_open(working: WorkingSet, plan: Plan, step: int, exits: int = 0) -> None:
     """Update each declaration's counts of open movements and exits. Open movements protect it from changes."""
     for ucr, _ in plan.declarations:
         declaration = load_declaration(working, ucr)

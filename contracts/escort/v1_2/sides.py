@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from comity.contracts.escort.incidents import ABORTED, INCIDENTS_2
 from comity.contracts.escort.record import AT_BORDER, INTACT, OFFERED
-from comity.contracts.kernel.machine import ESEAL, OFFICER, SYSTEM, TERMINAL, TRUCK, Context, Who, refuses
+from comity.contracts.kernel.machine import ESEAL, OFFICER, SYSTEM, TERMINAL, TRUCK, AllowedSender, Context, refuses
 from comity.contracts.kernel.outcome import Outcome
 
 # Sides.
@@ -45,14 +45,19 @@ def its_seal(ctx: Context) -> bool:
     return any(seal.device == ctx.issuer.id and seal.state == INTACT for seal in ctx.record.seals)
 
 
-DEPARTURE = (Who(OFFICER, departure), Who(SYSTEM, departure))
-DEPARTURE_TERMINAL = (Who(TERMINAL, departure),)
-DESTINATION = (Who(OFFICER, destination), Who(SYSTEM, destination))
-DESTINATION_TERMINAL = (Who(TERMINAL, destination),)
-ITS_TRUCK = (Who(TRUCK, its_truck),)
-OFFICER_WITH_CUSTODY = (Who(OFFICER, custody),)
-CUSTOMS_WITH_CUSTODY = (Who(OFFICER, custody), Who(SYSTEM, custody))
-REPORTERS = (Who(TRUCK, its_truck), Who(ESEAL, its_seal), Who(TERMINAL, near), Who(OFFICER, near))
+DEPARTURE = (AllowedSender(OFFICER, departure), AllowedSender(SYSTEM, departure))
+DEPARTURE_TERMINAL = (AllowedSender(TERMINAL, departure),)
+DESTINATION = (AllowedSender(OFFICER, destination), AllowedSender(SYSTEM, destination))
+DESTINATION_TERMINAL = (AllowedSender(TERMINAL, destination),)
+ITS_TRUCK = (AllowedSender(TRUCK, its_truck),)
+OFFICER_WITH_CUSTODY = (AllowedSender(OFFICER, custody),)
+CUSTOMS_WITH_CUSTODY = (AllowedSender(OFFICER, custody), AllowedSender(SYSTEM, custody))
+REPORTERS = (
+    AllowedSender(TRUCK, its_truck),
+    AllowedSender(ESEAL, its_seal),
+    AllowedSender(TERMINAL, near),
+    AllowedSender(OFFICER, near),
+)
 
 
 def _near_as(ctx: Context, role: str) -> bool:

@@ -62,6 +62,7 @@ from comity.contracts.escort.v3.payloads import SCHEMAS
 from comity.contracts.kernel.machine import (
     ABSENT,
     TERMINAL,
+    AllowedSender,
     Contract,
     DeadlineRule,
     Deadlines,
@@ -70,7 +71,6 @@ from comity.contracts.kernel.machine import (
     Machine,
     Transition,
     Transitions,
-    Who,
 )
 
 _NEW_SEALS_FIT = (
@@ -87,7 +87,12 @@ _ALL = (*_BEFORE_START, REFUSED, *_UNDER_WAY, *_AWAITING_DISCHARGE, DISCHARGED)
 
 
 def _rows(
-    states: tuple[str, ...], event: str, who: tuple[Who, ...], effect: Effect, to: tuple[str, ...], *guards: Guard
+    states: tuple[str, ...],
+    event: str,
+    who: tuple[AllowedSender, ...],
+    effect: Effect,
+    to: tuple[str, ...],
+    *guards: Guard,
 ) -> Transitions:
     """Build the same transition for several states. An empty `to` leaves the state unchanged."""
     return {(state, event): Transition(who, effect, to or (state,), guards) for state in states}

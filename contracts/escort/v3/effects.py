@@ -52,9 +52,9 @@ from comity.contracts.escort.v3.guards import (
     place_of,
     reports_for_truck,
 )
-from comity.contracts.kernel.container_types import usual_tare_g
-from comity.contracts.kernel.deadlines import ceil_s, lift_deadline, set_deadline
-from comity.contracts.kernel.machine import DEADLINE, TERMINAL, Context, Lapse
+from comity.contracts.kernel.container_types import typical_tare_g
+from comity.contracts.kernel.deadlines import cancel_deadline, ceil_s, set_deadline
+from comity.contracts.kernel.machine import DEADLINE, TERMINAL, Context, DeadlineContext
 
 KEEP_DEADLINE = -1  # as `limit_s`: leave the active deadline unchanged
 # States that end the truck's journey, whatever happens to the movement afterwards.
@@ -74,7 +74,7 @@ def apply_decision(ctx: Context, state: str, limit_s: int | None = None, **chang
     key = movement_key(record.plan.mrn)
     if limit_s != KEEP_DEADLINE:
         if record.deadline_s is not None:
-            lift_deadline(ctx.working, record.deadline_s, key)
+            cancel_deadline(ctx.working, record.deadline_s, key)
         due_s = None if limit_s is None else set_deadline(ctx.working, ceil_s(ctx.time_ms) + limit_s, key)
         changes["deadline_s"] = due_s
     if state in _ENDS and record.journey_ended_ms is None:
@@ -244,7 +244,7 @@ def load(ctx: Context) -> Movement:
         changes["particulars"] = amend_extension(
             record,
             tare_g=payload.get("tare_g", record.more.tare_g),
-            containers_g=sum(map(usual_tare_g, payload.get("container_types", ()))) or record.more.containers_g,
+            containers_g=sum(map(typical_tare_g, payload.get("container_types", ()))) or record.more.containers_g,
             shares=shares,
             not_weighed=record.more.not_weighed + ("not_weighed" in payload),
             mass_reason=payload.get("mass_reason", ""),
@@ -387,7 +387,7 @@ def turn_back(ctx: Context) -> Movement:
 # Expired deadlines.
 
 
-def apply_expiry(lapse: Lapse, **changes: Any) -> Movement:
+def apply_expiry(lapse: DeadlineContext, **changes: Any) -> Movement:
     record: Movement = lapse.record
     if lapse.rule.to in _ENDS and record.journey_ended_ms is None:
         changes["journey_ended_ms"] = lapse.time_ms
@@ -405,14 +405,14 @@ def apply_expiry(lapse: Lapse, **changes: Any) -> Movement:
     return after
 
 
-def overdue(lapse: Lapse) -> Movement:
+def overdue(lapse: DeadlineContext) -> Movement:
     """Mark the movement overdue, and keep its previous state for the next report or decision."""
     return apply_expiry(lapse, came_from=lapse.record.state)
 
 
-def offer_lapses(lapse: Lapse) -> Movement:
+def offer_lapses(lapse: DeadlineContext) -> Movement:
     return apply_expiry(lapse, came_from="", offer=None)
 
 
-def dispute_lapses(lapse: Lapse) -> Movement:
+def dispute_lapses(lapse: DeadlineContext) -> Movement:
     return apply_expiry(lapse, came_from="")

@@ -66,7 +66,7 @@ from comity.contracts.escort.v3.exception_guards import (
     weighed_last_g,
 )
 from comity.contracts.escort.v3.guards import declarations_of, goods_g, has_seals_or_reason
-from comity.contracts.kernel.deadlines import ceil_s, lift_deadline, set_deadline
+from comity.contracts.kernel.deadlines import cancel_deadline, ceil_s, set_deadline
 from comity.contracts.kernel.machine import Context
 
 _STATE_AFTER_UNLOADING = {INTACT: REMOVED, BROKEN: BROKEN, MISSING: MISSING}
@@ -449,7 +449,7 @@ def undo(ctx: Context) -> Movement:
     record: Movement = ctx.record
     key = movement_key(record.plan.mrn)
     if record.deadline_s is not None:
-        lift_deadline(ctx.working, record.deadline_s, key)
+        cancel_deadline(ctx.working, record.deadline_s, key)
     before = restore_previous(record)
     entry = (ctx.payload["statement"], ctx.issuer.id, ctx.payload["reason"], ctx.time_ms)
     changes: dict[str, Any] = {

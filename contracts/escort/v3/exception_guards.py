@@ -302,7 +302,7 @@ def released_reservations_are_still_free(ctx: Context) -> Outcome | None:
             continue
         if not consignment.has_room(declaration, record.plan.mrn):
             return Outcome.MOVEMENT_LIMIT_REACHED
-        most_g = consignment.left_to_take_g(declaration, ctx.parameters, record.plan.mrn)
+        most_g = consignment.loadable_g(declaration, ctx.parameters, record.plan.mrn)
         if most_g is not None and mass_g > most_g:
             return Outcome.DECLARED_MASS_EXCEEDED
     return None

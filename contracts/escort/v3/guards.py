@@ -11,11 +11,11 @@ from comity.contracts.escort.record import HANDED_OVER, INTACT, OVERDUE, Movemen
 from comity.contracts.escort.reservations import NOT_STARTED, max_load_g, remaining_mass_g
 from comity.contracts.escort.v1_2 import guards as guard
 from comity.contracts.escort.v1_2.payloads import MAX_SEALS
-from comity.contracts.kernel.container_types import usual_tare_g
+from comity.contracts.kernel.container_types import typical_tare_g
 from comity.contracts.kernel.identifiers import parse_place
 from comity.contracts.kernel.machine import CARRIER, DECLARANT, ESEAL, TRUCK, Context, refuses
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.registry.record import load_authority, load_participant
 
 PLACE_CACHE_SIZE = 1024
@@ -127,7 +127,7 @@ def containers_are_declared(ctx: Context) -> Outcome | None:
     return None if ctx.payload.get("empty") else guard.containers_are_declared(ctx)
 
 
-def is_container_free(working: Working, container: str, ctx: Context) -> bool:
+def is_container_free(working: WorkingSet, container: str, ctx: Context) -> bool:
     """Return whether no other movement has reserved a container. An unstarted plan expires after `plan_lapse_s`."""
     row = working.row(container_key(container))
     if row is None or row[0] == ctx.statement.sub:
@@ -173,7 +173,7 @@ def containers_g(ctx: Context) -> int:
     """Return the assumed tare of the containers: from their types if known, else from `container_tare_g`."""
     payload, record = ctx.payload, ctx.record
     if "container_types" in payload:
-        return sum(map(usual_tare_g, payload["container_types"]))
+        return sum(map(typical_tare_g, payload["container_types"]))
     same = sorted(payload.get("containers", record.plan.containers)) == sorted(record.plan.containers)
     if same and record.more.containers_g:
         return int(record.more.containers_g)
@@ -246,7 +246,7 @@ def declarations_are_exhausted(ctx: Context) -> bool:
     """Return whether other movements have taken all goods of all the declarations, within the weighing tolerance."""
     for declaration in declarations_of(ctx):
         declared_g = declaration.may_carry_g()
-        left_g = consignment.left_g(declaration, ctx.record.plan.mrn)
+        left_g = consignment.remaining_g(declaration, ctx.record.plan.mrn)
         if left_g is None or left_g == declared_g or left_g > consignment.tolerance_g(declared_g, ctx.parameters):
             return False
     return not ctx.record.more.empty

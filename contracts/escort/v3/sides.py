@@ -7,7 +7,7 @@ from comity.contracts.escort.record import AT_BORDER, DISPUTED, HELD, OFFERED, S
 from comity.contracts.escort.v1_2 import sides as by
 from comity.contracts.escort.v1_2.late_reports import its_truck_now_or_before
 from comity.contracts.escort.v3.guards import place_of
-from comity.contracts.kernel.machine import ESEAL, OFFICER, SYSTEM, TERMINAL, TRUCK, Context, Who, refuses
+from comity.contracts.kernel.machine import ESEAL, OFFICER, SYSTEM, TERMINAL, TRUCK, AllowedSender, Context, refuses
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.registry.record import load_participant
 
@@ -43,17 +43,22 @@ def custody_or_stopped_it(ctx: Context) -> bool:
 
 
 # If a terminal is out of order, an officer can read the seals and record the mass.
-LOADING = (Who(TERMINAL, by.departure), Who(OFFICER, by.departure))
-RECEIVING = (Who(TERMINAL, by.destination), Who(OFFICER, by.destination))
-REACHING = (Who(TRUCK, by.its_truck), *LOADING)
-TAKING_BACK = (*by.DEPARTURE, Who(TERMINAL, by.departure))
-TRUCKS = (Who(TRUCK, its_truck_now_or_before),)
-REPORTERS = (Who(TRUCK, by.its_truck), Who(ESEAL, by.its_seal), Who(TERMINAL, near), Who(OFFICER, near))
-CONTROLLING = (Who(OFFICER, near), Who(SYSTEM, near), Who(TERMINAL, near))
-OBSERVERS = (Who(TERMINAL, by.either), Who(OFFICER, by.either))
-OFFICER_OF_EITHER = (Who(OFFICER, by.either),)
-OFFICER_WHO_DECIDED = (Who(OFFICER, answers_for_the_decision),)
-RESUMING = (Who(OFFICER, custody_or_stopped_it),)
+LOADING = (AllowedSender(TERMINAL, by.departure), AllowedSender(OFFICER, by.departure))
+RECEIVING = (AllowedSender(TERMINAL, by.destination), AllowedSender(OFFICER, by.destination))
+REACHING = (AllowedSender(TRUCK, by.its_truck), *LOADING)
+TAKING_BACK = (*by.DEPARTURE, AllowedSender(TERMINAL, by.departure))
+TRUCKS = (AllowedSender(TRUCK, its_truck_now_or_before),)
+REPORTERS = (
+    AllowedSender(TRUCK, by.its_truck),
+    AllowedSender(ESEAL, by.its_seal),
+    AllowedSender(TERMINAL, near),
+    AllowedSender(OFFICER, near),
+)
+CONTROLLING = (AllowedSender(OFFICER, near), AllowedSender(SYSTEM, near), AllowedSender(TERMINAL, near))
+OBSERVERS = (AllowedSender(TERMINAL, by.either), AllowedSender(OFFICER, by.either))
+OFFICER_OF_EITHER = (AllowedSender(OFFICER, by.either),)
+OFFICER_WHO_DECIDED = (AllowedSender(OFFICER, answers_for_the_decision),)
+RESUMING = (AllowedSender(OFFICER, custody_or_stopped_it),)
 
 
 @refuses(Outcome.TERMINAL_OF_OTHER_POST)

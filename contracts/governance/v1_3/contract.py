@@ -24,7 +24,7 @@ from dataclasses import replace
 from typing import Any, cast
 
 from comity.contracts.governance.changes import (
-    Effect,
+    ChangeContext,
     change_of,
     changes_refusal,
     contract_version,
@@ -47,8 +47,8 @@ from comity.contracts.governance.record import (
     Proposal,
     authorities,
     decode_proposal,
+    last_change_key,
     load_proposal,
-    now_key,
     open_proposals,
     pending_key,
     proposal_key,
@@ -57,27 +57,27 @@ from comity.contracts.governance.record import (
     schedule,
 )
 from comity.contracts.governance.views import proposal_view
-from comity.contracts.kernel.deadlines import ceil_s, lift_deadline, set_deadline
+from comity.contracts.kernel.deadlines import cancel_deadline, ceil_s, set_deadline
 from comity.contracts.kernel.machine import (
     ABSENT,
     DEADLINE,
     REGISTRAR,
+    AllowedSender,
     Context,
     Contract,
+    DeadlineContext,
     DeadlineRule,
     Deadlines,
-    Lapse,
     Machine,
     RecordType,
     Subject,
     Transition,
     Transitions,
-    Who,
     refuses,
 )
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import PARAMETERS
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.ledger.algorithms import EDDSA, PublicKey
 from comity.ledger.errors import Untrue
 
@@ -99,7 +99,7 @@ def an_authority(ctx: Context) -> bool:
 
 
 @refuses(Outcome.PROPOSAL_ID_OF_OTHER_AUTHORITY)
-def id_is_of_the_own_side(ctx: Context) -> Outcome | None:
+def id_is_in_own_namespace(ctx: Context) -> Outcome | None:
     """The id begins with the name or country of the registrar's authority."""
     namespace = ctx.statement.sub.partition("/")[0]
     if namespace in (ctx.issuer.authority, ctx.issuer.country.lower()):
@@ -108,7 +108,7 @@ def id_is_of_the_own_side(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.OPEN_PROPOSAL_LIMIT_REACHED)
-def another_can_be_open(ctx: Context) -> Outcome | None:
+def open_proposals_are_below_limit(ctx: Context) -> Outcome | None:
     """The side has fewer open proposals than the limit."""
     count = 0
     for name in open_proposals(ctx.working):
@@ -180,7 +180,7 @@ def membership_is_signed(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.PROPOSAL_DIFFERS)
-def it_is_the_proposal_that_was_read(ctx: Context) -> Outcome | None:
+def proposal_matches(ctx: Context) -> Outcome | None:
     """The payload names the statement that created the proposal."""
     return None if ctx.payload["proposal"] == ctx.record.statement else Outcome.PROPOSAL_DIFFERS
 
@@ -192,7 +192,7 @@ def the_side_has_not_approved(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.PROPOSAL_OF_OTHER_SIDE)
-def it_is_of_the_own_side(ctx: Context) -> Outcome | None:
+def sender_side_is_proposer(ctx: Context) -> Outcome | None:
     """The registrar's authority has proposed it."""
     return None if ctx.record.authority == ctx.issuer.authority else Outcome.PROPOSAL_OF_OTHER_SIDE
 
@@ -231,10 +231,10 @@ def _with_state(ctx: Context, record: Proposal, state: str, reason: str = "") ->
     )
 
 
-def _close(working: Working, record: Proposal) -> Proposal:
+def _close(working: WorkingSet, record: Proposal) -> Proposal:
     """Cancel a proposal's deadline and remove it from the list of open proposals."""
     if record.lapse_s is not None:
-        lift_deadline(working, record.lapse_s, proposal_key(record.id))
+        cancel_deadline(working, record.lapse_s, proposal_key(record.id))
     put_open(working, tuple(name for name in open_proposals(working) if name != record.id))
     return replace(record, lapse_s=None)
 
@@ -290,7 +290,7 @@ def _schedule_if_approved(ctx: Context, record: Proposal) -> Proposal:
             working.put(proposal_key(name), ended)
     previous = []
     for topic in topics:
-        row = working.row(now_key(topic))
+        row = working.row(last_change_key(topic))
         if row is not None:
             previous.append((topic, str(row[0])))
     return replace(record, effect_height=height, previous=tuple(previous))
@@ -327,7 +327,7 @@ def withdraw_approved(ctx: Context) -> Proposal:
     return _with_state(ctx, replace(record, effect_height=0), WITHDRAWN, ctx.payload["reason"])
 
 
-def lapse(lapsed: Lapse) -> Proposal:
+def lapse(lapsed: DeadlineContext) -> Proposal:
     """Close an open proposal that has expired. The kernel has already cancelled its deadline."""
     record: Proposal = lapsed.record
     put_open(lapsed.working, tuple(name for name in open_proposals(lapsed.working) if name != record.id))
@@ -346,7 +346,7 @@ def lapse(lapsed: Lapse) -> Proposal:
 # Heights.
 
 
-def fire_heights(working: Working, height: int, time_ms: int) -> int:
+def apply_scheduled_proposals(working: WorkingSet, height: int, time_ms: int) -> int:
     """Apply, in order, all approved proposals whose height is reached, and return their number."""
     waiting = schedule(working)
     due = [entry for entry in waiting if entry[0] <= height] if waiting else []
@@ -360,7 +360,7 @@ def fire_heights(working: Working, height: int, time_ms: int) -> int:
                 f"proposal {name} is scheduled for height {height} but is not approved: got {record!r:.200}"
             )
         proposed_ms = record.approvals[0].time_ms
-        effect = Effect(working, record.id, record.statement, record.by, time_ms, height, proposed_ms)
+        effect = ChangeContext(working, record.id, record.statement, record.by, time_ms, height, proposed_ms)
         take_effect(effect, record.changes)
         ended = replace(
             record, state=IN_FORCE, since_ms=time_ms, since_height=height, since_statement=None, by=HEIGHT, reason=""
@@ -372,37 +372,39 @@ def fire_heights(working: Working, height: int, time_ms: int) -> int:
 # The table.
 
 
-_WHO = (Who(REGISTRAR, an_authority),)
+_WHO = (AllowedSender(REGISTRAR, an_authority),)
 
 TRANSITIONS: Transitions = {
     (ABSENT, "propose"): Transition(
         _WHO,
         propose,
         (OPEN, APPROVED),
-        (id_is_of_the_own_side, another_can_be_open, height_is_ahead, the_changes_can_be_made, membership_is_signed),
+        (
+            id_is_in_own_namespace,
+            open_proposals_are_below_limit,
+            height_is_ahead,
+            the_changes_can_be_made,
+            membership_is_signed,
+        ),
     ),
     (OPEN, "approve"): Transition(
         _WHO,
         approve,
         (OPEN, APPROVED),
         (
-            it_is_the_proposal_that_was_read,
+            proposal_matches,
             the_side_has_not_approved,
             the_changes_can_be_made,
             membership_is_signed,
         ),
     ),
-    (OPEN, "reject"): Transition(
-        _WHO, reject, (REJECTED,), (it_is_the_proposal_that_was_read, the_side_has_not_approved)
-    ),
-    (OPEN, "withdraw"): Transition(
-        _WHO, withdraw, (WITHDRAWN,), (it_is_the_proposal_that_was_read, it_is_of_the_own_side)
-    ),
+    (OPEN, "reject"): Transition(_WHO, reject, (REJECTED,), (proposal_matches, the_side_has_not_approved)),
+    (OPEN, "withdraw"): Transition(_WHO, withdraw, (WITHDRAWN,), (proposal_matches, sender_side_is_proposer)),
     (APPROVED, "withdraw"): Transition(
         _WHO,
         withdraw_approved,
         (APPROVED, WITHDRAWN),
-        (it_is_the_proposal_that_was_read, the_side_has_not_withdrawn),
+        (proposal_matches, the_side_has_not_withdrawn),
     ),
 }
 

@@ -24,6 +24,7 @@ from comity.contracts.kernel.identifiers import ParticipantId, parse_participant
 from comity.contracts.kernel.machine import (
     ABSENT,
     REGISTRAR,
+    AllowedSender,
     Context,
     Contract,
     Machine,
@@ -31,7 +32,6 @@ from comity.contracts.kernel.machine import (
     Subject,
     Transition,
     Transitions,
-    Who,
     refuses,
 )
 from comity.contracts.kernel.outcome import Outcome
@@ -41,7 +41,7 @@ from comity.contracts.registry.record import (
     ACTIVE,
     REVOKED,
     SUSPENDED,
-    Key,
+    EnrolledKey,
     Participant,
     decode_participant,
     key_index_key,
@@ -57,7 +57,7 @@ MAX_KEYS = 8
 ENROLLED = "enrolled"
 
 
-def key_refusal(key: Key | None, time_ms: int) -> Outcome | None:
+def key_refusal(key: EnrolledKey | None, time_ms: int) -> Outcome | None:
     """Return the first reason why a key is not valid at `time_ms`, or None if it is valid."""
     if key is None:
         return Outcome.KEY_UNKNOWN
@@ -113,7 +113,7 @@ def validity_is_not_empty(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.KEY_NOT_OF_PARTICIPANT)
-def replaced_key_is_its_own(ctx: Context) -> Outcome | None:
+def replaced_key_belongs_to_participant(ctx: Context) -> Outcome | None:
     """The key being replaced belongs to the participant."""
     kid = ctx.payload.get("replaces")
     return Outcome.KEY_NOT_OF_PARTICIPANT if kid is not None and ctx.record.key(kid) is None else None
@@ -153,7 +153,7 @@ def the_registrar_keeps_a_key(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.ENVELOPE_KEY_NOT_OF_AUTHORITY)
-def authority_is_its_own(ctx: Context) -> Outcome | None:
+def authority_matches_registrar(ctx: Context) -> Outcome | None:
     """The named authority is the signer's own, and the subject is that authority's registrar in the genesis record."""
     authority = load_authority(ctx.working, ctx.payload["authority"])
     own = authority is not None and authority.name == ctx.issuer.authority and authority.registrar == ctx.record.id
@@ -169,7 +169,7 @@ def envelope_key_is_new(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.LAST_REGISTRAR_KEY)
-def it_is_not_the_authoritys_registrar(ctx: Context) -> Outcome | None:
+def participant_is_not_main_registrar(ctx: Context) -> Outcome | None:
     """The participant is not the authority's own registrar, without which nobody could be enrolled."""
     authority = load_authority(ctx.working, ctx.record.authority)
     is_own_registrar = authority is not None and authority.registrar == ctx.record.id
@@ -179,11 +179,11 @@ def it_is_not_the_authoritys_registrar(ctx: Context) -> Outcome | None:
 @refuses(Outcome.LAST_REGISTRAR_KEY)
 def the_registrar_keeps_its_role(ctx: Context) -> Outcome | None:
     """The authority's own registrar keeps the role of registrar."""
-    return None if REGISTRAR in ctx.payload["roles"] else it_is_not_the_authoritys_registrar(ctx)
+    return None if REGISTRAR in ctx.payload["roles"] else participant_is_not_main_registrar(ctx)
 
 
 @refuses(Outcome.REGISTRAR_KEY_IS_GOVERNED)
-def it_is_not_governed(ctx: Context) -> Outcome | None:
+def key_is_not_governed(ctx: Context) -> Outcome | None:
     """The participant is not the authority's own registrar, or the network has no governance contract.
 
     Otherwise a thief of that registrar's key could replace it before anyone noticed.
@@ -209,9 +209,9 @@ def a_key_can_be_revoked(ctx: Context) -> Outcome | None:
     return None if any_left else Outcome.REGISTRY_TRANSITION_NOT_ALLOWED
 
 
-def _new_key(ctx: Context) -> Key:
+def _new_key(ctx: Context) -> EnrolledKey:
     public = PublicKey.from_cose_key(ctx.payload["key"])
-    return Key(
+    return EnrolledKey(
         kid=public.kid,
         alg=public.alg,
         cose_key=public.cose_key,
@@ -263,7 +263,7 @@ def change_roles(ctx: Context) -> Participant:
     return replace(cast(Participant, ctx.record), roles=tuple(sorted(ctx.payload["roles"])))
 
 
-def _keys_changed(ctx: Context, state: str, changes: Callable[[Key], bool]) -> Participant:
+def _keys_changed(ctx: Context, state: str, changes: Callable[[EnrolledKey], bool]) -> Participant:
     changed = {"state": state, "since_ms": ctx.time_ms, "by": ctx.issuer.id, "statement": ctx.statement.id}
     keys = tuple(replace(key, **changed) if changes(key) else key for key in ctx.record.keys)
     return replace(cast(Participant, ctx.record), keys=keys)
@@ -302,7 +302,7 @@ def publish_envelope_key(ctx: Context) -> Participant:
     return cast(Participant, ctx.record)
 
 
-_REGISTRAR = (Who(REGISTRAR, own_authority),)
+_REGISTRAR = (AllowedSender(REGISTRAR, own_authority),)
 
 PARTICIPANT_TRANSITIONS: Transitions = {
     (ABSENT, "enrol"): Transition(
@@ -316,20 +316,20 @@ PARTICIPANT_TRANSITIONS: Transitions = {
             key_is_well_formed,
             key_is_new,
             validity_is_not_empty,
-            replaced_key_is_its_own,
+            replaced_key_belongs_to_participant,
             a_key_can_be_added,
             the_registrar_keeps_a_key,
         ),
     ),
     (ENROLLED, "publish_envelope_key"): Transition(
-        _REGISTRAR, publish_envelope_key, (ENROLLED,), (authority_is_its_own, envelope_key_is_new)
+        _REGISTRAR, publish_envelope_key, (ENROLLED,), (authority_matches_registrar, envelope_key_is_new)
     ),
     (ENROLLED, "change_roles"): Transition(_REGISTRAR, change_roles, (ENROLLED,), (the_registrar_keeps_its_role,)),
     (ENROLLED, "suspend_all"): Transition(
-        _REGISTRAR, suspend_all, (ENROLLED,), (it_is_not_the_authoritys_registrar, a_key_can_be_suspended)
+        _REGISTRAR, suspend_all, (ENROLLED,), (participant_is_not_main_registrar, a_key_can_be_suspended)
     ),
     (ENROLLED, "revoke_all"): Transition(
-        _REGISTRAR, revoke_all, (ENROLLED,), (it_is_not_the_authoritys_registrar, a_key_can_be_revoked)
+        _REGISTRAR, revoke_all, (ENROLLED,), (participant_is_not_main_registrar, a_key_can_be_revoked)
     ),
 }
 
@@ -398,7 +398,7 @@ def _registry(version: int, participants: Transitions) -> Contract:
 # Like version 1, except that only governance can rotate the key of an authority's own registrar.
 _ROTATE = PARTICIPANT_TRANSITIONS[(ENROLLED, "rotate")]
 PARTICIPANT_TRANSITIONS_2: Transitions = PARTICIPANT_TRANSITIONS | {
-    (ENROLLED, "rotate"): replace(_ROTATE, guards=(it_is_not_governed, *_ROTATE.guards))
+    (ENROLLED, "rotate"): replace(_ROTATE, guards=(key_is_not_governed, *_ROTATE.guards))
 }
 
 REGISTRY = _registry(1, PARTICIPANT_TRANSITIONS)

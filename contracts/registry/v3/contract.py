@@ -76,7 +76,7 @@ SCHEMAS_3: dict[str, Schema] = {
 
 
 @refuses(Outcome.KEY_MALFORMED)
-def key_has_its_one_spelling(ctx: Context) -> Outcome | None:
+def key_is_canonical(ctx: Context) -> Outcome | None:
     """The key is the canonical COSE_Key of a supported key."""
     try:
         PublicKey.from_canonical_cose_key(ctx.payload["key"])
@@ -86,7 +86,7 @@ def key_has_its_one_spelling(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.KEY_ALREADY_ENROLLED)
-def key_is_new_in_any_spelling(ctx: Context) -> Outcome | None:
+def key_is_new_in_any_encoding(ctx: Context) -> Outcome | None:
     """The key has never been enrolled for any participant, in any encoding."""
     kids = PublicKey.from_canonical_cose_key(ctx.payload["key"]).kids
     known = any(ctx.working.row(key_index_key(kid)) is not None for kid in kids)
@@ -94,7 +94,7 @@ def key_is_new_in_any_spelling(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.KEY_VALIDITY_EMPTY, Outcome.KEY_VALIDITY_TOO_FAR)
-def validity_is_that_of_a_key(ctx: Context) -> Outcome | None:
+def validity_is_plausible(ctx: Context) -> Outcome | None:
     """The key expires after it becomes valid, and has not expired yet. It becomes valid within a year, and expires
     within 20 years after that or never.
     """
@@ -105,9 +105,9 @@ def validity_is_that_of_a_key(ctx: Context) -> Outcome | None:
 
 
 _STRICTER = {
-    key_is_well_formed: key_has_its_one_spelling,
-    key_is_new: key_is_new_in_any_spelling,
-    validity_is_not_empty: validity_is_that_of_a_key,
+    key_is_well_formed: key_is_canonical,
+    key_is_new: key_is_new_in_any_encoding,
+    validity_is_not_empty: validity_is_plausible,
 }
 
 
@@ -127,7 +127,7 @@ def successor_is_a_declarant_here(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.POST_NOT_OF_TERMINAL)
-def post_is_of_a_terminal_here(ctx: Context) -> Outcome | None:
+def post_is_valid_for_enrolment(ctx: Context) -> Outcome | None:
     """If a post is named, the participant is a terminal and the post is in the registrar's country."""
     post = ctx.payload.get("post")
     if post is None:
@@ -137,7 +137,7 @@ def post_is_of_a_terminal_here(ctx: Context) -> Outcome | None:
 
 
 @refuses(Outcome.POST_NOT_OF_TERMINAL)
-def it_is_a_terminal_of_this_country(ctx: Context) -> Outcome | None:
+def post_is_valid_for_terminal(ctx: Context) -> Outcome | None:
     """The participant is a terminal, and its new post is in the registrar's country."""
     post = ctx.payload.get("post")
     fits = TERMINAL in ctx.record.roles and (post is None or parse_place(post).country == ctx.issuer.country)
@@ -167,11 +167,11 @@ _REGISTRAR = PARTICIPANT_TRANSITIONS_2[(ENROLLED, "rotate")].who
 _ENROLMENT = _strict_about_keys(PARTICIPANT_TRANSITIONS_2[(ABSENT, "enrol")])
 PARTICIPANT_TRANSITIONS_3: Transitions = PARTICIPANT_TRANSITIONS_2 | {
     (ABSENT, "enrol"): replace(
-        _ENROLMENT, effect=enrol_at_post, guards=(*_ENROLMENT.guards, post_is_of_a_terminal_here)
+        _ENROLMENT, effect=enrol_at_post, guards=(*_ENROLMENT.guards, post_is_valid_for_enrolment)
     ),
     (ENROLLED, "rotate"): _strict_about_keys(PARTICIPANT_TRANSITIONS_2[(ENROLLED, "rotate")]),
     (ENROLLED, "describe"): Transition(_REGISTRAR, describe, (ENROLLED,)),
-    (ENROLLED, "assign_post"): Transition(_REGISTRAR, assign_post, (ENROLLED,), (it_is_a_terminal_of_this_country,)),
+    (ENROLLED, "assign_post"): Transition(_REGISTRAR, assign_post, (ENROLLED,), (post_is_valid_for_terminal,)),
     (ENROLLED, "succeed"): Transition(_REGISTRAR, succeed, (ENROLLED,), (successor_is_a_declarant_here,)),
 }
 _PARTICIPANTS, _KEYS = REGISTRY_2.machines

@@ -85,7 +85,7 @@ def audit(
 
     Exit status: 0 the archive is valid, 1 it is invalid, 2 usage error, 3 a file cannot be read or written.
     """
-    from comity.contracts.queries.audit_figures import Figures
+    from comity.contracts.queries.audit_figures import AuditStatistics
     from comity.contracts.replay import ContractReplay
     from comity.ledger.archive.export import is_archive
     from comity.ledger.audit.run import NotSaved, Save, audit_archive
@@ -108,7 +108,7 @@ def audit(
     kept = None if states_path is None else _open_state_folder(states_path, directory)
     unwritten: list[str] = []
     saved = True
-    figures = None if html_path is None else Figures()
+    figures = None if html_path is None else AuditStatistics()
     try:
         with _dask_cluster(dask) as spread, progress_bar("entries") as progress:
             report = audit_archive(

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from datetime import timedelta
 from xml.etree.ElementTree import Element, SubElement, tostring
 
-from comity.contracts.queries.audit_figures import Figures
+from comity.contracts.queries.audit_figures import AuditStatistics
 from comity.contracts.queries.dwell import EPOCH, INTERVALS
 from comity.ledger.audit.report import AuditReport, Check
 from comity.ledger.safe_text import plain
@@ -63,7 +63,7 @@ class AuditPageHeader:
     program: str
 
 
-def audit_page(report: AuditReport, figures: Figures, heading: AuditPageHeader) -> bytes:
+def audit_page(report: AuditReport, figures: AuditStatistics, heading: AuditPageHeader) -> bytes:
     """Render the report and its charts as an HTML document."""
     page = Element("html", lang="en")
     head = SubElement(page, "head")
@@ -243,7 +243,7 @@ def _not_checked(body: Element, report: AuditReport) -> None:
 # --- charts ----------------------------------------------------------------------------------------------------------
 
 
-def _volumes(body: Element, figures: Figures) -> None:
+def _volumes(body: Element, figures: AuditStatistics) -> None:
     _text(body, "h2", "Statements per day")
     present = sorted(figures.days)
     days = _grouped(present)
@@ -269,7 +269,7 @@ def _volumes(body: Element, figures: Figures) -> None:
         _text(body, "p", f"Each bar is {len(days[0])} days.", kind="soft")
 
 
-def _dwell(body: Element, figures: Figures) -> None:
+def _dwell(body: Element, figures: AuditStatistics) -> None:
     _text(body, "h2", "How long passages took")
     if not any(figures.times[name] for name in INTERVALS):
         _text(body, "p", "No interval of a passage ended in the audited entries.", kind="soft")

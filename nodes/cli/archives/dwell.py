@@ -53,7 +53,7 @@ def dwell_command(
         code = dwell.parse_post(post) if post else ""
     except IdentifierError as error:
         stop(f"--post: {error}", EXIT_USAGE)
-    reading = dwell.LogReading([])
+    reading = dwell.DwellLogReader([])
     checkpoint = read_archive(directory, policy_path, size, reading.read)
     first_day, last_day = _days(first, last, reading.last_time_ms, utc_offset_min)
     within = [
@@ -64,7 +64,7 @@ def dwell_command(
     found = dwell.figures(within, utc_offset_min)
     shown = dwell.document(checkpoint.origin, reading.size, first_day, last_day, code, found, utc_offset_min)
     if as_json:
-        click.echo(dwell.encoded(shown))
+        click.echo(dwell.encode_report(shown))
     else:
         _print(shown)
 
@@ -75,7 +75,7 @@ def _days(
     from comity.contracts.queries import dwell
 
     if first is None and last is None:
-        return dwell.days_before(last_time_ms, utc_offset_min)
+        return dwell.default_period(last_time_ms, utc_offset_min)
     if first is None or last is None:
         stop("--from and --to must be given together", EXIT_USAGE)
     days = (last - first).days + 1

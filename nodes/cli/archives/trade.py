@@ -56,7 +56,7 @@ def trade_command(
     """
     from comity.contracts.archived_state import ArchivedState
     from comity.contracts.queries import trade
-    from comity.contracts.queries.dwell import encoded
+    from comity.contracts.queries.dwell import encode_report
 
     months = _months(first, last)
     with ArchivedState() as state:
@@ -67,7 +67,7 @@ def trade_command(
         figures = total(state.records("declaration"), begins, ends)
     shown = trade.document(checkpoint.origin, state.size, begins, ends, (each._asdict() for each in figures))
     if as_json:
-        click.echo(encoded(shown))
+        click.echo(encode_report(shown))
     else:
         _print(shown, _print_goods if by_goods else _print_trade)
 

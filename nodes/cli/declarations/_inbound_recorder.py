@@ -19,7 +19,7 @@ from comity.api.inbound.figures import has_values, open_part, seal_figures
 from comity.api.inbound.inputs import DeclarationFile, Group, InputError, ReceiptFile, group_inputs, read_input
 from comity.api.inbound.procedure import Result, Step, plan, plan_event, undecided
 from comity.contracts.declaration.additions import CANCELLED
-from comity.contracts.identify import KINDS, as_written, canonical
+from comity.contracts.identify import KINDS, canonical, normalise_identifier
 from comity.contracts.kernel.identifiers import IdentifierError, parse_declaration_number, parse_ucr
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.reference.advice import advice_of
@@ -38,7 +38,7 @@ _FAILURES = (Result.UNKNOWN_CODE, Result.UNKNOWN_DECLARATION, Result.CONFLICT, R
 def typed_ucr(text: str | None) -> str:
     """Return the canonical spelling of a UCR, or an empty string for none. Ends the command if it is wrong."""
     try:
-        return as_written(parse_ucr, text) if text else ""
+        return normalise_identifier(parse_ucr, text) if text else ""
     except IdentifierError as error:
         stop(str(error), EXIT_USAGE)
 

@@ -11,7 +11,15 @@ from typing import Any
 
 import click
 
-from comity.contracts.identify import KINDS, MAX_TEXT_CHARS, Identification, Kind, Reading, canonical, identify
+from comity.contracts.identify import (
+    KINDS,
+    MAX_TEXT_CHARS,
+    Identification,
+    IdentifierKind,
+    ParsedIdentifier,
+    canonical,
+    identify,
+)
 from comity.contracts.kernel.identifiers import IdentifierError
 from comity.ledger.parsing.text import NotUnderstood, filled_lines, text_of
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_USAGE
@@ -60,7 +68,7 @@ def _as_typed(found: Identification) -> Identification:
     Letters of another alphabet remain an error with a suggestion: which letter was meant is a guess.
     """
     accepted = {kind: spelled for kind, spelled in found.meant if canonical(kind, found.text) == spelled}
-    readings = tuple(Reading(kind, kind.parse(spelled)) for kind, spelled in accepted.items())
+    readings = tuple(ParsedIdentifier(kind, kind.parse(spelled)) for kind, spelled in accepted.items())
     errors = tuple(each for each in found.errors if each[0] not in accepted)
     return replace(found, readings=readings + found.readings, errors=errors)
 
@@ -115,7 +123,7 @@ def _print(found: Identification) -> None:
         click.echo(f"    {pointer} character {error.position}: expected {error.expected}, got {error.got}")
 
 
-def _worth_explaining(found: Identification) -> list[tuple[Kind, IdentifierError]]:
+def _worth_explaining(found: Identification) -> list[tuple[IdentifierKind, IdentifierError]]:
     """Return the errors to explain: those of the kinds that the text nearly matches, unless its kind is certain."""
     if any(reading.kind.certain for reading in found.readings):
         return []

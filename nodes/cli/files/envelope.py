@@ -186,7 +186,7 @@ def envelope_seal(
     """
     from comity.api.attachments.sealing import seal_content
     from comity.contracts.declaration.commitments import encode_openings
-    from comity.contracts.declaration.goods_list import check_whole
+    from comity.contracts.declaration.goods_list import check_full_content
     from comity.contracts.declaration.private_fields import default_sealed_fields, every_private_field
     from comity.contracts.kernel.identifiers import IdentifierError, parse_ucr
     from comity.contracts.kernel.schema import PayloadError
@@ -198,7 +198,7 @@ def envelope_seal(
     keys = keys_to_seal_to(gateway, policy_path, participant_id, key, named_keys)
     try:
         parse_ucr(subject)
-        check_whole(content)  # once sealed, the fields cannot be validated until an authority opens them
+        check_full_content(content)  # once sealed, the fields cannot be validated until an authority opens them
         chosen = every_private_field(content) if EVERY_FIELD in names else list(names or default_sealed_fields(content))
         sealed = seal_content(subject, content, chosen, keys)
     except IdentifierError as error:

@@ -155,7 +155,7 @@ def _ca_sha256(path: Path) -> bytes:
 def _legal_basis_changes(client: Any, asked: tuple[str, ...]) -> list[dict[str, Any]]:
     if not asked:
         return []
-    from comity.contracts.kernel.canonical import one_spelling
+    from comity.contracts.kernel.canonical import canonical_text
 
     present = {(each["agreement"], each["article"]): each["effective"] for each in client.governance()["legal_basis"]}
     changes = []
@@ -165,7 +165,7 @@ def _legal_basis_changes(client: Any, asked: tuple[str, ...]) -> list[dict[str, 
             stop(f"--legal-basis: expected AGREEMENT;ARTICLE;DATE, got {text!r}", EXIT_USAGE)
         agreement, article = parts[:2]
         if (agreement, article) not in present:
-            agreement, article = one_spelling(agreement), one_spelling(article)
+            agreement, article = canonical_text(agreement), canonical_text(article)
         fields = {"agreement": agreement, "article": article}
         before = present.get((agreement, article))
         changes.append(

@@ -211,7 +211,7 @@ def _pairs(texts: tuple[str, ...], option: str) -> dict[str, str]:
 
 
 def _parameters(texts: tuple[str, ...]) -> dict[str, int | str]:
-    from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter, check_parameter, contradiction
+    from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter, check_parameter, find_contradiction
     from comity.ledger.errors import Misuse
 
     values: dict[str, int | str] = {}
@@ -223,7 +223,7 @@ def _parameters(texts: tuple[str, ...]) -> dict[str, int | str]:
             _usage_error(f"--parameter: {name}: expected a whole number, got {text!r}")
         except Misuse as error:
             _usage_error(f"--parameter: {error}")
-    wrong = contradiction(lambda name: values.get(name, PARAMETERS[name].default))
+    wrong = find_contradiction(lambda name: values.get(name, PARAMETERS[name].default))
     if wrong is not None:
         _usage_error(f"--parameter: {wrong}")
     return values

@@ -56,7 +56,7 @@ async def compare_dwell_times(run: Run, running: RunningNetwork) -> None:
     with run.steps.step("dwell", "Both sides and the archive give the same dwell times") as step:
         size = archive_size(run.places.archive)
         shown = {
-            authority: dwell.encoded(await client.dwell_times(size=size))
+            authority: dwell.encode_report(await client.dwell_times(size=size))
             for authority, client in running.readers.items()
         }
         require(len(set(shown.values())) == 1, f"the two sides measure differently: {shown}")

@@ -13,7 +13,7 @@ from typing import Any, Generic, Protocol, TypeVar
 
 from comity.api.attachments.documents import Document, seal_document
 from comity.api.attachments.envelope import EnvelopePrivateKey, seal_envelope
-from comity.contracts.catalogue import usual_versions
+from comity.contracts.catalogue import default_versions
 from comity.contracts.declaration.commitments import Opening
 from comity.contracts.declaration.goods_list import fold
 from comity.contracts.telemetry import Fix, batch_payload, encode_telemetry
@@ -186,4 +186,4 @@ class Story(Generic[B]):
 
 
 def in_memory() -> Story[RealLedger]:
-    return Story(RealLedger(contracts=usual_versions()), DAY_MS)
+    return Story(RealLedger(contracts=default_versions()), DAY_MS)

@@ -28,7 +28,7 @@ def released(declared_g: int = DECLARED) -> d.Declaration:
 
 def left_g(record: d.Declaration, mrn: str = "") -> int:
     """Excludes the weighing tolerance."""
-    left = g.left_to_take_g(record, TOLERANCE, mrn)
+    left = g.loadable_g(record, TOLERANCE, mrn)
     assert left is not None
     return left - g.tolerance_g(record.content.gross_mass_g, TOLERANCE)
 
@@ -36,35 +36,35 @@ def left_g(record: d.Declaration, mrn: str = "") -> int:
 def test_three_hundred_tonnes_on_ten_trucks_have_fully_exited_with_the_last() -> None:
     record = released()
     for number in range(10):
-        assert not g.all_is_gone(record, TOLERANCE)
+        assert not g.has_fully_exited(record, TOLERANCE)
         mrn = c.make_mrn(number)
-        record = g.taken(record, mrn, 30 * T)
+        record = g.record_loading(record, mrn, 30 * T)
         assert left_g(record) == DECLARED - (number + 1) * 30 * T
-        assert not g.all_is_gone(record, TOLERANCE)
-        record = g.exited(record, mrn)
-    assert (record.exits, g.all_is_gone(record, TOLERANCE)) == (10, True)
+        assert not g.has_fully_exited(record, TOLERANCE)
+        record = g.record_exit(record, mrn)
+    assert (record.exits, g.has_fully_exited(record, TOLERANCE)) == (10, True)
 
 
 def test_loading_is_limited_to_the_declared_mass_plus_the_tolerance() -> None:
-    record = g.taken(released(), c.make_mrn(1), DECLARED)
-    assert g.left_to_take_g(record, TOLERANCE) == 1_500_000  # five permille
-    assert g.left_to_take_g(g.taken(record, c.make_mrn(2), 2 * T), TOLERANCE) == 0
+    record = g.record_loading(released(), c.make_mrn(1), DECLARED)
+    assert g.loadable_g(record, TOLERANCE) == 1_500_000  # five permille
+    assert g.loadable_g(g.record_loading(record, c.make_mrn(2), 2 * T), TOLERANCE) == 0
 
 
 def test_a_new_weighing_of_a_movement_replaces_its_earlier_mass() -> None:
-    record = g.taken(released(), c.make_mrn(1), 3_340_000)
+    record = g.record_loading(released(), c.make_mrn(1), 3_340_000)
     assert left_g(record, c.make_mrn(1)) == DECLARED
-    record = g.taken(record, c.make_mrn(1), 33_400_000)
+    record = g.record_loading(record, c.make_mrn(1), 33_400_000)
     assert left_g(record) == DECLARED - 33_400_000
 
 
 def test_a_cancelled_plan_and_a_reverted_exit_release_their_mass() -> None:
     first, second = c.make_mrn(1), c.make_mrn(2)
-    record = g.taken(g.taken(released(), first, 30 * T), second, 30 * T)
-    record = g.exited(record, second)
-    record = g.given_back(record, first)
+    record = g.record_loading(g.record_loading(released(), first, 30 * T), second, 30 * T)
+    record = g.record_exit(record, second)
+    record = g.cancel_loading(record, first)
     assert (left_g(record), record.exits) == (270 * T, 1)
-    record = g.came_back(record, second)
+    record = g.revert_exit(record, second)
     assert (left_g(record), record.exits) == (DECLARED, 0)
 
 
@@ -72,23 +72,23 @@ def test_a_cancelled_plan_and_a_reverted_exit_release_their_mass() -> None:
 def test_a_declaration_in_transit_before_tracking_existed_keeps_the_old_rule(movements_open: int, exits: int) -> None:
     record = replace(released(), movements_open=movements_open, exits=exits)
     assert not g.is_counted(record)
-    assert g.taken(record, c.MRN, 500 * T) == record
-    assert g.left_to_take_g(record, TOLERANCE) is None
-    assert g.all_is_gone(record, TOLERANCE) == (exits > 0 and not movements_open)
-    record = g.exited(record, c.MRN)
+    assert g.record_loading(record, c.MRN, 500 * T) == record
+    assert g.loadable_g(record, TOLERANCE) is None
+    assert g.has_fully_exited(record, TOLERANCE) == (exits > 0 and not movements_open)
+    record = g.record_exit(record, c.MRN)
     assert (record.exits, record.consignment) == (exits + 1, None)
-    assert g.came_back(record, c.MRN).exits == exits
+    assert g.revert_exit(record, c.MRN).exits == exits
 
 
 def test_an_old_exit_can_be_reverted() -> None:
     record = released(10_000 * T)
     count = g.MAX_GONE_KEPT + 20
     for number in range(count):
-        record = g.exited(g.taken(record, c.make_mrn(number), 30 * T), c.make_mrn(number))
+        record = g.record_exit(g.record_loading(record, c.make_mrn(number), 30 * T), c.make_mrn(number))
     assert record.consignment is not None
     assert len(record.consignment.gone) == g.MAX_GONE_KEPT
     assert left_g(record) == (10_000 - count * 30) * T
-    record = g.came_back(record, c.make_mrn(3), 30 * T)
+    record = g.revert_exit(record, c.make_mrn(3), 30 * T)
     assert (left_g(record), record.exits) == ((10_000 - count * 30 + 30) * T, count - 1)
 
 
@@ -96,7 +96,7 @@ def test_a_record_with_the_maximum_number_of_movements_fits_in_the_state() -> No
     record = released(10**12)
     for number in range(g.MAX_UNDER_WAY):
         assert g.has_room(record, c.make_mrn(number))
-        record = g.taken(record, c.make_mrn(number), 10**9)
+        record = g.record_loading(record, c.make_mrn(number), 10**9)
     assert not g.has_room(record, c.make_mrn(g.MAX_UNDER_WAY))
     assert g.has_room(record, c.make_mrn(5))  # it is there already
     assert len(record.encode()) < 40_000
@@ -126,16 +126,16 @@ def test_tracking_agrees_with_the_reference_model(steps: list[tuple[str, str, in
     record, under_way, gone = released(), dict[str, int](), dict[str, int]()
     for step, mrn, tonnes in steps:
         if step == "taken" and mrn not in gone:
-            record = g.taken(record, mrn, tonnes * T)
+            record = g.record_loading(record, mrn, tonnes * T)
             under_way[mrn] = tonnes
         elif step == "given_back":
-            record = g.given_back(record, mrn)
+            record = g.cancel_loading(record, mrn)
             under_way.pop(mrn, None)
         elif step == "exited" and mrn in under_way:
-            record = g.exited(record, mrn)
+            record = g.record_exit(record, mrn)
             gone[mrn] = under_way.pop(mrn)
         elif step == "came_back" and mrn in gone:
-            record = g.came_back(record, mrn)
+            record = g.revert_exit(record, mrn)
             del gone[mrn]
         assert left_g(record) == DECLARED - (sum(under_way.values()) + sum(gone.values())) * T
         assert record.exits == len(gone)

@@ -9,8 +9,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from comity.contracts.governance.authority_keys import CHANGES_WITH, Waiting, read_authority_keys
-from comity.contracts.governance.record import now_key, proposal_key
+from comity.contracts.governance.authority_keys import INVALIDATION_KEY, PendingKey, read_authority_keys
+from comity.contracts.governance.record import last_change_key, proposal_key
 from comity.contracts.kernel.working_set import UnreadableRecord
 from comity.ledger.tlog.key_periods import Tenure, counting
 from tests.contracts import corridor as c
@@ -98,7 +98,7 @@ def test_an_approved_key_is_pending_and_not_yet_valid() -> None:
     keys = read_authority_keys(ledger.state, BOTH)
     assert keys.log_keys[KZ] == (old,)
     height = ledger.proposal(f"{KZ}/1").effect_height
-    assert keys.log_keys_waiting == (Waiting(KZ, c.raw_ed25519("new"), height, f"{KZ}/1"),)
+    assert keys.log_keys_waiting == (PendingKey(KZ, c.raw_ed25519("new"), height, f"{KZ}/1"),)
     assert keys.log_keys_at(KZ, height - 1, ledger.now_ms) == (old.value,)
 
 
@@ -115,13 +115,13 @@ def test_a_key_proposed_by_one_side_is_not_pending() -> None:
 def test_every_key_change_rewrites_the_invalidation_row() -> None:
     """Validators reload the keys only when that row is written."""
     ledger = Governed.begin()
-    seen = [(read_authority_keys(ledger.state, BOTH), ledger.state.get(CHANGES_WITH))]
+    seen = [(read_authority_keys(ledger.state, BOTH), ledger.state.get(INVALIDATION_KEY))]
     change = {"authority": KZ, "from": of("ca", ledger)[0].value, "to": bytes(range(32)), "overlap_s": 5}
     ledger.agree(f"{KZ}/1", {"ca": change})
-    seen.append((read_authority_keys(ledger.state, BOTH), ledger.state.get(CHANGES_WITH)))
+    seen.append((read_authority_keys(ledger.state, BOTH), ledger.state.get(INVALIDATION_KEY)))
     ledger.until(ledger.proposal(f"{KZ}/1").effect_height)
     ledger.empty_block()
-    seen.append((read_authority_keys(ledger.state, BOTH), ledger.state.get(CHANGES_WITH)))
+    seen.append((read_authority_keys(ledger.state, BOTH), ledger.state.get(INVALIDATION_KEY)))
     for (keys, row), (later, row_later) in pairwise(seen):
         assert keys != later
         assert row != row_later
@@ -134,8 +134,8 @@ def test_an_inconsistent_history_is_refused() -> None:
     with pytest.raises(UnreadableRecord, match="which did not set it"):
         read_authority_keys(without, BOTH)
     moved = dict(ledger.state.records)
-    del moved[now_key(f"log_key/{KZ}")]
-    moved[now_key(f"log_key/{CN}")] = ledger.state.records[now_key(f"log_key/{KZ}")]
+    del moved[last_change_key(f"log_key/{KZ}")]
+    moved[last_change_key(f"log_key/{CN}")] = ledger.state.records[last_change_key(f"log_key/{KZ}")]
     with pytest.raises(UnreadableRecord):
         read_authority_keys(moved, BOTH)
 

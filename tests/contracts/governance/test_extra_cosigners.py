@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from comity.contracts.governance.extra_cosigners import read_agreed
+from comity.contracts.governance.extra_cosigners import read_agreed_cosigners
 from comity.contracts.kernel.outcome import Outcome
 from comity.ledger.tlog.agreed_cosigners import Agreed
 from tests.contracts.governance.extra_cosigners_support import further, in_force
@@ -30,12 +30,12 @@ def test_earlier_versions_reject_the_change() -> None:
 def test_cosigners_apply_from_the_height_that_both_approved(ledger: Governed) -> None:
     assert ledger.propose("kz/further", further(DEMANDED)) is Outcome.ACCEPTED
     ledger.until(ledger.height + 10)
-    assert read_agreed(ledger.state) is None  # one side alone decides nothing
+    assert read_agreed_cosigners(ledger.state) is None  # one side alone decides nothing
     assert ledger.answer("approve", "kz/further") is Outcome.ACCEPTED
-    assert read_agreed(ledger.state) is None
+    assert read_agreed_cosigners(ledger.state) is None
     height = in_force(ledger, "kz/further")
     agreed = Agreed(DEMANDED, height, ledger.proposal("kz/further").since_ms, "kz/further")
-    assert read_agreed(ledger.state) == agreed
+    assert read_agreed_cosigners(ledger.state) == agreed
 
 
 def test_both_sides_can_replace_or_remove_the_cosigners(ledger: Governed) -> None:
@@ -45,13 +45,13 @@ def test_both_sides_can_replace_or_remove_the_cosigners(ledger: Governed) -> Non
     assert ledger.propose("kz/same", further(DEMANDED, DEMANDED)) is Outcome.CHANGE_WITHOUT_EFFECT
     ledger.agree("kz/second", further(ONE, DEMANDED))
     height = in_force(ledger, "kz/second")
-    agreed = read_agreed(ledger.state)
+    agreed = read_agreed_cosigners(ledger.state)
     assert agreed is not None
     assert (agreed.text, agreed.from_height) == (ONE, height)
     assert ledger.proposal("kz/second").previous == (("further_cosigners", "kz/first"),)
     ledger.agree("kz/none", further(None, ONE))
     in_force(ledger, "kz/none")
-    assert read_agreed(ledger.state) is None
+    assert read_agreed_cosigners(ledger.state) is None
 
 
 def test_a_policy_without_cosigners_is_rejected(ledger: Governed) -> None:

@@ -16,7 +16,7 @@ from comity.contracts.governance import record as g
 from comity.contracts.kernel.deadlines import next_deadline_ms
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import PARAMETERS
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from tests.contracts.governing import CN, CN_DEPUTY, KZ, KZ_DEPUTY, LEAD, Governed, parameter
 
 LAPSE_S = 3_600
@@ -165,7 +165,7 @@ class Governing(RuleBasedStateMachine):
 
     @invariant()
     def the_lists_hold_what_is_there_and_nothing_else(self) -> None:
-        working = Working(self.ledger.state)
+        working = WorkingSet(self.ledger.state)
         states = {name: self.ledger.proposal(name).state for name in self.papers}
         assert sorted(g.open_proposals(working)) == sorted(name for name, at in states.items() if at == g.OPEN)
         assert sorted(name for _, name in g.schedule(working)) == sorted(

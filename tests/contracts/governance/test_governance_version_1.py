@@ -16,8 +16,8 @@ from comity.contracts.governance.changes import KINDS, contract_version
 from comity.contracts.governance.payloads import CHANGE_FIELDS
 from comity.contracts.governance.v1_3.contract import GOVERNANCE
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter, contradiction
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter, find_contradiction
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.ledger.errors import Malformed
 from comity.ledger.tlog.membership import MAX_CHANGE_BYTES, MAX_STEPS, parse_change
 from tests.contracts.governing import Governed, contract, parameter
@@ -78,7 +78,7 @@ def test_a_later_parameter_is_unknown_until_its_version_is_in_force(name: str) -
     texts = {"zones": "CN+0800 KZ+0600", "bound_roles": "truck"}
     change = parameter(name, rule.highest if isinstance(rule, IntegerParameter) else texts[name])
     assert ledger.propose("kz-kgd/1", change) is Outcome.PARAMETER_UNKNOWN
-    present = contract_version(Working(ledger.state), contract_name)
+    present = contract_version(WorkingSet(ledger.state), contract_name)
     ledger.agree("kz-kgd/2", contract(contract_name, present, version))
     ledger.until(ledger.proposal("kz-kgd/2").effect_height + 1)
     assert ledger.propose("kz-kgd/3", change) is Outcome.ACCEPTED
@@ -86,14 +86,14 @@ def test_a_later_parameter_is_unknown_until_its_version_is_in_force(name: str) -
 
 def test_the_consistency_rules_between_parameters_are_unchanged() -> None:
     defaults = {name: rule.default for name, rule in PARAMETERS.items()}
-    assert contradiction(defaults.__getitem__) is None
-    assert contradiction({**defaults, "iat_skew_soft_s": 61, "iat_skew_hard_s": 60}.__getitem__) is not None
-    assert contradiction({**defaults, "iat_skew_soft_s": 60, "iat_skew_hard_s": 60}.__getitem__) is None
+    assert find_contradiction(defaults.__getitem__) is None
+    assert find_contradiction({**defaults, "iat_skew_soft_s": 61, "iat_skew_hard_s": 60}.__getitem__) is not None
+    assert find_contradiction({**defaults, "iat_skew_soft_s": 60, "iat_skew_hard_s": 60}.__getitem__) is None
     # Nothing else is compared with anything.
     for name, rule in PARAMETERS.items():
         if isinstance(rule, IntegerParameter) and not name.startswith("iat_skew"):
             for value in (rule.lowest, rule.highest):
-                assert contradiction({**defaults, name: value}.__getitem__) is None
+                assert find_contradiction({**defaults, name: value}.__getitem__) is None
 
 
 @pytest.mark.parametrize(("what", "text", "taken"), TEXTS, ids=[what for what, _, _ in TEXTS])

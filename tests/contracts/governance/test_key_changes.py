@@ -8,7 +8,7 @@ import pytest
 
 from comity.contracts.governance.v1_3.contract import MAX_OPEN_PROPOSALS
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.registry.record import load_authority
 from comity.ledger.algorithms import EDDSA, PublicKey
 from tests.contracts import corridor as c
@@ -115,7 +115,7 @@ def test_an_invalid_registrar_key_cannot_be_proposed(
 
 
 def test_log_key_and_ca_are_replaced_with_an_overlap_that_is_on_the_ledger(ledger: Governed) -> None:
-    old = load_authority(Working(ledger.state), "cn-gacc")
+    old = load_authority(WorkingSet(ledger.state), "cn-gacc")
     assert old is not None
     log_key = {"authority": "cn-gacc", "from": old.log_key, "to": c.raw_ed25519("new log"), "overlap_s": 60}
     ca = {"authority": "cn-gacc", "from": old.ca_sha256, "to": bytes(32), "overlap_s": 120}
@@ -123,15 +123,15 @@ def test_log_key_and_ca_are_replaced_with_an_overlap_that_is_on_the_ledger(ledge
     ledger.until(ledger.proposal(P).effect_height)
     now_ms = ledger.now_ms
     ledger.empty_block()
-    new = load_authority(Working(ledger.state), "cn-gacc")
+    new = load_authority(WorkingSet(ledger.state), "cn-gacc")
     assert new is not None
     assert (new.log_key, new.ca_sha256) == (c.raw_ed25519("new log"), bytes(32))
-    overlap = Working(ledger.state).row("governed/overlap/log_key/cn-gacc")
+    overlap = WorkingSet(ledger.state).row("governed/overlap/log_key/cn-gacc")
     assert overlap == (old.log_key.hex(), now_ms + 60_000)
 
 
 def test_an_authority_cannot_take_the_log_key_or_ca_of_the_other(ledger: Governed) -> None:
-    kz, cn = (load_authority(Working(ledger.state), name) for name in ("kz-kgd", "cn-gacc"))
+    kz, cn = (load_authority(WorkingSet(ledger.state), name) for name in ("kz-kgd", "cn-gacc"))
     assert kz is not None
     assert cn is not None
     log_key = {"authority": "cn-gacc", "from": cn.log_key, "to": kz.log_key}
@@ -167,7 +167,7 @@ def _keys_of_both(ledger: Governed, kind: str) -> tuple[dict[str, Any], dict[str
     """Changes that give the same new key, or CA, to both authorities."""
     made = []
     for name, registrar in (("kz-kgd", KZ), ("cn-gacc", CN)):
-        present = load_authority(Working(ledger.state), name)
+        present = load_authority(WorkingSet(ledger.state), name)
         assert present is not None
         fields: dict[str, Any] = {
             "registrar_key": {"from": c.KEYS[registrar].kid, "key": c.key_of("shared").cose_key},
@@ -187,7 +187,7 @@ def test_two_authorities_never_get_the_same_key_at_once_or_one_after_the_other(l
 
 
 def test_since_version_3_a_log_key_is_never_also_a_registrar_key(ledger: Governed) -> None:
-    present = load_authority(Working(ledger.state), "cn-gacc")
+    present = load_authority(WorkingSet(ledger.state), "cn-gacc")
     assert present is not None
 
     def log_key(to: bytes) -> dict[str, Any]:

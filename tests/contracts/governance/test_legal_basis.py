@@ -11,13 +11,13 @@ from comity.contracts.governance.legal_basis import (
     date_of,
     legal_basis_date,
     legal_basis_key,
-    legal_basis_tenures,
+    legal_basis_periods,
     put_legal_basis,
-    put_legal_basis_tenures,
+    put_legal_basis_periods,
 )
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import check_parameter
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.queries.governed_settings import legal_basis_view
 from comity.ledger.errors import Misuse
 from tests.contracts import corridor as c
@@ -29,7 +29,7 @@ AGREEMENT, ARTICLE, EFFECTIVE = c.BASIS["agreement"], c.BASIS["article"], c.BASI
 def accepted(*entries: tuple[str, str, str]) -> c.Ledger:
     """A declaration that waits for its recognition, and a register with these entries."""
     ledger = c.to_declaration(c.Ledger.of_corridor(), "accept")
-    working = Working(ledger.state)
+    working = WorkingSet(ledger.state)
     for entry in entries:
         put_legal_basis(working, *entry)
     ledger.state.write(working.changes())
@@ -84,7 +84,7 @@ def test_both_sides_register_move_and_remove_a_basis() -> None:
         ledger.agree(f"kz-kgd/{name}", {"legal_basis": change})
         ledger.until(ledger.proposal(f"kz-kgd/{name}").effect_height)
         ledger.empty_block()
-        assert legal_basis_date(Working(ledger.state), AGREEMENT, ARTICLE) == date
+        assert legal_basis_date(WorkingSet(ledger.state), AGREEMENT, ARTICLE) == date
 
 
 def test_a_change_of_a_basis_names_what_is_in_the_register() -> None:
@@ -162,7 +162,7 @@ def test_an_existing_single_date_becomes_the_first_of_several_and_a_wrong_one_is
     ledger.empty_block()
     row = ledger.state.records[legal_basis_key(AGREEMENT, ARTICLE)]
     today_with(ledger, {"to": "2062-01-01"}, {"from": "2062-01-01", "to": "2026-01-02"}, {"from": "2026-01-02"})
-    assert legal_basis_tenures(Working(ledger.state), AGREEMENT, ARTICLE) == ((EFFECTIVE, ""),)
+    assert legal_basis_periods(WorkingSet(ledger.state), AGREEMENT, ARTICLE) == ((EFFECTIVE, ""),)
     assert ledger.state.records[legal_basis_key(AGREEMENT, ARTICLE)] == row
     assert legal_basis_view(row)["dates"] == [{"effective": EFFECTIVE, "until": None}]
 
@@ -205,7 +205,7 @@ def test_cancelling_or_moving_a_future_date_keeps_the_previous_one_valid(
     changes: tuple[dict[str, str], ...], dates: tuple[tuple[str, str], ...]
 ) -> None:
     register = today_with(Governed.begin(), *changes)
-    assert legal_basis_tenures(Working(register.state), AGREEMENT, ARTICLE) == dates
+    assert legal_basis_periods(WorkingSet(register.state), AGREEMENT, ARTICLE) == dates
 
 
 def test_a_change_is_evaluated_as_of_the_day_of_its_proposal() -> None:
@@ -218,7 +218,7 @@ def test_a_change_is_evaluated_as_of_the_day_of_its_proposal() -> None:
         late.now_ms += 3 * 86_400_000
         late.until(late.proposal("kz-kgd/off").effect_height)
         late.empty_block()
-        assert legal_basis_tenures(Working(late.state), AGREEMENT, ARTICLE) == dates
+        assert legal_basis_periods(WorkingSet(late.state), AGREEMENT, ARTICLE) == dates
 
 
 def test_declarations_of_version_1_cite_each_date_in_its_time() -> None:
@@ -248,7 +248,7 @@ def test_an_article_must_be_entered_in_canonical_form(article: str) -> None:
     ledger.agree("kz-kgd/off", {"legal_basis": odd | {"from": EFFECTIVE}})
     ledger.until(ledger.proposal("kz-kgd/off").effect_height)
     ledger.empty_block()
-    assert legal_basis_tenures(Working(ledger.state), AGREEMENT, article) == ()
+    assert legal_basis_periods(WorkingSet(ledger.state), AGREEMENT, article) == ()
 
 
 def test_citing_an_unregistered_basis_gives_a_hint() -> None:
@@ -269,8 +269,8 @@ def test_citing_an_unregistered_basis_gives_a_hint() -> None:
 def test_the_number_of_dates_per_article_is_limited() -> None:
     ledger = Governed.begin().under("governance", 3)
     assert isinstance(ledger, Governed)
-    working = Working(ledger.state)
-    put_legal_basis_tenures(working, AGREEMENT, ARTICLE, tuple((f"20{n:02}-01-01", "") for n in range(MAX_DATES)))
+    working = WorkingSet(ledger.state)
+    put_legal_basis_periods(working, AGREEMENT, ARTICLE, tuple((f"20{n:02}-01-01", "") for n in range(MAX_DATES)))
     ledger.state.write(working.changes())
     more, other = BASIS | {"to": "2030-01-01"}, BASIS | {"from": "2000-01-01", "to": "2030-01-01"}
     assert ledger.propose("kz-kgd/x", {"legal_basis": more}) is Outcome.LEGAL_BASIS_DATE_LIMIT_REACHED

@@ -10,11 +10,11 @@ import pytest
 from comity.contracts.catalogue import newest_versions
 from comity.contracts.governance.authority_keys import read_authority_keys
 from comity.contracts.governance.changes import contract_version
-from comity.contracts.governance.extra_cosigners import agreed_text, fingerprint, read_agreed
-from comity.contracts.governance.legal_basis import legal_basis_tenures
+from comity.contracts.governance.extra_cosigners import agreed_text, fingerprint, read_agreed_cosigners
+from comity.contracts.governance.legal_basis import legal_basis_periods
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import PARAMETERS, IntegerParameter
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.registry.record import load_authority
 from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_vkey
 from tests.contracts import corridor as c
@@ -37,13 +37,13 @@ def _parameter(ledger: Governed, dice: random.Random) -> dict[str, Any]:
 
 def _contract(ledger: Governed, dice: random.Random) -> dict[str, Any]:
     name = dice.choice(("registry", "declaration", "escort", "governance"))
-    present = contract_version(Working(ledger.state), name)
+    present = contract_version(WorkingSet(ledger.state), name)
     return contract(name, present, min(present + 1, newest_versions()[name]))
 
 
 def _legal_basis(ledger: Governed, dice: random.Random) -> dict[str, Any]:
     article = dice.choice(ARTICLES)
-    dates = [date for date, until in legal_basis_tenures(Working(ledger.state), AGREEMENT, article) if not until]
+    dates = [date for date, until in legal_basis_periods(WorkingSet(ledger.state), AGREEMENT, article) if not until]
     change = {"agreement": AGREEMENT, "article": article}
     change |= {"from": dice.choice(dates)} if dates and dice.random() < 0.8 else {}
     change |= {"to": dice.choice(DATES)} if dice.random() < 0.8 else {}
@@ -52,7 +52,7 @@ def _legal_basis(ledger: Governed, dice: random.Random) -> dict[str, Any]:
 
 def _key(ledger: Governed, dice: random.Random) -> dict[str, Any]:
     name, overlap_s = dice.choice(AUTHORITIES), dice.choice((0, 100, 90 * DAY_S))
-    authority = load_authority(Working(ledger.state), name)
+    authority = load_authority(WorkingSet(ledger.state), name)
     assert authority is not None
     fields = {"authority": name, "overlap_s": overlap_s}
     kind = dice.choice(("registrar_key", "log_key", "ca"))
@@ -64,7 +64,7 @@ def _key(ledger: Governed, dice: random.Random) -> dict[str, Any]:
 
 
 def _cosigners(ledger: Governed, dice: random.Random) -> dict[str, Any]:
-    present = fingerprint(agreed_text(Working(ledger.state)))
+    present = fingerprint(agreed_text(WorkingSet(ledger.state)))
     change: dict[str, Any] = {} if present is None else {"from": present}
     return {"further_cosigners": change | ({"to": COSIGNERS} if present is None else {})}
 
@@ -92,8 +92,8 @@ def test_no_approved_changes_halt_the_ledger_or_lock_out_a_side(seed: int) -> No
         keys = ledger.participant(f"{name}/registrar").keys
         assert any(key.usable(ledger.now_ms) and key.valid_until_ms is None for key in keys)
     read_authority_keys(ledger.state, AUTHORITIES)
-    read_agreed(ledger.state)
+    read_agreed_cosigners(ledger.state)
     for article in ARTICLES:
-        tenures = legal_basis_tenures(Working(ledger.state), AGREEMENT, article)
+        tenures = legal_basis_periods(WorkingSet(ledger.state), AGREEMENT, article)
         assert len({date for date, _ in tenures}) == len(tenures)
         assert all(not until or date < until for date, until in tenures)

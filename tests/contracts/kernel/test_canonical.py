@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity.contracts.kernel.canonical import one_spelling
+from comity.contracts.kernel.canonical import canonical_text
 
 
 @pytest.mark.parametrize(
@@ -27,15 +27,15 @@ from comity.contracts.kernel.canonical import one_spelling
     ],
 )
 def test_a_name_has_one_canonical_form(text: str, usual: str) -> None:
-    assert one_spelling(text) == usual
+    assert canonical_text(text) == usual
 
 
 @given(st.text(max_size=40))
 def test_canonicalisation_is_idempotent(text: str) -> None:
-    usual = one_spelling(text)
-    assert one_spelling(usual) == usual
+    usual = canonical_text(text)
+    assert canonical_text(usual) == usual
 
 
 def test_canonicalisation_is_idempotent_for_every_single_character() -> None:
-    found = (one_spelling(chr(code)) for code in range(sys.maxunicode + 1))
-    assert all(one_spelling(usual) == usual for usual in set(found))
+    found = (canonical_text(chr(code)) for code in range(sys.maxunicode + 1))
+    assert all(canonical_text(usual) == usual for usual in set(found))

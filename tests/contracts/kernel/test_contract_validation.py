@@ -9,8 +9,16 @@ from typing import Any
 import pytest
 
 from comity.contracts.catalogue import CONTRACTS, _catalogue
-from comity.contracts.kernel.contract_validation import TAKEN, NotWellFormed, check_contract, complaints
-from comity.contracts.kernel.machine import ABSENT, Context, Contract, DeadlineRule, Deadlines, Transition, Who
+from comity.contracts.kernel.contract_validation import RESERVED_NAMES, InvalidContract, check_contract, find_problems
+from comity.contracts.kernel.machine import (
+    ABSENT,
+    AllowedSender,
+    Context,
+    Contract,
+    DeadlineRule,
+    Deadlines,
+    Transition,
+)
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import Schema
 from tests.contracts import stages as s
@@ -114,12 +122,14 @@ BROKEN: list[tuple[str, Callable[[], Contract], str]] = [
     ),
     (
         "a role that there is not",
-        lambda: _with_rows(ESCORT, {("sealed", "start"): replace(START, who=(Who("pirate", START.who[0].side),))}),
+        lambda: _with_rows(
+            ESCORT, {("sealed", "start"): replace(START, who=(AllowedSender("pirate", START.who[0].side),))}
+        ),
         r"row \(sealed, start\): expected a role, got pirate",
     ),
     (
         "a side of which nothing is said",
-        lambda: _with_rows(ESCORT, {("sealed", "start"): replace(START, who=(Who("truck", _unsaid),))}),
+        lambda: _with_rows(ESCORT, {("sealed", "start"): replace(START, who=(AllowedSender("truck", _unsaid),))}),
         r"row \(sealed, start\): side _unsaid: expected a docstring",
     ),
     (
@@ -174,13 +184,13 @@ BROKEN: list[tuple[str, Callable[[], Contract], str]] = [
 def test_an_invalid_contract_is_refused_and_the_row_is_named(
     what: str, make: Callable[[], Contract], message: str
 ) -> None:
-    with pytest.raises(NotWellFormed, match=message):
+    with pytest.raises(InvalidContract, match=message):
         check_contract(make())
 
 
-@pytest.mark.parametrize("name", sorted(TAKEN))
+@pytest.mark.parametrize("name", sorted(RESERVED_NAMES))
 def test_a_reserved_name_is_refused(name: str) -> None:
-    with pytest.raises(NotWellFormed, match=f"not a reserved state key prefix, got {name}"):
+    with pytest.raises(InvalidContract, match=f"not a reserved state key prefix, got {name}"):
         check_contract(replace(ESCORT, name=name, record=replace(ESCORT.record, key=lambda sub: f"{name}/{sub}")))
 
 
@@ -192,16 +202,16 @@ def test_every_state_key_prefix_that_is_not_a_contract_is_reserved() -> None:
     ledgers = [s.movement_at(state) for state in s.MOVEMENT_STATES] + [governed]
     firsts = {key.partition("/")[0] for ledger in ledgers for key in ledger.state.records}
     names = {name for name, _ in CONTRACTS}
-    assert firsts - names <= TAKEN
-    assert names.isdisjoint(TAKEN)
+    assert firsts - names <= RESERVED_NAMES
+    assert names.isdisjoint(RESERVED_NAMES)
     assert {"due", "governed", "key", "legal_basis", "seal"} <= firsts
 
 
 def test_a_contract_cannot_be_in_the_catalogue_twice() -> None:
-    with pytest.raises(NotWellFormed, match="escort version 1: expected once"):
+    with pytest.raises(InvalidContract, match="escort version 1: expected once"):
         _catalogue(ESCORT, DECLARATION, ESCORT)
 
 
 @pytest.mark.parametrize("contract", CONTRACTS.values(), ids=lambda contract: f"{contract.name}-{contract.version}")
 def test_every_contract_of_the_catalogue_is_valid(contract: Contract) -> None:
-    assert list(complaints(contract)) == []
+    assert list(find_problems(contract)) == []

@@ -6,7 +6,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.contracts.kernel import deadlines
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.ledger.cbor import encode
 from comity.ledger.state.statemap import check_sizes
 from tests.contracts.corridor import DictState
@@ -17,7 +17,7 @@ TIMES = st.integers(0, 12_000)
 @given(st.lists(st.tuples(st.sampled_from(["set", "lift", "pop", "block"]), TIMES, st.integers(0, 5)), max_size=60))
 def test_the_index_agrees_with_a_sorted_list_and_leaves_nothing_behind(steps: list[tuple[str, int, int]]) -> None:
     state = DictState({})
-    working = Working(state)
+    working = WorkingSet(state)
     oracle: list[tuple[int, str]] = []
     for step, due_s, number in steps:
         entry = (due_s, f"escort/{number}")
@@ -26,21 +26,21 @@ def test_the_index_agrees_with_a_sorted_list_and_leaves_nothing_behind(steps: li
             oracle.append(entry)
         elif step == "lift" and oracle:
             entry = oracle.pop(number % len(oracle))
-            deadlines.lift_deadline(working, *entry)
+            deadlines.cancel_deadline(working, *entry)
         elif step == "pop" and oracle:
             first = min(due for due, _ in oracle)
             for key in deadlines.take_due(working, first):
                 oracle.remove((first, key))
         elif step == "block":
             state.write(working.changes())
-            working = Working(state)
+            working = WorkingSet(state)
             expected = min((due for due, _ in oracle), default=None)
             assert deadlines.next_deadline_ms(state) == (None if expected is None else expected * 1000)
         assert deadlines.first_deadline_s(working) == min((due for due, _ in oracle), default=None)
         for due in {due for due, _ in oracle}:
             assert list(deadlines.due_at(working, due)) == [key for at, key in oracle if at == due]
     for due_s, key in oracle:
-        deadlines.lift_deadline(working, due_s, key)
+        deadlines.cancel_deadline(working, due_s, key)
     state.write(working.changes())
     assert state.records == {}
 
@@ -62,7 +62,7 @@ def test_too_many_deadlines_in_one_second_spill_into_the_next() -> None:
             "due/500000/7/59": encode(filled),
         }
     )
-    working = Working(state)
+    working = WorkingSet(state)
     set_for = [deadlines.set_deadline(working, due_s, f"escort/26CN{number:014}") for number in range(200)]
     changes = working.changes()
     for key, value in changes.items():

@@ -9,15 +9,15 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity.contracts.kernel.fast_replace import amended, amender
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.fast_replace import amended, make_replacer
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.registry.record import load_participant
 from tests.contracts import corridor as c
 
 _LEDGER = c.to_declaration(c.Ledger.of_corridor(), "recognise")
 DECLARATION = _LEDGER.declaration(c.UCR)
 MOVEMENT = c.to_movement(_LEDGER, "sealed").movement(c.MRN)
-PARTICIPANT = load_participant(Working(_LEDGER.state), MOVEMENT.truck)
+PARTICIPANT = load_participant(WorkingSet(_LEDGER.state), MOVEMENT.truck)
 
 
 @pytest.mark.parametrize("record", [MOVEMENT, DECLARATION, PARTICIPANT], ids=["movement", "declaration", "participant"])
@@ -52,7 +52,7 @@ class _Derives:
 
 def test_a_class_with_a_derived_field_is_refused() -> None:
     with pytest.raises(TypeError, match="_Derives is not supported: it has __post_init__"):
-        amender(_Derives)
+        make_replacer(_Derives)
 
 
 @dataclass(frozen=True)

@@ -10,8 +10,8 @@ from tests.contracts import corridor as c
 
 
 def test_only_the_first_parameters_have_a_record_at_genesis_unless_it_names_others() -> None:
-    assert set(p.genesis_parameters({})) == set(p.FIRST)
-    assert set(p.genesis_parameters({"proposal_lapse_s": 7_200})) == {*p.FIRST, "proposal_lapse_s"}
+    assert set(p.genesis_parameters({})) == set(p.GENESIS_PARAMETERS)
+    assert set(p.genesis_parameters({"proposal_lapse_s": 7_200})) == {*p.GENESIS_PARAMETERS, "proposal_lapse_s"}
 
 
 def test_a_parameter_without_a_record_has_its_default() -> None:

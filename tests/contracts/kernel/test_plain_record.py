@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-from comity.contracts.kernel.contract_validation import NotWellFormed
+from comity.contracts.kernel.contract_validation import InvalidContract
 from comity.contracts.kernel.machine import ABSENT, Context, Contract, Subject, Transition
-from comity.contracts.kernel.plain_record import PlainRecord, begun, customs_of, end, plain_contract, step
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.plain_record import PlainRecord, create_record, customs_of, end, plain_contract, step
+from comity.contracts.kernel.working_set import WorkingSet
 from tests.contracts import corridor as c
 
 FORGED: dict[str, Any] = {
@@ -36,7 +36,7 @@ class Flag(PlainRecord):
     colour: str
 
 
-def _context(working: Working, record: Flag | None, payload: dict[str, Any]) -> Context:
+def _context(working: WorkingSet, record: Flag | None, payload: dict[str, Any]) -> Context:
     statement: Any = SimpleNamespace(sub="one", id=b"statement")
     issuer: Any = SimpleNamespace(id="kz/officer")
     parameters: Any = None
@@ -44,8 +44,8 @@ def _context(working: Working, record: Flag | None, payload: dict[str, Any]) -> 
 
 
 def test_a_payload_cannot_overwrite_fields_that_the_kernel_manages() -> None:
-    working = Working(c.DictState({}))
-    made = begun(Flag, _context(working, None, FORGED), "made")
+    working = WorkingSet(c.DictState({}))
+    made = create_record(Flag, _context(working, None, FORGED), "made")
     said: dict[str, Any] = {
         "subject": "one",
         "by": "kz/officer",
@@ -64,7 +64,7 @@ def test_a_payload_cannot_overwrite_fields_that_the_kernel_manages() -> None:
 
 def _flags(lower: Transition) -> Contract:
     """Build a contract in which a flag is raised, waved any number of times, and finally lowered."""
-    made = Transition(WHO, lambda ctx: begun(Flag, ctx, "raised"), ("raised",))
+    made = Transition(WHO, lambda ctx: create_record(Flag, ctx, "raised"), ("raised",))
     return plain_contract(
         Flag,
         version=1,
@@ -85,7 +85,7 @@ def _flags(lower: Transition) -> Contract:
 
 def test_a_final_state_must_cancel_the_deadline_or_the_contract_is_refused() -> None:
     assert _flags(end(WHO, "lowered")).machines[0].ends == ("lowered",)
-    with pytest.raises(NotWellFormed, match=r"row \(raised, lower\) to lowered: expected end, got step"):
+    with pytest.raises(InvalidContract, match=r"row \(raised, lower\) to lowered: expected end, got step"):
         _flags(step(WHO, "lowered"))
-    with pytest.raises(NotWellFormed, match=r"row \(raised, lower\) to raised: expected step, got end"):
+    with pytest.raises(InvalidContract, match=r"row \(raised, lower\) to raised: expected step, got end"):
         _flags(end(WHO, "raised"))

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from comity.contracts.catalogue import CONTRACTS
-from comity.contracts.kernel.retention_warnings import LASTING
+from comity.contracts.kernel.retention_warnings import RETENTION_WARNINGS
 from comity.contracts.kernel.schema import Schema
 
 PAGE = Path(__file__).resolve().parents[3] / "docs" / "privacy.md"
@@ -19,7 +19,7 @@ NOT_FREE = {"agreement", "change", "name", "to", "number", "numbers", "place"}
 def free_texts(schema: Schema) -> Iterator[str]:
     for field in schema.fields:
         kind = field.type
-        if field.name in LASTING:  # the warning covers everything inside the field
+        if field.name in RETENTION_WARNINGS:  # the warning covers everything inside the field
             continue
         while kind.element is not None:
             kind = kind.element
@@ -33,7 +33,7 @@ def test_every_free_text_field_has_a_retention_warning() -> None:
     free = {
         name for contract in CONTRACTS.values() for schema in contract.schemas.values() for name in free_texts(schema)
     }
-    assert free - NOT_FREE <= LASTING.keys()
+    assert free - NOT_FREE <= RETENTION_WARNINGS.keys()
     said = CONTRACTS["escort", 3].schemas["plan"].json_schema()["properties"]
     assert "Never erased" in said["vehicle"]["$comment"]
     assert "$comment" not in said["carrier"]
@@ -44,4 +44,4 @@ def test_the_page_lists_them_all() -> None:
     section = section.partition("\n## ")[0]
     named = set(re.findall(r"`([a-z_.]+)`", section))
     fields_of_content = {"consignor", "consignee", "value", "documents"}  # "names, value, descriptions, documents"
-    assert LASTING.keys() - fields_of_content <= named
+    assert RETENTION_WARNINGS.keys() - fields_of_content <= named

@@ -10,7 +10,7 @@ import pytest
 from comity.contracts.declaration.record import decode_declaration
 from comity.contracts.escort.record import Movement, decode_movement
 from comity.contracts.escort.v1_2.effects import MAX_INCIDENTS_KEPT
-from comity.contracts.kernel.working_set import Record, RecordMemory, UnreadableRecord, Working
+from comity.contracts.kernel.working_set import Record, RecordCache, UnreadableRecord, WorkingSet
 from comity.contracts.registry.record import AuthorityRecord, decode_authority, decode_participant, load_participant
 from comity.ledger import cbor
 from tests.contracts import corridor as c
@@ -42,7 +42,7 @@ def test_a_record_of_another_kind_is_not_read() -> None:
         decode_participant(raw)
     ledger.state.records["registry/kz/truck/t-009"] = raw
     with pytest.raises(UnreadableRecord):
-        load_participant(Working(ledger.state), "kz/truck/t-009")
+        load_participant(WorkingSet(ledger.state), "kz/truck/t-009")
     short = cbor.encode(["movement.v1", 1])
     with pytest.raises(UnreadableRecord):
         decode_movement(short)
@@ -50,7 +50,7 @@ def test_a_record_of_another_kind_is_not_read() -> None:
 
 def test_an_unchanged_value_is_not_written() -> None:
     state = DictState({"a": cbor.encode([1]), "b": cbor.encode([2])})
-    working = Working(state)
+    working = WorkingSet(state)
     working.put("a", (9,))
     working.put("a", (1,))
     working.put("b", None)
@@ -63,7 +63,7 @@ def test_an_unchanged_value_is_not_written() -> None:
 
 
 def test_the_record_cache_is_bounded_and_keeps_recently_used_records() -> None:
-    memory = RecordMemory(generation_records=4)
+    memory = RecordCache(generation_records=4)
     record = AuthorityRecord("kz-kgd", "KZ", "kz-kgd/registrar", b"", b"")
     for number in range(100):
         memory.put(b"%d" % number, record)
@@ -73,7 +73,7 @@ def test_the_record_cache_is_bounded_and_keeps_recently_used_records() -> None:
 
 
 def test_the_record_cache_is_also_bounded_in_bytes() -> None:
-    memory = RecordMemory(generation_bytes=1_000)
+    memory = RecordCache(generation_bytes=1_000)
     record = AuthorityRecord("kz-kgd", "KZ", "kz-kgd/registrar", b"", b"")
     large = [b"%03d" % number * 100 for number in range(50)]  # 300 bytes each
     for raw in large:
@@ -82,7 +82,7 @@ def test_the_record_cache_is_also_bounded_in_bytes() -> None:
         assert memory.get(raw) is record
     kept = [raw for raw in large if memory.get(raw) is not None]
     assert 3 <= len(kept) <= 8
-    memory = RecordMemory(generation_bytes=1_000)
+    memory = RecordCache(generation_bytes=1_000)
     for raw in large:  # evicted records take no space
         memory.put(raw, record)
         memory.forget(raw)
@@ -112,8 +112,8 @@ def test_incidents_in_the_record_are_bounded() -> None:
 def test_replaced_bytes_are_evicted_and_decode_to_the_same_record_again() -> None:
     state = c.Ledger.of_corridor().state
     key = "registry/kz/truck/t-001"
-    memory = RecordMemory()
-    working = Working(state, memory)
+    memory = RecordCache()
+    working = WorkingSet(state, memory)
     before = load_participant(working, "kz/truck/t-001")
     assert before is not None
     old = state.records[key]
@@ -123,4 +123,4 @@ def test_replaced_bytes_are_evicted_and_decode_to_the_same_record_again() -> Non
     assert new is not None
     assert memory.get(old) is None
     assert memory.get(new) is not None
-    assert load_participant(Working(state, memory), "kz/truck/t-001") == before
+    assert load_participant(WorkingSet(state, memory), "kz/truck/t-001") == before

@@ -12,12 +12,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from comity.contracts.catalogue import ALWAYS, EXAMPLES, newest_versions, usual_versions
+from comity.contracts.catalogue import EXAMPLES, MANDATORY_CONTRACTS, default_versions, newest_versions
 from comity.contracts.execute import contract_key, genesis_state
 from comity.contracts.kernel.machine import ABSENT, DEADLINE
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import PayloadError
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.payloads import validate_subject
 from comity.contracts.phytosanitary import v1 as p
 from comity.ledger.cbor import encode
@@ -66,7 +66,7 @@ def _at(state: str) -> c.Ledger:
 
 
 def _certificate(ledger: c.Ledger, number: str = NUMBER) -> p.Certificate:
-    record = p.PHYTOSANITARY.record.load(Working(ledger.state), number)
+    record = p.PHYTOSANITARY.record.load(WorkingSet(ledger.state), number)
     assert isinstance(record, p.Certificate)
     return record
 
@@ -205,8 +205,8 @@ def test_a_network_has_the_example_only_if_its_genesis_names_it() -> None:
     assert contract_key("phytosanitary") not in genesis_state(c.genesis())
     named = replace(c.genesis(), contracts={**c.genesis().contracts, "phytosanitary": 1})
     assert genesis_state(named)[contract_key("phytosanitary")] == encode([1])
-    assert set(usual_versions()) == set(newest_versions()) - set(EXAMPLES)
-    assert set(ALWAYS) <= set(usual_versions())
+    assert set(default_versions()) == set(newest_versions()) - set(EXAMPLES)
+    assert set(MANDATORY_CONTRACTS) <= set(default_versions())
 
 
 def test_a_running_network_adopts_the_contract_by_governance() -> None:

@@ -8,7 +8,7 @@ import pytest
 
 from comity.contracts.kernel.machine import DEADLINE
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.phytosanitary import v2 as p
 from tests.contracts import corridor as c
 from tests.contracts import stages as s
@@ -30,9 +30,9 @@ def recognised(version: int = 2) -> c.Ledger:
     return ledger
 
 
-def certificate(ledger: c.Ledger) -> p.CertificateInParts:
-    record = p.PHYTOSANITARY_2.record.load(Working(ledger.state), NUMBER)
-    assert isinstance(record, p.CertificateInParts)
+def certificate(ledger: c.Ledger) -> p.DivisibleCertificate:
+    record = p.PHYTOSANITARY_2.record.load(WorkingSet(ledger.state), NUMBER)
+    assert isinstance(record, p.DivisibleCertificate)
     return record
 
 
@@ -147,7 +147,7 @@ def test_a_certificate_from_before_the_upgrade_stays_usable() -> None:
     assert certificate(ledger).valid_until_s == certificate(ledger).due_s
     ledger.must("phytosanitary.use_up", CN, NUMBER, {"mrn": c.MRN, "mass_g": 10 * T})
     assert ledger.state.records[f"phytosanitary/{NUMBER}"] != before
-    assert p.CertificateInParts.decode(certificate(ledger).encode()) == certificate(ledger)
+    assert p.DivisibleCertificate.decode(certificate(ledger).encode()) == certificate(ledger)
 
 
 @pytest.mark.parametrize(

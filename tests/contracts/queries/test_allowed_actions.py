@@ -6,7 +6,7 @@ import pytest
 
 from comity.contracts.catalogue import contract_of, read_record
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.queries.allowed_actions import Possible, possible
+from comity.contracts.queries.allowed_actions import AllowedAction, allowed_actions
 from comity.contracts.reference.json_schema import payload_schemas
 from tests.contracts import corridor as c
 from tests.contracts.crossings import CROSSED, DECLARED, RealLedger, crossed
@@ -18,14 +18,14 @@ def offered(book: RealLedger, who: str, contract: str, subject: str) -> dict[str
     return {each.kind: each.refused for each in offers(book, who, contract, subject)}
 
 
-def offers(book: RealLedger, who: str, contract: str, subject: str) -> list[Possible]:
+def offers(book: RealLedger, who: str, contract: str, subject: str) -> list[AllowedAction]:
     in_force = book.genesis.contracts[contract]
     declared, raw = contract_of(contract, in_force), book.chain.state.get(f"{contract}/{subject}")
     issuer = book.chain.state.get(f"registry/{who}")
     assert declared is not None
     assert raw is not None
     assert issuer is not None
-    return possible(declared, read_record(contract, raw)[1], read_record("registry", issuer)[1], book.time_ms)
+    return allowed_actions(declared, read_record(contract, raw)[1], read_record("registry", issuer)[1], book.time_ms)
 
 
 def test_every_accepted_statement_was_offered_to_its_signer() -> None:
@@ -78,7 +78,7 @@ def test_creating_a_record_is_offered_only_to_allowed_senders() -> None:
     begun = {}
     for who in ("kz-kgd/officer", "cn-gacc/officer", "kz/declarant/agro", "kz/truck/t-001"):
         issuer = read_record("registry", book.chain.state.get(f"registry/{who}"))[1]
-        found = [possible(contract_of(name), None, issuer, book.time_ms) for name in ("escort", "declaration")]
+        found = [allowed_actions(contract_of(name), None, issuer, book.time_ms) for name in ("escort", "declaration")]
         begun[who] = [(each.kind, each.refused) for offers_ in found for each in offers_]
     plan, lodge = ("escort.plan", None), ("declaration.lodge", None)
     assert begun == {

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.contracts.queries import audit_figures
-from comity.contracts.queries.audit_figures import OTHERS, Figures, Times, bin_ms, bin_of
+from comity.contracts.queries.audit_figures import OTHERS, AuditStatistics, DurationHistogram, bin_ms, bin_of
 from comity.contracts.queries.dwell import DAY_MS, nearest_rank
 from comity.ledger.audit.chunks import SIGNATURE_VALID, Chunk, Parsed
 from comity.ledger.tlog.entry import BlockRecord
@@ -30,7 +30,7 @@ def test_a_bin_begins_at_most_three_per_cent_below_what_falls_into_it(took_ms: i
 
 @given(st.lists(st.integers(0, 10**9), min_size=1, max_size=200), st.sampled_from([50, 95]))
 def test_a_percentile_is_that_of_the_sorted_times_to_three_per_cent(values: list[int], percentile: int) -> None:
-    times = Times()
+    times = DurationHistogram()
     for value in values:
         times.add(value)
     exact = nearest_rank(sorted(values), percentile)
@@ -45,8 +45,8 @@ def record(day: int, minute: int = 0) -> BlockRecord:
     return BlockRecord(1, (START_DAY + day) * DAY_MS + minute * 60_000, 1, 0, bytes(32), bytes(32), "kz-kgd-1")
 
 
-def observed(entries: Sequence[Parsed], skip: int = 0, figures: Figures | None = None) -> Figures:
-    figures = figures or Figures()
+def observed(entries: Sequence[Parsed], skip: int = 0, figures: AuditStatistics | None = None) -> AuditStatistics:
+    figures = figures or AuditStatistics()
     for first in range(0, len(entries), 3):
         figures.observe(Chunk(first // 3, 3, list(entries[first : first + 3])), max(0, skip - first))
     return figures

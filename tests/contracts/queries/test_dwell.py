@@ -16,7 +16,15 @@ from hypothesis import strategies as st
 from comity.contracts.escort.v3.contract import ESCORT_3
 from comity.contracts.kernel.identifiers import IdentifierError
 from comity.contracts.queries import dwell
-from comity.contracts.queries.dwell import INTERVALS, Figure, Measured, Passage, figures, follow, nearest_rank
+from comity.contracts.queries.dwell import (
+    INTERVALS,
+    DwellStatistic,
+    Measurement,
+    Passage,
+    advance_passage,
+    figures,
+    nearest_rank,
+)
 from comity.ledger.errors import Malformed
 
 EXIT, ENTRY = "KZ/BAKHTY", "CNBKT"
@@ -31,7 +39,7 @@ def ridden(*events: Event) -> tuple[Passage | None, list[tuple[str, str, str, in
     """The passage after these events (minute, event, issuer, payload), and what was measured, in minutes."""
     passage, measured = None, []
     for minute, event, issuer, payload in ((0, "plan", "kz-kgd/officer", PLAN), *events):
-        passage, found = follow(passage, f"escort.{event}", issuer, payload, minute * 60_000)
+        passage, found = advance_passage(passage, f"escort.{event}", issuer, payload, minute * 60_000)
         measured += [(m.interval, m.side, m.post, m.ended_ms // 60_000, m.took_ms // 60_000) for m in found]
     return passage, measured
 
@@ -184,16 +192,16 @@ def test_a_finished_passage_is_dropped(last: Event) -> None:
     assert ridden(*TRUCK_FIRST, last, at(300, "arrive"))[1] == ridden(*TRUCK_FIRST, last)[1]
 
 
-def counted(*events: Event) -> tuple[dwell.Course | None, list[tuple[str, int]]]:
+def counted(*events: Event) -> tuple[dwell.PassageState | None, list[tuple[str, int]]]:
     """Like `ridden`, with reverted decisions: `of` is the minute of the decision."""
     course, measured = None, []
     for minute, event, issuer, payload in ((0, "plan", "kz-kgd/officer", PLAN), *events):
         if event == "undo":
             payload = {"statement": bytes([payload["of"]]) * 32}
         statement: Any = SimpleNamespace(kind=f"escort.{event}", iss=issuer, payload=payload, id=bytes([minute]) * 32)
-        course, found, undone = dwell.go_on(course, statement, minute * 60_000, minute)
+        course, found, undone = dwell.advance_state(course, statement, minute * 60_000, minute)
         if course is not None:
-            assert dwell.Course.decode(course.encode()) == course
+            assert dwell.PassageState.decode(course.encode()) == course
         measured += [(each.interval, each.took_ms // 60_000) for each in found if each.side == DESTINATION]
         for each in () if undone is None else undone.measured:
             if each.side == DESTINATION:
@@ -235,21 +243,21 @@ def test_reverting_a_reroute_restores_the_first_post() -> None:
     elsewhere = {"exit_post": "KZ/DOSTYK@45250000,82480000", "entry_post": "CNAKL"}
     over = (at(140, "reroute", **elsewhere), at(150, "reach_border", TRUCK), at(151, "undo", of=140))
     course, _ = counted(*TRUCK_FIRST, *over)
-    assert course == dwell.Course(ridden(*TRUCK_FIRST)[0])
+    assert course == dwell.PassageState(ridden(*TRUCK_FIRST)[0])
 
 
 def test_a_truncated_stored_passage_is_refused() -> None:
     course, _ = counted(*HANDED_OVER, at(150, "arrive"))
     assert course is not None
-    decision = dwell.Decision.decode(course.decision)
+    decision = dwell.ReversibleDecision.decode(course.decision)
     assert decision.encode() == course.decision
     whole = len(course.encode()) - len(course.decision)
     for size in range(whole):
         with pytest.raises(Malformed):
-            dwell.Course.decode(course.encode()[:size])
+            dwell.PassageState.decode(course.encode()[:size])
     for size in range(len(course.decision) - len(decision.before.encode()) + 1):
         with pytest.raises(Malformed):
-            dwell.Decision.decode(course.decision[:size])
+            dwell.ReversibleDecision.decode(course.decision[:size])
 
 
 def test_an_active_passage_is_kept() -> None:
@@ -264,15 +272,15 @@ def test_an_active_passage_is_kept() -> None:
 def test_a_plan_in_an_unknown_format_is_ignored(
     payload: dict[str, Any],
 ) -> None:
-    assert follow(None, "escort.plan", TRUCK, payload, 0) == (None, [])
+    assert advance_passage(None, "escort.plan", TRUCK, payload, 0) == (None, [])
     passage, _ = ridden(*TRUCK_FIRST)
-    for event in sorted(dwell.FOLLOWED - {"escort.plan"}):
-        follow(passage, event, TRUCK, {}, 8_000_000)
+    for event in sorted(dwell.TRACKED_KINDS - {"escort.plan"}):
+        advance_passage(passage, event, TRUCK, {}, 8_000_000)
 
 
 def test_every_tracked_event_exists_in_the_contract() -> None:
     events = {f"escort.{event}" for machine in ESCORT_3.machines for _, event in machine.transitions}
-    assert events >= dwell.FOLLOWED
+    assert events >= dwell.TRACKED_KINDS
 
 
 def test_a_passage_survives_encoding() -> None:
@@ -293,28 +301,28 @@ def test_a_percentile_is_the_smallest_value_that_enough_do_not_exceed(values: li
     [([7], 7, 7), ([1, 2], 1, 2), ([1, 2, 3], 2, 3), (list(range(1, 21)), 10, 19), (list(range(1, 101)), 50, 95)],
 )
 def test_percentiles_are_nearest_rank(values: list[int], p50: int, p95: int) -> None:
-    (over_all, of_day) = figures([Measured(EXIT, DEPARTURE, "queue", 0, value) for value in values])
+    (over_all, of_day) = figures([Measurement(EXIT, DEPARTURE, "queue", 0, value) for value in values])
     assert (over_all.p50_ms, over_all.p95_ms) == (p50, p95)
-    assert of_day == Figure(EXIT, DEPARTURE, "queue", 0, len(values), p50, p95, max(values))
+    assert of_day == DwellStatistic(EXIT, DEPARTURE, "queue", 0, len(values), p50, p95, max(values))
 
 
 def test_an_interval_belongs_to_the_utc_day_on_which_it_ended() -> None:
     day_ms = 86_400_000
-    measured = [Measured(EXIT, DEPARTURE, "queue", ended, 5) for ended in (day_ms - 1, day_ms, 2 * day_ms - 1)]
+    measured = [Measurement(EXIT, DEPARTURE, "queue", ended, 5) for ended in (day_ms - 1, day_ms, 2 * day_ms - 1)]
     assert [(figure.day, figure.count) for figure in figures(measured)] == [(None, 3), (0, 1), (1, 2)]
 
 
 def test_a_day_may_begin_when_it_does_in_kazakhstan_or_in_china() -> None:
     midnight_ms = 20_000 * dwell.DAY_MS
     for offset_min, begins_ms in ((300, midnight_ms - 5 * 3_600_000), (480, midnight_ms - 8 * 3_600_000)):
-        assert dwell.begin_of(20_000, offset_min) == begins_ms
+        assert dwell.day_start_ms(20_000, offset_min) == begins_ms
         assert [dwell.day_of(begins_ms + ms, offset_min) for ms in (-1, 0)] == [19_999, 20_000]
-        assert dwell.days_before(begins_ms, offset_min) == (19_994, 20_000)
+        assert dwell.default_period(begins_ms, offset_min) == (19_994, 20_000)
 
 
 def test_figures_are_sorted_regardless_of_input_order() -> None:
     measured = [
-        Measured(post, side, name, day * 86_400_000, day)
+        Measurement(post, side, name, day * 86_400_000, day)
         for name, interval in INTERVALS.items()
         for side in interval.sides
         for post in (EXIT, ENTRY)
@@ -322,7 +330,7 @@ def test_figures_are_sorted_regardless_of_input_order() -> None:
     ]
     assert figures(measured) == figures(reversed(measured))
     document = dwell.document("o", 9, 0, 2, "", figures(measured))
-    assert dwell.encoded(document) == dwell.encoded(json.loads(dwell.encoded(document)))
+    assert dwell.encode_report(document) == dwell.encode_report(json.loads(dwell.encode_report(document)))
     assert [day["day"] for day in document["figures"][0]["days"]] == ["1970-01-01", "1970-01-02", "1970-01-03"]
 
 
@@ -345,7 +353,7 @@ def test_an_invalid_post_names_the_wrong_character(text: str, position: int) -> 
 
 def test_days_are_counted_from_1970_and_the_default_period_is_a_week() -> None:
     assert dwell.date_text(dwell.day_number(date(2026, 11, 22))) == "2026-11-22"
-    first, last = dwell.days_before(1_795_312_800_000)
+    first, last = dwell.default_period(1_795_312_800_000)
     assert (dwell.date_text(first), dwell.date_text(last)) == ("2026-11-16", "2026-11-22")
 
 

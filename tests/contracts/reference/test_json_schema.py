@@ -12,7 +12,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from comity.contracts.catalogue import CONTRACTS, contract_of
-from comity.contracts.kernel.identifier_forms import FORMS
+from comity.contracts.kernel.identifier_forms import IDENTIFIER_PATTERNS
 from comity.contracts.kernel.identifiers import IdentifierError
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.schema import (
@@ -63,12 +63,14 @@ def test_every_type_has_a_json_schema() -> None:
     assert silent == []
 
 
-@pytest.mark.parametrize(("parse", "form"), FORMS.items(), ids=lambda value: getattr(value, "__name__", ""))
+@pytest.mark.parametrize(
+    ("parse", "form"), IDENTIFIER_PATTERNS.items(), ids=lambda value: getattr(value, "__name__", "")
+)
 def test_the_example_of_a_pattern_is_a_valid_identifier(parse: Any, form: Any) -> None:
     parse(form["examples"][0])
 
 
-FORM_VALIDATORS = {parse: jsonschema.Draft202012Validator(dict(form)) for parse, form in FORMS.items()}
+FORM_VALIDATORS = {parse: jsonschema.Draft202012Validator(dict(form)) for parse, form in IDENTIFIER_PATTERNS.items()}
 NEARLY = st.text(alphabet="AZ09az./@_-,UJ中 ", max_size=20)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.registry.envelope_keys import (
     MAX_KEPT_KEYS,
     EnvelopeKeys,
@@ -28,7 +28,7 @@ def publish(number: int, authority: str = "kz-kgd") -> dict[str, Any]:
 
 
 def keys_of(ledger: c.Ledger, authority: str = "kz-kgd") -> EnvelopeKeys | None:
-    return load_envelope_keys(Working(ledger.state), authority)
+    return load_envelope_keys(WorkingSet(ledger.state), authority)
 
 
 def test_no_record_exists_before_the_first_key() -> None:

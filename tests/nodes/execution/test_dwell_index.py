@@ -56,19 +56,19 @@ EVENTS = st.one_of(
 def kept(ledger: Ledger, size: int, post: str = "", offset_min: int = 0) -> bytes:
     """As a validator answers."""
     size, time_ms = complete_blocks(ledger.chain, size)
-    first, last = dwell.days_before(time_ms, offset_min)
+    first, last = dwell.default_period(time_ms, offset_min)
     found = dwell.figures(ledger.index.measured(post, first, last, size, offset_min), offset_min)
-    return dwell.encoded(dwell.document("o", size, first, last, post, found, offset_min))
+    return dwell.encode_report(dwell.document("o", size, first, last, post, found, offset_min))
 
 
 def read(chain: Chain, size: int, post: str = "", offset_min: int = 0) -> bytes:
     """As an auditor computes it."""
-    reading = dwell.LogReading([])
+    reading = dwell.DwellLogReader([])
     reading.read(chain.entries(0, chain.size), size)
-    first, last = dwell.days_before(reading.last_time_ms, offset_min)
+    first, last = dwell.default_period(reading.last_time_ms, offset_min)
     within = [each for each in reading.measured if first <= dwell.day_of(each.ended_ms, offset_min) <= last]
     found = dwell.figures((each for each in within if post in ("", each.post)), offset_min)
-    return dwell.encoded(dwell.document("o", reading.size, first, last, post, found, offset_min))
+    return dwell.encode_report(dwell.document("o", reading.size, first, last, post, found, offset_min))
 
 
 def pass_over(ledger: Ledger, mrn: str = MRNS[0]) -> None:
@@ -115,9 +115,9 @@ def test_a_passage_stores_its_intervals_and_the_effect_of_its_last_decision() ->
         ("unloading", "destination"): 1000,
     }
     ((_, row),) = ledger.store.iterate(dwell_rows.PASSAGE, dwell_rows.PASSAGE + b"\xff")
-    course = dwell.Course.decode(row)
+    course = dwell.PassageState.decode(row)
     assert course.passage is None
-    assert [each.interval for each in dwell.Decision.decode(course.decision).measured] == ["unloading"]
+    assert [each.interval for each in dwell.ReversibleDecision.decode(course.decision).measured] == ["unloading"]
 
 
 def test_a_reverted_unloading_counts_until_its_reversal_and_the_correct_one_afterwards() -> None:
@@ -131,7 +131,7 @@ def test_a_reverted_unloading_counts_until_its_reversal_and_the_correct_one_afte
     ledger.append(("escort.unload", mrn, {"as_declared": True}))
 
     def unloadings(size: int) -> list[tuple[int, int]]:
-        first, last = dwell.days_before(WORLD.time_ms + 60_000)
+        first, last = dwell.default_period(WORLD.time_ms + 60_000)
         found = ledger.index.passages("", dwell_rows.DwellRange(first, last, size))
         return [(each.took_ms, entry) for each, entry in found if each.interval == "unloading"]
 
@@ -159,7 +159,7 @@ def test_the_passages_of_a_figure_are_those_it_counts_with_their_entries() -> No
     for mrn in MRNS:
         pass_over(ledger, mrn)
     size, time_ms = complete_blocks(ledger.chain, ledger.chain.size)
-    first, last = dwell.days_before(time_ms)
+    first, last = dwell.default_period(time_ms)
     found = ledger.index.passages("", dwell_rows.DwellRange(first, last, size))
     for figure in dwell.figures(each for each, _ in found):
         counted = [
@@ -191,7 +191,7 @@ def test_an_index_rebuilt_in_slices_is_byte_identical(monkeypatch: pytest.Monkey
 def test_a_query_with_too_many_intervals_is_refused() -> None:
     ledger = Ledger()
     pass_over(ledger)
-    first, last = dwell.days_before(WORLD.time_ms + 60_000)
+    first, last = dwell.default_period(WORLD.time_ms + 60_000)
     assert len(list(measured_in(ledger.store, "", first, last, ledger.chain.size, 7))) == 7
     with pytest.raises(TooManyIntervals, match="ask for one post, or for fewer days"):
         list(measured_in(ledger.store, "", first, last, ledger.chain.size, 6))

@@ -260,7 +260,7 @@ def test_a_statement_that_exceeds_the_state_limit_is_rejected_without_halting(
     small, large = WORLD.enrol(), WORLD.enrol(description="x" * 500)
     reference, node = WORLD.node(), WORLD.node()
     run(reference, block(small))
-    monkeypatch.setattr(working_set, "ANY_VALUE_BYTES", 0)
+    monkeypatch.setattr(working_set, "SAFE_VALUE_BYTES", 0)
     monkeypatch.setattr(working_set, "MAX_STATE_VALUE_BYTES", 600)
     monkeypatch.setattr(working_set, "ROOM_FOR_DEADLINES_BYTES", 0)
     (executed,) = run(node, block(large, small))

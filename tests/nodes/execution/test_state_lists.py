@@ -18,7 +18,7 @@ from comity.contracts.queries.lists import (
     RECOGNISED,
     TRADE,
     WORK,
-    deciding,
+    row_inputs,
     rows_of,
 )
 from comity.ledger.errors import Misuse
@@ -174,7 +174,7 @@ def test_a_gate_finds_a_movement_as_soon_as_it_has_reported_something_of_it(even
     after = ledger.movement(c.MRN)
     new = set(rows_of(after, lambda _: None)).difference(rows_of(before, lambda _: None))
     assert [row.facets for row in new] == [(gate, "open")]
-    assert deciding(after) != deciding(before), "or the lists would keep the rows of before"
+    assert row_inputs(after) != row_inputs(before), "or the lists would keep the rows of before"
 
 
 def crossing_with_records_waiting(monkeypatch: pytest.MonkeyPatch, most: int = 99) -> tuple[Book, Book]:

@@ -10,7 +10,7 @@ from typing import Any, cast
 
 import pytest
 
-from comity.contracts.governance.authority_keys import AuthorityKeys, Waiting
+from comity.contracts.governance.authority_keys import AuthorityKeys, PendingKey
 from comity.ledger.tlog.checkpoint import Checkpoint, log_signature
 from comity.ledger.tlog.cosignature import cosign
 from comity.ledger.tlog.key_periods import Tenure
@@ -219,13 +219,13 @@ class _Identity:
 
 
 def keys(
-    *kz: Tenure, waiting: tuple[Waiting, ...] = (), log: dict[str, tuple[Tenure, ...]] | None = None
+    *kz: Tenure, waiting: tuple[PendingKey, ...] = (), log: dict[str, tuple[Tenure, ...]] | None = None
 ) -> AuthorityKeys:
     return AuthorityKeys(log or {KZ: LOG_TENURES[KZ][:1], CN: LOG_TENURES[CN]}, {KZ: kz, CN: CN_TENURES}, (), waiting)
 
 
 ALONE = keys(Tenure(KZ, HASH[FIRST], 0))
-APPROVED = keys(Tenure(KZ, HASH[FIRST], 0), waiting=(Waiting(KZ, HASH[SECOND], HEIGHT, "kz-kgd/1"),))
+APPROVED = keys(Tenure(KZ, HASH[FIRST], 0), waiting=(PendingKey(KZ, HASH[SECOND], HEIGHT, "kz-kgd/1"),))
 CHANGED = keys(*TENURES)
 
 
@@ -304,7 +304,7 @@ def test_an_operator_is_told_what_to_install_before_and_after_the_height() -> No
     old, _ = certificates.issue(FIRST, "kz-kgd-1", NOW)
     site = Site(kz_file=(FIRST,), log_keys=(OLD,), certificate=old)
     both_wait = AuthorityKeys(
-        APPROVED.log_keys, APPROVED.cas, (Waiting(KZ, NEW.public_key, HEIGHT, "kz-kgd/1"),), APPROVED.cas_waiting
+        APPROVED.log_keys, APPROVED.cas, (PendingKey(KZ, NEW.public_key, HEIGHT, "kz-kgd/1"),), APPROVED.cas_waiting
     )
     ahead = site.at(both_wait, 5, CHANGED_MS).to_do()
     assert len(ahead) == 2

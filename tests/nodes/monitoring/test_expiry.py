@@ -22,7 +22,7 @@ from comity.api.gateway.expiry import (
     warning,
 )
 from comity.contracts.governance.record import proposal_key
-from comity.contracts.registry.record import REVOKED, Key, Participant, participant_key
+from comity.contracts.registry.record import REVOKED, EnrolledKey, Participant, participant_key
 from comity.ledger.cbor import encode
 from comity.nodes.data_files import DataFiles
 from comity.nodes.execution.record_index import RecordIndex
@@ -116,7 +116,7 @@ def test_a_participant_with_a_key_that_never_expires_is_not_reported() -> None:
 
 def test_a_revoked_key_is_not_reported_and_does_not_hide_an_expiring_one() -> None:
     registrar = _with_ends(c.Ledger.of_corridor().participant("kz-kgd/registrar"), None, NOW_MS)
-    keys: tuple[Key, ...] = (replace(registrar.keys[0], state=REVOKED), registrar.keys[1])
+    keys: tuple[EnrolledKey, ...] = (replace(registrar.keys[0], state=REVOKED), registrar.keys[1])
     assert len(key_expiries(replace(registrar, keys=keys), NOW_MS)) == 1
     assert key_expiries(replace(registrar, keys=keys[:1]), NOW_MS) == []
 

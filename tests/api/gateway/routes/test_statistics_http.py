@@ -13,7 +13,7 @@ from tests.api.fakes import ORIGIN, signed_statement
 
 OFFICER = "kz-kgd/officer"
 MEASURED = [
-    dwell.Measured("KZ/BAKHTY", "departure", "queue", 20_000 * dwell.DAY_MS, took) for took in (5_000, 7_000, 9_000)
+    dwell.Measurement("KZ/BAKHTY", "departure", "queue", 20_000 * dwell.DAY_MS, took) for took in (5_000, 7_000, 9_000)
 ]
 
 
@@ -41,7 +41,9 @@ async def test_the_answer_is_the_document_that_is_computed_from_the_log(running:
     response = await running.http.get("/v1/statistics/dwell", headers=running.auth(OFFICER))
     shown = DwellTimes.model_validate(response.json())
     assert (shown.figures[0].all.p95_ms, shown.figures[0].days[0].day) == (9_000, "2024-10-04")
-    assert response.content == dwell.encoded(dwell.document(ORIGIN, 3, 19_994, 20_000, "", dwell.figures(MEASURED)))
+    assert response.content == dwell.encode_report(
+        dwell.document(ORIGIN, 3, 19_994, 20_000, "", dwell.figures(MEASURED))
+    )
     # The other side's gateway queries its own validators and gives the same bytes.
     again = await running.http.get("/v1/statistics/dwell", params={"size": 3}, headers=running.auth("cn-gacc/system"))
     assert again.content == response.content
@@ -65,7 +67,7 @@ async def test_days_may_use_a_utc_offset(running: Running) -> None:
     own = {"utc_offset_min": 300}
     response = await running.http.get("/v1/statistics/dwell", params=own, headers=running.auth(OFFICER))
     found = dwell.figures(MEASURED)
-    assert response.content == dwell.encoded(dwell.document(ORIGIN, 3, 19_994, 20_000, "", found, 300))
+    assert response.content == dwell.encode_report(dwell.document(ORIGIN, 3, 19_994, 20_000, "", found, 300))
     assert DwellTimes.model_validate(response.json()).utc_offset_min == 300
     # Older validators ignore the offset, so their figures must not be returned.
     running.ledger.has_lists = False

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from comity.contracts.declaration.consignment import exited, taken
+from comity.contracts.declaration.consignment import record_exit, record_loading
 from comity.contracts.declaration.record import declaration_key
 from comity.contracts.declaration.v1 import contract as d
 from comity.contracts.kernel.outcome import Outcome
@@ -23,8 +23,8 @@ ASK = {"content": HEAVIER, **REASON}
 
 def carry(ledger: Today, mrn: str, mass_g: int, *, gone: bool = True) -> None:
     """Update the declaration as `escort` does when a truck is loaded and when it exits."""
-    record = taken(ledger.declaration(c.UCR), mrn, mass_g)
-    ledger.state.records[declaration_key(c.UCR)] = (exited(record, mrn) if gone else record).encode()
+    record = record_loading(ledger.declaration(c.UCR), mrn, mass_g)
+    ledger.state.records[declaration_key(c.UCR)] = (record_exit(record, mrn) if gone else record).encode()
 
 
 # One declaration, many trucks.

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from comity.contracts.catalogue import CONTRACTS, usual_versions
+from comity.contracts.catalogue import CONTRACTS, default_versions
 from comity.contracts.declaration.private_fields import conceal, default_sealed_fields, every_private_field, reveal
 from comity.contracts.declaration.record import content_of, declaration_key, decode_declaration
 from comity.contracts.declaration.views import declaration_view
@@ -227,7 +227,7 @@ def test_goods_without_a_net_mass_cross_up_to_the_gross_mass_and_no_further():
 
 
 def test_new_networks_start_with_version_3():
-    assert usual_versions()["declaration"] == 3
+    assert default_versions()["declaration"] == 3
 
 
 def test_governance_upgrades_a_network_with_declarations_under_way():

@@ -4,7 +4,7 @@ import pytest
 
 from comity.contracts.declaration.commitments import encode_openings, parse_openings
 from comity.contracts.declaration.comparison import compare
-from comity.contracts.declaration.goods_list import check_whole, fold, fold_if_large, parse_goods_list, unfold
+from comity.contracts.declaration.goods_list import check_full_content, fold, fold_if_large, parse_goods_list, unfold
 from comity.contracts.declaration.private_fields import conceal, default_sealed_fields, every_private_field, reveal
 from comity.contracts.declaration.views import declaration_view
 from comity.contracts.kernel.outcome import Outcome
@@ -55,7 +55,7 @@ def folded(content, names=()):
 @pytest.mark.parametrize(("codes", "chars", "digits"), [(40, 1024, 6), (300, 20, 6), (999, 20, 2)])
 def test_999_items_fit_a_statement_and_come_back_whole(codes, chars, digits):
     content = groupage(codes=codes, chars=chars)
-    check_whole(content)
+    check_full_content(content)
     head, goods, openings = folded(content, default_sealed_fields(content))
     validate_signable("declaration.lodge", c.UCR, lodging(head))
     summary = declaration_view(lodged(head).declaration(c.UCR))["content"]["goods_list"]

@@ -15,7 +15,7 @@ from comity.contracts.declaration.record import declaration_key, decode_declarat
 from comity.contracts.declaration.views import declaration_view
 from comity.contracts.kernel.identifiers import IdentifierError
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.queries.allowed_actions import possible
+from comity.contracts.queries.allowed_actions import allowed_actions
 from comity.contracts.queries.mentions import mentions
 from tests.contracts import corridor as c
 from tests.contracts import today
@@ -157,7 +157,9 @@ def test_imports_are_bounded_and_a_cancelled_one_makes_room():
 
 def test_only_declaring_is_offered_before_the_first_import():
     ledger = lodged(wheat(), "accept")
-    offers = possible(contract_of("declaration"), ledger.declaration(c.UCR), ledger.participant(PARTNER), ledger.now_ms)
+    offers = allowed_actions(
+        contract_of("declaration"), ledger.declaration(c.UCR), ledger.participant(PARTNER), ledger.now_ms
+    )
     assert [each.kind for each in offers if each.kind.endswith("_import")] == ["declaration.declare_import"]
 
 

@@ -15,7 +15,7 @@ from comity.contracts.escort.v1_2 import contract as e
 from comity.contracts.execute import next_deadline_ms
 from comity.contracts.kernel.machine import ABSENT
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from tests.contracts import corridor as c
 from tests.contracts import stages as s
 
@@ -429,14 +429,14 @@ def test_broken_seals_danger_and_vehicle_changes_stop_the_movement() -> None:
 def test_a_movement_carries_declarations_of_one_pair_and_in_the_version_it_was_planned_with() -> None:
     ledger = s.movement_at(e.SEALED)
     record = ledger.declaration(c.UCR)
-    changed = Working(ledger.state)
+    changed = WorkingSet(ledger.state)
     recognised = replace(record.recognition, version=2)
     changed.put(declaration_key(c.UCR), replace(record, version=2, recognition=recognised))
     ledger.state.write(changed.changes())
     assert _send(ledger, "start", HOME) is Outcome.DECLARATION_VERSION_CHANGED
 
     ledger = s.movement_at(ABSENT)
-    other = Working(ledger.state)
+    other = WorkingSet(ledger.state)
     other.put(declaration_key("OTHER"), replace(ledger.declaration(c.UCR), ucr="OTHER", partner="uz-sct"))
     ledger.state.write(other.changes())
     assert _plan(ledger, declarations=[c.UCR, "OTHER"]) is Outcome.DECLARATION_PARTNER_DIFFERS

@@ -14,8 +14,8 @@ from comity.contracts.governance.changes import changes_refusal
 from comity.contracts.governance.v1_3.contract import MAX_OPEN_PROPOSALS
 from comity.contracts.kernel.outcome import Outcome
 from comity.contracts.kernel.parameters import PARAMETERS, encode_parameter, parameter_key
-from comity.contracts.kernel.working_set import Working
-from comity.contracts.releases import ReleaseNeeded, missing_ahead
+from comity.contracts.kernel.working_set import WorkingSet
+from comity.contracts.releases import ReleaseNeeded, upcoming_unsupported_versions
 from comity.ledger.cbor import encode
 from comity.ledger.tlog.membership import MAX_NUMBER, Register, newcomer
 from comity.ledger.tlog.note import COSIGNATURE_V1, NoteSigner, VerifierKey, format_vkey
@@ -197,7 +197,7 @@ def test_an_expired_proposal_cannot_be_approved_even_in_the_same_block(ledger: G
     ledger.now_ms = due_ms
     assert ledger.answer("approve", P) is Outcome.PROPOSAL_TRANSITION_NOT_ALLOWED
     assert ledger.proposal(P).state == g.LAPSED
-    assert g.open_proposals(Working(ledger.state)) == ()
+    assert g.open_proposals(WorkingSet(ledger.state)) == ()
     assert next_deadline_ms(ledger.state) is None
 
 
@@ -239,7 +239,7 @@ def test_the_history_of_a_topic_can_be_walked(ledger: Governed) -> None:
     assert ledger.proposal("kz-kgd/2").previous == (("parameter/offer_lapse_s", P),)
     ledger.until(ledger.proposal("kz-kgd/2").effect_height)
     ledger.empty_block()
-    row = Working(ledger.state).row(g.now_key("parameter/offer_lapse_s"))
+    row = WorkingSet(ledger.state).row(g.last_change_key("parameter/offer_lapse_s"))
     proposal = ledger.proposal("kz-kgd/2")
     assert row == ("kz-kgd/2", proposal.effect_height, proposal.since_ms, proposal.statement.hex())
 
@@ -253,7 +253,7 @@ def test_all_changes_of_a_proposal_take_effect_together(ledger: Governed) -> Non
 
 def test_one_invalid_change_rejects_the_whole_proposal(ledger: Governed) -> None:
     assert ledger.propose(P, LAPSE, parameter("corridor_m", 9)) is Outcome.PARAMETER_OUT_OF_LIMITS
-    assert g.load_proposal(Working(ledger.state), P) is None
+    assert g.load_proposal(WorkingSet(ledger.state), P) is None
 
 
 @pytest.mark.parametrize(
@@ -325,7 +325,7 @@ def test_one_side_cannot_exhaust_the_other_sides_open_proposals(ledger: Governed
     assert ledger.propose("kz-kgd/more", LAPSE) is Outcome.OPEN_PROPOSAL_LIMIT_REACHED
     assert ledger.propose(Q, LAPSE, who=CN) is Outcome.ACCEPTED
     assert ledger.answer("approve", Q, KZ) is Outcome.ACCEPTED
-    assert g.open_proposals(Working(ledger.state)) == ()
+    assert g.open_proposals(WorkingSet(ledger.state)) == ()
 
 
 # Contracts that this program does not have.
@@ -334,7 +334,7 @@ def test_one_side_cannot_exhaust_the_other_sides_open_proposals(ledger: Governed
 def test_execution_halts_before_a_block_with_an_unsupported_contract_version(ledger: Governed) -> None:
     ledger.agree(P, contract("escort", 1, 99, "9.0.0"))
     height = ledger.proposal(P).effect_height
-    assert [str(each) for each in missing_ahead(ledger.state)] == [
+    assert [str(each) for each in upcoming_unsupported_versions(ledger.state)] == [
         f"contract escort version 99 takes effect at height {height} (kz-kgd/1): "
         "this program does not have it; install release 9.0.0 before"
     ]
@@ -372,13 +372,13 @@ def test_both_sides_can_withdraw_an_unsupported_contract_version(ledger: Governe
     ledger.agree(P, contract("escort", 1, 99, "9.0.0"))
     for who in (CN, KZ):
         assert ledger.answer("withdraw", P, who) is Outcome.ACCEPTED
-    assert missing_ahead(ledger.state) == []
+    assert upcoming_unsupported_versions(ledger.state) == []
     ledger.until(ledger.height + LEAD + 1)
 
 
 def test_an_unsupported_proposed_version_is_reported_before_approval(ledger: Governed) -> None:
     ledger.propose(P, contract("escort", 1, 99, "9.0.0"))
-    assert [each.height for each in missing_ahead(ledger.state)] == [0]
+    assert [each.height for each in upcoming_unsupported_versions(ledger.state)] == [0]
 
 
 # Networks without it.
@@ -393,7 +393,7 @@ def test_a_network_whose_genesis_does_not_name_governance_has_none_of_it() -> No
 
 
 def test_the_state_begins_with_the_authorities_and_the_hash_of_the_genesis_record() -> None:
-    working = Working(c.DictState(genesis_state(genesis())))
+    working = WorkingSet(c.DictState(genesis_state(genesis())))
     assert g.authorities(working) == ("kz-kgd", "cn-gacc")
     assert len(g.network_hash(working)) == 64
 
@@ -434,7 +434,7 @@ def test_since_version_3_a_wrong_number_does_not_block_later_membership_changes(
     ledger.under("governance", version)
     key = format_vkey(VerifierKey("kz-kgd-3", COSIGNATURE_V1, NoteSigner.generate().public_key))
     first = Register.of_genesis(genesis()).change([newcomer("kz-kgd-3", "kz-kgd", "kz.example:7000", key)])
-    working = Working(ledger.state)
+    working = WorkingSet(ledger.state)
     working.put("governed/membership", (MAX_NUMBER, "kz-kgd/typo"))
     ctx: Any = SimpleNamespace(working=working, record=None)
     assert changes_refusal(ctx, (("membership", first.text()),)) is outcome

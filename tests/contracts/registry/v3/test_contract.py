@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from comity.contracts.kernel.outcome import Outcome
-from comity.contracts.kernel.working_set import Working
+from comity.contracts.kernel.working_set import WorkingSet
 from comity.contracts.registry.succession import MAX_SUCCESSIONS, acts_for, successor_key
 from comity.ledger.algorithms import PublicKey
 from comity.ledger.cbor import encode
@@ -38,12 +38,12 @@ def test_succession_is_transitive_and_a_cycle_terminates() -> None:
     found = ledger()
     for number in range(MAX_SUCCESSIONS + 2):
         found.state.records[successor_key(f"kz/{number}")] = encode([f"kz/{number + 1}"])
-    working = Working(found.state)
+    working = WorkingSet(found.state)
     assert acts_for(working, "kz/0", "kz/0")
     assert acts_for(working, f"kz/{MAX_SUCCESSIONS}", "kz/0")
     assert not acts_for(working, f"kz/{MAX_SUCCESSIONS + 1}", "kz/0")
     found.state.records[successor_key("kz/1")] = encode(["kz/0"])
-    assert not acts_for(Working(found.state), "kz/5", "kz/0")
+    assert not acts_for(WorkingSet(found.state), "kz/5", "kz/0")
 
 
 NEW = "kz/truck/t-900"

@@ -7,7 +7,7 @@ from html.parser import HTMLParser
 
 import pytest
 
-from comity.contracts.queries.audit_figures import Figures, Times
+from comity.contracts.queries.audit_figures import AuditStatistics, DurationHistogram
 from comity.contracts.queries.dwell import INTERVALS
 from comity.ledger.audit.report import AuditReport, Check, Fault
 from comity.nodes.cli.archives.audit_html import MAX_BARS, AuditPageHeader, audit_page
@@ -36,13 +36,13 @@ def report(**changes: object) -> AuditReport:
     return AuditReport(**whole)  # type: ignore[arg-type]
 
 
-def filled(days: int = 30) -> Figures:
-    figures = Figures()
+def filled(days: int = 30) -> AuditStatistics:
+    figures = AuditStatistics()
     for day in range(20_000, 20_000 + days):
         figures.days[day] = {"declaration": 40 + day % 7, "escort": 90, "registry": day % 3}
         figures.blocks[day] = 100
         for name in INTERVALS:
-            times = figures.times[name].setdefault(day, Times())
+            times = figures.times[name].setdefault(day, DurationHistogram())
             for took_ms in range(60_000, 900_000, 70_000 + day % 11):
                 times.add(took_ms)
     return figures
@@ -122,7 +122,7 @@ def test_the_same_report_is_the_same_page() -> None:
 
 @pytest.mark.parametrize("days", [0, 1, 2, 399, 401, 20_000])
 def test_a_log_of_any_length_has_charts_that_fit(days: int) -> None:
-    figures = Figures()
+    figures = AuditStatistics()
     for day in range(20_000, 20_000 + days):
         figures.days[day] = {"a": 1}
     page = audit_page(report(), figures, HEADING)
@@ -132,14 +132,14 @@ def test_a_log_of_any_length_has_charts_that_fit(days: int) -> None:
 
 
 def test_empty_days_and_out_of_range_times_are_rendered() -> None:
-    figures = Figures()
+    figures = AuditStatistics()
     figures.days = {1: {"a": 1}, 2_932_896: {"a": 3}}
-    figures.times["queue"] = {1: Times({0: 1}, 1), 10**9: Times({5: 2}, 2)}
+    figures.times["queue"] = {1: DurationHistogram({0: 1}, 1), 10**9: DurationHistogram({5: 2}, 2)}
     assert b"statements" in audit_page(report(), figures, HEADING)
 
 
 def test_the_days_per_bar_do_not_depend_on_empty_days() -> None:
-    figures = Figures()
+    figures = AuditStatistics()
     for day in range(20_000, 20_000 + 3 * MAX_BARS, 5):
         figures.days[day] = {"escort": 1}
     page = audit_page(report(), figures, HEADING).decode()

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from comity.api.gateway.models import TradeFigure
-from comity.contracts.queries.trade import Trade, document
+from comity.contracts.queries.trade import TradeTotal, document
 from comity.nodes.exit_status import EXIT_FAILED, EXIT_OK, EXIT_UNAVAILABLE, EXIT_USAGE
 from tests.contracts import corridor as c
 from tests.contracts.crossings import CROSSED, DECLARED, POLICY, RealLedger, Step
@@ -19,7 +19,7 @@ from tests.nodes.execution.state_lists_support import Book, lodging
 
 
 @pytest.fixture(scope="module")
-def book(tmp_path_factory: pytest.TempPathFactory) -> tuple[Book, Path, dict[int, list[Trade]]]:
+def book(tmp_path_factory: pytest.TempPathFactory) -> tuple[Book, Path, dict[int, list[TradeTotal]]]:
     """A ledger, its archive, and the validator's totals at each size."""
     book = Book()
     book.whole()
@@ -34,7 +34,7 @@ def book(tmp_path_factory: pytest.TempPathFactory) -> tuple[Book, Path, dict[int
 
 
 def test_an_archive_gives_the_figures_of_a_validator_at_every_size(
-    book: tuple[Book, Path, dict[int, list[Trade]]],
+    book: tuple[Book, Path, dict[int, list[TradeTotal]]],
 ) -> None:
     _, folder, said = book
     sizes = [size for size, before in zip(list(said)[1:], said.values(), strict=False) if said[size] != before]
@@ -47,11 +47,11 @@ def test_an_archive_gives_the_figures_of_a_validator_at_every_size(
         assert found.exit_code == EXIT_OK, found.output
         expected = document(ORIGIN, whole, month, month, [each._asdict() for each in said[whole]])
         assert json.loads(found.stdout) == expected
-    assert Trade._fields == tuple(TradeFigure.model_fields), "in the order in which a gateway spells them"
+    assert TradeTotal._fields == tuple(TradeFigure.model_fields), "in the order in which a gateway spells them"
 
 
 def test_the_light_install_shows_tonnes_of_the_year_of_the_last_block(
-    book: tuple[Book, Path, dict[int, list[Trade]]],
+    book: tuple[Book, Path, dict[int, list[TradeTotal]]],
 ) -> None:
     _, folder, said = book
     found = run_light("trade", folder / "archive", "--policy", folder / "a.policy")
@@ -62,7 +62,9 @@ def test_the_light_install_shows_tonnes_of_the_year_of_the_last_block(
     assert row == [last.month, last.heading, last.home, last.partner, "1", tonnes, "1", tonnes]
 
 
-def test_an_invalid_archive_gives_no_figures(book: tuple[Book, Path, dict[int, list[Trade]]], tmp_path: Path) -> None:
+def test_an_invalid_archive_gives_no_figures(
+    book: tuple[Book, Path, dict[int, list[TradeTotal]]], tmp_path: Path
+) -> None:
     _, folder, _ = book
     policy = ("--policy", folder / "a.policy")
     for options in (("--from", "2026-01"), ("--from", "2026-02", "--to", "2026-01"), ("--size", 10**6)):
