@@ -42,6 +42,7 @@ nav:
   - Operator:
       - start/operator.md
       - install.md
+      - upgrade.md
       - configuration.md
       - gateways.md
       - monitoring.md

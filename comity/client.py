@@ -32,6 +32,8 @@ from comity.api.client.http import Client
 from comity.api.client.onboard import OnboardDevice
 from comity.api.client.request_driver import TokenSigner
 from comity.api.client.responses import Event, Receipt, StatementRecord
+from comity.contracts.kernel.schema import PayloadError
+from comity.contracts.telemetry import Fix
 from comity.ledger.algorithms import PrivateKey, PublicKey
 from comity.ledger.keys.loader import private_key
 from comity.ledger.statement import Statement, parse_statement, sign_statement
@@ -45,6 +47,7 @@ __all__ = [
     "ClientError",
     "Document",
     "Event",
+    "Fix",
     "MalformedStatement",
     "NotAuthenticated",
     "NotCopied",
@@ -52,6 +55,7 @@ __all__ = [
     "NotFound",
     "OnboardDevice",
     "Overloaded",
+    "PayloadError",
     "PrivateKey",
     "ProblemError",
     "PublicKey",

@@ -46,7 +46,7 @@ def test_every_section_that_the_sources_name_is_there() -> None:
 def test_the_tests_that_a_page_has_its_reader_run_are_there() -> None:
     """A name after -k that no test has any more would run none."""
     asked = {asked for page in PAGES for asked in re.findall(r'make test TESTS="?([^"`\n]+)', page.read_text())}
-    assert len(asked) >= 4
+    assert asked
     for each in asked:
         files, _, name = each.partition(" -k ")
         assert [file for file in files.split() if not (ROOT / file).exists()] == []

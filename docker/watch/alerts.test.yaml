@@ -389,7 +389,7 @@ tests:
               description: >-
                 Run comity status: it names the reason for each validator. If the reason is not on this side, telephone
                 the other one. Nothing that trucks signed is lost.
-              runbook: docs/monitoring.md#when-the-other-authority-is-away
+              runbook: docs/monitoring.md#when-the-other-authority-is-down
 
   - name: a validator that was started while its token is away serves this metric alone
     interval: 1m

@@ -24,7 +24,7 @@ groups:
           description: >-
             Run comity status: it names the reason for each validator. If the reason is not on this side, telephone
             the other one. Nothing that trucks signed is lost.
-          runbook: docs/monitoring.md#when-the-other-authority-is-away
+          runbook: docs/monitoring.md#when-the-other-authority-is-down
       - alert: ComityGatewayCutOff
         expr: max by (instance) (comity_gateway_validator_up) == 0
         for: 1m
@@ -44,7 +44,7 @@ groups:
             {{ $labels.instance }} does not reach {{ $value }} of the other validators
           description: >-
             Run comity status: it names them, and the reason for each.
-          runbook: docs/monitoring.md#when-the-other-authority-is-away
+          runbook: docs/monitoring.md#when-the-other-authority-is-down
   - name: comity, is anything final
     rules:
       - alert: ComityHalted
@@ -65,7 +65,7 @@ groups:
             What {{ $labels.instance }} executed has not been final for {{ $value | humanizeDuration }}
           description: >-
             Run comity status: it names whose cosignature is missing. Telephone them if they are the other side's.
-          runbook: docs/monitoring.md#when-the-other-authority-is-away
+          runbook: docs/monitoring.md#when-the-other-authority-is-down
       - alert: ComityNothingFinal
         expr: |
           delta(comity_gateway_final_size[5m]) == 0
@@ -78,7 +78,7 @@ groups:
             Statements come to {{ $labels.instance }}, and for five minutes none has become final
           description: >-
             Run comity status: it says what the validators are waiting for.
-          runbook: docs/monitoring.md#when-the-other-authority-is-away
+          runbook: docs/monitoring.md#when-the-other-authority-is-down
       - alert: ComityEvidence
         expr: comity_evidence_bundles > 0 or comity_divergences_total > 0
         labels: {severity: page}
@@ -98,7 +98,7 @@ groups:
           description: >-
             Run comity status: it names the key. Plug the token in, or look at the network of the HSM; the validator
             goes on by itself. Meanwhile the authority's other validators cosign.
-          runbook: docs/hardware-keys.md#when-the-token-is-away
+          runbook: docs/hardware-keys.md#when-the-token-is-offline
       - alert: ComityCatchUpStuck
         expr: |
           (
@@ -192,7 +192,7 @@ groups:
             Lines of the log of {{ $labels.instance }} are lost
           description: >-
             Its disk is full, or whoever reads it hangs. The node goes on.
-          runbook: docs/monitoring.md#the-log-of-a-node
+          runbook: docs/monitoring.md#node-logs
       - alert: ComityAttachmentsDamaged
         expr: comity_gateway_attachments_damaged > 0
         labels: {severity: ticket}
@@ -268,7 +268,7 @@ groups:
           description: >-
             These are trucks, terminals and people of this authority. GET /v1/participants lists them, and
             GET /v1/participants/ID says when the keys of one end. Enrol a new key in time.
-          runbook: docs/monitoring.md#what-ends-soon
+          runbook: docs/monitoring.md#expiry-warnings
       - alert: ComityReleaseNeeded
         expr: comity_contracts_missing > 0
         labels: {severity: ticket}
@@ -309,7 +309,7 @@ groups:
             {{ $labels.instance }} has a fault in {{ $labels.operation }}
           description: >-
             Its log has the error and the request. Report it to whoever maintains the program.
-          runbook: docs/monitoring.md#the-log-of-a-node
+          runbook: docs/monitoring.md#node-logs
       - alert: ComityParticipantLimited
         expr: comity_rate_limited_participants > 0
         for: 30m
@@ -342,7 +342,7 @@ groups:
             More than a fifth of the statements were signed long before they came
           description: >-
             Clocks of devices are wrong, or links were lost: GET /v1/participants?flagged_min=1 names the devices.
-          runbook: docs/monitoring.md#when-a-device-was-out-of-reach
+          runbook: docs/monitoring.md#when-a-device-was-offline
       - alert: ComityPeerOffences
         expr: |
           delta(comity_peer_offences[1h]) > 0
@@ -365,7 +365,7 @@ groups:
             Further cosignatures are {{ $value | humanizeDuration }} behind
           description: >-
             Run comity status: it names who has not signed. Nothing else waits for them.
-          runbook: docs/configuration.md#further-cosignatures
+          runbook: docs/configuration.md#extra-cosignatures
       - alert: ComityReferenceFault
         expr: comity_gateway_reference_fault == 1
         for: 5m
@@ -389,7 +389,7 @@ groups:
             One truck in twenty waits {{ $value | humanizeDuration }} for the answer of the side that it enters
           description: >-
             Look at the console for trucks at the border, and ask the officers of that side.
-          runbook: docs/dwell-times.md#ask
+          runbook: docs/dwell-times.md#query
       - alert: ComityBorderSlow
         expr: |
           histogram_quantile(0.95, sum by (le) (increase(comity_dwell_seconds_bucket{interval="border"}[2h]))) > 4
@@ -401,4 +401,4 @@ groups:
             One truck in twenty stands {{ $value | humanizeDuration }} at the border
           description: >-
             comity dwell says at which post, and on whose side.
-          runbook: docs/dwell-times.md#ask
+          runbook: docs/dwell-times.md#query

@@ -17,7 +17,7 @@ import pytest
 from comity.nodes.provisioning.rehearsal_network import load_network
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGES = [ROOT / "docs" / name for name in ("install.md", "repair.md", "members.md")]
+PAGES = [ROOT / "docs" / name for name in ("install.md", "repair.md", "audit.md", "members.md")]
 PORTS_A_NETWORK = 16
 # What two real authorities do, each at home: followed in test_ceremony_processes.
 # Followed in test_recovery_processes: after it nothing on these pages is as it was.

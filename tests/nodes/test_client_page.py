@@ -50,11 +50,11 @@ def run(command: list[str | Path], directory: Path) -> list[str]:
 
 def follow(url: str, network: Network, directory: Path) -> tuple[list[str], list[str]]:
     """Runs the page; returns what its Python and its JavaScript printed."""
-    shutil.copy(network.authorities[0].policy, directory / "kz-kgd.policy")
+    shutil.copy(network.authorities[0].policy.with_suffix(".trust"), directory / "kz-kgd.trust")
     installed.build("wheel", installed.ROOT, directory / "dist")
     programs = installed.empty_environment(directory / "env", "client")
     # One program, from the first block to the last; gRPC, which needs another extra, is tried in test_practice.
-    programs_of_page = [text for language, text in blocks() if language == "python" and "client.grpc" not in text]
+    programs_of_page = [text for language, text in blocks() if language == "python" and "DeviceClient" not in text]
     python = "\n".join(programs_of_page).replace(DOCUMENTED_GATEWAY, url)
     (directory / "programs.py").write_text(python + SEEN)
     printed: list[str] = []

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import subprocess
+from itertools import chain
 from pathlib import Path
 
 import pytest
@@ -54,7 +55,10 @@ def test_the_operators_pages_can_be_followed_command_by_command(
     base = free_base_port()
     gateway = f"127.0.0.1:{base + int(DOCUMENTED_GATEWAY.rpartition(':')[2]) - DOCUMENTED_BASE_PORT}"
     done = []
-    for words in [words for page in PAGES for words in documented_commands(page, without=(RECOVERY, LOST_LOG_KEY))]:
+    install, *later = (documented_commands(page, without=(RECOVERY, LOST_LOG_KEY)) for page in PAGES)
+    identify = documented_commands(PAGES[0].with_name("proofs.md"), "Find a record")
+    downgrade = documented_commands(PAGES[0].with_name("changelog.md"), "Earlier releases")
+    for words in chain(install, identify, downgrade, *later):
         assert words[0] == "comity", words
         if words[1:3] in CEREMONY:
             continue
@@ -82,7 +86,7 @@ def test_the_operators_pages_can_be_followed_command_by_command(
         done.append(arguments[0])
     assert done == [
         *("network", "status", "keys", "enrol", "sign", "submit", "proof", "verify", "identify", "storage"),
-        *("evidence", "storage", "storage", "export", "audit", "mirror", "dwell"),
+        *("evidence", "storage", "storage", "keys", "enrol", "export", "audit", "mirror", "dwell"),
         *("validator", "restore", *["membership"] * 11, "trust", "trust", "membership", "certificate"),
     ]
     # One was removed, as the page says; the others are there.

@@ -68,7 +68,7 @@ def test_the_page_names_the_places_of_the_units() -> None:
 
 def test_an_upgrade_waits_at_the_address_where_the_validator_says_how_it_is(network: Network) -> None:
     """On a real site it listens at the address of that site."""
-    (find,) = re.findall(r"(?m)^ *http=\$\((.*)\)$", PAGE.read_text())
+    (find,) = re.findall(r"(?m)^ *http=\$\((.*)\)$", PAGE.with_name("upgrade.md").read_text())
     node = network.validators[0]
     text = node.config.read_text()
     node.config.write_text(text.replace(f'http = "{node.http_address}"', 'http = "203.0.113.11:7002"'))

@@ -146,7 +146,7 @@ def witness(tmp_path: Path) -> Iterator[Witness]:
 
 def blocks_of_the_page() -> tuple[str, str]:
     """The lines of a policy and of a configuration that the page has under further cosignatures."""
-    section = PAGE.read_text().split("\n## Further cosignatures\n")[1].split("\n## ")[0]
+    section = PAGE.read_text().split("\n## Extra cosignatures\n")[1].split("\n## ")[0]
     (policy,) = re.findall(r"```text\n(.*?)```", section, re.DOTALL)
     (configuration,) = re.findall(r"```toml\n(.*?)```", section, re.DOTALL)
     return policy, configuration
@@ -316,7 +316,7 @@ def _follow_the_page_of_proofs(border: Border, url: str, statement: Path) -> Non
         "kz-kgd/officer": "kz-kgd/registrar",
         "officer.key": border.network.authorities[0].key("registrar"),
     }
-    commands = documented_commands(PAGE.with_name("proofs.md"), "Signatures that a law asks for")
+    commands = documented_commands(PAGE.with_name("proofs.md"), "National signatures")
     assert len(commands) == 2
     for words in commands:
         done(*(here.get(word, word) for word in words[1:]))
