@@ -92,7 +92,7 @@ class Environment:
         )
 
     def post(self, url: str, body: bytes) -> WitnessResponse:
-        """Send a request to a third-party witness. Blocks, so call it in a thread. Raises NoAnswer."""
+        """Send a request to a third-party witness. Blocks, so call it in a thread. Raises WitnessRequestFailed."""
         return post(url, body)
 
     async def serve(self, service: ValidatorService, config: ValidatorConfig) -> Server:

@@ -119,7 +119,7 @@ def own_announcement(spoken: VersionRange = SUPPORTED_VERSIONS) -> VersionAnnoun
 
 
 def check_compatible(own: str, spoken: VersionRange, peer: str, theirs: VersionRange) -> None:
-    """Check that two validators have a protocol version in common. Raises VersionsDoNotMeet."""
+    """Check that two validators have a protocol version in common. Raises IncompatibleVersions."""
     if theirs.highest >= spoken.lowest and theirs.lowest <= spoken.highest:
         return
     behind = peer if theirs.highest < spoken.lowest else own
@@ -159,7 +159,7 @@ class ProtocolVersions:
         self._unknown_logged: set[tuple[str, str]] = set()
 
     def hear(self, peer: str, announcement: VersionAnnouncement) -> None:
-        """Record a peer's announcement. Raises VersionsDoNotMeet."""
+        """Record a peer's announcement. Raises IncompatibleVersions."""
         try:
             check_compatible(self._name, self.own.versions, peer, announcement.versions)
         except IncompatibleVersions as error:
@@ -206,7 +206,7 @@ class ProtocolVersions:
         return self._highest(peer) >= FEATURE_VERSIONS[feature]
 
     def require(self, feature: ProtocolFeature, *, leaving: Collection[str] = ()) -> None:
-        """Check that all members, except those in `leaving`, support a feature. Raises NotSpokenByAll."""
+        """Check that all members, except those in `leaving`, support a feature. Raises FeatureNotSupported."""
         lacking = self.lacking(feature, leaving=leaving)
         if lacking:
             raise FeatureNotSupported(feature, lacking)

@@ -91,7 +91,7 @@ def measured_in(store: Store, post: str, first_day: int, last_day: int, size: in
 def passages_in(store: Store, post: str, span: DwellRange, most: int) -> Iterator[tuple[Measurement, int]]:
     """Yield the intervals that ended on these days, each with the entry that completed it.
 
-    An empty `post` means all posts. Raises TooMany if there are more than `most`.
+    An empty `post` means all posts. Raises TooManyIntervals if there are more than `most`.
     """
     start = day_start_ms(span.first_day, span.utc_offset_min).to_bytes(8, "big")
     stop = day_start_ms(span.last_day + 1, span.utc_offset_min).to_bytes(8, "big")

@@ -240,7 +240,7 @@ class BlockProcessor:
     def execute(self, index: int, payload: bytes, behind: int) -> ExecutedBlock:
         """Execute the next payload of the Raft log. `behind` is the number of payloads waiting after it.
 
-        Raises StoreUnavailable (nothing was written: retry), UnknownDurableState, Halted.
+        Raises StoreUnavailable (nothing was written: retry), UnknownDurableState, ExecutionHalted.
         """
         started = self._clock.monotonic_s()
         if index != self.applied + 1:

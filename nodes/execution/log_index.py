@@ -208,7 +208,7 @@ class LogIndex:
     ) -> tuple[list[LookupMatch], bool]:
         """Return a page of the records that mention an identifier, ordered by creation, and whether more follow.
 
-        Raises Incomplete.
+        Raises IndexIncomplete.
         """
         if not self.complete:
             raise IndexIncomplete(self.covered, self._chain.size)
@@ -236,11 +236,15 @@ class LogIndex:
     def measured(
         self, post: str, first_day: int, last_day: int, size: int, utc_offset_min: int = 0
     ) -> list[Measurement]:
-        """Return the intervals that ended on these days, as of the first `size` entries. Raises Incomplete, TooMany."""
+        """Return the intervals that ended on these days, as of the first `size` entries. Raises IndexIncomplete,
+        TooManyIntervals.
+        """
         return [each for each, _ in self.passages(post, DwellRange(first_day, last_day, size, utc_offset_min))]
 
     def passages(self, post: str, span: DwellRange) -> list[tuple[Measurement, int]]:
-        """Return the intervals that ended on these days, each with its completing entry. Raises Incomplete, TooMany."""
+        """Return the intervals that ended on these days, each with its completing entry. Raises IndexIncomplete,
+        TooManyIntervals.
+        """
         if not self.complete:
             raise IndexIncomplete(self.covered, self._chain.size)
         return list(passages_in(self._store, post, span, MEASURED_MAX))

@@ -226,7 +226,7 @@ class SignatureCheckProcess:
 
 
 def _read_frame(descriptor: int, timeout_s: float) -> bytes:
-    """Read one frame, without holding the interpreter lock while waiting. Raises Gone."""
+    """Read one frame, without holding the interpreter lock while waiting. Raises HelperProcessFailed."""
     deadline_s = time.monotonic() + timeout_s
     poll = select.poll()
     poll.register(descriptor, select.POLLIN)

@@ -261,7 +261,7 @@ class StateLists:
     def page(
         self, name: str, facets: Sequence[Sequence[str]], *, after: bytes = b"", limit: int, newest_first: bool = False
     ) -> tuple[list[ListedRecord], bool]:
-        """Return a page of a list, without duplicates, and whether more follows. Raises Incomplete, Misuse.
+        """Return a page of a list, without duplicates, and whether more follows. Raises IndexIncomplete, Misuse.
 
         `facets` has the allowed values of each facet; an empty sequence allows any.
         """
@@ -279,13 +279,15 @@ class StateLists:
         return found, False
 
     def count(self, name: str, facets: Sequence[Sequence[str]], count_to: int) -> int:
-        """Count the rows of a list, stopping at `count_to`. Raises Incomplete, Misuse."""
+        """Count the rows of a list, stopping at `count_to`. Raises IndexIncomplete, Misuse."""
         groups = self._checked_groups(name, facets)
         rows = chained.from_iterable(self._rows_in(group, b"", False) for group in groups)
         return sum(1 for _ in islice(rows, min(count_to, COUNT_MAX)))
 
     def trade(self, first_month: str, last_month: str) -> list[TradeTotal]:
-        """Return the trade totals of these months (as `2026-12`), by month, heading and sides. Raises Incomplete."""
+        """Return the trade totals of these months (as `2026-12`), by month, heading and sides. Raises
+        IndexIncomplete.
+        """
         self._begin_read()
         found = []
         for key, value in self._store.iterate(TRADE + first_month.encode(), TRADE + last_month.encode() + b"\xff"):
@@ -296,7 +298,7 @@ class StateLists:
         return found
 
     def _begin_read(self) -> None:
-        """Note a read, which stops records from being deferred for a while. Raises Incomplete."""
+        """Note a read, which stops records from being deferred for a while. Raises IndexIncomplete."""
         self._eager_until_block = self._blocks + RECENT_READ_BLOCKS
         if not self.complete:
             raise IndexIncomplete(self.covered, self._chain.size)

@@ -41,9 +41,9 @@ class HistoryPeers:
     """How the keeper reaches its own key and the other voters."""
 
     name: str
-    # Signs a text with the cosigner key. Raises Refused, KeyUnavailable.
+    # Signs a text with the cosigner key. Raises AttestationRefused, KeyUnavailable.
     sign: Callable[[bytes], Awaitable[bytes]]
-    # Asks a peer to sign a text, or with no text for its stored note. Raises Refused, TimeoutError.
+    # Asks a peer to sign a text, or with no text for its stored note. Raises AttestationRefused, TimeoutError.
     ask: Callable[[str, bytes], Awaitable[bytes]]
     reachable: Callable[[str], bool]
 
@@ -137,7 +137,9 @@ class HistoryKeeper:
             self._log.info("key_history_not_signed_yet", reason=str(error))
 
     async def answer(self, text: bytes) -> bytes:
-        """Answer a peer: our signature of a text, or the stored note if there is no text. Raises Refused, Malformed."""
+        """Answer a peer: our signature of a text, or the stored note if there is no text. Raises AttestationRefused,
+        Malformed.
+        """
         if not text:
             return self._note
         proposed = parse_history(text.decode(errors="replace"))

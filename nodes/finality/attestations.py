@@ -130,17 +130,19 @@ class AttestationService:
     # --- key history -------------------------------------------------------------------------------------------------
 
     async def sign_history(self, text: bytes) -> bytes:
-        """Sign the text of a key history that the caller has checked. Raises Refused, KeyUnavailable."""
+        """Sign the text of a key history that the caller has checked. Raises AttestationRefused, KeyUnavailable."""
         return await self._run_signer(partial(self._signing_key().sign, text))
 
     async def ask_history(self, name: str, text: bytes) -> bytes:
-        """Ask a peer to sign a key history, or with no text for the one it has. Raises Refused, TimeoutError."""
+        """Ask a peer to sign a key history, or with no text for the one it has. Raises AttestationRefused,
+        TimeoutError.
+        """
         return await self._ask(name, peer_pb2.AttestationQuery(key_history=text))
 
     # --- receipts ----------------------------------------------------------------------------------------------------
 
     async def _sign_root(self, size: int, root: bytes) -> bytes:
-        """Sign the root that the tree had at a size. Raises Refused."""
+        """Sign the root that the tree had at a size. Raises AttestationRefused."""
         known = self._signatures.get((self._name, root))
         if known is not None:
             return known
@@ -166,7 +168,7 @@ class AttestationService:
         why = self._context.objection()
         if why is not None or self._key is None or self._name not in self._context.voters():
             raise AttestationRefused(
-                "signs_nothing", why or f"{self._name} is no validator whose signature is valid here"
+                "signs_nothing", why or f"{self._name} is not a validator whose signature is valid here"
             )
         return self._key
 
@@ -177,7 +179,7 @@ class AttestationService:
         return signature
 
     async def receipts(self, index: int, final: Checkpoint, party: str = "") -> list[Receipt]:
-        """Return receipts for an entry under a final checkpoint. Raises Refused, NotEnough.
+        """Return receipts for an entry under a final checkpoint. Raises AttestationRefused, NotEnoughSigners.
 
         There are as many as the policy requires or, if `party` is given, one from that authority.
         """
@@ -205,7 +207,9 @@ class AttestationService:
     # --- passes ------------------------------------------------------------------------------------------------------
 
     async def crossing_pass(self, mrn: str) -> CrossingPass:
-        """Return a crossing pass for a movement, signed by enough validators. Raises Refused, NotEnough, NotFinal."""
+        """Return a crossing pass for a movement, signed by enough validators. Raises AttestationRefused,
+        NotEnoughSigners, FinalStateUnavailable.
+        """
         for round_ in range(ROUNDS_MAX):
             facts = await self._facts(mrn)
             query = peer_pb2.AttestationQuery(pass_facts=facts.encode())
@@ -245,7 +249,8 @@ class AttestationService:
         return facts
 
     async def _sign_pass(self, facts: PassFacts) -> bytes:
-        """Sign facts that are final here, unless a block executed since then forbids the crossing. Raises Refused.
+        """Sign facts that are final here, unless a block executed since then forbids the crossing. Raises
+        AttestationRefused.
 
         Otherwise a side could withhold its cosignatures and keep getting passes for goods that were suspended since.
         """
@@ -263,7 +268,9 @@ class AttestationService:
         return (await self._run_signer(partial(sign_pass, self._signing_key(), facts)))[1]
 
     async def _sign_peer_facts(self, payload: bytes) -> bytes:
-        """Sign a peer's facts about a movement, if our state yields exactly the same. Raises Refused, NotFinal."""
+        """Sign a peer's facts about a movement, if our state yields exactly the same. Raises AttestationRefused,
+        FinalStateUnavailable.
+        """
         facts = parse_facts(payload)
         apart_s = abs(self._clock.now_ms() // 1000 - facts.as_of_s)
         if apart_s > MAX_APART_S:

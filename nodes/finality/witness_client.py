@@ -51,7 +51,7 @@ class WitnessRequestFailed(Exception):
 
 
 def post(url: str, body: bytes) -> WitnessResponse:
-    """Send a POST request, and read a response of limited size within the timeout. Raises NoAnswer."""
+    """Send a POST request, and read a response of limited size within the timeout. Raises WitnessRequestFailed."""
     deadline_s = time.monotonic() + REQUEST_TIMEOUT_S
     try:
         request = urllib.request.Request(url, body, {"Content-Type": "text/plain; charset=utf-8"}, method="POST")
@@ -105,7 +105,7 @@ class WitnessClient:
         self._not_before_s = monotonic_s + self._backoff_s
 
     def ask(self, draft: CosignatureDraft) -> tuple[NoteSignature, ...]:
-        """Request cosignatures of a draft, and return the unverified lines. Raises NoAnswer."""
+        """Request cosignatures of a draft, and return the unverified lines. Raises WitnessRequestFailed."""
         answer = self._add(draft)
         for _ in range(2):
             if answer.status != 409:

@@ -340,7 +340,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
             raise
 
     async def _from_lists(self, read: Callable[[], T], context: Any) -> T:
-        """Call `read` on up-to-date lists, listing deferred records first if necessary. Raises Incomplete."""
+        """Call `read` on up-to-date lists, listing deferred records first if necessary. Raises IndexIncomplete."""
         try:
             return await self._read_consistently(read, context)
         except RecordsDeferred:
@@ -471,7 +471,7 @@ class ValidatorService(validator_pb2_grpc.ValidatorServicer):
         return DwellRange(first_day, last_day, size, offset_min), final_size
 
     async def _count_in_thread(self, count: Callable[[], T], context: Any) -> T:
-        """Run `count` in a thread. Raises Incomplete.
+        """Run `count` in a thread. Raises IndexIncomplete.
 
         A month at a busy post takes a second, and the event loop has to send heartbeats.
         """

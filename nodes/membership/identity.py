@@ -164,8 +164,8 @@ def _check_policy(config: ValidatorConfig, genesis: Genesis, policy: Policy, mem
     known = {member.cosigner_key for member in members.values()}
     if not known.issuperset(witness.key.public_key for witness in policy.witnesses):
         raise ConfigError(
-            f"{config.policy}: names a witness that is no validator of this network, as far as this validator knows. "
-            "Put the earlier file back, or use an updated trust file (comity trust update)"
+            f"{config.policy}: names a witness that is not a validator of this network, as far as this validator "
+            "knows. Put the earlier file back, or use an updated trust file (comity trust update)"
         )
     if policy.quorum == "none":
         raise ConfigError(f"{config.policy}: quorum: expected both authorities, got none")

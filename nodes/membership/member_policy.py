@@ -30,7 +30,7 @@ def policy_of_members(
         if member.name == authority
     ]
     if not lines:
-        raise ConfigError(f"{authority!r} is no authority of the genesis record")
+        raise ConfigError(f"{authority!r} is not an authority of the genesis record")
     of = list(voters)
     validators = [member for party in genesis.authorities for member in of if member.party == party.name]
     for validator in validators:

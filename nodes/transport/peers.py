@@ -142,7 +142,7 @@ class PeerTransport:
         self._network = network
         self._deliver = deliver
         self._announcement = announcement or own_announcement()
-        # Raises VersionsDoNotMeet for a peer with no protocol version in common.
+        # Raises IncompatibleVersions for a peer with no protocol version in common.
         self._on_announced = on_announced
         self._on_connected = on_connected
         self._on_unreachable = on_unreachable
@@ -463,7 +463,7 @@ class PeerTransport:
     def _process_announcement(self, name: str, said: peer_pb2.Batch | peer_pb2.Welcome) -> None:
         """Process a peer's protocol versions.
 
-        Raises PeerAuthenticationFailed if they are invalid, and VersionsDoNotMeet if none matches ours.
+        Raises PeerAuthenticationFailed if they are invalid, and IncompatibleVersions if none matches ours.
         """
         try:
             announcement = announcement_of(said.protocol_lowest, said.protocol_highest, said.release)

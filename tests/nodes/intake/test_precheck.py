@@ -43,7 +43,8 @@ def lodging(told: s.Story[Any], ucr: str = NEW, **more: Any) -> Statement:
 def test_an_invalid_payload_is_refused_and_everything_else_is_ordered(told: s.Story[Any]) -> None:
     chain = told.book.chain
     heavy = lodging(told, goods=HEAVY)
-    assert precheck_payload(chain, heavy) == Rejected(Outcome.GOODS_MASS_EXCEEDS_GROSS_MASS, None)
+    detail = "content.goods: the net masses together: expected at most 33500000 g, got 99000000"
+    assert precheck_payload(chain, heavy) == Rejected(Outcome.GOODS_MASS_EXCEEDS_GROSS_MASS, detail)
     unknown = precheck_payload(chain, lodging(told, price="much"))
     assert unknown is not None
     assert unknown.outcome is Outcome.PAYLOAD_FIELD_UNKNOWN

@@ -43,7 +43,7 @@ def test_a_policy_that_names_later_validators_needs_no_file_of_changes(operators
         load_identity(config)
     (config.data / LEDGER).mkdir(parents=True)
     identity, roster = load_identity(config), Roster(operators.genesis, MemoryStore())
-    with pytest.raises(ConfigError, match="no validator of this network"):
+    with pytest.raises(ConfigError, match="not a validator of this network"):
         check_against_own_data(config, identity, roster, NO_KEYS)
     roster.learn(operators.notes)
     check_against_own_data(config, identity, roster, NO_KEYS)

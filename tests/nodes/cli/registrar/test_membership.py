@@ -217,7 +217,7 @@ def test_the_policy_of_an_unknown_authority_is_a_usage_error_and_writes_nothing(
     out = office.directory / "nobody.policy"
     result = policy(office, office.chain(), "fr-dgddi", "--out", out)
     assert (result.exit_code, out.exists()) == (EXIT_USAGE, False)
-    assert "'fr-dgddi' is no authority of the genesis record" in result.output
+    assert "'fr-dgddi' is not an authority of the genesis record" in result.output
 
 
 # --- submit ----------------------------------------------------------------------------------------------------------
