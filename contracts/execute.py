@@ -207,8 +207,8 @@ class BlockExecution:
     """
 
     def __init__(self, state: StateView, time_ms: int, height: int, *, each_fits: bool = False) -> None:
-        self._revocable = RevertibleWorkingSet(state) if each_fits else None
-        self._working = self._revocable or WorkingSet(state)
+        self._revertible = RevertibleWorkingSet(state) if each_fits else None
+        self._working = self._revertible or WorkingSet(state)
         self._time_ms = time_ms
         self._height = height
         self._state = state
@@ -364,15 +364,15 @@ class BlockExecution:
             if refusal is not None:
                 self.detail = ctx.detail
                 return refusal
-        if self._revocable is None:
+        if self._revertible is None:
             self._apply(event, row, ctx, age_ms)
             return Outcome.ACCEPTED
         late = self.late
-        self._revocable.begin()
+        self._revertible.begin()
         self._apply(event, row, ctx, age_ms)
-        if self._revocable.latest_fits():
+        if self._revertible.latest_fits():
             return Outcome.ACCEPTED
-        self._revocable.take_back()
+        self._revertible.take_back()
         self.late = late
         return Outcome.STATE_LIMIT_REACHED
 

@@ -100,11 +100,9 @@ def movement_carries_the_goods(ctx: Context) -> Outcome | None:
 
 def issue(ctx: Context) -> Certificate:
     declaration: Any = load_declaration(ctx.working, ctx.payload["ucr"])
-    sides = {"exporting": declaration.home, "importing": declaration.partner, "declarant": declaration.declarant}
+    ids = {"exporting": declaration.home, "importing": declaration.partner, "declarant": declaration.declarant}
     plants = tuple((plant["name"], plant["mass_g"]) for plant in ctx.payload["plants"])
-    return create_record(
-        Certificate, ctx, "issued", **sides, plants=plants, due_s=ceil_s(ctx.payload["valid_until_ms"])
-    )
+    return create_record(Certificate, ctx, "issued", **ids, plants=plants, due_s=ceil_s(ctx.payload["valid_until_ms"]))
 
 
 ISSUE = (number_matches_issuer_country, goods_are_declared_here, last_day_is_ahead)
