@@ -87,7 +87,7 @@ SUBJECTS: dict[str, str] = {
 INTERNAL = """
     api.bridge.counters api.bridge.fleet api.bridge.fleet_runner api.bridge.intervals api.bridge.mqtt
     api.bridge.pictures api.certificates.* api.client.* api.formats.tabular._totals api.gateway.cache.*
-    api.gateway.expiry api.gateway.files._copy_queue api.gateway.files.store api.gateway.lists
+    api.gateway.files._copy_queue api.gateway.files.store api.gateway.lists
     api.gateway.reference_check api.gateway.routes.events api.gateway.routes.governance api.gateway.routes.log
     api.gateway.upstream.* api.runtime.* contracts.documents.file_verifier contracts.escort.record_extension
     contracts.escort.v1_2.effects contracts.escort.v1_2.late_reports contracts.queries.audit_figures ledger.algorithms
