@@ -231,7 +231,7 @@ def _open_state_folder(folder: Path, archive: Path) -> KeptStates:
             EXIT_USAGE,
         )
     try:
-        return KeptStates(folder, lambda said: click.echo(plain(said), err=True))
+        return KeptStates(folder, lambda message: click.echo(plain(message), err=True))
     except Misuse as error:
         stop(str(error), EXIT_USAGE)
     except OSError as error:

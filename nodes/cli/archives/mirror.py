@@ -92,8 +92,10 @@ def mirror(
     """
     if participant_id is None:
         stop("only authorities and auditors may read all entries: identify yourself with --as and --key", EXIT_USAGE)
-    with closing(_StopRequest()) as told:
-        _Mirror(directory, gateway, policy_path, genesis_path, participant_id, key, as_json).run(told, every_s, once)
+    with closing(_StopRequest()) as stop_request:
+        _Mirror(directory, gateway, policy_path, genesis_path, participant_id, key, as_json).run(
+            stop_request, every_s, once
+        )
 
 
 class _StopRequest:
@@ -152,17 +154,17 @@ class _Mirror:
         self._recheck = True
         self._silent = False
 
-    def run(self, told: _StopRequest, every_s: float, once: bool) -> None:
+    def run(self, stop_request: _StopRequest, every_s: float, once: bool) -> None:
         from comity.api.client import http
 
         failures = 0
-        while not told.stop:
+        while not stop_request.stop:
             try:
                 with connect(self._gateway, self._participant_id, self._key) as client:
-                    while not told.stop:
-                        self._round(client, told)
+                    while not stop_request.stop:
+                        self._round(client, stop_request)
                         failures = 0
-                        if once or told.wait(every_s):
+                        if once or stop_request.wait(every_s):
                             return
             except (http.ClientError, KeyUnavailable) as error:
                 if isinstance(error, http.ClientError) and not is_retryable(error):
@@ -172,11 +174,11 @@ class _Mirror:
                 if not failures:
                     click.echo(f"{self._gateway}: {error}{unknown_ca_hint(error)}; retrying", err=True)
                 failures += 1
-                told.wait(min(MAX_PAUSE_S, every_s * 2 ** min(failures - 1, 16)))
+                stop_request.wait(min(MAX_PAUSE_S, every_s * 2 ** min(failures - 1, 16)))
             except _Stopped:
                 return
 
-    def _round(self, client: Client, told: _StopRequest) -> None:
+    def _round(self, client: Client, stop_request: _StopRequest) -> None:
         from comity.api.client import http
 
         began_s = time.monotonic()
@@ -192,7 +194,7 @@ class _Mirror:
             self._follow(note, changes)
             if self._is_behind(note):
                 return
-            done = self._export(client, note, changes, told)
+            done = self._export(client, note, changes, stop_request)
         except Untrue as error:
             if error.code == "history_differs":
                 self._save_contradiction(client, note, str(error))
@@ -246,9 +248,9 @@ class _Mirror:
             present = follow_membership(self._policy, note, self._genesis_path, changes)
             verify_checkpoint(note, parse_policy(present))
         except LedgerError as error:
-            said = f"{refused}" if self._genesis_path is None else f"{error}"
+            reason = f"{refused}" if self._genesis_path is None else f"{error}"
             stop(
-                f"{self._gateway}: {said}. {stale_policy_hint(self._policy_path)}, or start the mirror with --genesis. "
+                f"{self._gateway}: {reason}. {stale_policy_hint(self._policy_path)}, or start the mirror with --genesis. "
                 f"{self._directory} is unchanged",
                 EXIT_FAILED,
             )
@@ -256,13 +258,13 @@ class _Mirror:
             click.echo("validators were replaced: continuing with those that both authorities approved", err=True)
             self._policy = present
 
-    def _export(self, client: Client, note: bytes, changes: bytes, told: _StopRequest) -> ExportReport:
+    def _export(self, client: Client, note: bytes, changes: bytes, stop_request: _StopRequest) -> ExportReport:
         from comity.ledger.archive.export import export_archive
 
         with progress_bar("files") as progress:
 
             def step(done: int, total: int) -> None:
-                if told.stop:
+                if stop_request.stop:
                     raise _Stopped
                 if progress is not None:
                     progress(done, total)
@@ -308,15 +310,17 @@ class _Mirror:
             for note in (present, offered):
                 _save_by_hash(kept, note, ".checkpoint")
             bundle = self._evidence(client, present, offered)
-            said = None if bundle is None else _save_by_hash(kept, bundle, SUFFIX)
+            evidence_path = None if bundle is None else _save_by_hash(kept, bundle, SUFFIX)
         except OSError as error:
             stop(f"{reason}. The evidence could not be saved: {kept}: {error.strerror or error}", EXIT_FAILED)
         except (Malformed, Misuse) as error:
-            said, why = None, str(error)
-        if said is None:
+            evidence_path, why = None, str(error)
+        if evidence_path is None:
             shown = f"No evidence bundle could be built ({why}). Both checkpoints are in {kept}: keep them"
         else:
-            shown = f"The evidence is {said}: {command('verify', said, '--policy', 'POLICY')}. Keep it"
+            shown = (
+                f"The evidence is {evidence_path}: {command('verify', evidence_path, '--policy', 'POLICY')}. Keep it"
+            )
         stop(
             f"{reason}. {shown} and {self._directory}, and show them to the other authority; nothing was changed in "
             "the archive",

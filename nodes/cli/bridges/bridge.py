@@ -298,7 +298,7 @@ async def _stop_event(for_s: float | None) -> asyncio.Event:
 
 
 async def _run(
-    config: FleetConfig, devices: dict[str, OnboardDevice], said: _BridgeOutput, for_s: float | None
+    config: FleetConfig, devices: dict[str, OnboardDevice], output: _BridgeOutput, for_s: float | None
 ) -> None:
     import sqlite3
 
@@ -311,7 +311,7 @@ async def _run(
     from comity.nodes.cli.bridges.check import learn_ledger
 
     stopping = await _stop_event(for_s)
-    counts = BridgeCounters(said.trouble)
+    counts = BridgeCounters(output.trouble)
     ledger = config.ledger
     try:
         inbox = Inbox(config.data / INBOX, fix_every_ms=config.fix_every_ms)
@@ -335,41 +335,43 @@ async def _run(
             }
             trucks = Fleet(config.trucks, config.sources, config.rules, inbox, counts)
             topics = [topic for source in config.sources for topic in source.topics]
-            listener = MqttListener(config.broker, topics, trucks.take, said.trouble, not_now=(OSError, sqlite3.Error))
+            listener = MqttListener(
+                config.broker, topics, trucks.take, output.trouble, not_now=(OSError, sqlite3.Error)
+            )
             sending = OutboxSender(devices, links, counts, trucks.is_over)
             running = Bridge(trucks, InboxSigner(inbox, devices, counts), sending, links, batch_s=config.batch_s)
-            report = _CounterReporter(said, counts.numbers, lambda: sending.waiting)
+            report = _CounterReporter(output, counts.numbers, lambda: sending.waiting)
             listener.start()
             try:
-                await running.run(stopping, report.now_and_then)
+                await running.run(stopping, report.print_if_due)
             finally:
                 await asyncio.to_thread(listener.stop)
-                report.tell()
+                report.print()
 
 
 class _CounterReporter:
     """Prints the bridge's counters: at the first final statement, then once a minute, and on exit."""
 
-    def __init__(self, said: _BridgeOutput, numbers: Mapping[str, int], waiting: Callable[[], int]) -> None:
-        self._said = said
+    def __init__(self, output: _BridgeOutput, numbers: Mapping[str, int], waiting: Callable[[], int]) -> None:
+        self._output = output
         self._numbers = numbers
         self._waiting = waiting
         self._next_s = time.monotonic() + REPORT_INTERVAL_S
         self._any_final = False
 
-    def now_and_then(self) -> None:
+    def print_if_due(self) -> None:
         first = not self._any_final and self._numbers.get("final", 0) > 0
         self._any_final |= first
         if first or time.monotonic() >= self._next_s:
             self._next_s = time.monotonic() + REPORT_INTERVAL_S
-            self.tell()
+            self.print()
 
-    def tell(self) -> None:
+    def print(self) -> None:
         numbers = {name: number for name, number in self._numbers.items() if number} | {"waiting": self._waiting()}
-        self._said.result(", ".join(f"{number} {name}" for name, number in numbers.items()), **numbers)
+        self._output.result(", ".join(f"{number} {name}" for name, number in numbers.items()), **numbers)
 
 
-async def _dry_run(config: FleetConfig, said: _BridgeOutput, for_s: float | None) -> None:
+async def _dry_run(config: FleetConfig, output: _BridgeOutput, for_s: float | None) -> None:
     """Do a dry run: process messages without signing, in a temporary session that leaves a running bridge alone."""
     from comity.api.bridge.counters import BridgeCounters
     from comity.api.bridge.fleet import Fleet
@@ -379,7 +381,7 @@ async def _dry_run(config: FleetConfig, said: _BridgeOutput, for_s: float | None
     def new_facts(truck: str, taken: ProcessedMessage) -> None:
         for fact in taken.new:
             text = f"{truck}: {fact.kind} of {fact.movement}, because {fact.why}"
-            said.result(text, truck=truck, kind=fact.kind, movement=fact.movement, payload=fact.payload, why=fact.why)
+            output.result(text, truck=truck, kind=fact.kind, movement=fact.movement, payload=fact.payload, why=fact.why)
 
     def track(unsigned: UnsignedEntry) -> SignedEntry | None:
         if unsigned.fixes:
@@ -389,15 +391,15 @@ async def _dry_run(config: FleetConfig, said: _BridgeOutput, for_s: float | None
                 f"places; the last {last.latitude_udeg / 1e6:.5f},{last.longitude_udeg / 1e6:.5f}"
             )
             fixes = {"fixes": len(unsigned.fixes), "from_ms": first.at_ms, "until_ms": last.at_ms}
-            said.result(text, truck=unsigned.truck, kind=unsigned.kind, movement=unsigned.movement, payload=fixes)
+            output.result(text, truck=unsigned.truck, kind=unsigned.kind, movement=unsigned.movement, payload=fixes)
         return None
 
     stopping = await _stop_event(for_s)
     names = {truck.participant for truck in config.trucks}
     with closing(Inbox(None, fix_every_ms=config.fix_every_ms)) as inbox:
-        trucks = Fleet(config.trucks, config.sources, config.rules, inbox, BridgeCounters(said.trouble), new_facts)
+        trucks = Fleet(config.trucks, config.sources, config.rules, inbox, BridgeCounters(output.trouble), new_facts)
         topics = [topic for source in config.sources for topic in source.topics]
-        listener = MqttListener(config.broker, topics, trucks.take, said.trouble, keep_session=False)
+        listener = MqttListener(config.broker, topics, trucks.take, output.trouble, keep_session=False)
         listener.start()
         while not stopping.is_set():
             with suppress(TimeoutError):

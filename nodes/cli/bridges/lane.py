@@ -41,8 +41,8 @@ class _DryRunSigner:
 
     waiting = 0
 
-    def __init__(self, said: BridgeOutput) -> None:
-        self._output = said
+    def __init__(self, output: BridgeOutput) -> None:
+        self._output = output
         self._printed: set[tuple[str, str]] = set()
 
     def sign(self, kind: str, subject: str, payload: Mapping[str, Any]) -> None:
@@ -60,8 +60,8 @@ class _DryRunSigner:
 
 
 class _DryRunBarrier:
-    def __init__(self, said: BridgeOutput) -> None:
-        self._output = said
+    def __init__(self, output: BridgeOutput) -> None:
+        self._output = output
 
     async def open(self) -> None:
         self._output.result("the barrier would open", barrier="open")
@@ -102,7 +102,7 @@ def _lock_folder(folder: Path) -> Iterator[None]:
 
 
 async def _run(
-    config: LaneConfig, device: Signer, barrier: Barrier, folder: Path, told: asyncio.Event, said: BridgeOutput
+    config: LaneConfig, device: Signer, barrier: Barrier, folder: Path, stopping: asyncio.Event, output: BridgeOutput
 ) -> None:
     from comity.api.bridge.counters import BridgeCounters
     from comity.api.bridge.intake import ReadingReceiver, ReadingServer
@@ -124,31 +124,31 @@ async def _run(
         if isinstance(device, OnboardDevice):
             await learn_ledger(device, client)
 
-        async def tell(name: str, row: LaneAlert | None) -> None:
+        async def alert(name: str, row: LaneAlert | None) -> None:
             if not isinstance(device, _DryRunSigner):
                 await client.ask_for_person(name, None if row is None else asdict(row))
 
-        lane = Lane(config.rules, device, client, barrier, folder, policy, said.trouble, tell)
+        lane = Lane(config.rules, device, client, barrier, folder, policy, output.trouble, alert)
 
         def keep(read: DeviceReading) -> None:  # drop the photo in a dry run, so that the lane cannot upload it
             lane.take(replace(read, photo=b"") if isinstance(device, _DryRunSigner) else read)
 
-        intake = ReadingReceiver(config.readings, keep, BridgeCounters(said.trouble))
-        tasks = [asyncio.create_task(lane.run(told))]
+        intake = ReadingReceiver(config.readings, keep, BridgeCounters(output.trouble))
+        tasks = [asyncio.create_task(lane.run(stopping))]
         listener = None
         if config.listen is not None:
             try:
                 server = ReadingServer(intake.app(), *config.listen)
             except OSError as error:
                 stop(f"{config.listen[0]}:{config.listen[1]}: {error.strerror or error}", EXIT_UNAVAILABLE)
-            said.trouble(f"listening for readings at http://{config.listen[0]}:{server.port}/NAME")
-            tasks.append(asyncio.create_task(server.run_until(told)))
+            output.trouble(f"listening for readings at http://{config.listen[0]}:{server.port}/NAME")
+            tasks.append(asyncio.create_task(server.run_until(stopping)))
         if config.broker is not None and config.topics:
             take = intake.listener(config.topics, asyncio.get_running_loop())
-            listener = MqttListener(config.broker, list(config.topics), take, said.trouble, keep_session=False)
+            listener = MqttListener(config.broker, list(config.topics), take, output.trouble, keep_session=False)
             listener.start()
         if config.weighbridge is not None:
-            weighbridge = Weighbridge(config.weighbridge, lane.weighed, said.trouble, lane.unwatched)
+            weighbridge = Weighbridge(config.weighbridge, lane.weighed, output.trouble, lane.unwatched)
             weighing = asyncio.create_task(weighbridge.run())
         try:
             await asyncio.gather(*tasks)

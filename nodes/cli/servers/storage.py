@@ -43,14 +43,14 @@ def _read_progress() -> Iterator[Callable[[str, int], None]]:
     """Yield a callback that shows the reading progress every two seconds, on a terminal only."""
     began_s = shown_s = time.monotonic()
 
-    def tell(what: str, read_bytes: int) -> None:
+    def progress(what: str, read_bytes: int) -> None:
         nonlocal shown_s
         now_s = time.monotonic()
         if sys.stderr.isatty() and now_s - shown_s >= PROGRESS_S:
             shown_s = now_s
             click.echo(f"{what}, {read_bytes / 1e6 / (now_s - began_s):.1f} MB/s", err=True)
 
-    yield tell
+    yield progress
 
 
 def _as_json(report: StorageReport) -> dict[str, Any]:
@@ -101,8 +101,8 @@ def check_command(directory: Path, as_json: bool) -> None:
     from comity.nodes.storage.repair import REPLACE, check
 
     try:
-        with _read_progress() as tell:
-            report = check(directory, tell)
+        with _read_progress() as progress:
+            report = check(directory, progress)
     except (StoreUnavailable, OSError) as error:
         _stop(str(error), EXIT_UNAVAILABLE)
     except Misuse as error:
@@ -133,8 +133,8 @@ def repair_command(directory: Path, as_json: bool) -> None:
     from comity.nodes.storage.repair import RepairRefused, repair
 
     try:
-        with _read_progress() as tell:
-            report, done = repair(directory, tell)
+        with _read_progress() as progress:
+            report, done = repair(directory, progress)
     except (StoreUnavailable, OSError) as error:
         _stop(str(error), EXIT_UNAVAILABLE)
     except Misuse as error:
