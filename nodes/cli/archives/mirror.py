@@ -250,8 +250,8 @@ class _Mirror:
         except LedgerError as error:
             reason = f"{refused}" if self._genesis_path is None else f"{error}"
             stop(
-                f"{self._gateway}: {reason}. {stale_policy_hint(self._policy_path)}, or start the mirror with --genesis. "
-                f"{self._directory} is unchanged",
+                f"{self._gateway}: {reason}. {stale_policy_hint(self._policy_path)}, or start the mirror with "
+                f"--genesis. {self._directory} is unchanged",
                 EXIT_FAILED,
             )
         if present != self._policy:

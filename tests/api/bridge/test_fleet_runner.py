@@ -166,7 +166,7 @@ async def test_check_reports_what_is_missing_before_anything_is_sent(running: Ru
         code, out = await checked(file)
         assert (code, [line[:3] for line in out.splitlines()]) == (0, ["ok "] * 4)
         code, out = await checked(written(tmp_path, running, broker, authority="cn-gacc"))
-        assert (code, "the gateway is of 'kz-kgd'" in out) == (1, True)
+        assert (code, "the gateway has 'kz-kgd'" in out) == (1, True)
         assert "--  enrolled: not reached" in out
         stranger = written(tmp_path, running, broker)
         (tmp_path / "1.key").write_bytes(running.people["kz/truck/t-002"].to_pem())
