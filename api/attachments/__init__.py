@@ -1,7 +1,5 @@
-"""Files that statements name by their hash, and that are not on the ledger: their kinds, and the envelope for private
-fields.
+"""Attachments: files that statements refer to by hash and that are not on the ledger.
 
-Promises: only the two authorities can open an envelope.
-
-Does not: store the files; the gateway does.
+This package defines their kinds, and the envelope for private fields, which only the two authorities can open. The
+gateway stores the files.
 """

@@ -58,7 +58,7 @@ MAX_ENVELOPE_BYTES = MAX_RECIPIENTS * (MAX_BOX_BYTES + KID_BYTES + MAX_NAME_CHAR
 
 @dataclass(frozen=True, slots=True)
 class Box:
-    """One copy, for the authority that has the private part of the key `kid`."""
+    """One encrypted copy of the plaintext, for the authority that owns the key `kid`."""
 
     authority: str
     kid: bytes
@@ -79,7 +79,7 @@ class Envelope:
 
 
 def seal_envelope(subject: str, openings: Sequence[Opening], keys: Mapping[str, bytes]) -> Envelope:
-    """Close the openings for each authority, by name, with its current X25519 key."""
+    """Encrypt the openings for each authority in `keys`, which maps names to current X25519 keys."""
     if not 1 <= len(keys) <= MAX_RECIPIENTS:
         raise Misuse(f"an envelope is for 1 to {MAX_RECIPIENTS} authorities, got {len(keys)}")
     plaintext = encode((FORMAT, subject, openings_value(openings)))
@@ -97,13 +97,13 @@ def seal_boxes(plaintext: bytes, keys: Mapping[str, bytes]) -> tuple[Box, ...]:
             raise Misuse(f"key of {authority}: expected {X25519_KEY_BYTES} bytes, got {len(public)}")
         try:
             boxes.append(Box(authority, envelope_kid(public), SealedBox(PublicKey(public)).encrypt(plaintext)))
-        except (CryptoError, RuntimeError) as error:  # a point of small order: it would seal to everybody
-            raise Misuse(f"key of {authority} is none that can be sealed to: {error}") from error
+        except (CryptoError, RuntimeError) as error:  # a small-order point: anybody could decrypt the box
+            raise Misuse(f"key of {authority} cannot be used for encryption: {error}") from error
     return tuple(boxes)
 
 
 def parse_envelope(raw: bytes) -> Envelope:
-    """Malformed for anything but the one spelling of an envelope. What is in the boxes only their readers can tell."""
+    """Parse an envelope without decrypting it. Raises Malformed unless it is in canonical form."""
     value = decode(raw, max_bytes=MAX_ENVELOPE_BYTES, max_items=MAX_ENVELOPE_ITEMS)
     if not isinstance(value, list) or len(value) != 3 or value[0] != FORMAT or value[0] is True:
         raise Malformed("bad_envelope", f"expected [{FORMAT}, subject, boxes]")
@@ -146,14 +146,14 @@ def find_box(boxes: Sequence[Box], keys: Iterable[EnvelopePrivateKey]) -> tuple[
 
 
 def open_envelope(envelope: Envelope, key: EnvelopePrivateKey) -> tuple[Opening, ...]:
-    """What the copy for this key holds. Untrue where there is none, or it is not what it should be."""
+    """Decrypt the box for `key` and return its openings. Raises Untrue if the box is missing or invalid."""
     box, _ = find_box(envelope.boxes, [key])
     try:
         plaintext = sodium_unpad(SealedBox(key.secret).decrypt(box.sealed), PADDING_BYTES)
         value = decode(plaintext, max_bytes=MAX_OPENINGS_BYTES, max_items=MAX_OPENINGS_ITEMS)
     except (CryptoError, ValueError, LedgerError) as error:
         raise Untrue(
-            "box_does_not_open", f"the copy for {box.authority} is not what this key opens: {error}"
+            "box_does_not_open", f"cannot decrypt the copy for {box.authority} with this key: {error}"
         ) from error
     if not isinstance(value, list) or len(value) != 3 or value[0] != FORMAT or value[0] is True:
         raise Untrue("box_does_not_open", "expected openings in the copy, got something else")
@@ -196,7 +196,7 @@ class EnvelopePrivateKey:
 
 
 def public_key_of_pem(data: bytes) -> bytes:
-    """The 32 bytes of an X25519 public key in PEM."""
+    """Return the 32 raw bytes of a PEM-encoded X25519 public key."""
     try:
         public = load_pem_public_key(data)
     except (ValueError, TypeError, UnsupportedAlgorithm) as error:

@@ -1,11 +1,11 @@
-"""Signed requests to erase files, and the answers to them. They never come onto the ledger.
+"""Signed requests to erase files, and the responses to them. They are never written to the ledger.
 
-    erasure.request   about a UCR, an MRN or a participant id: {authority: who is asked}
-    erasure.done      about the same: {authority: at whose gateway, sha256: [what is deleted there for ever]}
-    erasure.refuse    about the same: {authority: who was asked, reason}
+ erasure.request   about a UCR, an MRN or a participant id: {authority: the one that should erase}
+ erasure.done      about the same: {authority: the one that erased, sha256: [the permanently deleted files]}
+ erasure.refuse    about the same: {authority: the one that refuses, reason}
 
-The ledger keeps everything for ever, and nobody else needs to know whose data were erased. So the gateway of the
-authority that was asked keeps them.
+The ledger is permanent, and nobody else needs to know whose data was erased. So only the gateway of the addressed
+authority stores them.
 
 Gateways and clients use this module. It needs neither grpc nor fastapi.
 """
@@ -21,13 +21,13 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import Statement
 
 REQUEST, DONE, REFUSE = "erasure.request", "erasure.done", "erasure.refuse"
-MAX_ERASED = 800  # hashes in one statement, which has room for a few more
+MAX_ERASED = 800  # hashes per statement, a little below what fits
 _MEMBERS: Final = {REQUEST: {"authority"}, DONE: {"authority", "sha256"}, REFUSE: {"authority", "reason"}}
 
 
 @dataclass(frozen=True, slots=True)
 class Erasure:
-    """A request; or its answer: what was deleted about a subject (`erased`), or the `refusal`, a reason."""
+    """An erasure request, or its response: the hashes of the `erased` files, or the reason for a `refusal`."""
 
     statement: Statement
     authority: str
@@ -42,7 +42,7 @@ class Erasure:
 def sign_request(
     key: PrivateKey, *, iss: str, subject: str, authority: str, now_s: int, genesis_sha256: bytes | None = None
 ) -> Statement:
-    """Ask `authority` to erase what it has beside the ledger about a subject."""
+    """Sign a request that `authority` erase its off-ledger files about a subject."""
     return sign_off_ledger(
         key, REQUEST, {"authority": authority}, iss=iss, subject=subject, now_s=now_s, genesis_sha256=genesis_sha256
     )
@@ -58,7 +58,7 @@ def sign_refusal(
     now_s: int,
     genesis_sha256: bytes | None = None,
 ) -> Statement:
-    """That `authority` does not erase what it was asked to, and why."""
+    """Sign the refusal of an erasure request by `authority`, with the reason."""
     payload = {"authority": authority, "reason": reason}
     return sign_off_ledger(key, REFUSE, payload, iss=iss, subject=subject, now_s=now_s, genesis_sha256=genesis_sha256)
 
@@ -73,7 +73,7 @@ def sign_done(
     now_s: int,
     genesis_sha256: bytes | None = None,
 ) -> list[Statement]:
-    """That these are deleted at the gateway of `authority`; one statement, or as many as have room for all."""
+    """Sign that `authority` has deleted these files, in as many statements as the hashes need."""
     hashes = sorted(set(erased))
     parts = [hashes[start : start + MAX_ERASED] for start in range(0, len(hashes), MAX_ERASED)] or [[]]
     payloads = [{"authority": authority, "sha256": part} for part in parts]
@@ -84,7 +84,7 @@ def sign_done(
 
 
 def parse_erasure(raw: bytes) -> Erasure:
-    """What the bytes are; Malformed if none of the three. The signature is not looked at."""
+    """Parse an erasure request or response, without verifying its signature. Raises Malformed."""
     statement, authority, reason = parse_off_ledger(raw, "bad_erasure", _MEMBERS)
     if statement.kind == REQUEST:
         return Erasure(statement, authority, None)

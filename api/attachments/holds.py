@@ -1,10 +1,10 @@
-"""Signed legal holds: a gateway deletes no file about a subject until somebody lifts the hold.
+"""Signed legal holds: a gateway deletes no file about a subject until the hold is lifted.
 
-    hold.place   about a UCR, an MRN or a participant id: {authority: at whose gateway, reason}
-    hold.lift    about the same: {authority, reason, holds: [the ids of all that stood]}
+ hold.place   about a UCR, an MRN or a participant id: {authority: the gateway's owner, reason}
+ hold.lift    about the same: {authority, reason, holds: [the ids of all active holds]}
 
-The gateway of that authority keeps them; they never come onto the ledger. A lift names the holds that it ends, so
-nobody ends a hold that he has not seen.
+That authority's gateway stores them; they are never written to the ledger. A lift names the holds that it ends, so
+nobody lifts a hold without having seen it.
 
 Gateways and clients use this module. It needs neither grpc nor fastapi.
 """
@@ -26,7 +26,7 @@ _MEMBERS: Final = {PLACE: {"authority", "reason"}, LIFT: {"authority", "reason",
 
 @dataclass(frozen=True, slots=True)
 class Hold:
-    """A hold, or (`lifts` is not None) the end of those with these ids."""
+    """A statement that places a legal hold or, if `lifts` is not None, lifts the holds with those ids."""
 
     statement: Statement
     authority: str
@@ -44,7 +44,7 @@ def sign_hold(
     now_s: int,
     genesis_sha256: bytes | None = None,
 ) -> Statement:
-    """Keep what the gateway of `authority` has about a subject, and what comes."""
+    """Sign a legal hold on all current and future files about a subject at the gateway of `authority`."""
     payload = {"authority": authority, "reason": reason}
     return sign_off_ledger(key, PLACE, payload, iss=iss, subject=subject, now_s=now_s, genesis_sha256=genesis_sha256)
 
@@ -60,13 +60,13 @@ def sign_lift(
     now_s: int,
     genesis_sha256: bytes | None = None,
 ) -> Statement:
-    """End the holds with these ids: all that stand on the subject."""
+    """Sign the lifting of legal holds. `lifts` must name all active holds on the subject."""
     payload = {"authority": authority, "reason": reason, "holds": sorted(set(lifts))}
     return sign_off_ledger(key, LIFT, payload, iss=iss, subject=subject, now_s=now_s, genesis_sha256=genesis_sha256)
 
 
 def parse_hold(raw: bytes) -> Hold:
-    """What the bytes are; Malformed if neither. The signature is not looked at."""
+    """Parse a statement that places or lifts a legal hold, without verifying its signature. Raises Malformed."""
     statement, authority, reason = parse_off_ledger(raw, "bad_hold", _MEMBERS)
     if statement.kind == PLACE:
         return Hold(statement, authority, reason, None)

@@ -21,13 +21,13 @@ MAX_PHOTO_BYTES = 4 * 1024 * 1024
 
 @dataclass(frozen=True, slots=True)
 class Kind:
-    """A kind of attachment: its media type, how large one may be, what form it must have."""
+    """A kind of attachment, with its media type, size limit and format check."""
 
     name: str
     media_type: str
     max_bytes: int
     check: Callable[[bytes], object]
-    roles: frozenset[str]  # one of these may send it
+    roles: frozenset[str]  # the roles that may upload it
 
 
 TELEMETRY = Kind(
@@ -47,7 +47,7 @@ ENVELOPE = Kind(
 
 
 def check_photo(data: bytes) -> None:
-    """Raise Malformed for what does not begin as a JPEG picture does; nothing here looks into one."""
+    """Raise Malformed unless the data starts with the JPEG signature. The image is not decoded."""
     if not data.startswith(b"\xff\xd8\xff"):
         raise Malformed("bad_photo", "expected a JPEG picture")
 
@@ -78,7 +78,7 @@ KIND_OF_MEDIA_TYPE = {kind.media_type: kind for kind in KINDS.values()}
 
 
 def kind_of(media_type: str) -> Kind:
-    """The kind that a media type names."""
+    """Return the attachment kind for a media type. Raises Misuse for an unknown one."""
     kind = KIND_OF_MEDIA_TYPE.get(media_type)
     if kind is None:
         raise Misuse(f"expected {' or '.join(KIND_OF_MEDIA_TYPE)}, got {media_type[:80]!r}")

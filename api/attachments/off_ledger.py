@@ -1,9 +1,7 @@
-"""Signed statements that a gateway keeps and that never come onto the ledger: about erasures and legal holds.
+"""Signs and parses off-ledger statements: erasures and legal holds, which only a gateway stores.
 
-Each names the `authority` at whose gateway it is left, and some give a `reason`. The signature proves to anybody what
-an authority asked for or did.
-
-Does not: check the signature.
+Each names the `authority` whose gateway stores it, and some give a `reason`. The signature proves to anybody what an
+authority requested or did. It is not verified here.
 """
 
 from __future__ import annotations
@@ -40,9 +38,9 @@ def sign_off_ledger(
 
 
 def parse_off_ledger(raw: bytes, code: str, members: Mapping[str, set[str]]) -> tuple[Statement, str, str]:
-    """The statement, its authority, and its reason ("" if its kind has none); `members`: kind -> its payload.
+    """Parse an off-ledger statement, and return it with its authority and its reason ("" if it has none).
 
-    Malformed, under this code, if it is something else.
+    `members` maps each accepted kind to its payload's member names. Raises Malformed with `code` for anything else.
     """
     statement = parse_statement(raw)
     expected = members.get(statement.kind)
@@ -59,7 +57,7 @@ def parse_off_ledger(raw: bytes, code: str, members: Mapping[str, set[str]]) -> 
 
 
 def hashes_in(statement: Statement, member: str, code: str, *, at_least: int, at_most: int) -> tuple[bytes, ...]:
-    """The SHA-256 hashes in a member of the payload."""
+    """Return the SHA-256 hashes in a payload member. Raises Malformed with `code`."""
     hashes = statement.payload[member]
     if not isinstance(hashes, list) or not at_least <= len(hashes) <= at_most:
         raise Malformed(code, f"{member}: expected an array of {at_least} to {at_most}")

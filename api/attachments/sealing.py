@@ -1,11 +1,11 @@
-"""Hides private fields of a declaration, for the declarant: fetches the keys of both authorities, and verifies them.
+"""Encrypts a declaration's private fields for both authorities, after fetching and verifying their keys.
 
-Promises: `proven_envelope_keys` returns a key only if that authority's registrar has published it in a final statement,
-by the policy file of the caller. So a gateway cannot put its own key in the place of another one. `seal_content` makes
-content, envelope and openings together, or nothing.
+Guarantees: `proven_envelope_keys` returns a key only if the authority's registrar published it in a statement that is
+final under the caller's policy, so a gateway cannot substitute its own key. `seal_content` returns the content,
+envelope and openings together.
 
-Does not: know whether a key is the newest one. A gateway could show an older key. The authority can still open such an
-envelope, as long as it keeps its old private keys.
+A gateway could present an older key. The authority can still open such an envelope, as long as it keeps its old private
+keys.
 
 Needs neither grpc nor fastapi.
 """
@@ -36,7 +36,7 @@ class StatementRecord(Protocol):
 
 
 class KeySource(Protocol):
-    """What of a client is needed: `api.client.http.Client` has it."""
+    """The client methods needed to fetch envelope keys. `api.client.http.Client` implements them."""
 
     def envelope_keys(self) -> dict[str, Any]: ...
     def proof(self, statement_id: str) -> bytes: ...
@@ -45,12 +45,12 @@ class KeySource(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class SealedContent:
-    """What goes into the payload, what goes beside the statement, and what the declarant keeps."""
+    """A sealed declaration: `content` to sign, an `envelope` to upload, and `openings` for the declarant to keep."""
 
     content: dict[str, Any]
     envelope: Envelope
     openings: tuple[Opening, ...]
-    goods: GoodsList | None = None  # of a large declaration: it goes beside the statement, too
+    goods: GoodsList | None = None  # only for a large declaration; uploaded like the envelope
 
 
 def seal_content(
@@ -60,7 +60,7 @@ def seal_content(
     keys: Mapping[str, bytes],
     salts: Salts = secrets.token_bytes,
 ) -> SealedContent:
-    """Conceal the named fields of a content about `subject`, and close what opens them for each authority of `keys`."""
+    """Replace the named fields with commitments, and encrypt their openings for each authority in `keys`."""
     if not names:
         raise Misuse("expected at least one field to conceal, got none")
     concealed, openings = conceal(content, names, salts)
@@ -104,13 +104,13 @@ def unseal_figures(figures: Mapping[str, Any], openings: Collection[Opening]) ->
 
 
 def envelope_key_of(policy: bytes, proof: bytes, statement: bytes) -> tuple[str, bytes]:
-    """The authority and the key that a proven statement publishes; Untrue for anything less."""
+    """Verify a key publication and return its authority and key. Raises Untrue if it is not proven."""
     report = check_proof(policy, proof, statement)
     if not report.holds or report.statement is None:
         failed = next((f"{c.name}: {c.detail}" for c in report.checks if c.verdict.value != "holds"), "no statement")
         raise Untrue("envelope_key_not_proven", failed)
     if report.pin is not None and (report.checkpoint is None or report.checkpoint.root != report.pin.root):
-        # Whoever has retired keys could prove a key of their own in an invented past.
+        # Someone with retired keys could prove their own key in a forged history.
         raise Untrue("envelope_key_not_proven", f"the proof is of an earlier period: {report.pin.told}")
     if report.statement.kind != PUBLISHING_KIND:
         raise Untrue("envelope_key_not_proven", f"expected {PUBLISHING_KIND}, got {report.statement.kind}")
@@ -122,7 +122,11 @@ def envelope_key_of(policy: bytes, proof: bytes, statement: bytes) -> tuple[str,
 
 
 def proven_envelope_keys(client: KeySource, policy: bytes) -> dict[str, bytes]:
-    """The current key of each authority, each proven; Untrue if the gateway shows one that is not."""
+    """Fetch each authority's envelope key through `client`, and verify its publication under `policy`.
+
+    `policy` is the content of your policy or trust file. Returns the raw X25519 public keys by authority name. Raises
+    `Untrue` if a key is missing or not proven, and `ClientError` if a request fails.
+    """
     keys = {}
     for shown in client.envelope_keys()["authorities"]:
         if not shown["keys"]:
@@ -131,9 +135,9 @@ def proven_envelope_keys(client: KeySource, policy: bytes) -> dict[str, bytes]:
         proof = client.proof(current["statement"])
         authority, public = envelope_key_of(policy, proof, client.statement(current["statement"]).raw)
         if (authority, public.hex()) != (shown["authority"], current["public"]):
-            said = f"{current['public']} of {shown['authority']}"
+            claimed = f"{current['public']} of {shown['authority']}"
             raise Untrue(
-                "envelope_key_not_proven", f"the gateway shows {said}, its statement {public.hex()} of {authority}"
+                "envelope_key_not_proven", f"the gateway shows {claimed}, its statement {public.hex()} of {authority}"
             )
         keys[authority] = public
     return keys

@@ -1,6 +1,4 @@
-"""Crossing certificates: makes them, and prints them as PDF.
+"""Builds crossing certificates and prints them as PDF. Only certificates that pass verification are printed.
 
-Promises: prints only what it has verified.
-
-Does not: contain the checks; `contracts.documents` does.
+The verification itself is in `contracts.documents`.
 """

@@ -1,10 +1,10 @@
-"""Makes crossing certificates: from an archive, offline, or from the data that a gateway can read.
+"""Builds crossing certificates, either offline from an archive or from entries that a gateway has fetched.
 
-Promises: everybody gets the same certificate for the same checkpoint. Only the movement's record with its state proof
-is missing if it was made from an archive. Every entry of an archive is compared with the root of the checkpoint, so no
-entry about the movement is overlooked. Each certificate is verified before it is returned.
+Guarantees: everybody gets the same certificate for the same checkpoint, except that one built from an archive lacks the
+movement's record and state proof. All entries of an archive are checked against the checkpoint's root, so no entry
+about the movement is missed. Each certificate is verified before it is handed out.
 
-Does not: decide who may have a certificate. `api.gateway.routes.certificates` does.
+`api.gateway.routes.certificates` decides who may have a certificate.
 """
 
 from __future__ import annotations
@@ -32,11 +32,11 @@ Progress = Callable[[int, int], None]
 
 
 class NoSuchMovement(Exception):
-    """Nothing on the ledger plans the movement."""
+    """The ledger has no plan for the movement."""
 
 
 def declarations_of(statements: Iterable[Statement], mrn: str) -> tuple[str, ...]:
-    """The UCRs that the plan of a movement names. NoSuchMovement if nothing plans it."""
+    """Return the UCRs in a movement's plan. Raises NoSuchMovement if there is no plan."""
     for statement in statements:
         named = statement.payload.get("declarations")
         if statement.kind == PLAN and statement.sub == mrn and isinstance(named, list):
@@ -50,9 +50,9 @@ def declarations_of(statements: Iterable[Statement], mrn: str) -> tuple[str, ...
 def certificate_of_archive(
     directory: Path, policy: bytes, mrn: str, *, declarations: bool = True, progress: Progress | None = None
 ) -> bytes:
-    """The certificate of a movement as of the archive's checkpoint, with what is about its declarations or without.
+    """Build a movement's certificate at the archive's checkpoint, with or without its declarations' statements.
 
-    Untrue where the archive does not hold, Malformed where it is none, NoSuchMovement where nothing plans the movement.
+    Raises Untrue if the archive fails verification, Malformed if it cannot be parsed, and NoSuchMovement.
     """
     with (directory / CHECKPOINT).open("rb") as file:
         note = file.read(MAX_NOTE_BYTES + 1)
@@ -118,7 +118,7 @@ def _feed(selector: StatementSelector, entries: Iterable[bytes], subjects: Colle
 
 
 def verified(policy: bytes, certificate: bytes) -> bytes:
-    """The certificate, if it holds; Untrue with the first check that does not."""
+    """Verify a certificate and return it. Raises Untrue with the first check that fails."""
     for check in check_certificate(policy, certificate).checks:
         if check.verdict is not Verdict.HOLDS:
             raise Untrue("certificate_does_not_hold", f"{check.number} {check.name}: {check.detail}")
@@ -139,7 +139,7 @@ async def certificate_of_entries(
     record: tuple[bytes, bytes] | None = None,
     abridgement: Abridgement | None = None,
 ) -> bytes:
-    """The certificate of entries that were gathered, with hashes from tiles that are fetched."""
+    """Build a certificate from collected entries, fetching the tiles that their inclusion proof needs."""
     tiles: dict[tuple[int, int, int], bytes] = {}
     for level, index, width in multiproof_tiles(sorted(entries), size):
         path = tile_path(level, index, width)

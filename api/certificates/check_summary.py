@@ -1,6 +1,6 @@
-"""Lists in the reader's language what was checked of a certificate, and what such a file cannot prove.
+"""Lists, in the reader's language, the checks that a certificate passed and what it cannot prove.
 
-The texts are those of the page that verifies (`api/verify/words.js`). The English ones are those of `comity verify`.
+The texts come from the verification page (`api/verify/words.js`). The English ones match `comity verify`.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from comity.ledger.errors import Misuse
 from comity.ledger.time_format import time_text
 from comity.ledger.tlog.policy import Policy
 
-_LISTED = {"zh": "、"}
+_LIST_SEPARATORS = {"zh": "、"}
 
 
 def _time(at_s: int, language: str) -> str:
@@ -19,9 +19,9 @@ def _time(at_s: int, language: str) -> str:
 
 
 def signers(report: CertificateReport, language: str = "en") -> str:
-    """Who cosigned the checkpoint, and when."""
+    """Return the checkpoint's cosigners and their signing times as text."""
     times = report.quorum.timestamps if report.quorum is not None else {}
-    return _LISTED.get(language, ", ").join(
+    return _LIST_SEPARATORS.get(language, ", ").join(
         say(language, "check.signer", name=name, time=_time(at_s, language))
         if at_s
         else say(language, "check.signer.undated", name=name)
@@ -30,7 +30,7 @@ def signers(report: CertificateReport, language: str = "en") -> str:
 
 
 def checked(report: CertificateReport, policy: Policy, language: str = "en") -> list[tuple[str, str]]:
-    """Name and finding of each check, for a report that holds."""
+    """Return the name and finding of each check of a valid certificate."""
     if language == "en":
         return [(check.name, check.detail) for check in report.checks]
     certificate, checkpoint, quorum, story = report.certificate, report.checkpoint, report.quorum, report.story
@@ -39,7 +39,7 @@ def checked(report: CertificateReport, policy: Policy, language: str = "en") -> 
     custody, size = story.custody[-1], checkpoint.size
     genesis = certificate.genesis
     is_replaced = not any(log.key.public_key in {each.log_key for each in genesis.authorities} for log in policy.logs)
-    names = _LISTED.get(language, ", ").join(f"{each.name} ({each.country})" for each in genesis.authorities)
+    names = _LIST_SEPARATORS.get(language, ", ").join(f"{each.name} ({each.country})" for each in genesis.authorities)
     found = {
         "policy": say(
             language, "check.policy", logs=len(policy.logs), witnesses=len(policy.witnesses), quorum=policy.quorum
@@ -66,10 +66,10 @@ def checked(report: CertificateReport, policy: Policy, language: str = "en") -> 
 
 
 def omissions(report: CertificateReport, language: str = "en") -> list[str]:
-    """`CertificateReport.omissions`, in any language."""
+    """Return `CertificateReport.omissions` in the given language."""
     if language == "en" or report.abridgement is None:
         return list(report.omissions)
-    kinds = _LISTED.get(language, ", ").join(
+    kinds = _LIST_SEPARATORS.get(language, ", ").join(
         say(language, "check.omitted", count=count, kind=word(language, "event", kind), subject=subject)
         for subject, kind, count in report.abridgement.omitted
     )
@@ -80,15 +80,15 @@ def omissions(report: CertificateReport, language: str = "en") -> list[str]:
 
 
 def not_checked(report: CertificateReport, language: str = "en") -> list[str]:
-    """`CertificateReport.not_checked`, in any language."""
+    """Return `CertificateReport.not_checked` in the given language."""
     without = report.story.not_told() if report.story is not None else ()
-    told = omissions(report, language)
-    told += [say(language, f"check.not.{name}") for name in ("signatures", "after", "attached")]
+    lines = omissions(report, language)
+    lines += [say(language, f"check.not.{name}") for name in ("signatures", "after", "attached")]
     if report.record is None:
-        told.append(say(language, "check.not.last"))
-    told.append(say(language, "check.not.record"))
+        lines.append(say(language, "check.not.last"))
+    lines.append(say(language, "check.not.record"))
     if without:
-        told.append(say(language, "check.not.declarations", names=", ".join(without)))
+        lines.append(say(language, "check.not.declarations", names=", ".join(without)))
     if report.quorum is not None and report.quorum.may_be_backdated:
-        told.append(say(language, "check.not.backdated"))
-    return told
+        lines.append(say(language, "check.not.backdated"))
+    return lines

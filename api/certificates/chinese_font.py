@@ -26,7 +26,7 @@ from fontTools.ttLib import TTFont
 FILE = "NotoSansSC-Regular.otf"
 FAMILY = "Noto Sans SC subset"
 MAX_CHARACTERS = 4096
-# Of the 1000 units of the em.
+# The em has 1000 units.
 MAX_ERROR_UNITS = 1.0
 
 
@@ -37,7 +37,7 @@ def _source() -> tuple[Any, dict[int, str]]:
 
 
 def font_of(characters: Iterable[str]) -> bytes:
-    """A TrueType font of these characters: those that there are, and `MAX_CHARACTERS` at most."""
+    """Build a TrueType font with up to `MAX_CHARACTERS` of these characters, skipping those that the source lacks."""
     source, names = _source()
     glyph_set = source.getGlyphSet()
     chosen = sorted({character for character in characters if ord(character) in names})[:MAX_CHARACTERS]
@@ -55,10 +55,10 @@ def font_of(characters: Iterable[str]) -> bytes:
     bearings = {name: (width, getattr(glyphs[name], "xMin", 0)) for name, (width, _) in metrics.items()}
     builder.setupHorizontalMetrics(bearings)
     builder.setupHorizontalHeader(ascent=source["hhea"].ascent, descent=source["hhea"].descent)
-    # A name of its own: what prints tells fonts apart by it.
+    # Each subset needs a unique name, because the PDF library identifies fonts by name.
     digest = sha256("".join(chosen).encode()).hexdigest()[:12]
-    names_of_it = {"familyName": f"{FAMILY} {digest}", "styleName": "Regular", "psName": f"NotoSansSC-{digest}"}
-    builder.setupNameTable(names_of_it)
+    name_table = {"familyName": f"{FAMILY} {digest}", "styleName": "Regular", "psName": f"NotoSansSC-{digest}"}
+    builder.setupNameTable(name_table)
     builder.setupOS2()
     builder.setupPost()
     builder.font["head"].created = builder.font["head"].modified = 0

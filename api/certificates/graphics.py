@@ -1,4 +1,4 @@
-"""Draws the bar of custody and the QR code of the printed certificate, and knows the space on a page."""
+"""Draws the custody bar and the QR code of the printed certificate, and defines the page dimensions."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from comity.api.certificates.translations import duration, in_each, say, utc
 from comity.api.certificates.typography import FAINT, FONT, INK, text_in
 from comity.contracts.documents.crossing_history import Story
 
-# One colour a side, told apart without colour too: each bar carries its name.
+# One colour per authority. Each bar is also labelled, so it is readable without colour.
 SIDES = (HexColor("#1f6f8b"), HexColor("#b5532a"), HexColor("#5b6b2f"), HexColor("#6a4a8c"))
 MARGIN, GAP = 16 * mm, 5 * mm
 FOOT = 18 * mm
@@ -25,9 +25,9 @@ QR_SIZE = 30 * mm
 
 
 class CustodyBar(Flowable):  # type: ignore[misc]  # reportlab has no types
-    """Who had custody and who was liable, to scale, from the plan to the last statement."""
+    """A timeline, to scale, of who had custody and who was liable from the plan to the last statement."""
 
-    # A part that would be too short for its words is drawn as wide as these need, and two times below it.
+    # The minimum width of a segment, so that its label and two timestamps fit.
     LEAST = 54 * mm
     BELOW, ABOVE, INSET = 5 * mm, 4 * mm, 2 * mm
 
@@ -44,7 +44,7 @@ class CustodyBar(Flowable):  # type: ignore[misc]  # reportlab has no types
         room = WIDTH - least * len(passages)
         self._widths = [least + room * span / sum(self._spans) for span in self._spans]
         self._colors = [colors.get(each.authority, SIDES[0]) for each in passages]
-        # Names are as long as their owners made them: the band is as high as the longest needs.
+        # Names can be long, so the bar is as high as the longest label needs.
         self._words = [
             [
                 text_in(each.authority, 8.5, bold=True, color=white),
@@ -99,7 +99,7 @@ class Code(Flowable):  # type: ignore[misc]
         for down, row in enumerate(self._rows):
             for across, dark in enumerate(row):
                 if dark:
-                    # A hair wider than the grid, so that no viewer draws lines between neighbours.
+                    # Slightly wider than the grid, so that viewers draw no lines between adjacent squares.
                     self.canv.rect(
                         across * side, QR_SIZE - (down + 1) * side, side * 1.02, side * 1.02, stroke=0, fill=1
                     )

@@ -1,11 +1,11 @@
-"""Prints a crossing certificate as a PDF for people: two or three pages, from the verified file alone.
+"""Prints a crossing certificate as a PDF of two or three pages, from the verified file alone.
 
-Promises: it prints a certificate only if it holds under the reader's policy (`Untrue` otherwise). The same file, policy
-and disclosures give the same bytes; no clock is used. Every text from outside is escaped, and a character that no font
-here has is printed as its code, so nothing is left out or turned around. All fonts are embedded: Open Sans for Latin
-and Cyrillic with the letters of Kazakh, Noto Sans SC for Chinese.
+Guarantees: a certificate is printed only if it is valid under the reader's policy (`Untrue` otherwise). The same file,
+policy and disclosures give the same bytes; no clock is used. All external text is escaped, and a character without a
+glyph is printed as its code point, so nothing is omitted or reordered. All fonts are embedded: Open Sans for Latin and
+Cyrillic (including Kazakh), Noto Sans SC for Chinese.
 
-Does not: sign anything. The PDF alone proves nothing; the code on it names the file that does.
+The PDF is not signed and proves nothing by itself; its QR code identifies the file that does.
 
 Needs reportlab, segno and fontTools, and the two fonts as packages (`comity[certificate]`).
 """
@@ -84,17 +84,17 @@ from comity.ledger.tlog.proof_check import Verdict
 GOOD, BAD = HexColor("#2c7a4b"), HexColor("#b3261e")
 # The title in the other languages of both sides.
 TITLES = tuple(WORDS["paper.certificate"][1:])
-# What a shown value that stays closed is called in English.
+# The English label for a value that is committed to but not disclosed.
 COMMITTED = say("en", "paper.committed")
-# What a Chinese document may say of its own; its font has these characters first.
+# Key prefixes of the document's own texts, whose characters the Chinese font subset must include.
 _OWN_WORDS = (
     *("paper.", "event.", "incident", "field.", "value.", "unit.", "role.", "receiver", "seal", "post."),
     *("movement", "declaration", "recognition.state.", "check."),
 )
 
 
-class _Rows(Table):  # type: ignore[misc]
-    """A table whose rows stay whole, but for one that is longer than a page: that goes on over the next one."""
+class _UnsplitRowTable(Table):  # type: ignore[misc]
+    """A table that splits a row across pages only if the row is taller than a page."""
 
     def split(self, width: float, height: float) -> list[Flowable]:
         self.splitInRow = max(self._rowHeights) > HEIGHT
@@ -103,7 +103,7 @@ class _Rows(Table):  # type: ignore[misc]
 
 
 def code_text(certificate: Certificate, raw: bytes, report: CertificateReport) -> str:
-    """What the code on the page carries: which file proves it, and under which checkpoint."""
+    """Return the text of the QR code: the certificate file's hash and its checkpoint."""
     checkpoint = report.checkpoint
     if checkpoint is None:
         raise Untrue("certificate_does_not_hold", "it has no checkpoint")
@@ -115,9 +115,9 @@ def code_text(certificate: Certificate, raw: bytes, report: CertificateReport) -
 def certificate_pdf(
     policy: bytes, raw: bytes, disclosures: Sequence[bytes] = (), language: str = "en", second: str = ""
 ) -> bytes:
-    """The PDF in one of `LANGUAGES`, or in two beside each other: the reader's, and the one of whoever shows it.
+    """Return the certificate as a PDF in one of `LANGUAGES`, or bilingual if a `second` language is given.
 
-    Untrue, with the first check that fails, for what does not hold.
+    Raises Untrue with the first check that fails.
     """
     languages = tuple(dict.fromkeys((language, second or language)))
     for each in languages:
@@ -128,7 +128,7 @@ def certificate_pdf(
         if check.verdict is not Verdict.HOLDS:
             raise Untrue("certificate_does_not_hold", f"{check.number} {check.name}: {check.detail}")
     if report.certificate is None or report.story is None:
-        raise Untrue("certificate_does_not_hold", "it tells nothing")
+        raise Untrue("certificate_does_not_hold", "the certificate has no movement history")
     shown = _disclosed(report.certificate, disclosures)
     told = [statement.payload for _, statement in report.certificate.statements]
     opened = [opening.value for openings in shown.values() for opening in openings]
@@ -145,7 +145,7 @@ def certificate_pdf(
 
 
 def _texts(value: Any) -> Iterator[str]:
-    """Every text in a payload."""
+    """Yield every string in a payload."""
     if isinstance(value, str):
         yield value
     elif isinstance(value, list | tuple):
@@ -157,7 +157,7 @@ def _texts(value: Any) -> Iterator[str]:
 
 
 def _disclosed(certificate: Certificate, disclosures: Sequence[bytes]) -> dict[bytes, tuple[Opening, ...]]:
-    """By the id of the statement that commits to them, the fields that are opened."""
+    """Verify the disclosures, and return their openings by statement id."""
     statements = {leaf_hash(raw): raw for _, raw in certificate.raw_entries}
     shown: dict[bytes, tuple[Opening, ...]] = {}
     by_id = {statement.id: statement for _, statement in certificate.statements}
@@ -165,7 +165,7 @@ def _disclosed(certificate: Certificate, disclosures: Sequence[bytes]) -> dict[b
         disclosure = parse_disclosure(raw)
         name = leaf_hash(disclosure.statement)
         if name not in statements or name not in by_id:
-            raise Untrue("disclosure_of_another", "the disclosure is of no statement of this certificate")
+            raise Untrue("disclosure_of_another", "the disclosure is not for any statement in this certificate")
         commitments = commitments_in(by_id[name], disclosure.goods_list)
         for opening in disclosure.openings:
             check_opening(opening, commitments)
@@ -174,7 +174,7 @@ def _disclosed(certificate: Certificate, disclosures: Sequence[bytes]) -> dict[b
 
 
 class _Document:
-    """One certificate on its way to paper."""
+    """Lays out one certificate as a PDF."""
 
     def __init__(
         self,
@@ -199,19 +199,19 @@ class _Document:
         self._colors = {name: SIDES[n % len(SIDES)] for n, name in enumerate(self._ordered_authorities())}
         self._digest = sha256(raw).hexdigest()
 
-    def _in(self, said: Callable[[str], str]) -> str:
+    def _in_all_languages(self, said: Callable[[str], str]) -> str:
         return in_each(self._languages, said)
 
     def _t(self, key: str, **values: object) -> str:
-        """Words around values that are the same in every language."""
-        return self._in(lambda language: say(language, key, **values))
+        """Translate `key` into the document's languages, with values that need no translation."""
+        return self._in_all_languages(lambda language: say(language, key, **values))
 
     def _lines(self, said: Callable[[str], str], size: float, **style: Any) -> list[Paragraph]:
-        """Sentences: each language begins a line of its own."""
+        """Return one paragraph for each language."""
         return [text_in(each, size, **style) for each in dict.fromkeys(map(said, self._languages))]
 
     def _mass(self, mass_g: int) -> str:
-        return self._in(lambda language: mass(mass_g, language))
+        return self._in_all_languages(lambda language: mass(mass_g, language))
 
     def _ordered_authorities(self) -> list[str]:
         return sorted(self._authorities, key=lambda name: (name != self._story.departure, name))
@@ -258,10 +258,10 @@ class _Document:
         story = self._story
         names = ", ".join(f"{name} ({self._authorities[name]})" for name in self._ordered_authorities())
         title = self._t("paper.certificate")
-        stands = self._in(lambda language: state_words(self._report, language)).upper()
+        state_text = self._in_all_languages(lambda language: state_words(self._report, language)).upper()
         if self._report.record is None and self._report.replayed_until is not None:
-            stands = self._t("paper.state_unknown")
-        state = Paragraph(safe(stands), style_of(11, bold=True, color=self._state_color()))
+            state_text = self._t("paper.state_unknown")
+        state = Paragraph(safe(state_text), style_of(11, bold=True, color=self._state_color()))
         left = [
             text_in(title, 20 if len(self._languages) == 1 else 14, bold=True),
             text_in("  ·  ".join(each for each in WORDS["paper.certificate"] if each not in title), 8.5, color=FAINT),
@@ -273,7 +273,7 @@ class _Document:
         ]
         code = Code(code_text(self._certificate, self._raw, self._report))
         caption = self._lines(partial(say, key="paper.code"), 6, color=FAINT, align=TA_RIGHT)
-        head = _Rows([[left, [code, *caption]]], colWidths=[WIDTH - QR_SIZE - 2 * mm, QR_SIZE + 2 * mm])
+        head = _UnsplitRowTable([[left, [code, *caption]]], colWidths=[WIDTH - QR_SIZE - 2 * mm, QR_SIZE + 2 * mm])
         head.setStyle([("VALIGN", (0, 0), (-1, -1), "TOP"), *_NO_PADDING])
         return [head, Spacer(0, GAP), *self._abridged(), self._summary(), Spacer(0, GAP)]
 
@@ -293,7 +293,7 @@ class _Document:
     def _summary(self) -> Table:
         story, plan, t = self._story, self._story.plan, self._t
         weighed = "; ".join(self._weighed(told, each) for told, each in story.masses_g)
-        posts = [self._in(partial(place, plan[name])) for name in ("exit_post", "entry_post")]
+        posts = [self._in_all_languages(partial(place, plan[name])) for name in ("exit_post", "entry_post")]
         rows = [
             (t("paper.from"), posts[0], t("paper.to"), posts[1]),
             (t("field.vehicle"), story.vehicle, t("field.truck"), story.truck),
@@ -310,12 +310,12 @@ class _Document:
         cells = [
             [text_in(a, 7.5, color=FAINT), text_in(b), text_in(c, 7.5, color=FAINT), text_in(d)] for a, b, c, d in rows
         ]
-        table = _Rows(cells, colWidths=[25 * mm, WIDTH / 2 - 25 * mm, 25 * mm, WIDTH / 2 - 25 * mm])
+        table = _UnsplitRowTable(cells, colWidths=[25 * mm, WIDTH / 2 - 25 * mm, 25 * mm, WIDTH / 2 - 25 * mm])
         table.setStyle([("BACKGROUND", (0, 0), (-1, -1), BAND), ("VALIGN", (0, 0), (-1, -1), "TOP"), *_CELL_PADDING])
         return table
 
     def _weighed(self, told: Told, mass_g: int) -> str:
-        """A mass, at which step it was found, and what of it is the vehicle."""
+        """Describe a weighing: its step, the mass and the vehicle's tare."""
         tare_g = told.payload.get("tare_g")
 
         def said(language: str) -> str:
@@ -323,7 +323,7 @@ class _Document:
             tare = f" ({say(language, 'paper.tare', mass=mass(tare_g, language))})" if tare_g else ""
             return weighed + tare
 
-        return self._in(said)
+        return self._in_all_languages(said)
 
     def _custody(self) -> list[Flowable]:
         bar = CustodyBar(self._story, self._colors, self._languages)
@@ -371,18 +371,21 @@ class _Document:
         numbers = ", ".join(f"{number or t('paper.not_yet')} ({side})" for number, side in sides)
         recognition = f"recognition.state.{declaration.recognition}"
         version = str(declaration.version)
-        stands = [
-            self._in(lambda each: word(each, "declaration.state", declaration.status)),
-            self._in(lambda each: say(each, "paper.recognition", state=say(each, recognition))),
-            self._in(lambda each: labelled(each, say(each, "field.version"), version)),
+        state_text = [
+            self._in_all_languages(lambda each: word(each, "declaration.state", declaration.status)),
+            self._in_all_languages(lambda each: say(each, "paper.recognition", state=say(each, recognition))),
+            self._in_all_languages(lambda each: labelled(each, say(each, "field.version"), version)),
         ]
         parted = self._story.parted.get(declaration.ucr)
         way = t("paper.way", origin=content["origin"], destination=content["destination"])
         rows = [
             (t("field.number"), numbers),
             (t("paper.ucr"), declaration.ucr),
-            (t("field.state"), "; ".join(stands)),
-            (t("field.legal_basis"), self._in(partial(legal_basis, basis)) if basis else t("paper.not_yet")),
+            (t("field.state"), "; ".join(state_text)),
+            (
+                t("field.legal_basis"),
+                self._in_all_languages(partial(legal_basis, basis)) if basis else t("paper.not_yet"),
+            ),
             (t("role.declarant"), declaration.declarant),
             (t("field.consignor"), field("consignor")),
             (t("field.consignee"), field("consignee")),
@@ -390,7 +393,11 @@ class _Document:
             (t("paper.gross"), f"{self._mass(content['gross_mass_g'])}; {way}"),
         ]
         if parted is not None:
-            label = t("field.taken_off") if parted.event == "resume" else self._in(partial(event_title, parted))
+            label = (
+                t("field.taken_off")
+                if parted.event == "resume"
+                else self._in_all_languages(partial(event_title, parted))
+            )
             rows.insert(3, (label, f"{utc(parted.block_time_ms)} UTC"))
         described = {f"goods/{number}/description" for number in range(len(content.get("goods", ())))}
         more = sorted(set(opened) - _SHOWN_FIELDS - described)
@@ -398,9 +405,9 @@ class _Document:
         return _pairs(rows)
 
     def _value(self, value: Any) -> str:
-        """A field that was disclosed: a text, an amount of money, or a document."""
+        """Format a disclosed field: text, an amount of money, or a document."""
         is_money = isinstance(value, dict) and value.keys() == {"amount", "currency"}
-        return self._in(partial(money, value)) if is_money else _plain(value)
+        return self._in_all_languages(partial(money, value)) if is_money else _plain(value)
 
     def _goods(self, content: Mapping[str, Any], opened: Mapping[str, Any], committed: set[str]) -> str:
         lines = []
@@ -422,7 +429,7 @@ class _Document:
         return "; ".join(lines)
 
     def _net(self, mass_g: int) -> str:
-        return self._in(lambda language: say(language, "paper.net", mass=mass(mass_g, language)))
+        return self._in_all_languages(lambda language: say(language, "paper.net", mass=mass(mass_g, language)))
 
     def _timeline(self) -> list[Flowable]:
         countries = [self._authorities[name] for name in self._ordered_authorities()]
@@ -430,11 +437,11 @@ class _Document:
         sides = [f"{country}, {offset(country)}" for country in countries]
         head = [self._t("paper.utc"), *sides, *(self._t(f"paper.{name}") for name in ("what", "by", "entry"))]
         rows: list[list[Any]] = [[text_in(text, 7, bold=True, color=FAINT) for text in head]]
-        rows += [self._told(told, countries) for told in self._story.told]
+        rows += [self._timeline_row(told, countries) for told in self._story.told]
         time, who, entry = 33 * mm, 34 * mm, 12 * mm
         beside = 19 * mm * len(countries)
         widths = [time, *[19 * mm] * len(countries), WIDTH - time - beside - who - entry, who, entry]
-        table = _Rows(rows, colWidths=widths, repeatRows=1)
+        table = _UnsplitRowTable(rows, colWidths=widths, repeatRows=1)
         style: list[Any] = [
             ("LINEBELOW", (0, 0), (-1, -1), 0.4, RULE),
             ("VALIGN", (0, 0), (-1, -1), "TOP"),
@@ -446,12 +453,12 @@ class _Document:
                 style.append(("LINEBEFORE", (0, number), (0, number), 2, color))
         table.setStyle(style)
         note = self._lines(partial(say, key="paper.line"), 7, color=FAINT)
-        return [_ROOM, _title(self._t("paper.told")), table, *note, Spacer(0, GAP)]
+        return [_BREAK_BEFORE_HEADING, _title(self._t("paper.told")), table, *note, Spacer(0, GAP)]
 
-    def _told(self, told: Told, countries: Sequence[str]) -> list[Any]:
+    def _timeline_row(self, told: Told, countries: Sequence[str]) -> list[Any]:
         parts = zip(*(event_details(told, language) for language in self._languages), strict=True)
         detail = "; ".join(said for part in parts if (said := " / ".join(dict.fromkeys(part))))
-        what: list[Any] = [text_in(self._in(partial(event_title, told)), 8, bold=True)]
+        what: list[Any] = [text_in(self._in_all_languages(partial(event_title, told)), 8, bold=True)]
         if detail:
             what.append(text_in(detail, 7.5, color=FAINT))
         times = [
@@ -467,7 +474,7 @@ class _Document:
         rows: list[list[Any]] = [[text_in(text, 7, bold=True, color=FAINT) for text in head]]
         rows += [self._seal(seal) for seal in self._story.seals.values()]
         widths = [32 * mm, 27 * mm, 34 * mm, WIDTH - 123 * mm, 30 * mm]
-        table = _Rows(rows, colWidths=widths, repeatRows=1)
+        table = _UnsplitRowTable(rows, colWidths=widths, repeatRows=1)
         table.setStyle(
             [("LINEBELOW", (0, 0), (-1, -1), 0.4, RULE), ("VALIGN", (0, 0), (-1, -1), "TOP"), *_CELL_PADDING]
         )
@@ -484,17 +491,21 @@ class _Document:
             state = word(language, "seal.state", seal.state)
             return state if ended is None else labelled(language, state, event_title(ended, language))
 
-        sort = self._in(lambda language: labelled(language, say(language, "field.class"), seal.seal_class))
+        sort = self._in_all_languages(
+            lambda language: labelled(language, say(language, "field.class"), seal.seal_class)
+        )
         return [
             text_in(f"{seal.id}, {sort}{electronic}", 8),
             text_in(seal.container or t("paper.hold"), 8),
             text_in(f"{utc(seal.put_on.block_time_ms)}, {seal.put_on.statement.iss}", 7.5),
             text_in(readings or t("paper.not_read"), 7.5),
-            text_in(self._in(now), 8, color=color),
+            text_in(self._in_all_languages(now), 8, color=color),
         ]
 
     def _reading(self, told: Told, state: str) -> str:
-        return self._in(lambda each: labelled(each, event_title(told, each), word(each, "seal.state", state)))
+        return self._in_all_languages(
+            lambda each: labelled(each, event_title(told, each), word(each, "seal.state", state))
+        )
 
     def _incidents(self) -> list[Flowable]:
         title = _title(self._t("incident"))
@@ -513,11 +524,13 @@ class _Document:
             )
 
         reported = self._t("paper.reported", name=told.statement.iss)
-        return "; ".join((self._in(partial(incident, told.payload)), reported, self._in(followed)))
+        return "; ".join(
+            (self._in_all_languages(partial(incident, told.payload)), reported, self._in_all_languages(followed))
+        )
 
     def _checked(self) -> list[Flowable]:
         report = self._report
-        parts: list[Flowable] = [_ROOM, _title(self._t("paper.checked"))]
+        parts: list[Flowable] = [_BREAK_BEFORE_HEADING, _title(self._t("paper.checked"))]
         told = zip(*(checked(report, self._policy, language) for language in self._languages), strict=True)
         rows = []
         for number, each in enumerate(told, 1):
@@ -529,7 +542,7 @@ class _Document:
             rows = [
                 (self._t("paper.log"), f"{checkpoint.origin}, {self._t('paper.entries', n=checkpoint.size)}"),
                 (self._t("paper.root"), encode_base64(checkpoint.root)),
-                (self._t("paper.vouched"), self._in(partial(signers, report))),
+                (self._t("paper.vouched"), self._in_all_languages(partial(signers, report))),
                 (self._t("field.sha256"), f"{self._t('paper.bytes', n=len(self._raw))}, SHA-256 {self._digest}"),
             ]
             parts += [Spacer(0, 2 * mm), _title(self._t("paper.checkpoint")), _pairs(rows, 26 * mm, 7.5)]
@@ -546,8 +559,8 @@ class _Document:
         return parts
 
 
-# A heading that would stand alone at the foot of a page begins the next one.
-_ROOM = CondPageBreak(40 * mm)
+# Moves a heading to the next page if it would be alone at the bottom of this one.
+_BREAK_BEFORE_HEADING = CondPageBreak(40 * mm)
 _NO_PADDING = [(f"{side}PADDING", (0, 0), (-1, -1), 0) for side in ("LEFT", "RIGHT", "TOP", "BOTTOM")]
 _CELL_PADDING = [
     ("LEFTPADDING", (0, 0), (-1, -1), 4),
@@ -565,7 +578,7 @@ def _title(text: str) -> Paragraph:
 
 
 def _pairs(rows: Sequence[tuple[str, str]], first: float = 26 * mm, size: float = 8) -> Table:
-    table = _Rows(
+    table = _UnsplitRowTable(
         [[text_in(name, 7.5, color=FAINT), text_in(value, size)] for name, value in rows],
         colWidths=[first, WIDTH - first],
     )

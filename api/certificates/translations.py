@@ -1,11 +1,10 @@
-"""The words and times of a printed crossing certificate, in English, Russian, Kazakh and Chinese.
+"""Translates and formats the texts of a printed crossing certificate, in English, Russian, Kazakh and Chinese.
 
-The words are those of `api/verify/words.js`, which the page that verifies also uses.
+The translations come from `api/verify/words.js`, which the verification page also uses.
 
-Promises: a time is printed the same in ten years. It is in UTC, as on the ledger. Beside it stands the official time of
-a country, if the country is in `LOCAL_TIMES`; these offsets are constants.
-
-Does not: lay out or escape anything. Texts from statements come as they are, and the layout escapes them.
+Times are printed in UTC, as on the ledger, next to the official time of each country in `LOCAL_TIMES`. These offsets
+are constants, so the output will be the same in ten years. Text from statements is not escaped here; the layout does
+that.
 """
 
 from __future__ import annotations
@@ -42,17 +41,17 @@ _DAY_FIRST = ("ru", "kk")
 
 
 def say(language: str, key: str, **values: object) -> str:
-    """An entry of `words.js`, with values where their names stand in braces."""
+    """Translate a key of `words.js`, and fill in its placeholders."""
     return WORDS[key][LANGUAGES.index(language)].format_map(values)
 
 
 def in_each(languages: Sequence[str], said: Callable[[str], str]) -> str:
-    """What is said in each language, once where that is the same."""
+    """Join a text's translations with slashes, omitting duplicates."""
     return " / ".join(dict.fromkeys(said(language) for language in languages))
 
 
 def word(language: str, prefix: str, name: str) -> str:
-    """A word of the contracts; their own name for it where nobody has translated it."""
+    """Translate a contract term, falling back to its own name."""
     key = f"{prefix}.{name}"
     return say(language, key) if key in WORDS else name.replace("_", " ")
 
@@ -66,7 +65,7 @@ def utc(at_ms: int) -> str:
 
 
 def local(at_ms: int, country: str, language: str = "en") -> str:
-    """The official time of a country, day and minute; empty where it is not known."""
+    """Format a time in a country's official time zone, to the minute. Return "" if the zone is unknown."""
     offset_min, since_ms = LOCAL_TIMES.get(country, (0, at_ms + 1))
     if at_ms < since_ms:
         return ""
@@ -84,13 +83,13 @@ def _moment(at_ms: int) -> datetime:
 
 
 def mass(mass_g: int, language: str = "en") -> str:
-    """Kilograms to the gram, as the forms of both services count."""
+    """Format a mass in kilograms with gram precision, as both customs services' forms do."""
     kilograms, grams = divmod(mass_g, _GRAMS_A_KILOGRAM)
     return say(language, "unit.kg", n=_number(kilograms, f"{grams:03}".rstrip("0"), language)).replace(" ", "\u00a0")
 
 
 def money(value: Mapping[str, Any], language: str = "en") -> str:
-    """An amount as people count it; the ledger has it in the smallest unit of its currency."""
+    """Format an amount of money, which the ledger stores in the currency's minor unit."""
     amount, currency = value["amount"], value["currency"]
     digits = MINOR_UNIT_DIGITS.get(currency, USUAL_MINOR_UNIT_DIGITS)
     whole, rest = divmod(amount, 10**digits)
@@ -98,7 +97,7 @@ def money(value: Mapping[str, Any], language: str = "en") -> str:
 
 
 def _number(whole: int, fraction: str, language: str) -> str:
-    """`fraction`: its digits after the point, if any."""
+    """Format a number for a language. `fraction` contains its decimal digits, if any."""
     thousands = f"{whole:,}".replace(",", _THOUSANDS.get(language, "\u00a0"))
     return f"{thousands}{',' if language in _DAY_FIRST else '.'}{fraction}" if fraction else thousands
 
@@ -111,7 +110,7 @@ def duration(took_ms: int, language: str = "en") -> str:
 
 
 def place(text: str, language: str = "en") -> str:
-    """A post by its name, and as the plan has it."""
+    """Format a border post as its translated name and its code."""
     code = text.partition("@")[0]
     return f"{say(language, f'post.{_POSTS[code]}')} ({code})" if code in _POSTS else text
 
@@ -123,12 +122,12 @@ def event_title(told: Told, language: str = "en") -> str:
 
 
 def event_detail(told: Told, language: str = "en") -> str:
-    """What a statement adds to its title, in a line."""
+    """Return the details of a timeline event as one line."""
     return "; ".join(part for part in event_details(told, language) if part)
 
 
 def event_details(told: Told, language: str = "en") -> list[str]:
-    """Its parts: as many in each language."""
+    """Return the details of a timeline event. The list has the same length in every language."""
     parts = payload_details(told.payload, language)
     if told.lapsed:
         parts.insert(0, say(language, "paper.lapsed", state=word(language, "movement.state", told.lapsed)))
@@ -136,7 +135,7 @@ def event_details(told: Told, language: str = "en") -> list[str]:
 
 
 def payload_details(payload: Mapping[str, Any], language: str = "en") -> list[str]:
-    """What the fields of a payload say to people, in a fixed order."""
+    """Describe a payload's fields for a reader, in a fixed order."""
     return [words(payload, language) for name, words in _DETAILS if name in payload]
 
 
@@ -154,7 +153,7 @@ def _seals(payload: Mapping[str, Any], language: str) -> str:
 
 
 def incident(payload: Mapping[str, Any], language: str = "en") -> str:
-    """What happened, and to which seal."""
+    """Describe an incident, and the affected seal if there is one."""
     happened = f"{payload['code']}: {word(language, 'incident', payload['code'])}"
     return f"{happened}, {payload['seal']}" if "seal" in payload else happened
 
@@ -200,7 +199,7 @@ _DETAILS: tuple[tuple[str, Callable[[Mapping[str, Any], str], str]], ...] = (
     ("seals", _seals),
     ("unsealed", _field("unsealed")),
     ("taken_off", _listed("taken_off")),
-    # Of an unloading: those that the plan names stand on the paper by themselves.
+    # Only for an unloading: the plan's declarations have their own sections.
     ("declarations", lambda payload, each: _listed("declarations")(payload, each) if "as_declared" in payload else ""),
     ("empty", lambda payload, language: say(language, "field.empty") if payload["empty"] else ""),
     ("not_done", _field("not_done")),

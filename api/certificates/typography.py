@@ -1,4 +1,4 @@
-"""The fonts and styles of the printed certificate. Escapes texts from outside, so that they cannot change the page."""
+"""The fonts and styles of the printed certificate. Escapes external text, so that it cannot alter the page."""
 
 from __future__ import annotations
 
@@ -23,10 +23,10 @@ from reportlab.platypus import Paragraph, paragraph
 from comity.api.certificates import chinese_font
 
 FONT, BOLD = "OpenSans", "OpenSans-SemiBold"
-# The Chinese font is one of the document's own, under a name of its own: a name once registered keeps its characters.
+# Each document has its own Chinese font subset under a unique name, because a registered font cannot change.
 CHINESE: ContextVar[str] = ContextVar("chinese font")
 INK, FAINT, RULE, BAND = HexColor("#1c2733"), HexColor("#5d6b7a"), HexColor("#d5dbe1"), HexColor("#f3f5f7")
-# Chinese punctuation that may not begin a line, beside what reportlab knows.
+# Chinese punctuation that may not begin a line, in addition to reportlab's list.
 _NOT_FIRST = "，；：！？》”"
 textsplit.ALL_CANNOT_START = paragraph.ALL_CANNOT_START = textsplit.ALL_CANNOT_START + _NOT_FIRST
 _CHINESE_RUN = re.compile("[\u4e00-\u9fff\u3000-\u303f\uff00-\uffef]+")
@@ -35,7 +35,7 @@ _SHORT_RUN = 12
 
 
 def register_fonts(characters: Iterable[str]) -> str:
-    """Register what the document needs; return the name of its Chinese font."""
+    """Register the fonts that the document needs, and return the name of its Chinese font."""
     folder = Path(ttf_opensans.__file__).parent / "ttf"
     for name in (FONT, BOLD):
         if name not in pdfmetrics.getRegisteredFontNames():
@@ -64,7 +64,7 @@ def style_of(
 
 
 def safe(text: str) -> str:
-    """A text from outside as markup: escaped, Chinese in its own font, and what no font has as its code point."""
+    """Convert external text to markup: escape it, select the Chinese font, and print missing glyphs as code points."""
     known = pdfmetrics.getFont(FONT).face.charToGlyph
     chinese = pdfmetrics.getFont(CHINESE.get()).face.charToGlyph
     begin = f'<font name="{CHINESE.get()}">'
@@ -83,10 +83,10 @@ def safe(text: str) -> str:
     return "".join(parts).replace(f"</font>{begin}", "")
 
 
-class _Hanging(Paragraph):  # type: ignore[misc]
-    """Chinese lines whose last mark may hang over the edge, as is the custom.
+class _HangingPunctuationParagraph(Paragraph):  # type: ignore[misc]
+    """A paragraph in which Chinese punctuation may hang over the margin, as is customary.
 
-    Reportlab draws the words of such a line over each other, to make it shorter.
+    Reportlab would otherwise overlap the characters of such a line to shorten it.
     """
 
     def breakLinesCJK(self, widths: Any) -> Any:
@@ -97,10 +97,10 @@ class _Hanging(Paragraph):  # type: ignore[misc]
 
 
 def text_in(text: str, size: float = 8.5, **style: Any) -> Paragraph:
-    return _Hanging(safe(text), style_of(size, chinese=_is_chinese(text), **style))
+    return _HangingPunctuationParagraph(safe(text), style_of(size, chinese=_is_chinese(text), **style))
 
 
 def _is_chinese(text: str) -> bool:
-    """Whether lines are broken anywhere, as in Chinese; not for a few Chinese words among those of others."""
+    """Return whether to use Chinese line breaking. A few Chinese words within Cyrillic text do not count."""
     runs = _CHINESE_RUN.findall(text)
     return any(len(run) > _SHORT_RUN for run in runs) or (bool(runs) and not _LETTERS.search(text))

@@ -1,6 +1,5 @@
-"""The client for programs that sign, send and ask, over HTTP or gRPC, with a connection that may fail.
+"""Clients that sign statements, submit them and query a gateway, over HTTP or gRPC and unreliable connections.
 
-Promises: keeps each signed statement until it is final, and sends exactly the same bytes again.
-
-Does not: trust the gateway where it can verify.
+A retry sends exactly the same bytes, and a device keeps each signed statement until it is final. Responses are checked
+against the request and the signed bytes in them.
 """

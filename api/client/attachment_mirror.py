@@ -1,17 +1,15 @@
-"""Copies the files that statements name by hash from one gateway to another, so that each authority has its own copies.
+"""Copies attachments from one gateway to another, so that each authority has its own copies.
 
 Gateways of two authorities never connect to each other. An enrolled participant with a customs role reads the ledger
-and the files at one gateway, and uploads them to the other. A file is known by its hash, so it does not matter who sent
-it.
+and the files at one gateway, and uploads them to the other. A file is identified by its hash, so the sender does not
+matter.
 
-Promises: every file that a final statement from `first` on names, and that the source has, is copied. A file that is
-there already costs one question. After an interruption, it continues where it was told to begin. It asks for missing
-files again in later runs, a few at a time. Where the destination is full, it stops, and the next run begins there. It
-does not bring back or wait for files that the destination has deleted.
+Guarantees: every file that the source has and that a final statement from index `first` onwards refers to is copied. A
+file that the destination already has costs one request. Missing files are retried in later runs, a few at a time. If
+the destination is full, the run stops and the next one resumes there. Files that the destination has deleted are
+neither restored nor waited for.
 
-Does not: restore a file that both gateways have lost, or copy files that no final statement names.
-
-Needs httpx (`comity[client]`), but neither grpc nor fastapi.
+It cannot restore a file that both gateways have lost. Needs httpx (`comity[client]`), but neither grpc nor fastapi.
 """
 
 from __future__ import annotations
@@ -28,16 +26,16 @@ from comity.ledger.merkle import TILE_WIDTH
 from comity.ledger.statement import Statement, parse_statement
 from comity.ledger.tlog.tiles import decode_entry_bundle, entries_path
 
-# Entries whose attachments were not there: so many are remembered, the newest, and so many asked for in one run.
+# Entries with missing attachments: how many of the newest are tracked, and how many are retried in one run.
 WAITING_MAX = 10_000
 WAITING_AT_ONCE = 200
-# A photo comes with its statement or soon after it, or stays where it was taken: looked for in so many newest entries.
+# A photo arrives soon after its statement or never, so it is only retried within this many newest entries.
 PHOTO_MAX_ENTRIES = 10_000
 INTERNAL = 500
 
 
 class Source(Protocol):
-    """What of a client is needed: `api.client.http.Client` has it."""
+    """The client methods needed to read attachments. `api.client.http.Client` implements them."""
 
     def status(self) -> dict[str, Any]: ...
     def tile(self, path: str) -> bytes: ...
@@ -51,27 +49,27 @@ class Destination(Protocol):
 
 @dataclass(slots=True)
 class Mirrored:
-    """What a run came to. `next` is the entry at which the next run begins; `waiting`, what it asks for again."""
+    """The result of a mirror run. The next run starts at index `next` and retries the entries in `waiting`."""
 
     next: int
     copied: int = 0
     copied_bytes: int = 0
     there: int = 0
-    missing: int = 0  # at the source: not sent yet, over, or deleted
+    missing: int = 0  # at the source: not uploaded yet, expired or deleted
     refused: int = 0  # by the destination
-    waiting: list[int] = field(default_factory=list)  # those not asked for for longest first
-    unsent: int = 0  # photos that nobody has left at the source: they may stay where they were taken
-    deleted: int = 0  # at the destination, which does not want it back
-    full: str = ""  # what the destination says that has no room; it ended the run
+    waiting: list[int] = field(default_factory=list)  # least recently tried first
+    unsent: int = 0  # photos never uploaded to the source, which is allowed
+    deleted: int = 0  # deleted at the destination, so not copied again
+    full: str = ""  # the destination's error, if it was full and so ended the run
 
     @property
     def is_whole(self) -> bool:
-        """Whether all is there that has to be: photos may stay where they were taken."""
+        """Return whether the destination has every required file. Photos are optional."""
         return not self.full and not self.missing and not self.refused and (not self.waiting or self.unsent > 0)
 
 
 def statements_of(source: Source, first: int, size: int) -> Iterator[tuple[int, Statement]]:
-    """The final statements from entry `first` up to `size`."""
+    """Yield the final statements with their indexes, from `first` up to `size`."""
     for bundle in range(first // TILE_WIDTH, -(-size // TILE_WIDTH)):
         start = bundle * TILE_WIDTH
         width = min(TILE_WIDTH, size - start)
@@ -85,26 +83,26 @@ def statements_of(source: Source, first: int, size: int) -> Iterator[tuple[int, 
 
 
 def mirror(source: Source, destination: Destination, first: int = 0, waiting: Sequence[int] = ()) -> Mirrored:
-    """Copy what is missing at the destination, of every final statement from entry `first` on.
+    """Copy the files that the destination lacks, for every final statement from index `first` onwards.
 
-    `waiting`: entries before that whose attachments were not there. They may come: a device sends its batches when its
-    link is back. Or never: a device was lost, an envelope deleted.
+    `waiting` lists earlier entries whose attachments were missing. These may arrive late (a device was offline) or
+    never (a device was lost, or an envelope was deleted).
     """
     size = int(source.status()["final_size"])
     again = [index for index in waiting[:WAITING_AT_ONCE] if index < size]
-    # A gateway that has just begun may know of less than there was.
+    # A gateway that has just started may report a smaller log than before.
     beyond = [index for index in waiting[:WAITING_AT_ONCE] if index >= size]
     done = Mirrored(next=max(first, size), waiting=[*waiting[WAITING_AT_ONCE:], *beyond])
-    unasked = set(again)
+    untried = set(again)
     for index, statement in chain(_statements_at(source, again, size), statements_of(source, first, size)):
         lacking, unsent = done.missing + done.refused, done.unsent
         for sha256, kind in references_of(statement.kind, statement.payload).items():
             _copy(source, destination, sha256.hex(), kind, statement, done)
-        if done.full:  # this one and all after it, once there is room
+        if done.full:  # resume at this entry once there is space
             done.next = max(first, index)
-            done.waiting += sorted(unasked)
+            done.waiting += sorted(untried)
             break
-        unasked.discard(index)
+        untried.discard(index)
         if done.missing + done.refused > lacking or (done.unsent > unsent and index >= size - PHOTO_MAX_ENTRIES):
             done.waiting.append(index)
     if len(done.waiting) > WAITING_MAX:
@@ -114,7 +112,7 @@ def mirror(source: Source, destination: Destination, first: int = 0, waiting: Se
 
 
 def _statements_at(source: Source, indexes: Sequence[int], size: int) -> Iterator[tuple[int, Statement]]:
-    """The statements at these entries, by rising indexes; what is in one bundle is fetched once."""
+    """Yield the statements at these indexes in ascending order, fetching each bundle once."""
     wanted = set(indexes)
     for bundle in sorted({index // TILE_WIDTH for index in indexes}):
         start = bundle * TILE_WIDTH
@@ -123,20 +121,20 @@ def _statements_at(source: Source, indexes: Sequence[int], size: int) -> Iterato
                 yield index, statement
 
 
-def _ends_the_run(error: ProblemError) -> bool:
-    """Whether every other file would be answered the same. A gateway that fails over one file may take the next."""
+def _is_fatal(error: ProblemError) -> bool:
+    """Return whether the error would recur for every other file. An internal error may affect only one."""
     return isinstance(error, NotAuthenticated) or (may_pass(error) and error.status != INTERNAL)
 
 
 def _was_deleted(destination: Destination, name: str, subject: str) -> bool:
-    """Whether the destination says so; one of a release before cannot."""
+    """Return whether the destination reports the file as deleted. Older releases cannot report that."""
     about = getattr(destination, "attachments_about", None)
     if about is None:
         return False
     try:
         return any(each["sha256"] == name and each["state"] == "deleted" for each in about(subject))
     except ProblemError as error:
-        if _ends_the_run(error):
+        if _is_fatal(error):
             raise
         return False
 
@@ -168,7 +166,7 @@ def _copy(
         if error.code == "attachments_full":
             done.full = str(error)
             return
-        if _ends_the_run(error):
+        if _is_fatal(error):
             raise
         if error.code == "attachment_deleted":
             done.deleted += 1

@@ -1,7 +1,4 @@
-"""What can go wrong between a program and a gateway: one tree of exceptions for the HTTP and the gRPC client.
-
-`api.client.http` has them all by name; `error_of` makes the right one of a problem document.
-"""
+"""The exceptions of the HTTP and gRPC clients, and the mapping from problem documents to them."""
 
 from __future__ import annotations
 
@@ -10,31 +7,35 @@ from typing import Any
 
 from comity.api.problems import code_of
 
-# The type of a problem that is told in no gateway's words.
+# The type of a problem that did not come from a gateway, for example from a proxy.
 FOREIGN = "about:blank"
 
 
 class ClientError(Exception):
-    """Base of everything that the clients raise on purpose."""
+    """Base class of the exceptions that the clients raise."""
 
 
 class Unreachable(ClientError):
-    """No answer could be had; the last failure is the cause."""
+    """The gateway did not respond. `__cause__` is the last connection failure, if there was one."""
 
 
 class UnexpectedAnswer(ClientError):
-    """An answer that is not one of this interface's."""
+    """The response is malformed: it does not follow the gateway's API."""
 
 
 class UntrueAnswer(UnexpectedAnswer):
-    """An answer that contradicts the signed bytes in it, or is about something else than was asked.
+    """The response contradicts the signed bytes in it, or does not match the request.
 
-    Not tried again: a gateway that says such a thing is broken, or lies.
+    It is never retried, because the gateway is faulty or dishonest.
     """
 
 
 class ProblemError(ClientError):
-    """The gateway answered with a problem document. `code` is its type's last part, in snake case."""
+    """The gateway responded with a problem document (RFC 9457).
+
+    `code` is the last part of the problem type in snake case, `status` the HTTP status, `detail` the explanation and
+    `document` the whole problem. `retry_after_s` is the delay that the gateway requested, or None.
+    """
 
     def __init__(self, code: str, document: Mapping[str, Any], retry_after_s: float | None = None) -> None:
         self.code = code
@@ -46,15 +47,15 @@ class ProblemError(ClientError):
 
 
 class MalformedStatement(ProblemError):
-    """The bytes are not a statement, or too large for one."""
+    """The submitted bytes are not a well-formed statement, or exceed the size limit."""
 
 
 class UntrueStatement(ProblemError):
-    """The statement makes a claim that does not hold, such as its signature."""
+    """The statement failed verification, for example because its signature is invalid."""
 
 
 class RejectedStatement(ProblemError):
-    """The contracts said no; `outcome_code` and `outcome` say which rule."""
+    """A contract rejected the statement. `outcome_code` and `outcome` identify the rule."""
 
     @property
     def outcome_code(self) -> int:
@@ -66,11 +67,11 @@ class RejectedStatement(ProblemError):
 
 
 class NotAuthenticated(ProblemError):
-    """The token is missing, over, or not of a key that counts."""
+    """The access token is missing, has expired, or was not signed by a valid key."""
 
 
 class NotFound(ProblemError):
-    """Nothing there that the caller may see."""
+    """The resource does not exist, or the caller may not see it."""
 
 
 class NotCopied(NotFound):
@@ -78,15 +79,15 @@ class NotCopied(NotFound):
 
 
 class NotFinal(ProblemError):
-    """Committed, but not cosigned by both authorities yet, or not by the further cosigners that were asked for."""
+    """The statement is committed, but both authorities (or the requested extra cosigners) have not yet cosigned it."""
 
 
 class Overloaded(ProblemError):
-    """Too much at once; come again after `retry_after_s`."""
+    """The gateway received too many requests. Retry after `retry_after_s` seconds."""
 
 
 class Unavailable(ProblemError):
-    """Not now; `missing_authorities` names who is absent, if that is why."""
+    """The service is temporarily unavailable. `missing_authorities` names any authority whose absence is the cause."""
 
     @property
     def missing_authorities(self) -> tuple[str, ...]:
@@ -95,7 +96,7 @@ class Unavailable(ProblemError):
 
 
 class GatewayAway(Unavailable):
-    """A proxy answers, and no gateway behind it."""
+    """A proxy responded, but the gateway behind it is down."""
 
 
 _BY_CODE: dict[str, type[ProblemError]] = {
@@ -121,14 +122,14 @@ _BY_CODE: dict[str, type[ProblemError]] = {
     "bad_signature_spelling": MalformedStatement,
 }
 _BY_STATUS: dict[int, type[ProblemError]] = {401: NotAuthenticated, 404: NotFound, 429: Overloaded}
-# What a proxy says in its own words while the gateway behind it is stopped, or does not answer.
+# What a proxy returns while the gateway behind it is stopped or does not respond.
 _PROXY_STATUSES = (502, 503, 504)
 
 
 def error_of(document: Mapping[str, Any], retry_after_s: float | None = None) -> ProblemError:
-    """The exception of a problem document: by its type, then by what it carries, then by its status.
+    """Return the exception for a problem document, chosen by its outcome code, its type, or else its status.
 
-    Every status from 500 on is a failure over there, and never a no to what was asked: Unavailable.
+    An otherwise unknown problem with status 500 or above is a server failure, not a refusal: `Unavailable`.
     """
     code = code_of(str(document.get("type") or FOREIGN))
     status = _number(document.get("status"))
@@ -141,5 +142,5 @@ def error_of(document: Mapping[str, Any], retry_after_s: float | None = None) ->
 
 
 def _number(value: object) -> int:
-    """Of a problem that a proxy has made, any member may be missing, or of another type."""
+    """Return an integer member, or 0: in a proxy's problem document it may be missing or of another type."""
     return value if isinstance(value, int) else 0

@@ -1,13 +1,11 @@
-"""The requests of both HTTP clients, the synchronous and the asynchronous one, and what the answers mean.
+"""The requests, retries and response handling of both HTTP clients, without any I/O.
 
-A conversation is a generator. It yields what to do next (`Request`: send this; `Pause`: wait so long), and gets the
-answer (`Reply`, or `NoReply` if the connection failed). It returns the result, or raises an exception. So all retries
-can be tested without a server and without a clock.
+A conversation is a generator. It yields the next step (a `Request` to send, or a `Pause`) and receives the result (a
+`Reply`, or `NoReply` if the connection failed). It returns a value or raises. Retries can therefore be tested without a
+server or a clock.
 
-Promises: a request is repeated only if that is safe. Reads change nothing, and a statement that is sent again gets the
-same answer. A deletion is sent once.
-
-Does not: send anything, wait, or verify proofs.
+A request is retried only if that is safe: reads change nothing, and submitting a statement is idempotent. A deletion is
+sent once. Proofs are not verified here.
 """
 
 from __future__ import annotations
@@ -89,16 +87,16 @@ SEQUENCE_MAX_STATEMENTS = 512
 SEQUENCE_MAX_BYTES = 1024 * 1024
 REQUEST_TIMEOUT = 408
 SHORT_BODY_BYTES = 64 * 1024
-# Of a sequence: one in it is no statement, and hides where the next begins; or this gateway takes fewer at once.
-_OF_ONE_OR_FEWER = ("empty_body", "too_many")
+# Errors that call for splitting a sequence: an item is not a statement, or the gateway has a lower limit.
+_SPLIT_SEQUENCE_CODES = ("empty_body", "too_many")
 
 
-# ---- what is said
+# ---- requests and replies
 
 
 @dataclass(frozen=True, slots=True)
 class Request:
-    """One HTTP request. `authenticated`: needs a token, which the driver adds."""
+    """One HTTP request. If it is `authenticated`, the driver adds a token."""
 
     method: str
     path: str
@@ -109,7 +107,7 @@ class Request:
 
 @dataclass(frozen=True, slots=True)
 class Reply:
-    """What came back; header names in lower case."""
+    """One HTTP response, with header names in lower case."""
 
     status: int
     headers: Mapping[str, str]
@@ -118,14 +116,14 @@ class Reply:
 
 @dataclass(frozen=True, slots=True)
 class NoReply:
-    """The connection failed, or the time was over, before an answer was whole."""
+    """The connection failed or timed out before the response was complete."""
 
     cause: Exception
 
 
 @dataclass(frozen=True, slots=True)
 class Pause:
-    """Wait before going on."""
+    """An instruction to wait before the next step."""
 
     seconds: float
 
@@ -133,13 +131,17 @@ class Pause:
 T = TypeVar("T")
 Step: TypeAlias = Request | Pause
 Conversation: TypeAlias = Generator[Step, Reply | NoReply | None, T]
-# Items of a list, and the cursor with which the next page begins.
+# The items of a page, and the cursor of the next page.
 Page = tuple[list[dict[str, Any]], str | None]
 
 
 @dataclass(frozen=True, slots=True)
 class Retry:
-    """How often, and for how long in all, to try again what may succeed later. `attempts` 1 is never again."""
+    """Limits on retrying a request after a temporary failure.
+
+    `attempts` counts the first attempt too, so 1 disables retries. `total_pause_s` limits the sum of the pauses between
+    attempts, in seconds.
+    """
 
     attempts: int = 8
     total_pause_s: float = 60.0
@@ -149,12 +151,12 @@ class Retry:
 
 
 def may_pass(error: ClientError) -> bool:
-    """Whether the same request may succeed later."""
+    """Return whether the error is temporary, so that the same request may succeed later."""
     return isinstance(error, (Unreachable, Overloaded, Unavailable))
 
 
 def exchange(request: Request, retry: Retry, rng: random.Random) -> Conversation[Reply]:
-    """Sends until answered with success; raises on a problem that trying again would not mend, or when tired."""
+    """Send a request until it succeeds. Raise on a permanent error, or when the retries are used up."""
     bound_s = RETRY_FIRST_S
     paused_s = 0.0
     for attempt in range(1, retry.attempts + 1):
@@ -165,7 +167,7 @@ def exchange(request: Request, retry: Retry, rng: random.Random) -> Conversation
             if 200 <= reply.status < 300:
                 return reply
             error = problem_of(reply)
-            # A short body that was not there in time was held up on the way; a long one would take as long again.
+            # A short body that timed out was delayed in transit; a long one would time out again.
             was_held_up = error.status == REQUEST_TIMEOUT and len(request.content) <= SHORT_BODY_BYTES
             if not may_pass(error) and not was_held_up:
                 raise error
@@ -175,25 +177,25 @@ def exchange(request: Request, retry: Retry, rng: random.Random) -> Conversation
             cause = reply.cause if isinstance(reply, NoReply) else None
             failure = Unreachable(f"no answer to {request.method} {request.path}: {cause}")
             failure.__cause__ = cause
-        # Never sooner than asked; spread out, so that all who were turned away do not come back together.
+        # Honour Retry-After, and add jitter so that refused clients do not all return together.
         pause_s = asked_s + rng.uniform(0, bound_s)
         if attempt == retry.attempts or paused_s + pause_s > retry.total_pause_s:
             raise failure
         paused_s += pause_s
         bound_s = min(bound_s * 2, RETRY_MAX_S)
         yield Pause(pause_s)
-    raise Unreachable("no attempt was allowed")
+    raise Unreachable("the request was not sent: Retry.attempts must be at least 1")
 
 
 def problem_of(reply: Reply) -> ProblemError:
-    """The problem that a reply is; one is made up for answers that come from something before the gateway."""
+    """Return the exception for an error response, including one from a proxy that has no problem document."""
     retry_after_s = _retry_after_s(reply.headers)
     if reply.headers.get("content-type", "").partition(";")[0] == CONTENT_TYPE:
         try:
             document = json.loads(reply.content)
         except (ValueError, RecursionError):
             document = None
-        if isinstance(document, dict):  # the status in it is optional, and advice (RFC 9457, section 3.1.2)
+        if isinstance(document, dict):  # its own status member is optional and advisory (RFC 9457, section 3.1.2)
             return error_of(document | {"status": reply.status}, retry_after_s)
     return error_of(
         {
@@ -211,7 +213,7 @@ def _retry_after_s(headers: Mapping[str, str]) -> float | None:
 
 
 def json_of(reply: Reply) -> dict[str, Any]:
-    """The JSON object in a reply."""
+    """Parse a response body as a JSON object."""
     return json_object(reply.content)
 
 
@@ -221,33 +223,33 @@ def get(path: str, *, authenticated: bool, query: Mapping[str, object] | None = 
 
 
 def segment(text: str) -> str:
-    """Text as one part of a path."""
+    """Escape text for use as one path segment."""
     return quote(text, safe="")
 
 
 def receipt_path(statement_id: str, authority: str = "") -> str:
-    """Where a statement with its receipts is, or the receipt of one authority alone."""
+    """Return the path of a statement with its receipts, or of one authority's receipt."""
     query = f"?authority={segment(authority)}" if authority else ""
     return f"/v1/statements/{segment(statement_id)}/receipt{query}"
 
 
 def checkpoint_path(*, further: bool = False) -> str:
-    """Where the newest final checkpoint is, or the newest that has further cosignatures."""
+    """Return the path of the newest final checkpoint, or of the newest with extra cosignatures."""
     return "/log/further/checkpoint" if further else "/log/checkpoint"
 
 
 def status_proof_path(collection: str, name: str) -> str:
-    """Where the proof of a record's present state is."""
+    """Return the path of a record's status proof."""
     return f"/v1/{segment(collection)}/{segment(name)}/status-proof"
 
 
 def proposal_path(proposal_id: str) -> str:
-    """Where a proposal of governance is: its id has one slash, which stays one."""
+    """Return the path of a governance proposal. The slash in its id is not escaped."""
     return "/v1/governance/" + "/".join(map(segment, proposal_id.split("/")))
 
 
 def submit(raw: bytes, wait: str, timeout_ms: int | None, retry: Retry, rng: random.Random) -> Conversation[Receipt]:
-    """One statement, sent again until answered."""
+    """Submit one statement, with retries."""
     request = Request("POST", _submit_path(wait, timeout_ms), {"content-type": "application/cose"}, raw)
     try:
         reply = yield from exchange(request, retry, rng)
@@ -260,7 +262,7 @@ def submit(raw: bytes, wait: str, timeout_ms: int | None, retry: Retry, rng: ran
 def submit_many(
     raws: Sequence[bytes], wait: str, timeout_ms: int | None, retry: Retry, rng: random.Random
 ) -> Conversation[list[Receipt | ProblemError]]:
-    """Many statements in as few requests as limits allow; those told to come again are sent again."""
+    """Submit statements in as few requests as the limits allow, and retry those that fail temporarily."""
     results: list[Receipt | ProblemError | None] = [None] * len(raws)
     pending = list(range(len(raws)))
     for attempt in range(1, retry.attempts + 1):
@@ -285,12 +287,12 @@ def submit_many(
 def _sequence(
     raws: Sequence[bytes], path: str, retry: Retry, rng: random.Random
 ) -> Conversation[list[Receipt | ProblemError]]:
-    """Statements in one request; in several smaller ones where the gateway takes them only so."""
+    """Submit statements in one request, and split it if the gateway refuses the sequence."""
     request = Request("POST", path, {"content-type": "application/cbor-seq"}, b"".join(raws))
     try:
         reply = yield from exchange(request, retry, rng)
     except ProblemError as error:
-        if not isinstance(error, MalformedStatement) and error.code not in _OF_ONE_OR_FEWER:
+        if not isinstance(error, MalformedStatement) and error.code not in _SPLIT_SEQUENCE_CODES:
             raise
         if len(raws) == 1:
             return [error]
@@ -323,7 +325,7 @@ def _chunks(raws: Sequence[bytes], positions: Sequence[int]) -> Generator[list[i
     for position in positions:
         length = len(raws[position])
         is_full = len(chunk) == SEQUENCE_MAX_STATEMENTS or size_bytes + length > SEQUENCE_MAX_BYTES
-        # What is empty goes alone: in a sequence it would not be there, and have no result.
+        # Send an empty item alone: in a sequence it would vanish and get no result.
         if chunk and (is_full or not length or not size_bytes):
             yield chunk
             chunk, size_bytes = [], 0
@@ -345,7 +347,7 @@ def statement(statement_id: str, retry: Retry, rng: random.Random) -> Conversati
 def proof(
     statement_id: str, wait_s: float, retry: Retry, rng: random.Random, *, further: bool = False
 ) -> Conversation[bytes]:
-    """The proof; waits up to `wait_s` for the statement to become final, or (`further`) cosigned by further ones."""
+    """Fetch a proof, waiting up to `wait_s` for finality or, with `further`, for the extra cosignatures."""
     query = "?further=true" if further else ""
     request = get(f"/v1/statements/{segment(statement_id)}/proof{query}", authenticated=True)
     waited_s = 0.0
@@ -362,25 +364,25 @@ def proof(
 
 
 def document(path: str, retry: Retry, rng: random.Random, *, authenticated: bool) -> Conversation[dict[str, Any]]:
-    """A JSON document as it comes."""
+    """Fetch a JSON object."""
     reply = yield from exchange(get(path, authenticated=authenticated), retry, rng)
     return json_of(reply)
 
 
 def record(path: str, key: str, retry: Retry, rng: random.Random) -> Conversation[dict[str, Any]]:
-    """The record of this key, as the gateway says it stands."""
+    """Fetch a record, and check that it has the requested key."""
     reply = yield from exchange(get(path, authenticated=True), retry, rng)
     return record_of(json_of(reply), key)
 
 
 def queried(path: str, query: Mapping[str, object], retry: Retry, rng: random.Random) -> Conversation[dict[str, Any]]:
-    """One JSON object, asked for with a query and a token."""
+    """Fetch a JSON object with an authenticated query."""
     reply = yield from exchange(get(path, authenticated=True, query=query), retry, rng)
     return json_of(reply)
 
 
 def page_of(path: str, items: str, query: Mapping[str, object], retry: Retry, rng: random.Random) -> Conversation[Page]:
-    """What stands under `items` on a page, and the cursor of the next one."""
+    """Fetch one page, and return its member `items` and the next cursor."""
     reply = yield from exchange(get(path, authenticated=True, query=query), retry, rng)
     page = json_of(reply)
     following = page.get("next")
@@ -388,48 +390,50 @@ def page_of(path: str, items: str, query: Mapping[str, object], retry: Retry, rn
 
 
 class Pages:
-    """Where a list of several pages is, and which items were given.
+    """Tracks the cursor of a paginated list, and drops items that were already returned.
 
-    Only the gateway that gave a cursor knows it, until it is started again. After that, or behind a balancer, the list
-    begins anew, and what was given is passed over. So is what a look-up finds a second time, by another kind of
-    identifier.
+    A cursor is valid only at the gateway that issued it, until that gateway restarts. After a restart, or behind a load
+    balancer, the list starts again and repeated items are skipped. So are items that a lookup finds twice, by different
+    kinds of identifier.
     """
 
     def __init__(self, attempts: int) -> None:
         self.cursor: str | None = None
         self.is_over = False
         self._attempts = attempts
-        self._fruitless = 0
-        self._given: set[str] = set()
+        self._restarts_without_progress = 0
+        self._seen: set[str] = set()
 
     def take(self, page: Page) -> list[dict[str, Any]]:
-        """The items of a page that were not given yet."""
+        """Advance the cursor, and return the page's items that were not returned before."""
         items, self.cursor = page
         self.is_over = self.cursor is None
         named = [(_name_of(item), item) for item in items]
-        new = [item for name, item in named if name not in self._given]
-        self._given.update(name for name, _ in named)
+        new = [item for name, item in named if name not in self._seen]
+        self._seen.update(name for name, _ in named)
         if new:
-            self._fruitless = 0
+            self._restarts_without_progress = 0
         return new
 
     def begin_anew(self, error: ProblemError) -> None:
-        """Raises the error where it is another, or where beginning anew has led no further as often as may be tried."""
-        self._fruitless += 1
-        if error.code != "bad_cursor" or self.cursor is None or self._fruitless > self._attempts:
+        """Restart the list after an invalid cursor. Re-raise other errors, and this one if restarts make no
+        progress.
+        """
+        self._restarts_without_progress += 1
+        if error.code != "bad_cursor" or self.cursor is None or self._restarts_without_progress > self._attempts:
             raise error
         self.cursor = None
 
 
 def _name_of(item: dict[str, Any]) -> str:
-    """What an item of a list is called, however it has changed since."""
+    """Return the identifier of a list item, which stays the same when the item changes."""
     return next(
         (str(item[name]) for name in ("id", "key", "mrn", "ucr") if name in item), json.dumps(item, sort_keys=True)
     )
 
 
 def octets(path: str, retry: Retry, rng: random.Random, *, authenticated: bool) -> Conversation[bytes]:
-    """Bytes as they come: the checkpoint, a tile."""
+    """Fetch raw bytes, such as a checkpoint or a tile."""
     reply = yield from exchange(get(path, authenticated=authenticated), retry, rng)
     return reply.content
 
@@ -437,7 +441,7 @@ def octets(path: str, retry: Retry, rng: random.Random, *, authenticated: bool) 
 def file_about(
     path: str, about: str, hold: Callable[[bytes, str], bytes], retry: Retry, rng: random.Random
 ) -> Conversation[bytes]:
-    """A file that verifies offline, held to be about what was asked for (`api.client.responses`)."""
+    """Fetch a verifiable file, and check with `hold` that it is about the requested subject."""
     reply = yield from exchange(get(path, authenticated=True), retry, rng)
     return hold(reply.content, about)
 
@@ -445,7 +449,7 @@ def file_about(
 def put_attachment(
     sha256: str, media_type: str, data: bytes, retry: Retry, rng: random.Random, statement_id: str | None = None
 ) -> Conversation[bool]:
-    """Bytes that a statement refers to; whether they are new there. Sent again where there was no answer."""
+    """Upload an attachment, with retries. Return whether it is new to the gateway."""
     path = f"/v1/attachments/{sha256}" + (f"?{urlencode({'statement': statement_id})}" if statement_id else "")
     request = Request("PUT", path, {"content-type": media_type}, data, authenticated=True)
     document = json_of((yield from exchange(request, retry, rng)))
@@ -455,14 +459,14 @@ def put_attachment(
 
 
 def attachment(sha256: str, statement_id: str | None, retry: Retry, rng: random.Random) -> Conversation[bytes]:
-    """The bytes of this hash. UnexpectedAnswer for any others: a gateway is not taken at its word."""
+    """Download an attachment. Raises UntrueAnswer if its hash differs."""
     query = f"?{urlencode({'statement': statement_id})}" if statement_id else ""
     reply = yield from exchange(get(f"/v1/attachments/{sha256}{query}", authenticated=True), retry, rng)
     return bytes_of_hash(reply.content, sha256, "attachment")
 
 
 def has_attachment(sha256: str, retry: Retry, rng: random.Random) -> Conversation[bool]:
-    """Whether the caller could fetch it there."""
+    """Return whether the caller can download the attachment."""
     try:
         yield from exchange(Request("HEAD", f"/v1/attachments/{sha256}", authenticated=True), retry, rng)
     except NotFound:
@@ -471,38 +475,38 @@ def has_attachment(sha256: str, retry: Retry, rng: random.Random) -> Conversatio
 
 
 def attachments_about(subject: str, retry: Retry, rng: random.Random) -> Conversation[list[dict[str, Any]]]:
-    """What there is, or was, about a subject; without the bytes."""
+    """List the stored and deleted attachments about a subject."""
     document = yield from queried("/v1/attachments", {"about": subject}, retry, rng)
     return member(document, "attachments", list)
 
 
 def delete_attachment(sha256: str, retry: Retry, rng: random.Random, absent: bool = False) -> Conversation[None]:
-    """Not sent again by itself: the second time would find nothing there."""
+    """Delete an attachment. It is not retried, because a second attempt would find nothing."""
     query = "?absent=true" if absent else ""
     request = Request("DELETE", f"/v1/attachments/{sha256}{query}", authenticated=True)
     yield from exchange(request, Retry(1, retry.total_pause_s), rng)
 
 
 def put_erasure(raw: bytes, retry: Retry, rng: random.Random) -> Conversation[bool]:
-    """A signed request or record, once, however often it is sent; whether it is new there."""
+    """Submit an erasure request or response (idempotent). Return whether it is new to the gateway."""
     request = Request("POST", "/v1/erasures", {"content-type": "application/cose"}, raw, authenticated=True)
     return member(json_of((yield from exchange(request, retry, rng))), "new", bool)
 
 
 def erasures_page(subject: str, cursor: str | None, retry: Retry, rng: random.Random) -> Conversation[Page]:
-    """A page of what was asked and done there, and the cursor of the next."""
+    """Fetch a page of erasure requests and responses."""
     query = {"about": subject, **({"cursor": cursor} if cursor else {})}
     return (yield from page_of("/v1/erasures", "erasures", query, retry, rng))
 
 
 def put_hold(raw: bytes, retry: Retry, rng: random.Random) -> Conversation[bool]:
-    """A signed hold, or its end, once, however often it is sent; whether it is new there."""
+    """Submit the placing or lifting of a legal hold (idempotent). Return whether it is new to the gateway."""
     request = Request("POST", "/v1/holds", {"content-type": "application/cose"}, raw, authenticated=True)
     return member(json_of((yield from exchange(request, retry, rng))), "new", bool)
 
 
 def holds_page(subject: str, cursor: str | None, retry: Retry, rng: random.Random) -> Conversation[Page]:
-    """A page of the holds there and of their ends, and the cursor of the next."""
+    """Fetch a page of placed and lifted legal holds."""
     query = {"about": subject, **({"cursor": cursor} if cursor else {})}
     return (yield from page_of("/v1/holds", "holds", query, retry, rng))
 
@@ -510,21 +514,21 @@ def holds_page(subject: str, cursor: str | None, retry: Retry, rng: random.Rando
 def import_declaration(
     raw: bytes, query: Mapping[str, object], retry: Retry, rng: random.Random
 ) -> Conversation[dict[str, Any]]:
-    """The report of a declaration in XML. Nothing happens there: sent again where there was no answer."""
+    """Convert a declaration file and return the import report. It changes nothing, so retries are safe."""
     path = f"/v1/import?{urlencode(query)}"
     reply = yield from exchange(Request("POST", path, {"content-type": "application/xml"}, raw, True), retry, rng)
     return json_of(reply)
 
 
 def change_membership(note: bytes, retry: Retry, rng: random.Random) -> Conversation[dict[str, Any]]:
-    """A signed change of the membership. Sent again where there was no answer: it happens once."""
+    """Submit a signed membership change. It takes effect once, so retries are safe."""
     request = Request("POST", "/v1/membership", {"content-type": "text/plain; charset=utf-8"}, note)
     reply = yield from exchange(request, retry, rng)
     return json_of(reply)
 
 
 def gate(lane: str, need: dict[str, Any] | None, retry: Retry, rng: random.Random) -> Conversation[None]:
-    """That the vehicle in a lane needs a person, or no more does."""
+    """Report that the vehicle in a lane needs an officer, or clear that report."""
     path, content = f"/v1/gates/{segment(lane)}", b"" if need is None else json.dumps(need).encode()
     method = "DELETE" if need is None else "PUT"
     yield from exchange(Request(method, path, {"content-type": "application/json"}, content, True), retry, rng)
@@ -534,9 +538,9 @@ def gate(lane: str, need: dict[str, Any] | None, retry: Retry, rng: random.Rando
 
 
 class EventParser:
-    """Server-sent events out of bytes as they come, in whatever pieces. Remembers where to resume.
+    """Incremental parser of server-sent events that tracks the index at which to resume.
 
-    Follows the WHATWG format as far as the gateway uses it; what is longer than an event can be is refused.
+    It follows the WHATWG format as far as the gateway uses it, and refuses oversized lines and events.
     """
 
     LINE_MAX_BYTES = 256 * 1024
@@ -551,7 +555,7 @@ class EventParser:
         self._last_id: int | None = None
 
     def feed(self, data: bytes) -> Iterator[Event]:
-        """The events that these bytes complete, then the problem that the gateway says in the stream, as it comes."""
+        """Yield the events that these bytes complete. Raise a problem that the gateway sends in the stream."""
         self._buffer += data
         if len(self._buffer) > self.LINE_MAX_BYTES and b"\n" not in self._buffer:
             raise UnexpectedAnswer("a line of the event stream is too long")
@@ -580,7 +584,7 @@ class EventParser:
         event = None
         if kind == "statement":
             event = event_of(json_object(data, "event data"), self._subject)
-            # What was shown once is not shown again, whatever the other side sends.
+            # Never yield an event twice, even if the gateway repeats it.
             if event.index < self.resume_at:
                 event = None
         elif kind == "problem":

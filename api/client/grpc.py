@@ -1,10 +1,10 @@
-"""The gRPC client for devices: a stream that sends every statement until it is answered, whatever fails meanwhile.
+"""The gRPC client for devices: a stream that resends every statement until the gateway responds.
 
-Promises: a statement given to `submit` stays in the queue until it is committed, rejected or refused. A broken stream,
-a stopped gateway or an absent authority only delay it. Statements are sent in the order in which you gave them, and
-again in that order after a break; the ledger takes each once.
+Guarantees: a statement passed to `submit` stays queued until it is committed, rejected or refused. A broken stream, a
+stopped gateway or an unavailable authority only delays it. Statements are sent in submission order, also after a
+reconnection; the ledger accepts each once.
 
-Does not: verify proofs, or keep files. The queue is in memory: a device must keep `unanswered` itself over a restart.
+It does not verify proofs. The queue is in memory: to survive a restart, a device must save `unanswered` itself.
 """
 
 from __future__ import annotations
@@ -51,8 +51,8 @@ CHANNEL_OPTIONS: tuple[tuple[str, Any], ...] = (
     ("grpc.use_local_subchannel_pool", 1),
 )
 
-# Of an event stream: what the same request would be answered again.
-_DEFINITE = frozenset(
+# Errors of an event stream that a retry would not fix.
+_PERMANENT_CODES = frozenset(
     {
         grpc.StatusCode.INVALID_ARGUMENT,
         grpc.StatusCode.UNAUTHENTICATED,
@@ -65,7 +65,7 @@ _DEFINITE = frozenset(
 
 
 class Submission:
-    """A statement on its way. A definite no is raised as its problem; until then it is being sent."""
+    """A queued statement whose result can be awaited. A rejection or refusal is raised as a `ProblemError`."""
 
     __slots__ = ("_committed", "_final", "id", "raw")
 
@@ -77,11 +77,11 @@ class Submission:
         self._final: asyncio.Future[Receipt] = loop.create_future()
 
     async def committed(self) -> Receipt:
-        """Waits until it is on the log."""
+        """Wait until the statement is on the log, and return its receipt."""
         return await asyncio.shield(self._committed)
 
     async def final(self) -> Receipt:
-        """Waits until both authorities have cosigned it."""
+        """Wait until both authorities have cosigned the statement, and return its receipt."""
         return await asyncio.shield(self._final)
 
     def _succeed(self, receipt: Receipt) -> None:
@@ -94,7 +94,7 @@ class Submission:
         for future in (self._committed, self._final):
             if not future.done():
                 future.set_exception(error)
-                # Whoever waits for one of the two need not ask for the other.
+                # Mark the exception as retrieved: a caller need not await both futures.
                 future.exception()
 
 
@@ -106,10 +106,16 @@ def _channel(target: str, credentials: grpc.ChannelCredentials | None) -> grpc.a
 
 
 class DeviceClient:
-    """A client of one gateway, or of several of one authority: the next is tried when one fails.
+    """Streaming gRPC client that fails over between the gateways of one authority. Use it with `async with`.
 
-    `until_final` has a statement answered once, when it is final, and counts it as unanswered until then; otherwise it
-    is answered twice, and committed is enough.
+    Arguments:
+
+    - `targets`: the gateways' `host:port` addresses. Raises `ValueError` if there are none.
+    - `signer`: signs the access tokens for `status` and `events`.
+    - `credentials`: the TLS credentials. Without them the connection is not encrypted.
+    - `until_final`: whether a statement counts as unanswered until it is final, or only until it is committed.
+    - `unanswered_max`: the queue size at which `submit` waits.
+    - `rng`: replaces the backoff's randomness, for tests.
     """
 
     def __init__(
@@ -138,10 +144,10 @@ class DeviceClient:
         self._wake = asyncio.Event()
         self._room = asyncio.Condition()
         self._task: asyncio.Task[None] | None = None
-        self._heard_s = 0.0
+        self._last_reply_s = 0.0
         self._closed = False
 
-    # ---- life
+    # ---- lifecycle
 
     async def __aenter__(self) -> Self:
         self.start()
@@ -153,12 +159,12 @@ class DeviceClient:
         await self.close()
 
     def start(self) -> None:
-        """Begins connecting; statements may be submitted before."""
+        """Start connecting in the background. Statements may be submitted before this call."""
         if self._task is None:
             self._task = asyncio.create_task(self._run(), name="device stream")
 
     async def close(self) -> None:
-        """Stops sending. What was not answered raises `Unreachable`; `unanswered` still lists it."""
+        """Stop sending. Pending submissions raise `Unreachable`, and `unanswered` still lists them."""
         if self._task is not None:
             self._task.cancel()
             await asyncio.gather(self._task, return_exceptions=True)
@@ -174,11 +180,15 @@ class DeviceClient:
 
     @property
     def unanswered(self) -> list[bytes]:
-        """The signed bytes of everything that is not answered yet, oldest first."""
+        """The signed bytes of every pending statement, oldest first."""
         return [submission.raw for submission in self._pending.values()]
 
     async def submit(self, raw: bytes) -> Submission:
-        """Queues a statement, waiting first for room. The same statement again is the same submission."""
+        """Queue the signed statement `raw` and return its `Submission`, waiting first if the queue is full.
+
+        A statement that is already queued returns the same submission. Raises `MalformedStatement` if it is too large,
+        and `Unreachable` if the client is closed during the wait.
+        """
         if len(raw) > MAX_STATEMENT_BYTES:
             raise error_of({"type": type_of("too_large"), "status": PROBLEMS["too_large"].status})
         statement_id = leaf_hash(raw)
@@ -192,7 +202,7 @@ class DeviceClient:
                     )
                 )
             self._require_open()
-        known = self._known(statement_id)  # another task may have handed it in meanwhile
+        known = self._known(statement_id)  # another task may have submitted it meanwhile
         if known is not None:
             return known
         submission = Submission(statement_id, raw)
@@ -205,7 +215,7 @@ class DeviceClient:
         return self._pending.get(statement_id) or self._awaiting_final.get(statement_id)
 
     async def drain(self) -> None:
-        """Waits until everything is answered."""
+        """Wait until no statement is pending. Raises `Unreachable` if the client is closed first."""
         async with self._room:
             await self._room.wait_for(lambda: self._closed or not self._pending)
         if self._pending:
@@ -233,13 +243,13 @@ class DeviceClient:
             await asyncio.sleep(self._rng.uniform(bound_s / 2, bound_s))
 
     async def _stream(self) -> None:
-        """One stream: everything unanswered is sent anew, in order."""
+        """Run one stream, starting by resending all pending statements in order."""
         async with asyncio.timeout(CONNECT_TIMEOUT_S):  # wait_for may lose a cancellation: Python issue 86296
             await self._channels[self._current].channel_ready()
         call = self._stubs[self._current].Submit()
         self._queue = deque([*self._awaiting_final.values(), *self._pending.values()])
         self._wake.set()
-        self._heard_s = time.monotonic()
+        self._last_reply_s = time.monotonic()
         tasks = [asyncio.create_task(run) for run in (self._write(call), self._read(call), self._watch())]
         try:
             done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
@@ -269,24 +279,24 @@ class DeviceClient:
 
     async def _read(self, call: Any) -> None:
         async for reply in call:
-            self._heard_s = time.monotonic()
+            self._last_reply_s = time.monotonic()
             before = len(self._pending)
             for status in reply.statuses:
-                self._take(status)
+                self._handle_status(status)
             if len(self._pending) < before:
                 async with self._room:
                     self._room.notify_all()
 
     async def _watch(self) -> None:
-        """Gives up on a stream that owes answers and has long said nothing."""
+        """Time out a stream that stays silent while statements are pending."""
         while True:
             await asyncio.sleep(SILENCE_MAX_S / 10)
             if not self._pending:
-                self._heard_s = time.monotonic()
-            elif time.monotonic() - self._heard_s > SILENCE_MAX_S:
+                self._last_reply_s = time.monotonic()
+            elif time.monotonic() - self._last_reply_s > SILENCE_MAX_S:
                 raise TimeoutError
 
-    def _take(self, status: wire.StatementStatus) -> None:
+    def _handle_status(self, status: wire.StatementStatus) -> None:
         submission = self._known(status.id)
         if submission is None:
             return
@@ -302,19 +312,19 @@ class DeviceClient:
         elif status.state == wire.STATE_UNAVAILABLE:
             after_s = status.retry_after_ms / 1000
             asyncio.get_running_loop().call_later(
-                self._rng.uniform(after_s, after_s * 1.5 + 0.05), self._again, submission
+                self._rng.uniform(after_s, after_s * 1.5 + 0.05), self._requeue, submission
             )
         else:
             self._pending.pop(status.id, None)
             self._awaiting_final.pop(status.id, None)
             submission._fail(_error(status))
 
-    def _again(self, submission: Submission) -> None:
+    def _requeue(self, submission: Submission) -> None:
         if submission.id in self._pending or submission.id in self._awaiting_final:
             self._queue.append(submission)
             self._wake.set()
 
-    # ---- questions
+    # ---- queries
 
     async def genesis_sha256(self) -> bytes | None:
         """Return the ledger to bind statements to: the signer's, else the gateway's; None from an older gateway."""
@@ -341,7 +351,10 @@ class DeviceClient:
         return (("authorization", f"Bearer {token_for(self._signer, await self._ledger(stub))}"),)
 
     async def status(self, statement_id: bytes) -> Receipt | None:
-        """What the gateway knows of a statement of ours; None if it is not on the log."""
+        """Return the receipt for one of the caller's statements, or None if it is not on the log.
+
+        Raises `Unreachable` or a `ProblemError`; the request is not retried.
+        """
         stub = self._stubs[self._current]
         try:
             status = await stub.GetStatus(
@@ -354,7 +367,10 @@ class DeviceClient:
         return None if status.state == wire.STATE_UNKNOWN else _receipt(status)
 
     async def events(self, *, first: int = 0, subject: str = "") -> AsyncIterator[Event]:
-        """Final statements from entry `first` on, for ever; reconnects and resumes by itself."""
+        """Yield final statements from log index `first` onwards, optionally for one `subject`.
+
+        Reconnects and resumes without limit. Raises a `ClientError` only for a permanent failure.
+        """
         failures = 0
         while True:
             stub = self._stubs[(self._current + failures) % len(self._stubs)]
@@ -366,7 +382,7 @@ class DeviceClient:
                         first = event.index + 1
                         yield _event(event, subject)
             except grpc.aio.AioRpcError as error:
-                if error.code() in _DEFINITE:
+                if error.code() in _PERMANENT_CODES:
                     raise _rpc_error(error) from error
             failures += 1
             bound_s = min(BACKOFF_MAX_S, BACKOFF_FIRST_S * 2.0 ** min(failures, 10))
@@ -398,7 +414,7 @@ def _error(status: wire.StatementStatus) -> ProblemError:
 
 
 def _event(event: wire.Event, subject: str) -> Event:
-    """As `api.client.responses` has it: what the signed bytes say, and the gateway's word for the rest."""
+    """Build an event from the signed bytes, and check its id and subject."""
     statement = held_statement(event.statement, event.id.hex())
     if subject and statement.sub != subject:
         raise UntrueAnswer(f"event: expected one about {subject}, got one about {statement.sub}")
@@ -415,8 +431,8 @@ def _event(event: wire.Event, subject: str) -> Event:
 
 
 def _rpc_error(error: grpc.aio.AioRpcError) -> ClientError:
-    said = {key: str(value) for key, value in error.trailing_metadata() or ()}
-    code, after_ms = said.get("comity-problem"), said.get("retry-after-ms", "")
+    metadata = {key: str(value) for key, value in error.trailing_metadata() or ()}
+    code, after_ms = metadata.get("comity-problem"), metadata.get("retry-after-ms", "")
     if code is None:
         return Unreachable(f"{error.code().name.lower()}: {error.details()}")
     row = PROBLEMS.get(code)

@@ -1,16 +1,15 @@
-"""The Python client of a gateway over HTTP: `Client` and `AsyncClient`, with the same operations.
+"""The HTTP clients of a gateway: the blocking `Client` and the asyncio `AsyncClient`.
 
-Promises: it sends a statement until it is answered, as often as `Retry` allows, with `Retry-After` and random pauses.
-It signs tokens with the participant's key, and renews them before they expire. The event iterator continues where it
-was, and gives each event once. Every problem is an exception of its own type. If an answer is about something else than
-you asked, or contradicts the signed bytes in it, the client raises UntrueAnswer (`api.client.responses`).
+Guarantees: requests are retried as `Retry` allows, with `Retry-After` and random backoff. Tokens are signed with the
+participant's key and renewed before they expire. The event iterator resumes where it stopped and yields each event
+once. Each problem type has its own exception. A response that does not match the request, or contradicts the signed
+bytes in it, raises `UntrueAnswer` (`api.client.responses`).
 
-Does not: verify proofs; `contracts.documents.file_verifier` does, offline. Until then, only the gateway says that a
-statement is final, how a record stands, or that a list is complete. The signed bytes, and what was read from them, are
-what somebody signed.
+The clients do not verify proofs; `comity.verify` does, offline. Without a proof, you trust the gateway about finality,
+the state of a record and the completeness of a list.
 
-Needs httpx and PyJWT (`comity[client]`), but neither grpc nor fastapi. `api.client.exchange` has the requests and reads
-the answers; both clients run it (`api.client.request_driver`).
+Needs httpx and PyJWT (`comity[client]`), but neither grpc nor fastapi. Both clients run the requests of
+`api.client.exchange` through `api.client.request_driver`.
 """
 
 from __future__ import annotations
@@ -101,7 +100,24 @@ T = TypeVar("T")
 
 
 class Client:
-    """Blocking. `signer` is needed for everything but submitting, status, checkpoint and hash tiles."""
+    """Blocking HTTP client of one gateway. Use it in a `with` statement, or call `close`.
+
+    Arguments:
+
+    - `base_url`: the gateway's address, beginning with `https://` or `http://`.
+    - `signer`: signs the access tokens. Not needed to submit, or to read public data such as the status.
+    - `retry`: the limits on retries.
+    - `verify`, `transport`: passed to httpx. Give `verify` an `ssl.SSLContext` to trust a private CA.
+    - `sleep`, `rng`: replace the waiting and the backoff's randomness, for tests.
+
+    Any request can raise these subclasses of `ClientError`:
+
+    - `Unreachable`, `Overloaded` or `Unavailable`, once the retries are used up.
+    - `NotAuthenticated`, `NotFound` or another `ProblemError`, if the gateway refuses the request.
+    - `UnexpectedAnswer` or `UntrueAnswer`, if the response is malformed or does not match the request.
+
+    Results are not proven: fetch a proof and check it with `comity.verify`.
+    """
 
     def __init__(
         self,
@@ -133,7 +149,7 @@ class Client:
         self.close()
 
     def trying_once(self) -> Self:
-        """This client over the same connections, without patience: what fails, fails at once."""
+        """Return a client that shares these connections and never retries."""
         once = copy(self)
         once._driver = self._driver.trying_once()
         return once
@@ -175,7 +191,7 @@ class Client:
                 answer = self._send(step)
 
     def _pages(self, page: Callable[[str | None], Conversation[Page]]) -> Iterator[dict[str, Any]]:
-        """Each item of a list, page after page; `page`: the one that begins at a cursor."""
+        """Yield every item of a paginated list. `page` fetches the page that starts at a cursor."""
         pages = exchange.Pages(self._driver.retry.attempts)
         while not pages.is_over:
             try:
@@ -186,53 +202,74 @@ class Client:
             yield from pages.take(found)
 
     def submit(self, raw: bytes, *, wait: str = "committed", timeout_ms: int | None = None) -> Receipt:
-        """Submits one statement until it is answered."""
+        """Submit one signed statement, `raw`, and return its `Receipt`. Submitting it again is safe.
+
+        `wait` is "committed" or "final"; `timeout_ms` limits how long the gateway waits for that state. Check
+        `Receipt.final` to see whether it was reached.
+
+        Raises `MalformedStatement`, `UntrueStatement` (for example, a bad signature) or `RejectedStatement`.
+        """
         return self._run(self._driver.submit(raw, wait, timeout_ms))
 
     def submit_many(
         self, raws: Sequence[bytes], *, wait: str = "committed", timeout_ms: int | None = None
     ) -> list[Receipt | ProblemError]:
-        """Submits many; one result each, in order, a problem instead of an exception."""
+        """Submit the signed statements `raws` in as few requests as possible; `wait` and `timeout_ms` are as for
+        `submit`.
+
+        Returns one result for each statement, in order: a `Receipt`, or a `ProblemError` that is returned, not raised.
+        The failure of a whole request is raised.
+        """
         return self._run(self._driver.submit_many(raws, wait, timeout_ms))
 
     def statement(self, statement_id: str) -> StatementRecord:
-        """A statement by its id; `raw` are its signed bytes. That it is on the log, `proof` proves."""
+        """Return the statement with this hexadecimal id. Use `proof` to prove that it is on the log."""
         return self._run(self._driver.statement(statement_id))
 
     def proof(self, statement_id: str, *, wait_s: float = 0.0, further: bool = False) -> bytes:
-        """The tlog-proof, not verified; waits up to `wait_s` for finality. `further`: under further cosignatures."""
+        """Return a statement's inclusion proof (a tlog-proof file), not verified.
+
+        Waits up to `wait_s` seconds for finality, then raises `NotFinal`. With `further`, the proof's checkpoint also
+        carries the extra cosignatures.
+        """
         return self._run(self._driver.proof(statement_id, wait_s, further))
 
     def receipt(self, statement_id: str, *, authority: str = "") -> bytes:
-        """The statement with COSE receipts of both authorities (RFC 9943); or the receipt of one alone."""
+        """Return the statement with both authorities' COSE receipts (RFC 9943), or only the receipt of `authority`."""
         return self._run(self._driver.receipt(statement_id, authority))
 
     def status_proof(self, collection: str, name: str) -> bytes:
-        """Proof of a record as it stands, or that there is none: of `declarations`, `movements` or `participants`."""
+        """Return a proof, not verified, of a record's current state or of its absence.
+
+        `collection` is "declarations", "movements" or "participants"; `name` is the UCR, MRN or participant id.
+        """
         return self._run(self._driver.status_proof(collection, name))
 
     def crossing_pass(self, mrn: str) -> bytes:
-        """A crossing pass of a movement, which a gate without a network verifies."""
+        """Return a movement's crossing pass, which a gate can verify offline."""
         return self._run(self._driver.crossing_pass(mrn))
 
     def declaration(self, ucr: str) -> dict[str, Any]:
-        """A declaration, as the gateway says it stands; `status_proof("declarations", ucr)` proves it."""
+        """Return a declaration's current record. `status_proof("declarations", ucr)` proves it."""
         return self._run(self._driver.record("declarations", "declaration", ucr))
 
     def movement(self, mrn: str) -> dict[str, Any]:
-        """A movement, as the gateway says it stands; `status_proof("movements", mrn)` proves it."""
+        """Return a movement's current record. `status_proof("movements", mrn)` proves it."""
         return self._run(self._driver.record("movements", "escort", mrn))
 
     def movement_events(self, mrn: str) -> bytes:
-        """The movement as EPCIS 2.0 events, JSON-LD: what an archive of the same size gives, byte for byte."""
+        """Return a movement as EPCIS 2.0 events in JSON-LD. An archive of the same size gives the same bytes."""
         return self._run(self._driver.octets(f"/v1/movements/{exchange.segment(mrn)}/events", authenticated=True))
 
     def certificate(self, mrn: str, *, declarations: bool = True) -> bytes:
-        """The crossing certificate; with what the caller may see of its declarations, or without any of that."""
+        """Return a movement's crossing certificate, not verified.
+
+        With `declarations`, it includes the declaration statements that the caller may see.
+        """
         return self._run(self._driver.certificate(mrn, declarations))
 
     def notifications(self, ucr: str) -> bytes:
-        """What the authorities decided of a declaration, as WCO Data Model responses."""
+        """Return the authorities' decisions on a declaration, as WCO Data Model responses."""
         path = f"/v1/declarations/{exchange.segment(ucr)}/notifications"
         return self._run(self._driver.octets(path, authenticated=True))
 
@@ -248,83 +285,101 @@ class Client:
         return self._run(self._driver.import_declaration(document, query))
 
     def participant(self, participant_id: str) -> dict[str, Any]:
-        """Roles and keys, as the gateway says they stand; `status_proof("participants", id)` proves them."""
+        """Return a participant's roles and keys. `status_proof("participants", participant_id)` proves them."""
         return self._run(self._driver.record("participants", "registry", participant_id))
 
     def record(self, contract: str, subject: str) -> dict[str, Any]:
-        """The record of any contract, as the gateway says it stands: `record("phytosanitary", "KZ/2026-004711")`."""
+        """Return a record of any contract, for example `record("phytosanitary", "KZ/2026-004711")`."""
         return self._run(self._driver.record(f"records/{exchange.segment(contract)}", contract, subject))
 
     def movements(self, *, state: str = "", carrier: str = "", page_items: int = 100) -> Iterator[dict[str, Any]]:
-        """Every movement that the caller may see, page after page. Nobody can prove that none was left out."""
+        """Iterate over the movements that the caller may see, optionally filtered by `state` and `carrier`.
+
+        Each request fetches `page_items` movements. Nothing proves that the list is complete.
+        """
         return self._pages(lambda cursor: self._driver.page(state, carrier, cursor, page_items))
 
     def declarations(
         self, *, declarant: str = "", home: str = "", status: str = "", page_items: int = 100
     ) -> Iterator[dict[str, Any]]:
-        """List the declarations that the caller may see, the longest unchanged first."""
+        """Iterate over the declarations that the caller may see, least recently changed first.
+
+        `declarant`, `home` (an authority) and `status` filter the list. Each request fetches `page_items` items.
+        """
         filters = {"declarant": declarant, "home": home, "status": status}
         return self._pages(lambda cursor: self._driver.declarations_page(filters, cursor, page_items))
 
     def find(self, identifier: str, *, kind: str = "", page_items: int = 100) -> Iterator[dict[str, Any]]:
-        """Every declaration and movement that an identifier belongs to, newest first; its kind guessed if not said.
+        """Iterate over the declarations and movements that mention `identifier`, newest first.
 
-        The gateway's word, like every list; `status_proof` proves each record that is in it.
+        The gateway guesses the identifier's `kind` if none is given. Each request fetches `page_items` items. Nothing
+        proves that the list is complete; `status_proof` proves each record in it.
         """
         return self._pages(lambda cursor: self._driver.found_page(identifier, kind, cursor, page_items))
 
     def dwell_times(
         self, *, post: str = "", first: str = "", last: str = "", size: int | None = None, utc_offset_min: int = 0
     ) -> dict[str, Any]:
-        """How long passages took: at a post or all, on days `YYYY-MM-DD`, by the first `size` entries of the log.
+        """Return statistics on how long crossings took, at one `post` or at all posts.
 
-        `utc_offset_min`: how many minutes these days begin before those of UTC.
+        `first` and `last` are days (`YYYY-MM-DD`) in the time zone `utc_offset_min` minutes ahead of UTC. With `size`,
+        only that many entries from the start of the log are counted.
         """
         return self._run(self._driver.dwell_times(post, first, last, size, utc_offset_min))
 
     def status(self) -> dict[str, Any]:
-        """How the network is, as the gateway says."""
+        """Return the network's status, as the gateway reports it."""
         return self._run(self._driver.document("/v1/status", authenticated=False))
 
     def parameters(self) -> dict[str, Any]:
-        """The governed parameters in force, as the gateway says."""
+        """Return the governed parameters that are in force."""
         return self._run(self._driver.document("/v1/parameters", authenticated=False))
 
     def governance(self) -> dict[str, Any]:
-        """Proposals that are open or approved, contracts in force, the legal basis."""
+        """Return the open and approved proposals, the contracts in force and the legal basis."""
         return self._run(self._driver.document("/v1/governance", authenticated=False))
 
     def proposal(self, proposal_id: str) -> dict[str, Any]:
-        """A proposal of governance by its id."""
+        """Return a governance proposal by its id."""
         return self._run(self._driver.document(exchange.proposal_path(proposal_id), authenticated=False))
 
     def membership(self) -> dict[str, Any]:
-        """Who belongs to the order, as the gateway says."""
+        """Return the validators of the Raft cluster, as the gateway reports them."""
         return self._run(self._driver.document("/v1/membership", authenticated=False))
 
     def change_membership(self, note: bytes) -> dict[str, Any]:
-        """Hands a signed change of the membership in; the same one again asks what has become of it."""
+        """Submit a signed membership change and return its status. Submit the same `note` again to poll it."""
         return self._run(self._driver.change_membership(note))
 
     def ask_for_person(self, lane: str, need: dict[str, Any] | None) -> None:
-        """For a gate: the vehicle in a lane needs a person, as `PUT /v1/gates` has it; None: it no more does."""
+        """Report that the vehicle in a gate's `lane` needs an officer, or clear the report if `need` is None.
+
+        `need` is the JSON body of `PUT /v1/gates/{lane}`.
+        """
         self._run(self._driver.gate(lane, need))
 
     def evidence(self) -> list[dict[str, Any]]:
-        """What the validators of the gateway's authority have evidence of."""
+        """List the evidence of misbehaviour that the validators of the gateway's authority have collected."""
         rows: list[dict[str, Any]] = self._run(self._driver.document("/v1/evidence", authenticated=True))["evidence"]
         return rows
 
     def evidence_bundle(self, evidence_id: str) -> bytes:
-        """One bundle of evidence, by its id: `ledger.evidence.check` says whether it holds."""
+        """Return one evidence bundle by its id, not verified. `comity verify` checks it."""
         return self._run(self._driver.evidence_bundle(evidence_id))
 
     def put_attachment(self, media_type: str, data: bytes, *, statement_id: str | None = None) -> bool:
-        """Leaves what a statement refers to by hash; False if it was there already. Customs say of a copy for what."""
+        """Upload a file that a statement refers to by hash. Return False if the gateway already had it.
+
+        `media_type` selects the kind of attachment. Customs who upload a copy of somebody else's file pass the
+        `statement_id` that refers to it.
+        """
         return self._run(self._driver.put_attachment(media_type, data, statement_id))
 
     def attachment(self, sha256: str, *, statement_id: str | None = None) -> bytes:
-        """What a statement refers to by hash; name the statement where the bytes are not your own."""
+        """Download the file with this SHA-256, and check its hash.
+
+        For a file that you did not upload, pass the `statement_id` that refers to it.
+        """
         return self._run(self._driver.attachment(sha256, statement_id))
 
     def attachment_part(self, sha256: str, offset: int, length: int) -> tuple[bytes, int]:
@@ -352,55 +407,58 @@ class Client:
         return self._pages(lambda cursor: self._driver.openings_page(subject, cursor))
 
     def has_attachment(self, sha256: str) -> bool:
-        """Whether the gateway has bytes of this hash that the caller may fetch."""
+        """Return whether the gateway has a file with this hash that the caller may download."""
         return self._run(self._driver.has_attachment(sha256))
 
     def attachments_about(self, subject: str) -> list[dict[str, Any]]:
-        """For customs and auditors: what there is, or was, about a declaration or a movement, or of a participant."""
+        """List the stored and deleted files about a UCR, an MRN or a participant id. For customs and auditors."""
         return self._run(self._driver.attachments_about(subject))
 
     def delete_attachment(self, sha256: str, *, absent: bool = False) -> None:
-        """For an authority: away with it, for ever; `absent`: also if it is not there. The ledger stays as it is."""
+        """Delete a file permanently at this gateway. For an authority; the ledger is unchanged.
+
+        With `absent`, the deletion is recorded even if the gateway does not have the file. Never retried.
+        """
         self._run(self._driver.delete_attachment(sha256, absent))
 
     def put_erasure(self, raw: bytes) -> bool:
-        """Leaves a signed request for an erasure, or the record of one (`api.attachments.erasure`)."""
+        """Submit a signed erasure request, or the response to one. Return False if the gateway already had it."""
         return self._run(self._driver.put_erasure(raw))
 
     def erasures(self, subject: str = "") -> Iterator[dict[str, Any]]:
-        """What that authority was asked to erase, and what it has erased; of one subject, or all."""
+        """Iterate over the erasure requests and responses at this gateway, for one `subject` or for all."""
         return self._pages(lambda cursor: self._driver.erasures_page(subject, cursor))
 
     def put_hold(self, raw: bytes) -> bool:
-        """Places or lifts a legal hold, signed (`api.attachments.holds`)."""
+        """Submit a signed statement that places or lifts a legal hold. Return False if the gateway already had it."""
         return self._run(self._driver.put_hold(raw))
 
     def holds(self, subject: str = "") -> Iterator[dict[str, Any]]:
-        """The legal holds there, and what ended them; of one subject, or all."""
+        """Iterate over the legal holds placed and lifted at this gateway, for one `subject` or for all."""
         return self._pages(lambda cursor: self._driver.holds_page(subject, cursor))
 
     def envelope_keys(self) -> dict[str, Any]:
-        """The keys that envelopes are sealed to, as the gateway says; `api.attachments.sealing` proves them."""
+        """Return the authorities' envelope keys, not verified. `proven_envelope_keys` fetches and verifies them."""
         return self._run(self._driver.document("/v1/envelope-keys", authenticated=False))
 
     def checkpoint(self, *, further: bool = False) -> bytes:
-        """The newest final checkpoint, a signed note; `further`: the newest that has further cosignatures too."""
+        """Return the newest final checkpoint as a signed note; with `further`, the newest with extra cosignatures."""
         return self._run(self._driver.octets(exchange.checkpoint_path(further=further), authenticated=False))
 
     def trust_file(self) -> bytes:
-        """The gateway's trust file, not verified: give the client to `comity.ledger.archive.trust.update_trust`."""
+        """Return the gateway's trust file, not verified. To update yours, pass this client to `update_trust`."""
         return self._run(self._driver.octets("/log/trust", authenticated=False))
 
     def tile(self, path: str) -> bytes:
-        """A tile by its tlog-tiles path, such as `tile/0/000.p/7`."""
+        """Return a tile by its tlog-tiles path, such as `tile/0/000.p/7`."""
         return self._run(self._driver.tile(path))
 
     def events(self, *, first: int = 0, subject: str = "") -> Iterator[Event]:
-        """Final statements from entry `first` on, as they come; reconnects and resumes by itself, as often in a row as
-        `Retry` allows.
+        """Yield final statements from log index `first` onwards as they arrive, optionally for one `subject`.
 
-        What an event says is what was signed. That it is on the log, and final, is the gateway's word until its `proof`
-        has been verified; and that none was left out.
+        Reconnects and resumes by itself, and raises the last error after `Retry.attempts` failures in a row. An event's
+        content is read from its signed bytes. Verify its `proof` to know that it is final; nothing proves that no event
+        was omitted.
         """
         resume_at, failures = first, 0
         while True:

@@ -1,7 +1,4 @@
-"""What `Client` and `AsyncClient` share of httpx: time limits, and what an answer or its absence means.
-
-Does not: connect or send.
-"""
+"""The httpx settings that `Client` and `AsyncClient` share: timeouts, and conversion of responses and errors."""
 
 from __future__ import annotations
 
@@ -30,7 +27,9 @@ def reply_of(response: httpx.Response, content: bytes) -> Reply:
 
 
 def no_reply_of(error: httpx.HTTPError) -> NoReply:
-    """What may pass is tried again. An address or a certificate that is wrong will be wrong the next time, too."""
+    """Convert a retryable httpx error to `NoReply`. Raise `Unreachable` for a bad URL or an untrusted TLS
+    certificate.
+    """
     if isinstance(error, httpx.UnsupportedProtocol):
         raise Unreachable(f"the address of a gateway begins with https:// or http://: {error}") from error
     cause: BaseException | None = error

@@ -1,28 +1,26 @@
-"""For a truck, a terminal or a seal with an unreliable connection: signs, keeps and sends statements.
+"""Signs, stores and sends statements on a truck, terminal or seal with an unreliable connection.
 
-The device's own disk has three things: signed statements, in the outbox; a track, that is, positions that no statement
-has signed yet; and batches, that is, files whose hash was signed and that no gateway has yet.
+The device's disk contains the outbox (signed statements), the track (positions that are not signed yet) and batches
+(files whose hash is signed, and that no gateway has yet).
 
-Promises: when `sign` returns, the statement is on the disk. The same bytes are sent until the statement is final or
-refused for ever. Statements about the same subject are sent in the order of signing. A position that was recorded and
-flushed is in exactly one batch, whatever happens meanwhile. A batch is deleted here only when a gateway has answered
-that it has it.
+Guarantees: when `sign` returns, the statement is on disk. The same bytes are sent until the statement is final or fails
+permanently. Statements about one subject are sent in signing order. A position that was recorded and flushed ends up in
+exactly one batch. A batch is deleted only after a gateway has acknowledged it.
 
-It does not sign what can never be accepted: PayloadError names the field. Only two things refuse a statement for ever:
-a contract rejects it, or its bytes are not a statement. After everything else (no answer, 429, 5xx, a refused token, a
-key that is not valid yet) it is sent again. `Sent.refusals` has the refused statements with the reason;
-`<name>.refused` keeps them with their signed bytes, one JSON object a line.
+A payload that no contract could accept is not signed: PayloadError names the field. A statement fails permanently only
+if a contract rejects it, or it is malformed or fails verification. After anything else (no response, 429, 5xx, a
+refused token, a key that is not valid yet) it is retried. `Sent.refusals` lists permanent failures with the reason;
+`<name>.refused` stores them with their signed bytes, one JSON object per line.
 
-If the device has a policy file, it asks for the proof, and deletes a statement only when it has verified that. Without
-one, it believes the gateway that the statement is final.
+With a policy file, the device deletes a statement only after verifying its proof. Without one, it trusts the gateway
+about finality.
 
-Statements are bound to the ledger that `genesis_sha256` or a trust file names. Without either, the device asks the
-first gateway that it reaches, and saves the answer; until then it signs unbound. At the gateway of another ledger it
-keeps everything, and `Sent.last_error` says why.
+Statements are bound to the ledger that `genesis_sha256` or a trust file names. Without either, the device queries the
+first gateway that it reaches and saves the result; until then it signs unbound. At a gateway of another ledger it keeps
+everything, and `Sent.last_error` gives the reason.
 
-Does not: wait or run by itself. Call `send` (or await `send_async`) when there may be a connection, as often as you
-like. It tries each thing once, and stops if nobody answers. Both use the same code for what is sent, in which order,
-and what an answer means.
+Nothing runs in the background. Call `send` (or await `send_async`) whenever there may be a connection. It tries each
+item once, and stops if the gateway is unreachable.
 """
 
 from __future__ import annotations
@@ -66,19 +64,19 @@ from comity.ledger.statement import CTI_BYTES, Statement, sign_statement
 from comity.ledger.tlog.policy import Policy, parse_policy
 from comity.ledger.tlog.proof import parse_proof, verify_proof
 
-_ROW = struct.Struct(">QiiI")  # a time, a place, a speed and one more, 0 where it is not known
+_ROW = struct.Struct(">QiiI")  # time, latitude, longitude, speed + 1 (0 if unknown)
 SPEED_UNKNOWN = 0
 TRACK_KIND = "escort.position"
-BATCHES = None  # beside the subjects: what is tried after them
+BATCHES = None  # stands for the batches in a list of subjects
 _DEFINITE_CODES = frozenset(
     {"bad_attachment", "attachment_differs", "attachment_deleted", "too_large", "not_yours_to_send"}
 )
 
 
-# A no to the device's key, which the registrar, or time, turns into a yes. Until then nothing else of it is taken.
+# Rejections of the device's key that the registrar, or time, can resolve. Until then all its statements fail.
 _NOT_YET_CODES = frozenset({"issuer_unknown", "key_unknown", "key_not_yet_valid", "key_suspended"})
 _OTHER_LEDGER = "bound_to_other_ledger"
-# After these a round ends: the next try would take as long, and come to the same.
+# These errors end a round: the next attempt would take as long and fail in the same way.
 NOBODY_THERE = (Unreachable, Overloaded, GatewayAway)
 
 
@@ -88,31 +86,31 @@ class Receipt(Protocol):
 
 
 class Link(Protocol):
-    """What of a client is needed: `api.client.http.Client` has it."""
+    """The client methods that a device needs. `api.client.http.Client` implements them."""
 
     def submit(self, raw: bytes, *, wait: str = "committed") -> Receipt: ...
     def put_attachment(self, media_type: str, data: bytes) -> bool: ...
 
 
 class AsyncLink(Protocol):
-    """The same of an asynchronous client: `api.client.http.AsyncClient` has it.
+    """The asyncio client methods that a device needs. `api.client.http.AsyncClient` implements them.
 
-    With a policy, `proof(statement_id)` as well, in both. If there is a `trying_once()`, it gives the link to use.
-    If there is a `status()`, the device learns its ledger from it.
+    With a policy, either kind of client also needs `proof(statement_id)`. If it has `trying_once()`, the device uses
+    the client that this returns. If it has `status()`, the device learns its ledger from that.
     """
 
     def submit(self, raw: bytes, *, wait: str = "committed") -> Awaitable[Receipt]: ...
     def put_attachment(self, media_type: str, data: bytes) -> Awaitable[bool]: ...
 
 
-# One thing to have a link do. It is answered with what the link answered, or with the ClientError that it raised.
+# One call on a client. The generator that yields it receives the result, or the ClientError that was raised.
 Errand = Callable[[Any], Any]
 Errands = Generator[Errand, Any, bool]
 
 
 @dataclass(frozen=True, slots=True)
 class Refusal:
-    """What will never be accepted, is not sent again, and why. Either a statement, or the file of a batch."""
+    """A statement or batch file that failed permanently and will not be resent, with the error."""
 
     error: ProblemError
     statement: Statement | None = None
@@ -121,9 +119,9 @@ class Refusal:
 
 @dataclass(slots=True)
 class Sent:
-    """What one round came to. `last_error` is why something still waits; what was refused is in `refusals`.
+    """The result of one round of sending. `last_error` explains pending items; `refusals` lists permanent failures.
 
-    `committed`: on the log, and not final when the answer came. It is asked about again.
+    `committed` counts statements that are on the log but not final yet. They are resent in the next round.
     """
 
     final: int = 0
@@ -136,10 +134,18 @@ class Sent:
 
 
 class OnboardDevice:
-    """One participant's device. `clock_s` is the device's own; `random_bytes` gives what makes a statement unique.
+    """Signs one participant's statements, stores them on disk, and sends them when there is a connection.
 
-    `policy`: the policy file of either authority, with which a device trusts no gateway that something is final.
-    `genesis_sha256`: the ledger to sign for, unless `policy` is a trust file, which names it.
+    Arguments:
+
+    - `participant`, `key`: the device's participant id and signing key.
+    - `directory`: where the outbox, track and batches are stored.
+    - `clock_s`: returns the device's Unix time in seconds.
+    - `random_bytes`: supplies the nonce that makes each statement unique.
+    - `policy`: either authority's policy or trust file. With it, the device verifies finality itself.
+    - `genesis_sha256`: the ledger to sign for. Not needed if `policy` is a trust file.
+
+    Raises `OutboxTaken` if another process uses the outbox, and `OutboxDamaged` if its files are corrupt.
     """
 
     def __init__(
@@ -167,13 +173,13 @@ class OnboardDevice:
         self._batches = stem.with_name(stem.name + ".batches")
         self._batches.mkdir(exist_ok=True)
         self._track_subject, self._track = self._load_track()
-        self._settle()
+        self._recover()
         self._ended_with: str | None = None
         self._track_file = self._track_path.open("ab")
 
     @property
     def key(self) -> PrivateKey:
-        """By which it signs: also its tokens."""
+        """The key that signs the device's statements and tokens."""
         return self._key
 
     @property
@@ -187,20 +193,20 @@ class OnboardDevice:
 
     @property
     def batches_waiting(self) -> int:
-        """Batches that are signed and not with a gateway yet."""
+        """The number of signed batches that no gateway has yet."""
         return len(self._batch_paths())
 
     @property
     def fixes(self) -> int:
-        """How many fixes of the track no statement has signed yet."""
+        """The number of recorded positions that are not signed yet."""
         return len(self._track)
 
     def subjects(self) -> list[str]:
-        """What the statements that wait are about."""
+        """Return the subjects of the pending statements."""
         return self._outbox.subjects()
 
     def waits(self, kind: str, subject: str) -> bool:
-        """Whether a statement of this kind about this subject is signed, and not final yet."""
+        """Return whether a statement of this kind about this subject is signed but not final yet."""
         return any(each.kind == kind and each.sub == subject for each in self._outbox.waiting())
 
     def close(self) -> None:
@@ -210,27 +216,31 @@ class OnboardDevice:
     # ---- signing
 
     def sign(self, kind: str, subject: str, payload: Mapping[str, Encodable]) -> Statement:
-        """Sign what happened now. It is on the disk when this returns. PayloadError for what no contract would take."""
+        """Sign a statement with the current time, store it durably for sending, and return it.
+
+        `kind` is the event, such as "escort.position", and `subject` is its MRN or UCR. Raises `PayloadError` for a
+        payload that no contract would accept, and `OSError` if it cannot be stored.
+        """
         statement = self.make(kind, subject, payload)
         self._outbox.put(statement)
         return statement
 
     def make(self, kind: str, subject: str, payload: Mapping[str, Encodable]) -> Statement:
-        """Sign and do not keep: for who has it on a disk of its own before it gives it to `keep`."""
+        """Sign and return a statement like `sign`, but do not store it. Pass it to `keep` to have it sent."""
         validate_signable(kind, subject, payload)
-        return self._made(kind, subject, payload)
+        return self._sign_unchecked(kind, subject, payload)
 
     def keep(self, statement: Statement, batch: bytes = b"") -> None:
-        """Keep what `make` signed, with the batch that it names. It is on the disk when this returns, and sent.
+        """Store a statement from `make` durably for sending, with the `batch` file that it refers to.
 
-        The same may be kept again, also when it is final: that only means sending once more.
+        Storing it again is harmless, even once it is final: it is only sent once more. Raises `OSError`.
         """
         if batch:
             self._keep_batch(batch)
         if statement.id not in self._outbox:
             self._outbox.put(statement)
 
-    def _made(self, kind: str, subject: str, payload: Mapping[str, Encodable]) -> Statement:
+    def _sign_unchecked(self, kind: str, subject: str, payload: Mapping[str, Encodable]) -> Statement:
         return sign_statement(
             self._key,
             kind=kind,
@@ -243,7 +253,10 @@ class OnboardDevice:
         )
 
     def record(self, subject: str, fix: Fix) -> None:
-        """Add a fix to the track of a movement. Signed with the others by `close_batch`; on the disk after `flush`."""
+        """Add a position to the track of the movement `subject`. `flush` makes it durable; `close_batch` signs it.
+
+        Raises `Misuse` if the track is full, is about another movement, or already has a position that is not older.
+        """
         validate_subject(TRACK_KIND, subject)
         if self._track and self._track_subject != subject:
             raise Misuse(f"the track is about {self._track_subject}: close its batch first, got a fix about {subject}")
@@ -251,7 +264,7 @@ class OnboardDevice:
             raise Misuse(f"fix: expected a time after {self._track[-1].at_ms} ms, got {fix.at_ms}")
         if len(self._track) >= MAX_BATCH_FIXES:
             raise Misuse(f"the track has {MAX_BATCH_FIXES} fixes: close its batch first")
-        encode_telemetry((fix,))  # refuses what could not be signed
+        encode_telemetry((fix,))  # raises if the position cannot be encoded
         if not self._track:
             self._track_subject = subject
             self._track_file.truncate(0)
@@ -262,26 +275,26 @@ class OnboardDevice:
         self._track.append(fix)
 
     def flush(self) -> None:
-        """The track so far survives a power cut from here on."""
+        """Write the track to disk, so that it survives a power cut."""
         self._track_file.flush()
         os.fsync(self._track_file.fileno())
 
     def close_batch(self) -> Statement | None:
-        """Sign the track as one batch, and begin a new one; None if there is nothing to sign.
+        """Sign the track as one batch and start a new track. Return the statement, or None if the track is empty.
 
-        In this order: the batch on the disk, its statement on the disk, the track gone. `_settle` finds out how far it
-        came.
+        The batch is stored first, then its statement, and then the track is cleared, so that a power cut between these
+        steps loses nothing. Raises `OSError` if the disk is full.
         """
         if not self._track:
             return None
-        self.flush()  # or a power cut could leave a batch of fixes that the track has lost
+        self.flush()  # otherwise a power cut could leave a batch with positions that the track has lost
         raw = encode_telemetry(self._track)
         path = self._keep_batch(raw)
         try:
-            statement = self._made(TRACK_KIND, self._track_subject, {"batch": batch_payload(raw)})
+            statement = self._sign_unchecked(TRACK_KIND, self._track_subject, {"batch": batch_payload(raw)})
             self._outbox.put(statement)
         except OSError:
-            # Not signed: the next attempt has more fixes and another name, and a full disk has no room for both.
+            # The next attempt writes a different file, and a full disk has no space for both.
             path.unlink(missing_ok=True)
             raise
         self._clear_track()
@@ -311,65 +324,67 @@ class OnboardDevice:
     # ---- after a power cut
 
     def _load_track(self) -> tuple[str, list[Fix]]:
-        """The fixes that were on the disk; a row that was cut short, or is zeros, was never promised."""
+        """Load the track's subject and positions. Drop a truncated or zeroed row: it was never flushed."""
         data = self._track_path.read_bytes() if self._track_path.exists() else b""
         start = 1 + data[0] if data else 0
-        whole = start
+        valid_bytes = start
         fixes: list[Fix] = []
-        while 0 not in data[:start] and len(data) >= whole + _ROW.size:
-            at_ms, latitude, longitude, speed = _ROW.unpack_from(data, whole)
+        while 0 not in data[:start] and len(data) >= valid_bytes + _ROW.size:
+            at_ms, latitude, longitude, speed = _ROW.unpack_from(data, valid_bytes)
             if not at_ms:
-                break  # the file grew, and its bytes never came
-            whole += _ROW.size
+                break  # the file was extended, but its data was never written
+            valid_bytes += _ROW.size
             fixes.append(Fix(at_ms, latitude, longitude, None if speed == SPEED_UNKNOWN else speed - 1))
         if self._track_path.exists():
-            os.truncate(self._track_path, whole if fixes else 0)
+            os.truncate(self._track_path, valid_bytes if fixes else 0)
         return data[1:start].decode(errors="replace") if fixes else "", fixes
 
-    def _settle(self) -> None:
-        """Bring back into step what a power cut between two of the steps of `close_batch` left apart."""
+    def _recover(self) -> None:
+        """Recover from a power cut between the steps of `close_batch`."""
         signed = {sha256.hex() for s in self._outbox.waiting() for sha256 in references_of(s.kind, s.payload)}
         for left in self._batches.glob("*.part"):
             left.unlink()
         if not self._track:
             return
         name = hashlib.sha256(encode_telemetry(self._track)).hexdigest()
-        if name in signed:  # signed, and the track not gone yet
+        if name in signed:  # signed, but the track was not cleared
             self._track = []
             os.truncate(self._track_path, 0)
-        else:  # written, and not signed: it will be written again
+        else:  # written but not signed: it will be written again
             (self._batches / name).unlink(missing_ok=True)
 
     # ---- sending
 
     def send(self, link: Link) -> Sent:
-        """Try once to send what waits: statements, each subject's oldest first, then batches.
+        """Try once to send everything pending through `link`, a `Client`: statements in order, then batches.
 
-        Takes as long as the answers do; where nobody answers, as long as one attempt to connect.
+        Returns the counts `final`, `committed`, `refused`, `batches` and `waiting`, the permanent failures in
+        `refusals`, and the `last_error`. Client errors are reported there, not raised. An unreachable gateway costs one
+        connection attempt.
         """
         sent = Sent()
-        _run_now(self._round(sent), _trying_once(link))
+        _run_blocking(self._round(sent), _trying_once(link))
         sent.waiting = self.waiting
         return sent
 
     async def send_async(self, link: AsyncLink) -> Sent:
-        """As `send`, over an asynchronous link."""
+        """Do the same as `send`, through an `AsyncClient`."""
         sent = Sent()
         await _run(self._round(sent), _trying_once(link))
         sent.waiting = self.waiting
         return sent
 
     async def send_about_async(self, subject: str, link: AsyncLink) -> Sent:
-        """Only the statements about one thing: what they are about does not wait for anything else."""
+        """Send only the pending statements about `subject`, so that other subjects cannot delay them."""
         sent = Sent()
-        await _run(self._about(subject, sent), _trying_once(link))
+        await _run(self._send_subject(subject, sent), _trying_once(link))
         sent.waiting = self.waiting
         return sent
 
     async def send_batches_async(self, link: AsyncLink) -> Sent:
-        """Only the batches."""
+        """Send only the pending batches."""
         sent = Sent()
-        await _run(self._batches_of(sent), _trying_once(link))
+        await _run(self._send_batches(sent), _trying_once(link))
         sent.waiting = self.waiting
         return sent
 
@@ -378,7 +393,7 @@ class OnboardDevice:
         await _run(self._learn_ledger(), _trying_once(link))
 
     def _round(self, sent: Sent) -> Errands:
-        return (yield from self._everything(sent)) and (yield from self._learn_ledger())
+        return (yield from self._send_all(sent)) and (yield from self._learn_ledger())
 
     def _learn_ledger(self) -> Errands:
         if self.genesis_sha256 is None and self._discovery.is_due():
@@ -393,17 +408,20 @@ class OnboardDevice:
                 self._ledger.learn(self._discovery.genesis_sha256)
         return True
 
-    def _everything(self, sent: Sent) -> Errands:
-        """All that waits, until nobody answers. The next round begins behind what this one ended with: a statement that
-        breaks the line each time holds up no other."""
+    def _send_all(self, sent: Sent) -> Errands:
+        """Send everything pending, until the gateway is unreachable.
+
+        The next round starts after the subject that failed, so a statement that always breaks the connection blocks no
+        other subject.
+        """
         parts = [*self._outbox.subjects(), BATCHES]
         first = parts.index(self._ended_with) + 1 if self._ended_with in parts else 0
         self._ended_with = None
         for part in parts[first:] + parts[:first]:
             if part is BATCHES:
-                yield from self._batches_of(sent)
-            elif not isinstance(sent.last_error, Unavailable):  # the other authority is away: each would be told so
-                yield from self._about(part, sent)
+                yield from self._send_batches(sent)
+            elif not isinstance(sent.last_error, Unavailable):  # otherwise each would fail in the same way
+                yield from self._send_subject(part, sent)
             if self._ended_with is None and isinstance(sent.last_error, (*NOBODY_THERE, Unavailable)):
                 self._ended_with = part
             # The gateway of another ledger must not get the batches either.
@@ -411,16 +429,16 @@ class OnboardDevice:
                 return False
         return True
 
-    def _about(self, subject: str, sent: Sent) -> Errands:
+    def _send_subject(self, subject: str, sent: Sent) -> Errands:
         while (statement := self._outbox.oldest(subject)) is not None:
             if not (yield from self._statement(statement, sent)):
                 return False
         return True
 
     def _statement(self, statement: Statement, sent: Sent) -> Errands:
-        """Whether the next one about the same thing may follow."""
+        """Send one statement, and return whether the next one about its subject may follow."""
         try:
-            # Where one was waited for in vain, the next is only brought onto the log.
+            # After one wait for finality has timed out, wait only for commitment.
             wait = "committed" if sent.committed else "final"
             receipt: Receipt = yield lambda link: link.submit(statement.raw, wait=wait)
             if not receipt.final:
@@ -431,7 +449,7 @@ class OnboardDevice:
                 _require_proven(proof, statement, self._policy)
             sent.final += 1
         except (RejectedStatement, MalformedStatement, UntrueStatement) as error:
-            # What a key signed that the device has no more would hold up all that is signed since.
+            # Do not retry a statement signed by an old key: it would block all later ones.
             is_early = error.code in _NOT_YET_CODES and statement.kid == self._key.public.kid
             if is_early or (error.code == _OTHER_LEDGER and self._is_for_own_ledger(statement)):
                 sent.last_error = error
@@ -439,7 +457,7 @@ class OnboardDevice:
             try:
                 self._note_refused(statement, error)
             except OSError:
-                return False  # no room for the note: it is asked again, and batches that are sent make room
+                return False  # the disk is full: retry later, when sent batches have freed space
             sent.refused += 1
             sent.refusals.append(Refusal(error, statement))
         except ClientError as error:
@@ -452,7 +470,7 @@ class OnboardDevice:
         own = self.genesis_sha256
         return own is not None and not is_bound_elsewhere(statement.cti, statement.sub, own)
 
-    def _batches_of(self, sent: Sent) -> Errands:
+    def _send_batches(self, sent: Sent) -> Errands:
         for path in self._batch_paths():
             if not (yield from self._batch(path, sent)) and isinstance(sent.last_error, NOBODY_THERE):
                 return False
@@ -465,7 +483,7 @@ class OnboardDevice:
         except ProblemError as error:
             sent.last_error = error
             if error.code in _DEFINITE_CODES and not isinstance(error, (NotAuthenticated, Overloaded, Unavailable)):
-                refused = path.replace(path.with_suffix(".refused"))  # kept: somebody must look at it
+                refused = path.replace(path.with_suffix(".refused"))  # kept for inspection
                 sent.refusals.append(Refusal(error, batch=refused))
             return False
         except ClientError as error:
@@ -476,7 +494,7 @@ class OnboardDevice:
         return True
 
     def _batch_paths(self) -> list[Path]:
-        """Batches that are signed and not with a gateway yet: those without a suffix."""
+        """Return the paths of the batches that are still to be uploaded: those without a suffix."""
         return sorted(path for path in self._batches.iterdir() if not path.suffix)
 
     def _note_refused(self, statement: Statement, error: ProblemError) -> None:
@@ -500,7 +518,7 @@ def _no_status() -> NoReturn:
 
 
 def _trying_once(link: Any) -> Any:
-    """The link without patience, where it can be had: who waits is the caller."""
+    """Return a client that does not retry, if there is one: the caller decides when to retry."""
     once = getattr(link, "trying_once", None)
     return link if once is None else once()
 
@@ -509,11 +527,11 @@ def _require_proven(proof: bytes, statement: Statement, policy: Policy) -> None:
     try:
         verify_proof(parse_proof(proof), statement.id, policy)
     except LedgerError as error:
-        raise UntrueAnswer(f"said to be final, and its proof does not hold: {error}") from error
+        raise UntrueAnswer(f"the gateway reports the statement as final, but its proof is invalid: {error}") from error
 
 
-def _run_now(errands: Errands, link: Link) -> None:
-    """Have a link do what is asked for, one thing after the other."""
+def _run_blocking(errands: Errands, link: Link) -> None:
+    """Run the calls on a blocking client, one after another."""
     answer: Any = None
     error: ClientError | None = None
     while True:
@@ -529,7 +547,7 @@ def _run_now(errands: Errands, link: Link) -> None:
 
 
 async def _run(errands: Errands, link: AsyncLink) -> None:
-    """Have an asynchronous link do what is asked for, one thing after the other."""
+    """Run the calls on an asyncio client, one after another."""
     answer: Any = None
     error: ClientError | None = None
     while True:

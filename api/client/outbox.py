@@ -1,15 +1,13 @@
-"""The statements that a device has signed, on its own disk, until they are final.
+"""Stores a device's signed statements on disk until they are final.
 
-Promises: a statement is on the disk before it is sent. So a device that loses power sends the same bytes again; if it
-signed anew, that would be a second statement. If the disk is full, nothing is kept and the signer gets an error. Only
-one process at a time can open an outbox.
+Guarantees: a statement is on disk before it is sent, so a device that loses power resends the same bytes instead of
+signing a second statement. If the disk is full, nothing is stored and the signer gets an error. Only one process at a
+time can open an outbox. It needs only the light install.
 
-Does not: sign or send. It needs only the light install.
-
-Two files grow: `<name>.signed` has the statements, each after its length in four bytes, and `<name>.final` the ids of
-those that need not be sent any more. When the outbox is opened, an end that a power cut left half written, or as zeros,
-is cut off: that statement was never sent. If the file of signed statements is larger than `COMPACT_BYTES`, it is then
-written anew, with the statements that still wait.
+There are two append-only files: `<name>.signed` contains the statements, each with a four-byte length prefix, and
+`<name>.final` the ids of those that need no more sending. On opening, a tail that a power cut left partial or zeroed is
+truncated: that statement was never sent. If `<name>.signed` exceeds `COMPACT_BYTES`, it is then rewritten with only the
+pending statements.
 """
 
 from __future__ import annotations
@@ -28,31 +26,31 @@ from comity.ledger.statement import MAX_STATEMENT_BYTES, Statement, parse_statem
 LENGTH_BYTES: Final = 4
 COMPACT_BYTES: Final = 8 * 1024 * 1024
 ID_BYTES: Final = 32
-# What a file ends with that grew before a power cut and whose bytes never came. No signature or hash ends so.
+# The tail of a file that was extended just before a power cut. No signature or hash ends like this.
 UNWRITTEN: Final = bytes(8)
 
 
 class OutboxDamaged(Exception):
-    """The files are not what an outbox writes; nothing may be sent from them."""
+    """The outbox files are corrupt, so nothing may be sent from them."""
 
 
 class OutboxTaken(Exception):
-    """Another process has the outbox."""
+    """Another process has locked the outbox."""
 
 
-class _Growing:
-    """A file to which whole pieces are added, or nothing."""
+class _AppendOnlyFile:
+    """An append-only file whose appends either complete or are reverted."""
 
     def __init__(self, path: Path) -> None:
-        # Without a buffer: what a full disk did not take would be in front of the next piece.
+        # Unbuffered: bytes that a full disk refused would otherwise precede the next append.
         self._file = path.open("ab", buffering=0)
         self._size_bytes = os.fstat(self._file.fileno()).st_size
 
     def add(self, piece: bytes, *, sync: bool) -> None:
-        """Raises OSError, and then the file is as it was."""
+        """Append bytes. On OSError, revert the file to its previous size."""
         descriptor = self._file.fileno()
         try:
-            if os.fstat(descriptor).st_size != self._size_bytes:  # what could not be taken back before
+            if os.fstat(descriptor).st_size != self._size_bytes:  # an earlier revert failed
                 os.ftruncate(descriptor, self._size_bytes)
             left = memoryview(piece)
             while left:
@@ -70,7 +68,7 @@ class _Growing:
 
 
 class Outbox:
-    """The statements of one device that are not final yet, by what they are about, oldest first."""
+    """A durable queue of one device's pending statements, by subject, oldest first."""
 
     def __init__(self, directory: Path, name: str) -> None:
         stem = name.replace("/", "~")  # no participant id has this character, so no two share a file
@@ -89,9 +87,9 @@ class Outbox:
             self._load(signed_path, final_path)
             if signed_path.exists() and signed_path.stat().st_size > COMPACT_BYTES:
                 self._compact(signed_path, final_path)
-            self._signed_file = _Growing(signed_path)
-            self._final_file = _Growing(final_path)
-            sync(directory)  # or a power cut takes the name of a file whose bytes are safe
+            self._signed_file = _AppendOnlyFile(signed_path)
+            self._final_file = _AppendOnlyFile(final_path)
+            sync(directory)  # otherwise a power cut could lose the directory entries
         except BaseException:
             self._lock.close()
             raise
@@ -114,39 +112,39 @@ class Outbox:
                 raise OutboxDamaged(f"{signed_path}: byte {start}: {error}") from error
             self._add(statement)
             start = end
-        _cut(signed_path, start, len(data))
+        _truncate(signed_path, start, len(data))
         ids = final_path.read_bytes() if final_path.exists() else b""
-        whole = len(ids) - len(ids) % ID_BYTES
+        valid_bytes = len(ids) - len(ids) % ID_BYTES
         signed = set(self._pending)
-        for position in range(0, whole, ID_BYTES):
+        for position in range(0, valid_bytes, ID_BYTES):
             statement_id = ids[position : position + ID_BYTES]
             if statement_id in self._pending:
                 self._remove(statement_id)
             elif statement_id.endswith(UNWRITTEN):
-                whole = position  # what follows only means sending once more
+                valid_bytes = position  # dropping the rest only causes a resend
                 break
             elif statement_id not in signed:
                 raise OutboxDamaged(f"{final_path}: byte {position}: names a statement that was never signed here")
-        _cut(final_path, whole, len(ids))
+        _truncate(final_path, valid_bytes, len(ids))
 
     def _compact(self, signed_path: Path, final_path: Path) -> None:
-        """First forget what is final, then what was sent: in between, a power cut only means sending once more.
+        """Rewrite the outbox with only the pending statements; keep the old files if the disk is full.
 
-        Where there is no room for the new file, the old ones go on.
+        The final ids are removed first, so a power cut between the steps only causes a resend.
         """
-        anew = signed_path.with_suffix(".anew")
+        replacement = signed_path.with_suffix(".anew")
         try:
-            with anew.open("wb") as file:
+            with replacement.open("wb") as file:
                 for statement in self._pending.values():
                     file.write(len(statement.raw).to_bytes(LENGTH_BYTES, "big") + statement.raw)
                 file.flush()
                 os.fsync(file.fileno())
         except OSError:
-            anew.unlink(missing_ok=True)
+            replacement.unlink(missing_ok=True)
             return
         final_path.unlink(missing_ok=True)
         sync(final_path.parent)
-        anew.replace(signed_path)
+        replacement.replace(signed_path)
 
     def __len__(self) -> int:
         return len(self._pending)
@@ -155,16 +153,16 @@ class Outbox:
         return statement_id in self._pending
 
     def waiting(self) -> list[Statement]:
-        """Every statement that is not final yet, oldest first."""
+        """Return the pending statements, oldest first."""
         return list(self._pending.values())
 
     def oldest(self, subject: str) -> Statement | None:
-        """The statement about a subject that is to be sent next."""
+        """Return the next statement to send about a subject, or None."""
         queue = self._queues.get(subject)
         return next(iter(queue.values())) if queue else None
 
     def subjects(self) -> list[str]:
-        """What the waiting statements are about."""
+        """Return the subjects of the pending statements."""
         return list(self._queues)
 
     def _add(self, statement: Statement) -> None:
@@ -180,16 +178,14 @@ class Outbox:
             del self._queues[statement.sub]
 
     def put(self, statement: Statement) -> None:
-        """Keep a statement. It is on disk when this returns; if it raises OSError, it is not kept and never sent."""
+        """Store a statement durably. On OSError it is not stored and will never be sent."""
         if statement.id in self._pending:
             raise Misuse(f"statement {statement.id_hex} is in the outbox already")
         self._signed_file.add(len(statement.raw).to_bytes(LENGTH_BYTES, "big") + statement.raw, sync=True)
         self._add(statement)
 
     def done(self, statement_id: bytes) -> None:
-        """It is final: never send it again. Losing this note to a power cut, or to a disk that is full, only means
-        sending once more.
-        """
+        """Remove a statement from the queue. If a power cut or a full disk loses this, it is only sent once more."""
         if statement_id not in self._pending:
             raise Misuse(f"statement {statement_id.hex()} is not in the outbox")
         with suppress(OSError):
@@ -203,7 +199,7 @@ class Outbox:
 
 
 def signed_in(path: Path) -> Iterator[Statement]:
-    """What stands in a file of signed statements, final or not, for who looks from outside. Raises Malformed."""
+    """Yield every statement in a `.signed` file, final or not, without locking it. Raises Malformed."""
     data = path.read_bytes()
     start = 0
     while start + LENGTH_BYTES <= len(data):
@@ -212,7 +208,7 @@ def signed_in(path: Path) -> Iterator[Statement]:
         start = end
 
 
-def _cut(path: Path, whole_bytes: int, got_bytes: int) -> None:
+def _truncate(path: Path, whole_bytes: int, got_bytes: int) -> None:
     if whole_bytes < got_bytes:
         with path.open("r+b") as file:
             file.truncate(whole_bytes)

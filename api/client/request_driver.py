@@ -1,8 +1,6 @@
-"""What the synchronous and the asynchronous HTTP client share: tokens, retries, and a method for each operation.
+"""The state that both HTTP clients share: tokens, retry settings, and one method for each operation.
 
-Each method returns a conversation of `api.client.exchange`.
-
-Does not: wait, or open a connection. `api.client.http` does both.
+Each method returns a conversation of `api.client.exchange`. Nothing here waits or opens a connection.
 """
 
 from __future__ import annotations
@@ -37,7 +35,7 @@ TOKEN_RENEWED_BEFORE_END_S = 60
 
 
 class TokenSigner:
-    """Bearer tokens of one participant, each used until shortly before it ends."""
+    """Signs one participant's bearer tokens, and caches each until shortly before it expires."""
 
     def __init__(
         self,
@@ -49,9 +47,11 @@ class TokenSigner:
         wall_clock: Callable[[], float] = time.time,
         genesis_sha256: bytes | None = None,
     ) -> None:
-        """`authority`: whose gateways are asked. Without one the tokens are for those of all, if they take such.
+        """Create a signer for `participant`, with its `key`, for the log named `origin`.
 
-        `genesis_sha256`: the ledger that the tokens are bound to. Without it, a client asks its gateway.
+        `authority` restricts the tokens to that authority's gateways; without it, they work at any gateway that accepts
+        unrestricted tokens. `genesis_sha256` binds them to a ledger; without it, the client queries its gateway for
+        that. `wall_clock` returns Unix time in seconds.
         """
         if genesis_sha256 is not None:
             check_genesis_sha256(genesis_sha256)
@@ -63,14 +63,14 @@ class TokenSigner:
         self._authority = authority
         self._clock = wall_clock
         self._token = ""
-        self._ends_s = 0.0
+        self._expires_s = 0.0
 
     def token(self, genesis_sha256: bytes | None = None) -> str:
         """Return a valid token. It is bound to the signer's own ledger or, if it has none, to `genesis_sha256`."""
         now_s = self._clock()
         ledger = self.genesis_sha256 or genesis_sha256
-        # A clock that was ahead and was set right has left a token that has not begun yet.
-        is_fresh = self._ends_s - TOKEN_LIFETIME_S <= now_s < self._ends_s - TOKEN_RENEWED_BEFORE_END_S
+        # If the clock was set back, the cached token may not be valid yet.
+        is_fresh = self._expires_s - TOKEN_LIFETIME_S <= now_s < self._expires_s - TOKEN_RENEWED_BEFORE_END_S
         if not is_fresh or ledger != self._bound_to:
             self._token = sign_token(
                 self._key,
@@ -82,7 +82,7 @@ class TokenSigner:
                 genesis_sha256=ledger,
             )
             self._bound_to = ledger
-            self._ends_s = int(now_s) + TOKEN_LIFETIME_S
+            self._expires_s = int(now_s) + TOKEN_LIFETIME_S
         return self._token
 
 
@@ -92,7 +92,7 @@ def token_for(signer: TokenSigner, genesis_sha256: bytes | None) -> str:
 
 
 class Driver:
-    """What both clients hold; nothing in here waits."""
+    """Builds the conversations and request headers of an HTTP client. It performs no I/O."""
 
     def __init__(
         self,
@@ -107,11 +107,11 @@ class Driver:
         self._rng = rng or random.Random()
 
     def trying_once(self) -> Driver:
-        """The same, without patience."""
+        """Return a copy that never retries."""
         return Driver(self._signer, Retry(attempts=1), self._rng, self.discovery)
 
     def speaking_for(self, signer: TokenSigner) -> Driver:
-        """The same, for another participant."""
+        """Return a copy that authenticates as another participant."""
         return Driver(signer, self.retry, self._rng, self.discovery)
 
     def needs_ledger(self, request: Request) -> bool:
@@ -125,7 +125,7 @@ class Driver:
             headers["authorization"] = f"Bearer {token_for(self._signer, self.discovery.genesis_sha256)}"
         return headers
 
-    # Each conversation with this client's patience and chance.
+    # The conversations, with this client's retry settings and randomness.
 
     def submit(self, raw: bytes, wait: str, timeout_ms: int | None) -> Conversation[Receipt]:
         return exchange.submit(raw, wait, timeout_ms, self.retry, self._rng)
@@ -183,7 +183,7 @@ class Driver:
     def octets(self, path: str, *, authenticated: bool) -> Conversation[bytes]:
         return exchange.octets(path, self.retry, self._rng, authenticated=authenticated)
 
-    # Files that verify offline. That they do is for who has the policy; that they are about what was asked, for us.
+    # Files that verify offline. The caller verifies them; we only check that they match the request.
 
     def _file(self, path: str, about: str, hold: Callable[[bytes, str], bytes]) -> Conversation[bytes]:
         return exchange.file_about(path, about, hold, self.retry, self._rng)
@@ -198,7 +198,7 @@ class Driver:
 
     def receipt(self, statement_id: str, authority: str) -> Conversation[bytes]:
         path = exchange.receipt_path(statement_id, authority)
-        if authority:  # the receipt alone says nothing of its statement: who verifies it gives that
+        if authority:  # a bare receipt does not name its statement, so there is nothing to compare
             return self.octets(path, authenticated=True)
         return self._file(path, statement_id, client_answers.transparent_about)
 
@@ -264,8 +264,9 @@ class Driver:
         return self.octets(f"/log/{path}", authenticated=path.startswith("tile/entries/"))
 
     def pause_s(self, error: ClientError, failures: int) -> float:
-        """How long an event stream that broke is left alone; raises once that is of no use."""
-        # Of any other, the same would come again; from who lies, another lie.
+        """Return the delay before reconnecting an event stream. Raise `error` if it is permanent or retries are used
+        up.
+        """
         if not exchange.may_pass(error) or failures >= self.retry.attempts:
             raise error
         asked_s = error.retry_after_s if isinstance(error, ProblemError) and error.retry_after_s else 0.0

@@ -1,12 +1,12 @@
-"""Compares the answers of a gateway with the question, and with the signed bytes in them.
+"""Parses a gateway's responses, and checks them against the request and the signed bytes in them.
 
-Promises: `id`, `kind`, `iss` and `sub` of an event or a statement are those of its bytes. A receipt, a record or a
-document is about the subject that was asked for. Otherwise the error is UntrueAnswer.
+Guarantees: `id`, `kind`, `iss` and `sub` of an event or a statement match its bytes. A receipt, record or document is
+about the requested subject. Otherwise UntrueAnswer is raised.
 
-Does not: prove the rest. Only the gateway says that a statement is on the ledger and final, its `index`, `height` and
-times, what a record contains, and that a list is complete. For a statement or a record, fetch the proof (`proof`,
-`status_proof`), and verify it offline with `contracts.documents.file_verifier`. Signatures are not checked here,
-because only the ledger knows whose key is whose; a proof shows that they were.
+Everything else is only reported by the gateway: finality, `index`, `height`, times, the content of a record and the
+completeness of a list. To prove a statement or record, fetch `proof` or `status_proof` and check it with
+`comity.verify`. Signatures are not checked here, because only the ledger knows who owns a key; a proof shows that the
+validators checked them.
 """
 
 from __future__ import annotations
@@ -27,14 +27,17 @@ from comity.ledger.statement import Statement, parse_statement
 T = TypeVar("T")
 
 
-# ---- what comes back
+# ---- response types
 
 
 @dataclass(frozen=True, slots=True)
 class Receipt:
-    """What the gateway says of a statement that was sent. Its word, but for `id`: `proof` shows it.
+    """The gateway's acknowledgement of a submitted statement. Only `id` is checked; `Client.proof` proves inclusion.
 
-    `missing_authorities`: it was to wait until it is final, and they could not be reached."""
+    `state` is "committed" or "final". `index` is the position in the log; `height` and `block_time_ms` describe the
+    block. `duplicate` means that the statement was already on the log. `missing_authorities` names those that were
+    unreachable during a wait for finality.
+    """
 
     id: str
     state: str
@@ -46,14 +49,17 @@ class Receipt:
 
     @property
     def final(self) -> bool:
-        """Whether the gateway says that both authorities have cosigned it."""
+        """Whether the gateway reports that both authorities have cosigned the statement."""
         return self.state == "final"
 
 
 @dataclass(frozen=True, slots=True)
 class StatementRecord:
-    """A statement as it stands on the log. `raw` are its signed bytes, and `id` is their hash; all else is the
-    gateway's word."""
+    """A statement on the log: its signed bytes `raw`, and their hash `id`.
+
+    The gateway reports the other fields without proof. They are as in `Receipt`; `cosigned_at_s` gives each
+    cosignature's Unix time.
+    """
 
     id: str
     state: str
@@ -65,14 +71,17 @@ class StatementRecord:
 
     @property
     def statement(self) -> Statement:
-        """The signed bytes, read: who says what about what, and the payload."""
+        """The parsed statement, with its issuer, subject and payload."""
         return parse_statement(self.raw)
 
 
 @dataclass(frozen=True, slots=True)
 class Event:
-    """A statement, as the event stream has it. `id`, `kind`, `iss` and `sub` are those of the signed bytes, `raw`; that
-    it is final, where and when, is the gateway's word."""
+    """A final statement from the event stream.
+
+    `id`, `kind`, `iss` (issuer) and `sub` (subject) are read from the signed bytes, `raw`. The gateway reports
+    finality, `index`, `height` and `block_time_ms` without proof.
+    """
 
     index: int
     id: str
@@ -85,15 +94,15 @@ class Event:
 
     @property
     def statement(self) -> Statement:
-        """The signed bytes, read: the payload, too."""
+        """The parsed statement, with its payload."""
         return parse_statement(self.raw)
 
 
-# ---- how it is read
+# ---- parsing
 
 
 def json_object(content: bytes | str, what: str = "answer") -> dict[str, Any]:
-    """The JSON object that these bytes are."""
+    """Parse a JSON object. Raises UnexpectedAnswer for anything else."""
     try:
         document = json.loads(content)
     except (ValueError, RecursionError) as error:
@@ -104,14 +113,14 @@ def json_object(content: bytes | str, what: str = "answer") -> dict[str, Any]:
 
 
 def member(document: Mapping[str, Any], name: str, kind: type[T]) -> T:
-    """A member of a document, of the type that it has to have."""
+    """Return a member of a JSON object. Raises UnexpectedAnswer if it is missing or has another type."""
     value = document.get(name)
     if not isinstance(value, kind) or (kind is int and isinstance(value, bool)):
         raise UnexpectedAnswer(f"{name}: expected {kind.__name__}, got {value!r:.80}")
     return value
 
 
-def _agrees(what: str, expected: object, got: object) -> None:
+def _require_equal(what: str, expected: object, got: object) -> None:
     if got != expected:
         raise UntrueAnswer(f"{what}: expected {expected!r:.160}, got {got!r:.160}")
 
@@ -131,18 +140,18 @@ def _parse_receipt(document: Mapping[str, Any]) -> Receipt:
 def receipt_of(document: Mapping[str, Any], raw: bytes) -> Receipt:
     """Parse a receipt, and check that it is for the statement that was sent."""
     receipt = _parse_receipt(document)
-    _agrees("receipt: id of the statement that was sent", leaf_hash(raw).hex(), receipt.id)
+    _require_equal("receipt: id of the statement that was sent", leaf_hash(raw).hex(), receipt.id)
     return receipt
 
 
 def about_statement(document: Mapping[str, Any], raw: bytes) -> None:
-    """Whether a problem is that of the statement that was sent, where it names one: a no to another is none to it."""
+    """Raise UntrueAnswer if a problem document names another statement than the one that was sent."""
     if document.get("id") is not None:
-        _agrees("problem: id of the statement that was sent", leaf_hash(raw).hex(), document["id"])
+        _require_equal("problem: id of the statement that was sent", leaf_hash(raw).hex(), document["id"])
 
 
 def _statement_in(document: Mapping[str, Any]) -> Statement:
-    """The signed bytes of an answer, with which all that is said of them beside them agrees."""
+    """Parse the statement in a response, and check that the response's other fields match it."""
     try:
         raw = base64.b64decode(member(document, "statement", str), validate=True)
     except (binascii.Error, ValueError) as error:
@@ -150,24 +159,24 @@ def _statement_in(document: Mapping[str, Any]) -> Statement:
     statement = held_statement(raw, member(document, "id", str))
     for name, signed in (("kind", statement.kind), ("iss", statement.iss), ("sub", statement.sub)):
         if name in document:
-            _agrees(f"{name} of statement {statement.id_hex[:16]}…, by its signed bytes", signed, document[name])
+            _require_equal(f"{name} of statement {statement.id_hex[:16]}…, by its signed bytes", signed, document[name])
     return statement
 
 
 def held_statement(raw: bytes, statement_id: str) -> Statement:
-    """The statement that the bytes are, if they are the one of this id."""
+    """Parse a statement, and check that it has the expected id."""
     try:
         statement = parse_statement(raw)
     except LedgerError as error:
-        raise UnexpectedAnswer(f"signed bytes are no statement that this release reads: {error}") from error
-    _agrees("id of a statement, by its signed bytes", statement.id_hex, statement_id)
+        raise UnexpectedAnswer(f"the signed bytes are not a statement that this release can read: {error}") from error
+    _require_equal("id of a statement, by its signed bytes", statement.id_hex, statement_id)
     return statement
 
 
 def statement_record_of(document: Mapping[str, Any], statement_id: str) -> StatementRecord:
-    """The statement that was asked for."""
+    """Parse a statement response, and check that it has the requested id."""
     statement = _statement_in(document)
-    _agrees("statement: id that was asked for", statement_id, statement.id_hex)
+    _require_equal("statement: id that was asked for", statement_id, statement.id_hex)
     return StatementRecord(
         statement.id_hex,
         member(document, "state", str),
@@ -180,10 +189,10 @@ def statement_record_of(document: Mapping[str, Any], statement_id: str) -> State
 
 
 def event_of(document: Mapping[str, Any], subject: str = "") -> Event:
-    """An event, about `subject` if that was asked for."""
+    """Parse an event, and check that it is about `subject` if one is given."""
     statement = _statement_in(document)
     if subject:
-        _agrees("event: subject that was asked for", subject, statement.sub)
+        _require_equal("event: subject that was asked for", subject, statement.sub)
     return Event(
         member(document, "index", int),
         statement.id_hex,
@@ -197,56 +206,56 @@ def event_of(document: Mapping[str, Any], subject: str = "") -> Event:
 
 
 def record_of(document: dict[str, Any], key: str) -> dict[str, Any]:
-    """The answer about the record that was asked for. What the record says is the gateway's word."""
-    _agrees("record that was asked for", key, member(document, "key", str))
+    """Return a record response after checking that it has the requested key. Its content is not verified."""
+    _require_equal("record that was asked for", key, member(document, "key", str))
     member(document, "record", dict)
     return document
 
 
-# ---- files that verify offline, and might be about something else
+# ---- checks that a verifiable file is about the requested subject
 
 
-def _about(what: str, expected: str, read: Callable[[], str]) -> None:
+def _require_subject(what: str, expected: str, read: Callable[[], str]) -> None:
     try:
         got = read()
     except LedgerError as error:
         raise UnexpectedAnswer(f"{what}: {error}") from error
-    _agrees(f"{what} that was asked for", expected, got)
+    _require_equal(f"{what} that was asked for", expected, got)
 
 
 def status_proof_about(data: bytes, key: str) -> bytes:
-    """A status proof of this record. Not verified."""
+    """Return a status proof, unverified, after checking that it is for the record `key`."""
     from comity.ledger.state.status_proof import parse_status_proof
 
-    _about("status proof: record", key, lambda: parse_status_proof(data).key)
+    _require_subject("status proof: record", key, lambda: parse_status_proof(data).key)
     return data
 
 
 def pass_about(data: bytes, mrn: str) -> bytes:
-    """A crossing pass of this movement. Not verified."""
+    """Return a crossing pass, unverified, after checking that it is for the movement `mrn`."""
     from comity.contracts.documents.crossing_pass import parse_pass
 
-    _about("crossing pass: movement", mrn, lambda: parse_pass(data).facts.mrn)
+    _require_subject("crossing pass: movement", mrn, lambda: parse_pass(data).facts.mrn)
     return data
 
 
 def certificate_about(data: bytes, mrn: str) -> bytes:
-    """A crossing certificate of this movement. Not verified."""
+    """Return a crossing certificate, unverified, after checking that it is for the movement `mrn`."""
     from comity.contracts.documents.certificate import parse_certificate
 
-    _about("certificate: movement", mrn, lambda: parse_certificate(data).mrn)
+    _require_subject("certificate: movement", mrn, lambda: parse_certificate(data).mrn)
     return data
 
 
 def transparent_about(data: bytes, statement_id: str) -> bytes:
-    """A statement with its receipts, of this id. Not verified."""
+    """Return a statement with receipts, unverified, after checking its id."""
     from comity.ledger.tlog.receipt import parse_transparent
 
-    _about("statement with receipts: id", statement_id, lambda: parse_transparent(data).statement.id_hex)
+    _require_subject("statement with receipts: id", statement_id, lambda: parse_transparent(data).statement.id_hex)
     return data
 
 
 def bytes_of_hash(data: bytes, sha256: str, what: str) -> bytes:
-    """The bytes of this hash."""
-    _agrees(f"{what}: hash of the bytes", sha256, hashlib.sha256(data).hexdigest())
+    """Return `data` after checking that it has the expected SHA-256."""
+    _require_equal(f"{what}: hash of the bytes", sha256, hashlib.sha256(data).hexdigest())
     return data

@@ -1,8 +1,6 @@
-"""Reads the files of an archive from any web server, with the standard library alone.
+"""Downloads an archive's files from any web server, using only the standard library.
 
-Promises: the length of each answer is limited.
-
-Does not: verify what it reads. The caller does, before using it.
+The size of each response is limited. The caller must verify the files before using them.
 """
 
 from __future__ import annotations
@@ -20,13 +18,13 @@ from comity.ledger.tlog.note import MAX_NOTE_BYTES
 from comity.ledger.tlog.trust import MAX_TRUST_BYTES
 
 TIMEOUT_S = 30.0
-# The whole of one file: a server that sends a byte a second would otherwise be waited for for days.
+# The limit for a whole file: a server that sends a byte per second could otherwise block us for days.
 MAX_FILE_S = 300.0
 _PIECE_BYTES = 64 * 1024
 
 
 class ArchiveUnreachable(Exception):
-    """The server is not there, or has no such file; the text says which."""
+    """The server is unreachable or lacks the file; the message says which."""
 
 
 class _NotFound(ArchiveUnreachable):
@@ -50,7 +48,7 @@ def log_at(url: str) -> ArchiveSite:
 
 
 class ArchiveSite:
-    """An archive under a URL, http or https. Raises ArchiveUnreachable, Malformed."""
+    """Reads an archive from an HTTP or HTTPS URL. Its methods raise ArchiveUnreachable or Malformed."""
 
     def __init__(self, url: str) -> None:
         if not url.startswith(("http://", "https://")):
@@ -82,7 +80,7 @@ class ArchiveSite:
                         raise Malformed("bad_archive", f"{url}: too large: expected at most {max_bytes} bytes")
                     if time.monotonic() > deadline_s:
                         raise ArchiveUnreachable(f"{url}: not here after {MAX_FILE_S:.0f} s")
-                promised = answer.headers.get("Content-Length", "")
+                content_length = answer.headers.get("Content-Length", "")
         except urllib.error.HTTPError as error:
             # Object stores answer 403 for a file that is not there.
             kind = _NotFound if error.code in (403, 404) else ArchiveUnreachable
@@ -90,7 +88,7 @@ class ArchiveSite:
         except (OSError, http.client.HTTPException) as error:
             reason = error.reason if isinstance(error, urllib.error.URLError) else error
             raise ArchiveUnreachable(f"{url}: {reason or type(error).__name__}") from error
-        # `read1` ends without an error where the connection does.
-        if promised.isascii() and promised.isdigit() and len(data) < int(promised):
-            raise ArchiveUnreachable(f"{url}: the answer broke off after {len(data)} of {promised} bytes")
+        # `read1` does not raise when the connection closes early.
+        if content_length.isascii() and content_length.isdigit() and len(data) < int(content_length):
+            raise ArchiveUnreachable(f"{url}: the answer broke off after {len(data)} of {content_length} bytes")
         return bytes(data)

@@ -123,7 +123,7 @@ def test_a_box_of_rubbish_sealed_by_a_stranger_is_refused(plaintext: bytes) -> N
 
 @pytest.mark.parametrize("point", [bytes(32), b"\1" + bytes(31)])
 def test_nothing_is_sealed_to_a_point_that_everybody_can_open(point: bytes) -> None:
-    with pytest.raises(Misuse, match="none that can be sealed to"):
+    with pytest.raises(Misuse, match="cannot be used for encryption"):
         seal_envelope(UCR, OPENINGS, {"kz-kgd": point})
 
 

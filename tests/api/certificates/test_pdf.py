@@ -238,7 +238,7 @@ def test_money_is_written_as_in_the_reader_s_language(language: str, said: str) 
 
 def test_a_disclosure_of_another_declaration_or_that_was_altered_is_refused() -> None:
     other = certificate_pdf, POLICY, crossed().certificate()
-    with pytest.raises(Untrue, match="of no statement"):
+    with pytest.raises(Untrue, match="not for any statement"):
         other[0](other[1], other[2], [disclosure()])
     with pytest.raises(LedgerError):
         certificate_pdf(POLICY, certificate(), [disclosure().replace(CHINESE.encode(), "塔城面粉店".encode())])

@@ -29,14 +29,14 @@ async def test_what_is_committed_is_asked_about_until_it_is_final() -> None:
     """The stream broke after the statement was committed; sent anew, it is answered "not now"."""
     client = DeviceClient([GATEWAY], until_final=False)
     submission = await client.submit(signed_statement().raw)
-    client._take(wire.StatementStatus(id=submission.id, state=wire.STATE_COMMITTED, index=5))
+    client._handle_status(wire.StatementStatus(id=submission.id, state=wire.STATE_COMMITTED, index=5))
     client._queue.clear()
-    client._take(wire.StatementStatus(id=submission.id, state=wire.STATE_UNAVAILABLE, problem="overloaded"))
+    client._handle_status(wire.StatementStatus(id=submission.id, state=wire.STATE_UNAVAILABLE, problem="overloaded"))
     async with asyncio.timeout(60):
         while not client._queue:  # noqa: ASYNC110
             await asyncio.sleep(0.01)
     assert list(client._queue) == [submission]
-    client._take(wire.StatementStatus(id=submission.id, state=wire.STATE_FINAL, index=5))
+    client._handle_status(wire.StatementStatus(id=submission.id, state=wire.STATE_FINAL, index=5))
     assert (await submission.final()).final
     await client.close()
 
@@ -48,7 +48,7 @@ async def test_the_same_statement_again_is_the_same_submission_until_it_is_final
     first = await client.submit(one.raw)
     waiting = [asyncio.create_task(client.submit(other.raw)) for _ in range(2)]
     await asyncio.sleep(0)
-    client._take(wire.StatementStatus(id=one.id, state=wire.STATE_COMMITTED, index=5))
+    client._handle_status(wire.StatementStatus(id=one.id, state=wire.STATE_COMMITTED, index=5))
     assert await client.submit(one.raw) is first
     async with client._room:
         client._room.notify_all()

@@ -389,7 +389,7 @@ def test_an_event_about_something_else_than_was_asked_for_is_refused() -> None:
 
 
 def test_signed_bytes_that_are_no_statement_are_no_event() -> None:
-    with pytest.raises(UnexpectedAnswer, match="no statement"):
+    with pytest.raises(UnexpectedAnswer, match="not a statement"):
         exchange.event_of(shown(statement="AAAA"))
 
 
