@@ -1,8 +1,8 @@
 """Signed requests to erase files, and the responses to them. They are never written to the ledger.
 
- erasure.request   about a UCR, an MRN or a participant id: {authority: the one that should erase}
- erasure.done      about the same: {authority: the one that erased, sha256: [the permanently deleted files]}
- erasure.refuse    about the same: {authority: the one that refuses, reason}
+    erasure.request   about a UCR, an MRN or a participant id: {authority: the one that should erase}
+    erasure.done      about the same: {authority: the one that erased, sha256: [the permanently deleted files]}
+    erasure.refuse    about the same: {authority: the one that refuses, reason}
 
 The ledger is permanent, and nobody else needs to know whose data was erased. So only the gateway of the addressed
 authority stores them.

@@ -1,7 +1,7 @@
 """Signed legal holds: a gateway deletes no file about a subject until the hold is lifted.
 
- hold.place   about a UCR, an MRN or a participant id: {authority: the gateway's owner, reason}
- hold.lift    about the same: {authority, reason, holds: [the ids of all active holds]}
+    hold.place   about a UCR, an MRN or a participant id: {authority: the gateway's owner, reason}
+    hold.lift    about the same: {authority, reason, holds: [the ids of all active holds]}
 
 That authority's gateway stores them; they are never written to the ledger. A lift names the holds that it ends, so
 nobody lifts a hold without having seen it.

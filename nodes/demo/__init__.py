@@ -1,8 +1,6 @@
-"""The demonstration, `comity demo` and `comity up`: a whole corridor on one machine. See docs/demo.md.
+"""`comity demo` and `comity up`: a complete corridor on one machine. See docs/demo.md.
 
-Promises: it runs the same programs as a real network, and checks what it shows.
-
-Does not: listen on any address but the machine's own.
+The demo runs the same programs as a real network, checks every result, and listens only on loopback.
 """
 
 from comity.nodes.demo.run import DemoOptions, run_demo

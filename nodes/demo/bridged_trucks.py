@@ -1,7 +1,7 @@
-"""Trucks of the demonstration that speak VDA 5050: a broker, the bridge, and what the trucks say to it.
+"""Runs an MQTT broker and the fleet bridge for demo trucks that report over VDA 5050.
 
-Promises: the trucks sign nothing here. `comity bridge fleet`, a process as any operator would run it, does, with their
-keys. Leaving the `with` block leaves no process behind.
+The trucks sign nothing. A real `comity bridge fleet` process signs with their keys. Leaving the `with` block stops
+every process.
 """
 
 from __future__ import annotations
@@ -31,20 +31,20 @@ BORDER: Final = "BORDER"
 MAP: Final = "corridor"
 MAKER: Final = "DEMO"
 BATCH_S: Final = 5
-# The shortest that the bridge takes: nothing that a truck of a run reports is left out.
+# The bridge's minimum interval, so that no reported position is dropped.
 FIX_EVERY_MS: Final = 100
 BRIDGE: Final = "bridge"
 PATIENCE_S: Final = 60.0
 LOOK_S: Final = 0.05
-# How the bridge begins to say that the ledger did not take a statement now, and what it says where it never will.
-_PUT_OFF: Final = "not sent yet: "
+# How the bridge's log marks a temporary failure and a permanent one.
+_RETRY_PREFIX: Final = "not sent yet: "
 _REFUSED: Final = "was refused permanently"
-# Two points of the trucks' own map, a kilometre apart, near the line.
+# Two reference points of the trucks' local map, a kilometre apart, near the border.
 POINTS: Final = (ReferencePoint(0, 0, 46.68, 82.70), ReferencePoint(1000, 0, 46.68, 82.713109))
 
 
 class SpeakingTrucks:
-    """What the trucks say, over the broker."""
+    """Publishes the demo trucks' VDA 5050 state messages to the MQTT broker."""
 
     def __init__(self, port: int) -> None:
         self._map = LocalMap(*POINTS)
@@ -56,7 +56,7 @@ class SpeakingTrucks:
     def say(
         self, truck: str, movement: str, latitude_udeg: int, longitude_udeg: int, *, at_border: bool = False
     ) -> None:
-        """Where a truck is, and perhaps that it stands at the border."""
+        """Publish a truck's position, and whether it is at the border."""
         vehicle = self._vehicles.setdefault(truck, SyntheticVehicle(MAKER, _serial(truck), MAP))
         x, y = self._map.metres(Place(latitude_udeg, longitude_udeg))
         at_ms = time.time_ns() // 1_000_000
@@ -73,7 +73,7 @@ def _serial(truck: str) -> str:
 
 
 class RunningBridge:
-    """`comity bridge fleet` behind a broker. `authorities`: the names that its troubles may have."""
+    """A running `comity bridge fleet` and its broker. `authorities` are the names to look for in its error messages."""
 
     def __init__(
         self, folder: Path, processes: NodeProcesses, trucks: SpeakingTrucks, authorities: Collection[str]
@@ -82,7 +82,7 @@ class RunningBridge:
         self._folder = folder
         self._processes = processes
         self._authorities = tuple(authorities)
-        self._heard_bytes = 0
+        self._read_bytes = 0
         self.killed = 0
 
     def say(
@@ -91,33 +91,33 @@ class RunningBridge:
         self.trucks.say(truck, movement, latitude_udeg, longitude_udeg, at_border=at_border)
 
     def outbox_of(self, truck: str) -> Path:
-        """The file with all that was signed for a truck."""
+        """Return the path of the outbox file with everything signed for a truck."""
         return self._folder / "outboxes" / f"{truck.replace('/', '~')}.signed"
 
     def put_off(self) -> list[NotNow]:
-        """What the bridge has said since the last time of answers that put it off. Raises CheckFailed for a refusal."""
+        """Return the temporary failures logged since the last call. Raises CheckFailed for a permanent one."""
         self._processes.check_running()
-        said = self._processes[BRIDGE].log.read_bytes()[self._heard_bytes :]
-        whole = said[: said.rfind(b"\n") + 1]
-        self._heard_bytes += len(whole)
+        unread = self._processes[BRIDGE].log.read_bytes()[self._read_bytes :]
+        complete_lines = unread[: unread.rfind(b"\n") + 1]
+        self._read_bytes += len(complete_lines)
         found = []
-        for line in whole.decode(errors="replace").splitlines():
+        for line in complete_lines.decode(errors="replace").splitlines():
             require(_REFUSED not in line, line)
-            if line.startswith(_PUT_OFF):
+            if line.startswith(_RETRY_PREFIX):
                 found.append(NotNow(line, 0.0, [name for name in self._authorities if name in line]))
         return found
 
     def lose_power(self) -> None:
-        """Kill it, and start it again from its disk."""
+        """Kill the bridge and restart it from its disk."""
         self._processes[BRIDGE].kill()
         self._processes.start([BRIDGE])
         self.killed += 1
 
     def end(self) -> None:
-        """End both processes. Raises CheckFailed unless they end in order and leave nothing behind."""
+        """Stop the bridge and the broker. Raises CheckFailed unless both exit cleanly."""
         self.trucks.close()
         statuses = self._processes.stop()
-        require(not any(statuses.values()), f"did not end in order: {statuses}")
+        require(not any(statuses.values()), f"did not exit cleanly: {statuses}")
         self._processes.check_gone()
 
 
@@ -132,7 +132,7 @@ def bridge(
     authorities: Collection[str] = (),
     batch_s: int = BATCH_S,
 ) -> Iterator[RunningBridge]:
-    """A broker and a bridge for these trucks. Raises CheckFailed if there is no broker to be had."""
+    """Start a broker and a bridge for these trucks. Raises CheckFailed if no broker is installed."""
     program = mosquitto_program()
     if program is None:
         raise CheckFailed("--bridge needs an MQTT broker: apt-get install mosquitto")

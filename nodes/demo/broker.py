@@ -7,5 +7,5 @@ import shutil
 
 
 def mosquitto_program() -> str | None:
-    """The broker of Debian's package, which puts it where only administrators look."""
+    """Return the path of mosquitto, or None. Debian installs it outside a normal user's PATH."""
     return shutil.which("mosquitto", path=os.environ.get("PATH", os.defpath) + os.pathsep + "/usr/sbin")

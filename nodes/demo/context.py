@@ -1,4 +1,4 @@
-"""What the steps of a run pass on to each other, and where its files are."""
+"""The state that the steps of a demo run share, and the locations of its files."""
 
 from __future__ import annotations
 
@@ -20,7 +20,9 @@ from comity.nodes.demo.timeline import Mark
 
 @dataclass(frozen=True, slots=True)
 class Places:
-    """`root` is what `--out` keeps; `work` holds private keys and outboxes and is removed in every case."""
+    """The directories of a run. `--out` keeps `root`; `work` contains private keys and outboxes and is always
+    removed.
+    """
 
     root: Path
     work: Path
@@ -67,7 +69,7 @@ class Places:
 
 @dataclass(slots=True)
 class Run:
-    """One run. `report` is filled by the steps, part by part. `bridged`: trucks without a driver speak VDA 5050."""
+    """The state of one demo run. The steps fill in `report`. If `bridged`, driverless trucks report over VDA 5050."""
 
     scenario: Scenario
     script: Script

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 
 @dataclass(slots=True)
 class TruckLine:
-    """One truck on its way, named by its movement."""
+    """One truck's row on the dashboard, identified by its movement."""
 
     mrn: str
     truck: str

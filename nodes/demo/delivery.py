@@ -12,7 +12,7 @@ from comity.ledger.statement import Statement
 
 @dataclass(frozen=True, slots=True)
 class Receipt:
-    """The statement is final: where it stands on the log."""
+    """The position on the log of a final statement."""
 
     index: int
     height: int
@@ -25,7 +25,7 @@ class Receipt:
 
 
 class NotNow(Exception):
-    """It cannot become final now; the same bytes are to be sent again."""
+    """The statement cannot become final now; resend the same bytes later."""
 
     def __init__(self, reason: str, retry_after_s: float, missing_authorities: Sequence[str] = ()) -> None:
         super().__init__(reason)
@@ -35,7 +35,7 @@ class NotNow(Exception):
 
 
 class TurnedAway(Exception):
-    """The answer is no, and sending it again would not change that."""
+    """The statement was rejected or refused permanently."""
 
     def __init__(self, outcome: str, detail: str) -> None:
         super().__init__(f"{outcome}: {detail}" if detail else outcome)
@@ -43,16 +43,18 @@ class TurnedAway(Exception):
 
 
 class PostOffice(Protocol):
-    """Takes a statement to the ledger through the gateway of one side and waits until it is final."""
+    """Submits a statement through one side's gateway and waits until it is final."""
 
     async def deliver(self, statement: Statement, leaving: Callable[[], None]) -> Receipt:
-        """`leaving` is called as it leaves, after any wait for a free connection. Raises NotNow or TurnedAway."""
+        """Submit a statement, calling `leaving` once a connection is free. Raises a temporary or a permanent
+        failure.
+        """
         ...
 
 
 @dataclass(slots=True)
 class Delivery:
-    """One statement's way. Times are of this machine's monotonic clock, in seconds."""
+    """The delivery record of one statement. Times are in seconds of the monotonic clock."""
 
     statement: Statement
     authority: str
@@ -65,7 +67,7 @@ class Delivery:
     turned_away: TurnedAway | None = None
 
     def leaving(self) -> None:
-        """It leaves the device, for the first time or again."""
+        """Record an attempt to send the statement."""
         if self.first_sent_at_s is None:
             self.first_sent_at_s = time.monotonic()
         self.attempts += 1
@@ -79,7 +81,7 @@ class Delivery:
         return self.receipt is not None or self.turned_away is not None
 
     def overlaps(self, begin_s: float, end_s: float) -> bool:
-        """Whether any of its time from first sending to final was inside the span."""
+        """Return whether the time from first sending to finality overlaps the span."""
         if self.first_sent_at_s is None or self.final_at_s is None:
             return True
         return self.first_sent_at_s <= end_s and self.final_at_s >= begin_s
@@ -87,7 +89,7 @@ class Delivery:
 
 @dataclass(frozen=True, slots=True)
 class Latency:
-    """From first sending to final, in milliseconds."""
+    """Latency from first sending to finality, in milliseconds."""
 
     count: int
     p50_ms: float
@@ -104,7 +106,7 @@ class Latency:
 
 
 def latency(deliveries: Iterable[Delivery]) -> Latency:
-    """Nearest-rank percentiles over the deliveries that are final."""
+    """Return nearest-rank latency percentiles of the final deliveries."""
     times_ms = sorted(
         (item.final_at_s - item.first_sent_at_s) * 1000
         for item in deliveries

@@ -1,10 +1,10 @@
-"""The devices and people that sign: each has its own key and its own disk, and sends again until it is answered.
+"""The demo's signing devices, each with its own key and disk.
 
-Promises: a device signs when something happens, even if no server can be reached. It sends its statements about one
-thing in order, the oldest first, and keeps each until it is final. It never signs the same fact twice.
+A device signs when something happens, even if no server is reachable. It sends its statements about one subject in
+order, keeps each until it is final, and never signs the same fact twice.
 
-Does not: have its own code for that. `api.client.onboard` signs, keeps and sends, as on any real device. This module
-adds what a story needs: when a device tries again, who waits for the answer, and what is reported.
+`api.client.onboard` does that work, as on a real device. This module adds retry timing, waiting for results, and
+reporting.
 """
 
 from __future__ import annotations
@@ -26,14 +26,14 @@ from comity.nodes.demo.delivery import Delivery, NotNow, PostOffice, Receipt, Tu
 
 RETRY_FIRST_S: Final = 0.25
 RETRY_MAX_S: Final = 3.0
-BATCHES: Final = "batches"  # what the sender of batches is called beside those of the subjects
+BATCHES: Final = "batches"  # the key of the batch sender among the senders of subjects
 
-# Leaves an attachment at the gateway of an authority, in the name of a participant.
+# Uploads an attachment to an authority's gateway, as a participant.
 LeaveAttachment = Callable[[str, str, bytes], Awaitable[bool]]
 
 
 class Records:
-    """Every statement that the run signed, by id, in the order of signing."""
+    """The delivery records of every statement that the run signed, by id, in signing order."""
 
     def __init__(self) -> None:
         self.deliveries: dict[bytes, Delivery] = {}
@@ -47,7 +47,7 @@ class Records:
 
 
 class PutOff(ClientError):
-    """Not now: the same bytes are to be sent again."""
+    """A temporary failure: resend the same bytes later."""
 
     def __init__(self, reason: NotNow) -> None:
         super().__init__(str(reason))
@@ -55,7 +55,7 @@ class PutOff(ClientError):
 
 
 class _Link:
-    """What a device sends over: the gateway of the side on which it stands, and a note of each try."""
+    """A device's connection to the gateway of its current side. It records each attempt."""
 
     def __init__(self, device: Device) -> None:
         self._device = device
@@ -68,9 +68,9 @@ class _Link:
 
 
 class Device:
-    """One participant's signing device. `authority` is the side on whose ground it stands: that gateway it talks to."""
+    """One participant's signing device. It uses the gateway of `authority`, the side where it currently is."""
 
-    # A truck that waits for answers for so long reports once more that it is still there.
+    # A truck that has waited this long for responses reports its position again.
     still_here_s: Final = 1.0
 
     def __init__(
@@ -111,26 +111,26 @@ class Device:
 
     @property
     def waiting(self) -> int:
-        """Statements that are signed and not final, and batches that no gateway has."""
+        """The number of pending statements and batches."""
         return self._onboard.waiting
 
     @property
     def fixes(self) -> int:
-        """Fixes of the track that no statement has signed yet."""
+        """The number of recorded positions that are not signed yet."""
         return self._onboard.fixes
 
     def sign(self, kind: str, subject: str, payload: Mapping[str, Encodable]) -> Delivery:
-        """Sign what happened now, keep it on disk, and let it be sent."""
+        """Sign a statement, store it on disk, and start sending it."""
         return self._signed(self._onboard.sign(kind, subject, {name: payload[name] for name in payload}))
 
     def record(self, subject: str, latitude_udeg: int, longitude_udeg: int, speed_mm_s: int) -> None:
-        """Add where it is now to the track of a movement, on the disk."""
+        """Add the current position to a movement's track on disk."""
         self._last_fix_ms = max(time.time_ns() // 1_000_000, self._last_fix_ms + 1)
         self._onboard.record(subject, Fix(self._last_fix_ms, latitude_udeg, longitude_udeg, speed_mm_s))
         self._onboard.flush()
 
     def close_batch(self) -> Delivery | None:
-        """Sign the track so far as one batch, and let both be sent; None where there is no track."""
+        """Sign the track as one batch and start sending both. Return None if the track is empty."""
         statement = self._onboard.close_batch()
         if statement is None:
             return None
@@ -144,7 +144,7 @@ class Device:
         return delivery
 
     async def until_final(self, delivery: Delivery) -> Delivery:
-        """Wait until it is final. Raises TurnedAway if the answer was no."""
+        """Wait until the statement is final. Raises if it failed permanently."""
         if delivery.turned_away is not None:
             raise delivery.turned_away
         if delivery.final:
@@ -156,7 +156,7 @@ class Device:
         return await asyncio.shield(waiter)
 
     async def send_again(self, delivery: Delivery) -> Receipt:
-        """Send what is final once more, as a device does whose answer was lost."""
+        """Resend a final statement, as a device does when the response was lost."""
         while True:
             try:
                 return await self._offices[self.authority].deliver(delivery.statement, delivery.leaving)
@@ -164,14 +164,14 @@ class Device:
                 await asyncio.sleep(min(RETRY_MAX_S, put_off.retry_after_s + RETRY_FIRST_S))
 
     async def until_idle(self) -> None:
-        """Wait until everything signed is final or turned away, and every batch is with a gateway."""
+        """Wait until every statement is final or has failed permanently, and every batch is uploaded."""
         while senders := list(self._senders.values()):
             await asyncio.wait(senders)
         if self._records.failure is not None:
             raise self._records.failure
 
     def lose_power(self) -> int:
-        """Forget everything but what is on disk, and start again from there. Returns how much of it is to be sent."""
+        """Simulate a power cut by reloading from disk. Return the number of pending items."""
         self._stop_sending()
         self._onboard.close()
         self._onboard = self._switched_on()
@@ -194,7 +194,7 @@ class Device:
         self._begin(subject, lambda: self._send_all(subject))
 
     def _begin(self, name: str, send: Callable[[], Awaitable[None]]) -> None:
-        """One sender for each thing, so that nothing overtakes."""
+        """Ensure one sender per subject, so that its statements stay in order."""
         if name not in self._senders:
             self._senders[name] = asyncio.get_running_loop().create_task(self._sending(name, send))
 
@@ -202,7 +202,7 @@ class Device:
         try:
             await send()
         except Exception as error:
-            # A device that stopped sending would look like one that waits for ever.
+            # Report the failure: a device that stopped sending would otherwise seem to wait for ever.
             self._records.failure = error
             for waiter in self._waiters.values():
                 if not waiter.done():
@@ -225,8 +225,11 @@ class Device:
                 pause_s = await self._pause(sent.last_error, pause_s)
 
     async def _pause(self, error: ClientError, pause_s: float) -> float:
-        """Wait before the next try; how long the one after may wait. Jitter above what the gateway asked for, so that
-        devices that were cut off together do not come back together."""
+        """Sleep before a retry, and return the next backoff bound.
+
+        Jitter is added to the gateway's requested delay, so that devices that were cut off together do not return
+        together.
+        """
         asked_s = error.reason.retry_after_s if isinstance(error, PutOff) else pause_s
         await asyncio.sleep(min(RETRY_MAX_S, asked_s) + self._rng.uniform(0.0, pause_s))
         return min(RETRY_MAX_S, pause_s * 2)
@@ -234,7 +237,7 @@ class Device:
     # ---- the link
 
     async def deliver(self, statement: Statement) -> Receipt:
-        """One try of one statement. Raises PutOff or RejectedStatement; anything else ends the sending."""
+        """Make one attempt to deliver a statement. Any error but a temporary failure or a rejection ends the sender."""
         delivery = self._records.deliveries[statement.id]
         delivery.authority = self.authority
         self._records.resent += delivery.attempts > 0
@@ -255,9 +258,9 @@ class Device:
         return delivery.receipt
 
     async def leave(self, media_type: str, data: bytes) -> bool:
-        """Leave an attachment at the gateway of the side on which it stands. Raises ClientError if that cannot be."""
+        """Upload an attachment to the gateway of the device's current side. Raises ClientError."""
         if self._leave_attachment is None:
-            raise RuntimeError(f"{self.participant} has a batch, and no gateway to leave it at")
+            raise RuntimeError(f"{self.participant} has a batch, but no gateway to upload it to")
         return await self._leave_attachment(self.authority, media_type, data)
 
     def _answer(self, delivery: Delivery) -> None:

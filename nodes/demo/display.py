@@ -21,7 +21,7 @@ TRUCKS_SHOWN = 24
 
 
 class Display(Protocol):
-    """Told of every step when it begins and ends, and now and then that the board changed."""
+    """Shows a run's progress. It is notified when a step starts or ends, and when the dashboard changes."""
 
     def __enter__(self) -> Display: ...
 
@@ -33,7 +33,7 @@ class Display(Protocol):
 
 
 class SilentDisplay:
-    """For `--json`: the report is all there is."""
+    """A display that prints nothing, for `--json`."""
 
     def __enter__(self) -> SilentDisplay:
         return self
@@ -49,12 +49,12 @@ class SilentDisplay:
 
 
 def step_line(step: Step) -> str:
-    """One ended step in one line."""
+    """Format a finished step as one line."""
     return f"{'ok  ' if step.ok else 'FAIL'} {step.seconds:6.1f} s  {step.title}: {step.detail}"
 
 
 class PlainDisplay:
-    """For a pipe or a log file: one line a step, and one every two seconds while trucks drive."""
+    """A display for pipes and log files: one line per step, and one every two seconds while trucks drive."""
 
     def __init__(self, board: Board, console: Console) -> None:
         self._board = board
@@ -95,7 +95,7 @@ class PlainDisplay:
 
 
 class _StageDisplay(PlainDisplay):
-    """For a pipe or a log file, without `--verbose`: one line for each stage, and one for a step that fails."""
+    """A display for pipes and log files without `--verbose`: one line per stage or failed step."""
 
     def __init__(self, board: Board, console: Console) -> None:
         super().__init__(board, console)
@@ -110,13 +110,15 @@ class _StageDisplay(PlainDisplay):
 
 
 class LiveDisplay:
-    """For a terminal: steps, trucks and authorities, drawn in place. At the end it prints each step, or each stage."""
+    """A terminal display that redraws steps, trucks and authorities in place, and lists the steps or stages at the
+    end.
+    """
 
     def __init__(self, board: Board, console: Console, verbose: bool = True) -> None:
         self._board = board
         self._verbose = verbose
         self._steps: list[Step] = []
-        # Drawn when asked and by nobody's thread: the board changes under a second thread's hands otherwise.
+        # No refresh thread: it would read the dashboard while the run changes it.
         self._live = Live(console=console, auto_refresh=False, transient=True)
         self._last_drawn_s = 0.0
 
@@ -187,7 +189,7 @@ class LiveDisplay:
         for heading in ("truck", "movement", "direction", "stands", "final", "waiting", ""):
             table.add_column(heading, header_style="dim")
         lines = list(self._board.trucks.values())
-        # With more trucks than lines, those on their way are the ones to look at.
+        # If the trucks do not all fit, prefer those that are travelling.
         lines.sort(key=lambda line: line.done)
         for line in lines[:TRUCKS_SHOWN]:
             table.add_row(

@@ -1,4 +1,4 @@
-"""`--bridge`: the trucks of a run that have no driver speak VDA 5050, and `comity bridge fleet` signs for them."""
+"""Implements `--bridge`: driverless trucks report over VDA 5050, and `comity bridge fleet` signs for them."""
 
 from __future__ import annotations
 
@@ -19,21 +19,21 @@ from comity.nodes.demo.steps import counted, require
 if TYPE_CHECKING:
     from comity.nodes.demo.bridged_trucks import RunningBridge
 
-BATCH_S: Final = 1  # a run has no minutes to wait for a track
+BATCH_S: Final = 1  # short, so that the run need not wait minutes for a track
 
 
 @dataclass(frozen=True, slots=True)
 class BridgedFleet:
-    """Without a bridge it has no trucks: all sign for themselves."""
+    """The trucks that a bridge signs for. Empty if the run has no bridge."""
 
     trucks: Mapping[str, ReportingTruck] = field(default_factory=dict)
     bridge: RunningBridge | None = None
 
     async def check(self, run: Run) -> None:
-        """End the bridge, and hold what it signed against what the trucks said."""
+        """Stop the bridge, and compare what it signed with what the trucks reported."""
         if self.bridge is None:
             return
-        with run.steps.step("bridge", "What the trucks said over MQTT, the bridge has signed, each place once") as step:
+        with run.steps.step("bridge", "The bridge has signed each position reported over MQTT exactly once") as step:
             self.bridge.end()
             kinds: Counter[str] = Counter()
             for truck in self.trucks.values():
@@ -58,7 +58,7 @@ class BridgedFleet:
 
 @asynccontextmanager
 async def bridged_fleet(run: Run, running: RunningNetwork) -> AsyncIterator[BridgedFleet]:
-    """With `--bridge`, a broker and a bridge for every truck without a driver. Leaves no process behind."""
+    """With `--bridge`, run a broker and a bridge for the driverless trucks, and stop both afterwards."""
     if not run.bridged:
         yield BridgedFleet()
         return
@@ -77,7 +77,7 @@ async def bridged_fleet(run: Run, running: RunningNetwork) -> AsyncIterator[Brid
         batch_s=BATCH_S,
     )
     with ExitStack() as ending:
-        with run.steps.step("fleet", "An MQTT broker starts, and the bridge of the fleet") as step:
+        with run.steps.step("fleet", "An MQTT broker and the fleet's bridge start") as step:
             started = ending.enter_context(parts)
             step.detail = f"{counted(len(trucks), 'truck')} without a driver will speak VDA 5050"
         ask = _receipts(running, home)
@@ -88,7 +88,7 @@ def _receipts(running: RunningNetwork, authority: str) -> ReceiptOf:
     async def receipt_of(statement: Statement) -> Receipt | None:
         try:
             found = await running.readers[authority].statement(statement.id_hex)
-        except ClientError:  # not on the log yet, or nobody answers
+        except ClientError:  # not on the log yet, or the gateway is unreachable
             return None
         return Receipt(found.index, found.height, found.block_time_ms) if found.state == "final" else None
 

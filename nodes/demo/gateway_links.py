@@ -1,7 +1,7 @@
-"""Connects a device to the ledger: to one gateway of the side where the device is, over HTTP or gRPC.
+"""Connects a demo device to a gateway of its current side, over HTTP or gRPC.
 
-Over HTTP, nothing is sent again here: the device does that from its outbox, so every refusal is seen and counted. The
-gRPC client sends again by itself until it is answered; the outbox is for a device that loses power.
+The HTTP link does not retry: the device does, from its outbox, so that every failure is counted. The gRPC client
+retries by itself; there the outbox only covers a power cut.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ SENT_AT_ONCE_MAX: Final = 16
 
 
 class HttpOffice:
-    """`POST /v1/statements?wait=final`. `client` must not retry."""
+    """Delivers statements with `POST /v1/statements?wait=final`. `client` must not retry."""
 
     def __init__(self, client: AsyncClient) -> None:
         self._client = client
@@ -48,7 +48,7 @@ class HttpOffice:
 
 
 class GrpcOffice:
-    """One device's own stream to a gateway."""
+    """Delivers one device's statements over its own gRPC stream."""
 
     def __init__(self, client: DeviceClient) -> None:
         self._client = client
@@ -66,7 +66,7 @@ class GrpcOffice:
 
 
 def _meaning_of(error: ClientError) -> NotNow | TurnedAway | ClientError:
-    """What a refusal means to a device; what it should never meet stays what it is."""
+    """Classify a client error as a temporary or permanent failure. Unexpected errors are left unchanged."""
     if isinstance(error, RejectedStatement):
         return TurnedAway(error.outcome, error.detail)
     if isinstance(error, Unavailable):

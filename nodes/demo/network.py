@@ -29,7 +29,7 @@ MONITOR_EVERY_S: Final = 0.5
 
 
 class RunningNetwork:
-    """Validators and gateways on loopback. Use as an async context: leaving it leaves no process behind."""
+    """Validators and gateways on loopback. Use it as an async context manager; leaving it stops every process."""
 
     def __init__(self, network: Network, logs: Path, board: Board, refresh: Callable[[], None]) -> None:
         self.network = network
@@ -70,7 +70,7 @@ class RunningNetwork:
         self.processes.__exit__(None, None, None)
 
     def url(self, authority: str) -> str:
-        """Where the first gateway of an authority is."""
+        """Return the URL of an authority's first gateway."""
         gateway = next(item for item in self.network.gateways if item.authority == authority)
         return f"http://{gateway.http_address}"
 
@@ -81,7 +81,7 @@ class RunningNetwork:
         return [item.name for item in self.network.validators if item.authority == authority]
 
     def sign_readers(self, officers: Mapping[str, PrivateKey]) -> None:
-        """Let each authority's officer ask its own gateway. `officers`: authority to key."""
+        """Create an authenticated client for each authority's officer. `officers` maps authorities to keys."""
         for authority, key in officers.items():
             signer = TokenSigner(
                 key, participant=f"{authority}/officer", origin=self.network.origin, authority=authority
@@ -96,7 +96,7 @@ class RunningNetwork:
         return reply.status_code == 200
 
     async def until_ready(self, names: Iterable[str]) -> None:
-        """Wait until every named node says it is ready. Raises CheckFailed when one ends, or the time is up."""
+        """Wait until the named nodes are ready. Raises CheckFailed if one exits or the wait times out."""
         waiting = list(names)
         deadline_s = time.monotonic() + READY_TIMEOUT_S
         while waiting:
@@ -111,7 +111,7 @@ class RunningNetwork:
                 await asyncio.sleep(READY_POLL_S)
 
     async def final_size(self, authority: str) -> int:
-        """The size of the newest checkpoint that a gateway of the authority serves to anybody."""
+        """Return the size of the newest checkpoint at the authority's gateway."""
         note = await self.submitters[authority].checkpoint()
         return parse_checkpoint(parse_note(note).text).size
 
@@ -119,7 +119,7 @@ class RunningNetwork:
         return await self.submitters[authority].status()
 
     async def watch(self) -> None:
-        """Keep the board's health up to date, for ever."""
+        """Update the nodes' health on the dashboard until cancelled."""
         while True:
             for authority in self.network.authorities:
                 with contextlib.suppress(ClientError):

@@ -1,4 +1,4 @@
-"""Stops one authority in the middle of a run, and checks what the other side sees, then and after its return."""
+"""Kills one authority's validators during a run, and checks the other side during the outage and after recovery."""
 
 from __future__ import annotations
 
@@ -18,16 +18,16 @@ POLL_S: Final = 0.05
 SETTLED_S: Final = 0.7
 SETTLES_WITHIN_S: Final = 5.0
 SAMPLE_EVERY_S: Final = 0.25
-# Far beyond what an answer takes, on a machine with ten times too much to do as well.
+# Generous, so that a response arrives in time even on a heavily loaded machine.
 NAMED_WITHIN_S: Final = 60.0
 BACK_WITHIN_S: Final = 60.0
-# Rather with trucks on the road; but not much later for their sake.
+# Prefer to start with trucks on the road, but do not wait long for that.
 LATER_AT_MOST_PERCENT: Final = 15
 
 
 @dataclass(slots=True)
 class OutageSeen:
-    """What was observed. Times are of this machine's monotonic clock."""
+    """The observations made during the outage. Times are from the monotonic clock."""
 
     authority: str
     killed: dict[str, int] = field(default_factory=dict)
@@ -59,8 +59,11 @@ class OutageSeen:
 
 
 async def until_due(stage: Stage, outage: Outage) -> None:
-    """Wait until so many percent of the crossing statements are final and trucks are on the road, one of them where it
-    can be told who is away."""
+    """Wait until the outage should begin.
+
+    That is when the configured percentage of crossing statements is final and trucks are on the road, one of them at a
+    gateway that can name the missing authority.
+    """
     while True:
         percent = stage.crossings_final() * 100 // max(1, stage.crossings_planned())
         if percent >= outage.at_percent + LATER_AT_MOST_PERCENT:
@@ -71,9 +74,9 @@ async def until_due(stage: Stage, outage: Outage) -> None:
 
 
 async def take_away(running: RunningNetwork, stage: Stage, outage: Outage) -> OutageSeen:
-    """Kill the authority's validators, and watch that nothing becomes final while devices sign on.
+    """Kill the authority's validators, and check that nothing becomes final while devices keep signing.
 
-    Raises CheckFailed when something does, or when nobody says whose absence it is.
+    Raises CheckFailed if something does, or if no response names the missing authority.
     """
     seen = OutageSeen(outage.authority)
     records = stage.records
@@ -112,7 +115,7 @@ async def take_away(running: RunningNetwork, stage: Stage, outage: Outage) -> Ou
 
 
 async def _settled_size(running: RunningNetwork, authority: str) -> int:
-    """The final size once it stands still: cosignatures that were on their way at the end may still count."""
+    """Return the final size once it is stable: cosignatures already in transit may still arrive."""
     size = await running.final_size(authority)
     since_s = time.monotonic()
     give_up_s = since_s + SETTLES_WITHIN_S
@@ -124,23 +127,23 @@ async def _settled_size(running: RunningNetwork, authority: str) -> int:
 
 
 def _named(records: Records, seen: OutageSeen) -> int:
-    """How many answers named the missing authority."""
+    """Count the responses that named the missing authority."""
     return sum(
         seen.authority in reason.missing_authorities for item in records.deliveries.values() for reason in item.put_off
     )
 
 
 def _unheard(stage: Stage, seen: OutageSeen) -> bool:
-    """Whether devices wait that can be told whose absence it is, and none was."""
+    """Return whether devices that could learn which authority is missing are waiting, and none has learned it yet."""
     waiting = (name for name, device in stage.devices.items() if device.waiting)
     return any(_can_be_told(stage, name, seen) for name in waiting) and not _named(stage.records, seen)
 
 
 def _can_be_told(stage: Stage, device: str, away: Outage | OutageSeen) -> bool:
-    """Whether a device stands where the gateway still has validators to ask, and is answered over HTTP.
+    """Return whether a device uses HTTP at a gateway whose validators are still running.
 
-    On the ground of those who are away the gateway knows only that nobody answers. A gRPC stream keeps the reason for
-    its delay to itself.
+    The stopped side's gateway knows only that its validators do not respond. A gRPC stream does not expose the reason
+    for a delay.
     """
     truck = stage.scenario.trucks.get(device)
     asking = stage.devices[device]
@@ -149,9 +152,9 @@ def _can_be_told(stage: Stage, device: str, away: Outage | OutageSeen) -> bool:
 
 
 def _lose_power(stage: Stage, seen: OutageSeen) -> None:
-    """The device with the most to say is switched off and on: what it signed must come back from its disk.
+    """Power-cycle the device with the most pending statements, and check that they survive on its disk.
 
-    Where a bridge signs for trucks, it is that one, with all of them.
+    If a bridge signs for trucks, the bridge is power-cycled instead.
     """
     bridged = [item for item in stage.devices.values() if isinstance(item, ReportingTruck) and item.waiting]
     device = max(bridged or stage.devices.values(), key=lambda item: item.waiting)
@@ -163,7 +166,7 @@ def _lose_power(stage: Stage, seen: OutageSeen) -> None:
 
 
 async def bring_back(running: RunningNetwork, stage: Stage, seen: OutageSeen) -> None:
-    """Start the same validators again from their own disks. Raises CheckFailed unless the log goes on."""
+    """Restart the validators from their own disks. Raises CheckFailed unless the log resumes."""
     names = running.validators_of(seen.authority)
     other = stage.scenario.partner(seen.authority).name
     seen.restarted_at_s = time.monotonic()

@@ -1,4 +1,4 @@
-"""The photos of a demo: drawn by this module, stored at the gateway of the side that took them, copied to the other."""
+"""Draws the demo's photos, uploads them to the gateway of the side that took them, and copies them to the other."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _START, _COMMENT = 2, b"\xff\xfe"
 
 
 def picture(name: str, of: str) -> bytes:
-    """A JPEG with words of its own in it, so that no two photos have one hash."""
+    """Draw a JPEG that contains the given text, so that each photo has a different hash."""
     drawn, said = (_FOLDER / f"{name}.jpg").read_bytes(), of.encode()
     comment = _COMMENT + (len(said) + 2).to_bytes(2, "big") + said
     return drawn[:_START] + comment + drawn[_START:]
@@ -29,13 +29,13 @@ def hash_of(photo: bytes) -> bytes:
 
 
 async def leave(client: AsyncClient, photo: bytes, statement_id: str) -> None:
-    """At the gateway, for the statement that names it. A photo that does not arrive stops no truck."""
+    """Upload a photo for the statement that refers to it. A failed upload does not stop the truck."""
     with contextlib.suppress(ClientError):
         await client.put_attachment(PHOTO.media_type, photo, statement_id=statement_id)
 
 
 async def copy_from(other: Client, own: Client) -> None:
-    """What `comity attachment mirror --follow` does for an authority. Until it is cancelled."""
+    """Copy attachments for an authority until cancelled, like `comity attachment mirror --follow`."""
     first, waiting = 0, list[int]()
     while True:
         with contextlib.suppress(ClientError):

@@ -1,9 +1,7 @@
-"""Trucks of a run that sign nothing: they report where they are, and the bridge of their fleet signs for them.
+"""Demo trucks that only report their positions, while their fleet's bridge signs for them.
 
-To the stage such a truck is a device like others. What was signed for it is read from the outbox that the bridge keeps,
-as an operator would see it, and whether that is final says a gateway.
-
-Does not know MQTT: `nodes.demo.bridged_trucks` does.
+The script player treats such a truck like any other device. Its statements are read from the bridge's outbox, and a
+gateway reports whether they are final. `nodes.demo.bridged_trucks` handles MQTT.
 """
 
 from __future__ import annotations
@@ -27,12 +25,12 @@ from comity.nodes.demo.devices import Records
 LOOK_S: Final = 0.2
 TRACK: Final = "escort.position"
 BORDER: Final = "escort.reach_border"
-# The receipt of a statement that is final, from a gateway; None as long as it is not, or nobody answers.
+# Fetches a final statement's receipt; None if it is not final yet or the gateway is unreachable.
 ReceiptOf = Callable[[Statement], Awaitable[Receipt | None]]
 
 
 class FleetBridge(Protocol):
-    """The bridge before a fleet: it hears what trucks say, and keeps what it signed for them."""
+    """The interface of a fleet's bridge, which receives the trucks' reports and stores what it signs for them."""
 
     def say(
         self, truck: str, movement: str, latitude_udeg: int, longitude_udeg: int, *, at_border: bool = False
@@ -43,11 +41,11 @@ class FleetBridge(Protocol):
 
 
 class ReportingTruck:
-    """`authority`: whose gateway the bridge talks to."""
+    """A truck that reports positions to a bridge, which uses the gateway of `authority`."""
 
-    # How long it waits for answers before it reports once more: the bridge signs a track now and then, not each place.
+    # The wait before it reports again. The bridge signs tracks at intervals, not each position.
     still_here_s: Final = 3.0
-    # What is not signed yet is with the broker and the bridge.
+    # Unsigned positions are at the broker or the bridge.
     fixes: Final = 0
 
     def __init__(
@@ -55,7 +53,7 @@ class ReportingTruck:
     ) -> None:
         self.participant = participant
         self.authority = authority
-        self.places = 0  # that it has reported
+        self.places = 0  # the number of positions reported
         self._bridge = bridge
         self._receipt_of = receipt_of
         self._records = records
@@ -64,7 +62,7 @@ class ReportingTruck:
         self._taken = 0
 
     def report(self, movement: str, place: Position, *, at_border: bool) -> None:
-        """Say where it is, and perhaps that this is the border."""
+        """Report the truck's position, and whether it is at the border."""
         self.places += 1
         if at_border:
             self._at_border.add(movement)
@@ -72,20 +70,20 @@ class ReportingTruck:
 
     @property
     def waiting(self) -> int:
-        """Statements that the bridge has signed for it, and that are not final."""
+        """The number of statements that the bridge has signed for this truck and that are not final."""
         return sum(not each.final for each in self._signed.values())
 
     @property
     def signed_places(self) -> int:
-        """How many places stand in tracks that are final."""
+        """The number of positions in final tracks."""
         return sum(_places_in(each.statement) for each in self._signed.values() if each.final)
 
     def kinds(self) -> list[str]:
-        """The kind of each statement that was signed for it."""
+        """Return the kind of each statement signed for this truck."""
         return [each.statement.kind for each in self._signed.values()]
 
     async def until_idle(self) -> None:
-        """Wait until all that it has reported is signed and final."""
+        """Wait until everything that the truck has reported is signed and final."""
         places, borders = self.places, frozenset(self._at_border)
         while True:
             await self.look()
@@ -95,8 +93,8 @@ class ReportingTruck:
             await asyncio.sleep(LOOK_S)
 
     async def look(self) -> None:
-        """Note what the bridge has signed since the last time, and what of it is final."""
-        with suppress(FileNotFoundError, Malformed):  # nothing yet, or one of which half is written
+        """Read the bridge's new statements, and check which are final."""
+        with suppress(FileNotFoundError, Malformed):  # no file yet, or a partly written statement
             for statement in signed_in(self._bridge.outbox_of(self.participant)):
                 if statement.id not in self._signed:
                     delivery = Delivery(statement, self.authority, time.monotonic())
@@ -107,28 +105,28 @@ class ReportingTruck:
         for delivery in waiting:
             receipt = await self._receipt_of(delivery.statement)
             if receipt is None:
-                return  # they are asked for in the order of signing
+                return  # they are checked in signing order
             delivery.receipt, delivery.final_at_s = receipt, time.monotonic()
             self._records.final += 1
 
     def since(self) -> list[Delivery]:
-        """What was signed for it and is final, without what this has given before."""
+        """Return the truck's final statements that earlier calls did not return."""
         final = [each for each in self._signed.values() if each.final]
         new, self._taken = final[self._taken :], len(final)
         return new
 
     def lose_power(self) -> int:
-        """Kill the bridge and start it again; returns how much of what waited it has on its disk."""
+        """Kill and restart the bridge. Return how many pending statements are on its disk."""
         waiting = {each.statement.id for each in self._signed.values() if not each.final}
         self._bridge.lose_power()
         return len(waiting & {each.id for each in signed_in(self._bridge.outbox_of(self.participant))})
 
     def close(self) -> None:
-        """It has nothing open."""
+        """Do nothing: this truck has no open files."""
 
 
 def signed_for(step: Step, delivery: Delivery) -> Step:
-    """The step as it was signed: of many places, one track."""
+    """Return the step as the bridge signed it, with many positions in one track."""
     statement = delivery.statement
     return replace(step, kind=statement.kind, driving=False, batch=statement.kind == TRACK)
 

@@ -1,7 +1,7 @@
-"""Starts, watches and stops the server processes of a run. It touches only processes that it has started.
+"""Starts, monitors and stops the server processes of a run. It signals only processes that it started.
 
-Promises: each node has a process group of its own. So Ctrl-C in the terminal reaches only the demo, which then stops
-its nodes in order, and their workers end with them. Each node writes to its own log file.
+Each node has its own process group and log file. Ctrl-C therefore reaches only the demo, which shuts its nodes down
+cleanly, together with their workers.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ class Port:
 
 @dataclass(slots=True)
 class NodeProcess:
-    """One validator or gateway: its command, where its output goes, and the ports that it holds while it runs."""
+    """One validator or gateway process, with its command, log file and ports."""
 
     name: str
     command: Sequence[str]
@@ -66,7 +66,7 @@ class NodeProcess:
         return self._process.poll() if self._process is not None else None
 
     def log_tail(self) -> str:
-        """The end of its log, for an error message."""
+        """Return the end of its log, for an error message."""
         try:
             with self.log.open("rb") as log:
                 log.seek(0, os.SEEK_END)
@@ -82,7 +82,7 @@ class NodeProcess:
             os.killpg(self._process.pid, number)
 
     def kill(self) -> None:
-        """SIGKILL, as a power cut would: the process gets no chance to put anything in order."""
+        """Send SIGKILL, which, like a power cut, allows no cleanup."""
         self._signal(signal.SIGKILL)
         if self._process is not None:
             self._process.wait()
@@ -91,7 +91,7 @@ class NodeProcess:
         self._signal(signal.SIGTERM)
 
     def wait(self, deadline_s: float) -> int | None:
-        """Its exit status, or None when it still runs at the deadline (of the monotonic clock)."""
+        """Return the exit status, or None if it is still running at the monotonic deadline."""
         if self._process is None:
             return None
         try:
@@ -101,7 +101,7 @@ class NodeProcess:
 
 
 class NodeProcesses:
-    """All processes of a run. Leaving the `with` block leaves none of them behind."""
+    """All processes of a run. Leaving the `with` block stops them."""
 
     def __init__(self, processes: Iterable[NodeProcess]) -> None:
         self.processes = {process.name: process for process in processes}
@@ -121,7 +121,7 @@ class NodeProcesses:
             self.processes[name].start()
 
     def check_running(self, names: Iterable[str] | None = None) -> None:
-        """Raises CheckFailed naming the process that ended by itself, with the end of its log."""
+        """Raise CheckFailed, with the end of its log, if a process has exited unexpectedly."""
         for name in names if names is not None else list(self.processes):
             process = self.processes[name]
             if not process.running:
@@ -129,7 +129,7 @@ class NodeProcesses:
                 raise CheckFailed(f"{name} ended by itself with status {status}; its log ends:\n{tail}")
 
     def stop(self) -> dict[str, int | None]:
-        """Ask all to end, wait, and kill those that do not. Returns each exit status (None: had to be killed)."""
+        """Stop all processes, killing those that do not exit in time. Return each exit status (None if killed)."""
         for process in self.processes.values():
             process.terminate()
         deadline_s = time.monotonic() + STOP_GRACE_S
@@ -139,7 +139,7 @@ class NodeProcesses:
         return statuses
 
     def check_gone(self) -> tuple[int, int]:
-        """Raises CheckFailed if a process or a port of ours is still there. Returns how many of each it looked at."""
+        """Raise CheckFailed if any of our processes or ports remains. Return how many of each were checked."""
         pids = [pid for process in self.processes.values() for pid in process.pids]
         for pid in pids:
             if is_alive(pid):
@@ -152,7 +152,7 @@ class NodeProcesses:
 
 
 def comity_command(*arguments: str) -> list[str]:
-    """`comity` of this very installation, whatever is on the path."""
+    """Return the command line that runs this installation's `comity`, regardless of PATH."""
     return [sys.executable, "-m", "comity.nodes.cli", *arguments]
 
 
@@ -161,7 +161,7 @@ def is_alive(pid: int) -> bool:
         os.kill(pid, 0)
     except ProcessLookupError:
         return False
-    except PermissionError:  # the number went to somebody else's process: ours is gone
+    except PermissionError:  # another user's process has reused the id, so ours has exited
         return False
     return True
 

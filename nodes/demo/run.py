@@ -1,6 +1,6 @@
-"""The command `comity demo`: from an empty directory to an audited archive. It checks every step.
+"""The command `comity demo`: from an empty directory to an audited archive.
 
-Promises: the exit status is 0 only if every step held.
+The exit status is 0 only if every step passes.
 """
 
 from __future__ import annotations
@@ -58,7 +58,7 @@ VERSIONS_OF: Final = ("comity", "cbor2", "cryptography", "fastapi", "grpcio", "h
 
 @dataclass(frozen=True, slots=True)
 class DemoOptions:
-    """`short` keeps all branches with fewer trucks; `seed` decides only how devices spread their retries."""
+    """Options of `comity demo`. `short` covers all cases with fewer trucks; `seed` affects only retry jitter."""
 
     scenario: Path | None = None
     out: Path | None = None
@@ -71,12 +71,12 @@ class DemoOptions:
 
 
 class _Misuse(Exception):
-    """The options cannot be run."""
+    """The options are invalid."""
 
 
 def run_demo(options: DemoOptions) -> int:
-    """Run the main job. 0 only if every step held, 1 if one did not, 2 for misuse, 130 when interrupted."""
-    # With --json only the report goes to standard output; what must be said to people goes to standard error.
+    """Run the demo. Return 0 if every step passed, 1 if one failed, 2 for a usage error, 130 if interrupted."""
+    # With --json, only the report goes to standard output; messages go to standard error.
     complaints = Console(file=unfiltered(sys.stderr), soft_wrap=True, highlight=False, markup=False)
     try:
         scenario = _scenario(options)
@@ -86,7 +86,7 @@ def run_demo(options: DemoOptions) -> int:
         return EXIT_MISUSE
     console = Console(file=unfiltered(sys.stdout), soft_wrap=True, highlight=False)
     if not console.is_terminal:
-        console.width = PIPE_WIDTH_COLUMNS  # nobody's window: timelines are not cut
+        console.width = PIPE_WIDTH_COLUMNS  # not a terminal: do not truncate timelines
     places = Places(root, Path(tempfile.mkdtemp(prefix="comity-demo-work-")))
     status = EXIT_DOES_NOT_HOLD
     try:
@@ -96,13 +96,13 @@ def run_demo(options: DemoOptions) -> int:
         if temporary and status == EXIT_HOLDS:
             shutil.rmtree(root, ignore_errors=True)
         elif temporary:
-            complaints.print(f"what there is was kept in {root}")
+            complaints.print(f"the files so far were kept in {root}")
     return status
 
 
 def _scenario(options: DemoOptions) -> Scenario:
     if options.bridge and options.scenario is not None:
-        raise _Misuse("--bridge goes with the scenario that is taken if none is given")
+        raise _Misuse("--bridge works only with the default scenario")
     if options.bridge and mosquitto_program() is None:
         raise _Misuse("--bridge needs an MQTT broker: apt-get install mosquitto")
     scenario = load_scenario(_scenario_file(options.scenario))
@@ -116,7 +116,7 @@ def _scenario(options: DemoOptions) -> Scenario:
     if trucks is None:
         return scenario
     if trucks < len(scenario.crossings):
-        scenario = replace(scenario, every_row=False)  # fewer trucks take fewer ways
+        scenario = replace(scenario, every_row=False)  # fewer trucks cannot cover every transition
     try:
         return with_crossings(scenario, trucks)
     except ValueError as error:
@@ -124,14 +124,14 @@ def _scenario(options: DemoOptions) -> Scenario:
 
 
 def _scenario_file(named: Path | None) -> Path:
-    """A file, or the name of a scenario that is installed with the program."""
+    """Resolve a scenario argument: a file, or the name of an installed scenario."""
     if named is None:
         return shipped_scenario()
     return shipped_scenario(str(named)) if str(named) in SHIPPED and not named.exists() else named
 
 
 def _root(options: DemoOptions) -> tuple[Path, bool]:
-    """The directory for what is kept, made now, and whether it is a temporary one."""
+    """Create the output directory, and return it and whether it is temporary."""
     if options.out is None:
         return Path(tempfile.mkdtemp(prefix="comity-demo-")), True
     out = options.out.resolve()
@@ -147,7 +147,7 @@ def _root(options: DemoOptions) -> tuple[Path, bool]:
 def _run_to_the_end(
     options: DemoOptions, scenario: Scenario, places: Places, console: Console, complaints: Console
 ) -> int:
-    """Every step, then the report, whatever came of them."""
+    """Run every step, then write the report, even after a failure."""
     begin_s = time.monotonic()
     count = f"{counted(len(scenario.declarations), 'declaration')}, {counted(len(scenario.crossings), 'truck')}"
     board = Board(title=f"{scenario.title}: {count}")
@@ -157,15 +157,15 @@ def _run_to_the_end(
     run.bridged = options.bridge
     status, why = EXIT_DOES_NOT_HOLD, ""
     try:
-        # A demo that is told to end must end its processes too, as when it is interrupted.
+        # On SIGTERM, stop the child processes as on Ctrl-C.
         signal.signal(signal.SIGTERM, signal.default_int_handler)
         with display:
             network = asyncio.run(_online_until_told_to_end(run))
-            signal.signal(signal.SIGTERM, signal.default_int_handler)  # the loop took its own handler with it
+            signal.signal(signal.SIGTERM, signal.default_int_handler)  # closing the loop removed its handler
             run_offline(run, network)
         status = EXIT_HOLDS if run.steps.held else EXIT_DOES_NOT_HOLD
     except StepFailed as error:
-        why = f"step {error.step.name} did not hold: {error.step.detail}"
+        why = f"step {error.step.name} failed: {error.step.detail}"
     except (KeyboardInterrupt, asyncio.CancelledError):
         status, why = EXIT_INTERRUPTED, "interrupted; every process that the demo started was stopped"
     finally:
@@ -196,7 +196,7 @@ async def _online_until_told_to_end(run: Run) -> Network:
 
 
 def _document(run: Run, seed: int, status: int, why: str, seconds: float) -> dict[str, Any]:
-    """The report for programs: times in the units that their names end in."""
+    """Build the JSON report. Each time's unit is the suffix of its key."""
     scenario = run.scenario
     return {
         "ok": status == EXIT_HOLDS,
@@ -218,7 +218,7 @@ def _document(run: Run, seed: int, status: int, why: str, seconds: float) -> dic
 
 
 def _latency(run: Run) -> dict[str, Any]:
-    """From first sending to final; the outage apart, because it measures the length of the outage."""
+    """Compute the latency to finality, also without the outage, whose length would dominate it."""
     final = [item for item in run.records.deliveries.values() if item.final]
     outage = run.outage
     undisturbed: list[Delivery] = final

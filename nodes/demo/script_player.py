@@ -1,6 +1,6 @@
-"""Plays a script: each declaration and each crossing is a story of its own, and all go on at once.
+"""Plays a script, running the stories of its declarations and crossings concurrently.
 
-Knows devices and what they sign; does not know how a statement reaches the ledger, nor what a process is.
+It drives the devices; delivery to the ledger and process management are handled elsewhere.
 """
 
 from __future__ import annotations
@@ -22,11 +22,11 @@ from comity.nodes.demo.devices import Device, Records
 from comity.nodes.demo.position_reporters import TRACK, ReportingTruck, signed_for
 from comity.nodes.demo.steps import CheckFailed, require
 
-# So often a truck at the end of its road that waits for answers reports once more that it is still there.
+# How many times a truck that waits at the end of its route reports its position again.
 STILL_HERE_MAX: Final = 100
-# After so long; a truck that reports by a bridge has a time of its own.
+# The interval between those reports. A bridged truck has its own.
 STILL_HERE_S: Final = Device.still_here_s
-# The longest time limit that a story should wait for, and then some.
+# The longest deadline that a story may wait for, plus a margin.
 WAITED_FOR_S: Final = 180.0
 STATE_POLL_S: Final = 0.5
 
@@ -34,7 +34,7 @@ COSE_ALGORITHMS: Final = {"EdDSA": -8, "ES256": -7}
 
 
 class Stage:
-    """The devices of a scenario and the stories that they play."""
+    """Plays a scenario's stories on its devices."""
 
     def __init__(
         self,
@@ -46,7 +46,9 @@ class Stage:
         refresh: Callable[[], None],
         state_of: Callable[[str, str], Awaitable[str]] | None = None,
     ) -> None:
-        """`state_of` tells the state of a movement, asked at an authority; stories that wait for one need it."""
+        """Create a player. Stories with waiting steps need `state_of`, which queries a movement's state at an
+        authority.
+        """
         self.scenario = scenario
         self.script = script
         self.devices = devices
@@ -57,27 +59,27 @@ class Stage:
         self.played: dict[str, list[tuple[Step, Delivery]]] = {}
 
     def trucks_driving(self, such: Callable[[str], bool] = lambda truck: True) -> int:
-        """How many trucks, or of those that are such, are on the road with something still to report."""
+        """Count the trucks on the road that still have positions to report, optionally only those that match."""
         lines = self._board.trucks.values()
         return sum(not line.done and line.driving and such(line.truck) for line in lines)
 
     def crossings_final(self) -> int:
-        """How many statements of crossings are final."""
+        """The number of crossing statements that are final."""
         return sum(line.final for line in self._board.trucks.values())
 
     def crossings_planned(self) -> int:
-        """How many there will be, as far as that is known."""
+        """The expected number of crossing statements, as far as it is known."""
         return sum(line.planned for line in self._board.trucks.values())
 
     def device(self, participant: str) -> Device:
-        """Of who signs. Raises CheckFailed for a truck that only reports."""
+        """Return a participant's signing device. Raises CheckFailed for a bridged truck."""
         device = self.devices[participant]
         if isinstance(device, ReportingTruck):
             raise CheckFailed(f"{participant} signs nothing: the bridge of its fleet does")
         return device
 
     async def enrol(self, keys: Mapping[str, PrivateKey]) -> int:
-        """Each registrar enrols the participants of its own authority. Returns how many."""
+        """Have each registrar enrol its authority's participants. Return their number."""
         deliveries = []
         registrars = {authority.registrar for authority in self.scenario.authorities}
         for participant in self.scenario.participants.values():
@@ -100,7 +102,7 @@ class Stage:
         await _all(self._play(story) for story in self.script.registrations)
 
     async def play_proposals(self) -> None:
-        """One after the other: which is approved first decides what becomes of the others."""
+        """Play the proposals in sequence, because the first approval determines the outcome of the others."""
         for story in self.script.proposals:
             await self._play(story)
 
@@ -111,7 +113,7 @@ class Stage:
         await _all(self._play(story) for story in self.script.refusals)
 
     async def play_crossings(self) -> None:
-        """All trucks, each setting out a little after the one before it."""
+        """Play all crossings, with staggered departures."""
         for number, story in enumerate(self.script.crossings):
             crossing = self.scenario.crossings[number]
             self._board.trucks[story.subject] = TruckLine(
@@ -157,7 +159,7 @@ class Stage:
             self._show(line, played)
 
     async def _until_state(self, step: Step) -> None:
-        """Wait until the movement stands in the state that the step names. Raises CheckFailed if it never does."""
+        """Wait until the movement reaches the step's state. Raises CheckFailed on timeout."""
         if self._state_of is None:
             raise CheckFailed(f"{step.subject} waits until {step.wait}, and nobody can be asked for its state")
         give_up_s = time.monotonic() + WAITED_FOR_S
@@ -167,7 +169,7 @@ class Stage:
             await asyncio.sleep(STATE_POLL_S)
 
     def _planned(self, story: Story) -> int:
-        """Its statements. Of trucks that only report nobody knows yet how many their places will be."""
+        """Count a story's statements. The number of a bridged truck's batches is not known in advance."""
         reported = [step for step in story.steps if step.kind == TRACK and self._only_reports(step.actor)]
         return story.accepted - len(reported)
 
@@ -175,7 +177,7 @@ class Stage:
         return isinstance(self.devices.get(participant), ReportingTruck)
 
     def _say(self, step: Step, story: Story) -> Delivery | None:
-        """Sign a step; None for a truck that reports it, and for which somebody else signs."""
+        """Sign a step. Return None for a bridged truck, which only reports it."""
         device = self.devices[step.actor]
         if not isinstance(device, ReportingTruck):
             return self._sign(device, step, story)
@@ -206,7 +208,7 @@ class Stage:
         return delivery
 
     async def _until_answered(self, step: Step, delivery: Delivery) -> None:
-        """Wait for the answer that the script expects. Raises CheckFailed for any other."""
+        """Wait for the outcome that the script expects. Raises CheckFailed for any other."""
         try:
             await self.device(step.actor).until_final(delivery)
         except TurnedAway as no:
@@ -219,10 +221,13 @@ class Stage:
         if step.again:
             receipt = await self.device(step.actor).send_again(delivery)
             same = delivery.receipt is not None and receipt.index == delivery.receipt.index
-            require(receipt.duplicate and same, f"{step.kind} of {step.subject}: sent again, it was not known")
+            require(
+                receipt.duplicate and same,
+                f"{step.kind} of {step.subject}: the resent statement was not reported as a duplicate",
+            )
 
     async def _until_heard(self, step: Step, story: Story, line: TruckLine | None) -> None:
-        """Wait until all that the truck reported is final; meanwhile it goes on reporting where it stands."""
+        """Wait until all of the truck's reports are final, repeating its position meanwhile."""
         truck = self.devices[step.actor]
         for _ in range(STILL_HERE_MAX):
             try:
@@ -253,7 +258,7 @@ class Stage:
 
 
 async def _all(coroutines: Iterable[Coroutine[Any, Any, None]]) -> None:
-    """Run all to their ends, or until one fails; then end the others and raise what that one raised."""
+    """Run all tasks to completion. If one fails, cancel the others and raise its error."""
     tasks = [asyncio.create_task(coroutine) for coroutine in coroutines]
     if not tasks:
         return

@@ -14,7 +14,7 @@ from comity.nodes.demo.authoring.story import Step, Story
 from comity.nodes.demo.delivery import Delivery
 from comity.nodes.demo.transition_coverage import DEADLINE_EVENT
 
-# What a machine reports every few seconds is in the timelines.
+# Frequent machine reports appear only in the timelines.
 _LEFT_OUT = ("escort.position",)
 _OTHERS = {
     "escort.position": "Position",
@@ -33,7 +33,7 @@ Played = Mapping[str, Sequence[tuple[Step, Delivery]]]
 
 
 def shift_log(scenario: Scenario, script: Script, played: Played, movements: Sequence[Any]) -> Iterator[str]:
-    """Its lines, story after story. Times are block times, UTC; of what was refused, those of whoever signed it."""
+    """Return the shift log's lines, story by story. Times are UTC: block times, or signing times for rejections."""
     custody = {movement["mrn"]: movement["custody"] for movement in movements}
     for heading, stories in (
         ("Between the authorities", script.proposals),
@@ -62,7 +62,7 @@ def _title(scenario: Scenario, story: Story) -> str:
 
 
 def _happened(story: Story, played: Sequence[tuple[Step, Delivery]]) -> Iterator[str]:
-    """What people and machines said, and between it what came because a time limit passed."""
+    """Format a story's statements, interleaved with the deadlines that expired."""
     for step in story.steps:
         if step.wait:
             yield f"  {'':8}  {DEADLINE_EVENT:<24} {step.wait.replace('_', ' ').capitalize()}: {step.where}"
@@ -88,7 +88,7 @@ def _line(pair: tuple[Step, Delivery]) -> str:
 
 
 def _event(kind: str) -> str:
-    """In the words of the certificate, which has those of declarations and movements."""
+    """Return an event's title, using the certificate's wording for declarations and movements."""
     return EVENTS.get(kind) or _OTHERS.get(kind) or kind.replace(".", ": ").replace("_", " ")
 
 

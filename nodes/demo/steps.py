@@ -1,4 +1,4 @@
-"""Records the steps of a run: what was done, whether it held, how long it took. Only this decides the exit status."""
+"""Records each step of a run with its result and duration. These results alone decide the exit status."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from dataclasses import dataclass
 
 
 class CheckFailed(Exception):
-    """Something that the run must show did not hold."""
+    """One of the demo's checks failed."""
 
 
 class StepFailed(Exception):
-    """A step did not hold; the cause is chained."""
+    """A demo step failed; the cause is chained."""
 
     def __init__(self, step: Step) -> None:
         super().__init__(f"{step.name}: {step.detail}")
@@ -22,7 +22,7 @@ class StepFailed(Exception):
 
 @dataclass(slots=True)
 class Step:
-    """One thing that must hold. `name` is stable and for programs, `title` and `detail` are for people.
+    """One checked step of a run. `name` is a stable identifier; `title` and `detail` are for people.
 
     A step that sets `summary` ends a stage: without `--verbose`, that is the one line for all steps of the stage.
     """
@@ -45,7 +45,7 @@ class Step:
 
 
 class Steps:
-    """The list of steps so far, told to whoever shows them."""
+    """Records the steps of a run and notifies the display."""
 
     def __init__(self, changed: Callable[[Step], None], clock: Callable[[], float] = time.monotonic) -> None:
         self._changed = changed
@@ -54,7 +54,7 @@ class Steps:
 
     @contextmanager
     def step(self, name: str, title: str) -> Iterator[Step]:
-        """Run the body as one step: it holds when the body ends without an exception."""
+        """Run the `with` body as one step, which passes unless the body raises."""
         step = Step(name, title)
         self.taken.append(step)
         begin = self._clock()
@@ -79,11 +79,11 @@ class Steps:
 
 
 def require(holds: bool, otherwise: str) -> None:
-    """Raise CheckFailed unless it holds."""
+    """Raise CheckFailed unless the condition is true."""
     if not holds:
         raise CheckFailed(otherwise)
 
 
 def counted(number: int, word: str) -> str:
-    """`1 truck`, `2 trucks`."""
+    """Format a count with its noun: `1 truck`, `2 trucks`."""
     return f"{number} {word}" if number == 1 else f"{number} {word}s"

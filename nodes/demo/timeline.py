@@ -17,7 +17,7 @@ from comity.nodes.demo.delivery import Delivery
 
 @dataclass(frozen=True, slots=True)
 class Mark:
-    """One statement on the log."""
+    """One statement in a truck's timeline."""
 
     index: int
     kind: str
@@ -27,10 +27,10 @@ class Mark:
     device_time_s: int
     block_time_ms: int
     cosigned_at_s: dict[str, int]
-    final_after_ms: float | None  # None: who sent it was not watched
+    final_after_ms: float | None  # None if its delivery was not measured
     attempts: int
     id: str
-    detail: str = ""  # what the statement says, in a line
+    detail: str = ""  # a one-line summary of the payload
 
     def as_report(self) -> dict[str, Any]:
         return {
@@ -68,7 +68,7 @@ def mark(delivery: Delivery, record: StatementRecord, remark: str) -> Mark:
 
 
 def timeline_table(title: str, marks: Sequence[Mark], authorities: Sequence[str]) -> Table:
-    """The timeline for people: times of day, UTC."""
+    """Render a timeline as a table, with times of day in UTC."""
     table = Table(title=title, title_justify="left", box=None, padding=(0, 1))
     headings = ["entry", "event", "signed by", "device", "block", *authorities, "final after"]
     for heading in headings:

@@ -1,9 +1,9 @@
-"""Traffic without an end: trucks are planned, loaded and sealed, and cross; some of them need an officer.
+"""Generates endless traffic for `comity up`: trucks are planned, loaded, sealed and cross; some need an officer.
 
-Each journey has its own declaration and identifiers, from a number that is never used twice. So a network can be
-stopped and started again. A seal breaks, a weighbridge shows another mass, a declaration waits for recognition: then
-people have some time to decide. If nobody does, officers of the demonstration decide, so that the road stays free.
-Who visits takes part: disputes wait for a visiting officer, and trucks set out for the carrier that came last.
+Each trip derives its declaration and identifiers from a number that is never reused, so a network can be restarted.
+When a seal breaks, a mass differs or a declaration awaits recognition, visitors have some time to decide. If nobody
+does, simulated officers decide, so that the road stays clear. Disputes wait for a visiting officer, and new trucks
+belong to the latest visiting carrier.
 """
 
 from __future__ import annotations
@@ -35,10 +35,10 @@ SEND_AGAIN_S: Final = 1.0
 LOOK_S: Final = 1.0
 SOON_S: Final = 30.0
 POSITIONS: Final = 8
-EVERY: Final = 6  # one of so many trips has a seal that breaks, one a mass that differs, one a paper that waits
+EVERY: Final = 6  # in this many trips, one has a broken seal, one a mass difference, and one a pending declaration
 WAITING_MAX: Final = 3
 BROKEN, DIFFERS, WAITS = 1, 3, 5
-TOLERATED_NOT: Final = 0.97  # of the mass: more is missing than any tolerance allows
+TOLERATED_NOT: Final = 0.97  # of the mass; more than any tolerance allows
 UNDER_WAY: Final = (
     "planned",
     "loaded",
@@ -55,7 +55,7 @@ UNDER_WAY: Final = (
 
 @dataclass(frozen=True, slots=True)
 class Pace:
-    """How long things take; `patience_s`: how long people have before the demonstration's own officers decide."""
+    """The timing of the traffic. `patience_s` is how long visitors have before the simulated officers decide."""
 
     trucks: int = 8
     step_s: float = 3.0
@@ -64,20 +64,22 @@ class Pace:
 
 @dataclass(slots=True)
 class Counts:
-    """What has come of it so far."""
+    """Running totals of the traffic."""
 
     planned: int = 0
     crossed: int = 0
-    waiting: int = 0  # for an officer, now
+    waiting: int = 0  # currently waiting for an officer
     trouble: str = ""
 
 
 class TripEnded(Exception):
-    """Somebody decided otherwise, and the truck goes no further."""
+    """A visitor's decision ended the trip early."""
 
 
 class Traffic:
-    """`run` until it is cancelled. `keys` are those of everybody who signs; `clients` ask and submit, by authority."""
+    """Generates trips until `run` is cancelled. `keys` has every signer's key; `clients` has one client per
+    authority.
+    """
 
     def __init__(
         self,
@@ -89,7 +91,7 @@ class Traffic:
         speaking: SpeakingTrucks | None = None,
         genesis_sha256: bytes | None = None,
     ) -> None:
-        """`speaking`: trucks that sign nothing themselves, but report to the bridge of their fleet."""
+        """Set up the traffic. With `speaking`, trucks report to their fleet's bridge instead of signing."""
         self.scenario = scenario
         self.speaking = speaking
         self.counts = Counts()
@@ -98,27 +100,27 @@ class Traffic:
         self._clients = clients
         self._pace = pace
         self._changed = changed
-        # Seconds since 2026 never come back: neither do the numbers of a network that is started again.
+        # Start from the seconds since 2026, so that a restarted network never reuses a number.
         self._number = int(time.time()) - 1_767_225_600
         self._first = self._number
         self._free: asyncio.Queue[Truck] = asyncio.Queue()
         self._officers: set[str] = set()  # authorities with a visiting officer
-        self._carriers: dict[str, str] = {}  # who visits as a carrier, by authority
+        self._carriers: dict[str, str] = {}  # the visiting carrier, by authority
 
     def welcome(self, authority: str, visitor: str, roles: Sequence[str]) -> None:
-        """Somebody looks at a console of this authority, and is to have something to do there."""
+        """Register a visitor at an authority's console, so that the traffic gives them work."""
         if "customs.officer" in roles:
             self._officers.add(authority)
         if "carrier" in roles:
             self._carriers[authority] = visitor
 
     def decides_soon(self, authority: str) -> bool:
-        """Whether the demonstration's own officer decides a dispute at once: nobody else is there to do it."""
+        """Return whether the simulated officer decides a dispute at once, because no visitor can."""
         return authority not in self._officers
 
     async def run(self) -> None:
         trucks = list(self.scenario.trucks.values())
-        # Those of both sides in turn, so that trucks go both ways.
+        # Alternate between the sides, so that trucks travel in both directions.
         sides = [[each for each in trucks if each.id.startswith(prefix)] for prefix in ("kz/", "cn/")]
         mixed = [each for pair in zip(*sides, strict=False) for each in pair] or trucks
         left = await self._left_on_the_road()
@@ -132,20 +134,20 @@ class Traffic:
             while True:
                 truck = await self._free.get()
                 self._number += 1
-                # Only so much waits for people at a time: the others have to see trucks that move.
+                # Limit the cases that wait for visitors, so that some trucks keep moving.
                 turn = (self._number - self._first) % EVERY if self.counts.waiting < WAITING_MAX else 0
                 carrier = self._carriers.get(self.scenario.participants[truck.id].authority, truck.carrier)
                 trips.create_task(self._follow(Trip(self, truck, self._number, turn, carrier), planned=False))
                 await asyncio.sleep(self._pace.step_s * 2)
 
     async def _left_on_the_road(self) -> list[Trip]:
-        """The trucks that were under way when the network was left, each with its number in the MRN."""
+        """Find the trips that were in progress when the network stopped, each with the number from its MRN."""
         found = []
         for state in UNDER_WAY:
             client = next(iter(self._clients.values()))
             async for record in client.movements(state=state):
                 truck, number = self.scenario.trucks.get(record["truck"]), record["mrn"][4:16]
-                if truck is not None and number.isdigit():  # else a visitor has planned it, under a number of his own
+                if truck is not None and number.isdigit():  # otherwise a visitor planned it, with another number
                     found.append(Trip(self, truck, int(number), 0))
         return found
 
@@ -158,7 +160,7 @@ class Traffic:
             self.counts.crossed += 1
         except TripEnded:
             pass
-        except ClientError as error:  # what nobody expected is told, and the next truck sets out
+        except ClientError as error:  # report an unexpected error, and continue with the next truck
             self.counts.trouble = f"{type(error).__name__}: {error}"
         finally:
             self._changed(self.counts)
@@ -167,13 +169,13 @@ class Traffic:
     async def photographed(
         self, name: str, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]
     ) -> None:
-        """`say` with a photo, which is left at the gateway."""
+        """Submit a statement with a photo, and upload the photo to the gateway."""
         photo = picture(name, f"{subject} {kind} {self._number}")
         statement_id = await self.say(who, ground, kind, subject, {**payload, "photo_sha256": hash_of(photo)})
         await leave(self._clients[ground], photo, statement_id)
 
     async def say(self, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]) -> str:
-        """Sign once, and send the same bytes until they are final. The statement's id. Raises RejectedStatement."""
+        """Sign a statement, resend it until it is final, and return its id. Raises RejectedStatement."""
         members: dict[str | int, Value] = dict(payload.items())
         statement = sign_statement(
             self._keys[who],
@@ -193,7 +195,7 @@ class Traffic:
                 await asyncio.sleep(SEND_AGAIN_S)
 
     async def record(self, ground: str, collection: str, subject: str) -> dict[str, Any]:
-        """How a record stands at an authority's own gateway."""
+        """Fetch a record from an authority's own gateway."""
         while True:
             with contextlib.suppress(Unavailable, Overloaded, Unreachable):
                 client = self._clients[ground]
@@ -204,7 +206,7 @@ class Traffic:
 
     @contextlib.contextmanager
     def waiting(self) -> Any:
-        """Something waits for an officer."""
+        """Count a case as waiting for an officer."""
         self.counts.waiting += 1
         self._changed(self.counts)
         try:
@@ -220,13 +222,13 @@ class Traffic:
 
 @dataclass
 class Trip:
-    """One truck from its declaration to its discharge. `turn` decides what happens on the way."""
+    """One truck's trip from declaration to discharge. `turn` selects the incident on the way."""
 
     traffic: Traffic
     truck: Truck
     number: int
     turn: int
-    carrier: str = ""  # the truck's own unless somebody else is named
+    carrier: str = ""  # the truck's own carrier by default
     rng: random.Random = field(default_factory=random.Random)
 
     def __post_init__(self) -> None:
@@ -250,7 +252,7 @@ class Trip:
         self.container = f"{box}{iso6346_check_digit(box)}"
         self.mass_g = self.goods.gross_mass_g - self.number % 9 * 20_000
 
-    # --- who signs
+    # --- signers
 
     async def customs(self, authority: Authority, kind: str, subject: str, payload: Mapping[str, Any]) -> None:
         await self.traffic.say(authority.system, authority.name, kind, subject, payload)
@@ -260,20 +262,20 @@ class Trip:
         await self.traffic.say(terminal, post.authority, f"escort.{event}", self.mrn, payload)
 
     async def camera(self, post: Post, instrument: str, event: str, payload: Mapping[str, Any], name: str) -> None:
-        """As `terminal`, with the photo that it takes."""
+        """Submit a terminal's statement with a photo."""
         terminal = self.traffic.scenario.terminal(post.name, instrument).id
         await self.traffic.photographed(name, terminal, post.authority, f"escort.{event}", self.mrn, payload)
 
-    # --- the story
+    # --- the trip
 
     async def take(self) -> None:
-        """The whole way. Raises TripEnded where somebody decides that it goes no further."""
+        """Run the complete trip. Raises TripEnded if a visitor's decision ends it early."""
         await self.declare()
         await self.plan()
         await self.go_on()
 
     async def go_on(self) -> None:
-        """From wherever the movement stands, by whatever people do to it on the way, to its discharge."""
+        """Drive the movement from its current state to discharge, adapting to visitors' actions."""
         steps: dict[str, Callable[[], Awaitable[None]]] = {
             "planned": self.load,
             "loaded": self.seal,
@@ -292,7 +294,7 @@ class Trip:
             try:
                 await steps[state]()
             except RejectedStatement as error:
-                # Somebody at a console was faster: look where it stands now.
+                # A visitor acted first: reload the state.
                 if error.outcome != "movement_transition_not_allowed":
                     raise
         cleared = {"note": f"Exit confirmed by {self.mrn}"}
@@ -404,17 +406,17 @@ class Trip:
         await self.reach_border()
 
     async def reach_border(self) -> None:
-        """Truck and gate both report it; who has is not heard twice."""
+        """Report arrival at the border from truck and gate, skipping whichever has already reported."""
         reported = (await self._record())["at_border"]
         if reported["truck_ms"] is None and self.traffic.speaking is not None:
-            await self._say_that_it_is_at_the_border(self.traffic.speaking)
+            await self._report_border_arrival(self.traffic.speaking)
         elif reported["truck_ms"] is None:
             await self.traffic.say(self.truck.id, self.home.name, "escort.reach_border", self.mrn, {})
         if reported["gate_ms"] is None:
             await self.camera(self.leaves, "gate", "reach_border", {}, "gate")
 
-    async def _say_that_it_is_at_the_border(self, speaking: SpeakingTrucks) -> None:
-        """Until the ledger has heard it; the movement may be stopped meanwhile."""
+    async def _report_border_arrival(self, speaking: SpeakingTrucks) -> None:
+        """Report the border until the ledger records it; the movement may be stopped meanwhile."""
         point = along(self.route.points, POSITIONS)[POSITIONS // 2]
         record = await self._record()
         while record["state"] == "started" and record["at_border"]["truck_ms"] is None:
@@ -434,7 +436,7 @@ class Trip:
         )
 
     async def until_resumed(self) -> None:
-        """People have their time; then an officer of the side that has the truck seals it anew."""
+        """Wait for a visitor, then have an officer of the side with custody reseal the truck."""
         side = self.traffic.scenario.authority((await self._record())["custody"]["authority"])
         if await self._people_may_decide("movements", side, lambda each: each["state"]) == "held":
             seals = [new_seal(self._seal(3 + self.rng.randrange(7), None))]
@@ -458,7 +460,7 @@ class Trip:
         await self.camera(self.enters, "weighbridge", "accept_with_differences", answer, "gate")
 
     async def _settle(self) -> None:
-        """A side that nobody visits decides soon, so that there is something to see at the other."""
+        """Resolve a dispute. A side without visitors decides quickly, so that the other side's visitor can act."""
         with self.traffic.waiting():
             await self._decide_on_both_sides()
 
@@ -474,7 +476,7 @@ class Trip:
             if record["state"] == "disputed" and not record["decisions"][side.name]:
                 decision = {"decision": "handed_over", "reason": "Weighed again by both sides"}
                 await self.traffic.say(side.officer, side.name, "escort.resolve", self.mrn, decision)
-        if (await self._record())["state"] == "disputed":  # the decisions differ: the road must not fill up
+        if (await self._record())["state"] == "disputed":  # the decisions differ, and the road must stay clear
             await self._watch("movements", self.home, patience_s, lambda each: each["state"], "disputed")
 
     async def unload(self) -> None:
@@ -482,11 +484,11 @@ class Trip:
         await self.customs(self.partner, "escort.unload", self.mrn, unload)
 
     async def _readings(self) -> list[dict[str, str]]:
-        """Whoever sealed it anew: the seals that are in force now, all of them intact."""
+        """Return intact readings of the current seals, whoever applied them."""
         record = await self._record()
         return [{"id": seal["id"], "state": "intact"} for seal in record["seals"] if seal["state"] == "intact"]
 
-    # --- people
+    # --- waiting for visitors
 
     async def _people_may_decide(self, collection: str, side: Authority, state_of: Callable[[Any], str]) -> str:
         with self.traffic.waiting():
@@ -497,7 +499,7 @@ class Trip:
     async def _watch(
         self, collection: str, side: Authority, for_s: float, state_of: Callable[[Any], str], before: str
     ) -> dict[str, Any]:
-        """The record once it stands elsewhere than before, or when the time is over."""
+        """Return the record once its state changes, or when the wait times out."""
         until_s = time.monotonic() + for_s
         while True:
             record = await self.traffic.record(side.name, collection, self._subject(collection))

@@ -1,7 +1,7 @@
-"""Finds out which rows of the contracts' tables a run has used, by executing its log again.
+"""Measures which rows of the contracts' transition tables a run has covered, by replaying its log.
 
-A row is counted separately for each state that it led to: an incident that holds a movement is another case than one
-that does not. Deadlines are rows whose event nobody sends. Rejected statements use no row.
+A row is counted separately for each target state: an incident that holds a movement differs from one that does not.
+Deadlines are rows whose event nobody sends. Rejected statements cover no row.
 """
 
 from __future__ import annotations
@@ -20,13 +20,13 @@ from comity.ledger.statement import Statement
 from comity.ledger.tlog.entry import BlockRecord, Genesis
 
 DEADLINE_EVENT: Final = "(time passes)"
-# The tables that a corridor works by, and the one by which it is governed; in the versions that a new network has.
+# The corridor's contracts and governance, in the versions of a new network.
 COUNTED: Final = ("registry", "declaration", "escort", "governance")
 
 
 @dataclass(frozen=True, slots=True, order=True)
 class RowTaken:
-    """One row of one table, by where it led."""
+    """One row of a contract's transition table, with the state that it led to."""
 
     contract: str
     state: str
@@ -37,7 +37,7 @@ class RowTaken:
         return f"{self.contract}: {self.state} --{self.event}--> {self.to}"
 
 
-# Rows that no run of minutes between two authorities can take, and why.
+# Rows that a short run with two authorities cannot cover, with the reasons.
 OUT_OF_REACH: Final = {
     RowTaken("governance", ABSENT, "propose", "approved"): "there is another authority, which has not approved yet",
     RowTaken("governance", "open", "approve", "open"): "there is no third authority whose approval is missing",
@@ -46,7 +46,7 @@ OUT_OF_REACH: Final = {
 
 
 def every_row(versions: Mapping[str, int] | None = None) -> set[RowTaken]:
-    """All that a run can take, of the contracts that are counted; in the newest versions unless others are named."""
+    """Return all rows that a run can cover, in the newest contract versions unless others are named."""
     known = {**default_versions(), **(versions or {})}
     return {row for name in COUNTED for row in _rows_of(CONTRACTS[name, known[name]])} - OUT_OF_REACH.keys()
 
@@ -66,12 +66,12 @@ def _machine_of(contract: Contract, event: str) -> Machine:
 
 
 def _believe(statement: Statement, key: PublicKey) -> None:
-    """Signatures are the audit's to check; here the same statements only pass once more."""
+    """Skip signature checks: the audit has done them."""
 
 
 @dataclass(slots=True)
 class RowsTaken:
-    """Executes statements one after the other and notes the rows. `get` makes it a state that can be read."""
+    """Replays statements and records the transitions that they cover. `get` reads the resulting state."""
 
     state: dict[str, bytes]
     taken: set[RowTaken] = field(default_factory=set)
@@ -96,7 +96,7 @@ class RowsTaken:
                 self.state[key] = value
 
     def begin(self, time_ms: int, height: int) -> None:
-        """A block begins: note and fire what is due."""
+        """Start a block: record and fire the deadlines that are due."""
         before: dict[str, str] = {}
         contract: Any = self._counted("escort")
         due_s = first_deadline_s(working := WorkingSet(self))
@@ -114,7 +114,7 @@ class RowsTaken:
             self.taken.add(RowTaken(contract.name, state, DEADLINE_EVENT, to))
 
     def take(self, statement: Statement, time_ms: int, height: int) -> str:
-        """Execute one statement; the name of its outcome."""
+        """Execute one statement and return its outcome's name."""
         self.begin(time_ms, height)
         name, _, event = statement.kind.partition(".")
         contract = self._counted(name) if name in COUNTED else None
@@ -133,7 +133,7 @@ class RowsTaken:
         return outcome.fact
 
     def follow(self, entries: Iterable[Genesis | Statement | BlockRecord]) -> None:
-        """The entries of a log after the genesis, in order: statements wait for the time of their block."""
+        """Replay the log's entries after the genesis. Statements are buffered until their block's time is known."""
         block: list[Statement] = []
         for entry in entries:
             if isinstance(entry, Statement):
@@ -168,7 +168,7 @@ class RowsTaken:
 
 
 def _due_keys(working: WorkingSet, hours: Iterable[int | str], time_ms: int) -> Iterator[str]:
-    """The keys of all records that are due by a time."""
+    """Return the keys of all records that are due by the given time."""
     for hour in hours:
         for minute in working.row(f"due/{hour}") or ():
             for second in working.row(f"due/{hour}/{minute}") or ():

@@ -1,7 +1,7 @@
 """The command `comity up`: two authorities with live traffic and a console each, until the user stops them.
 
-One click lets a visitor in: the page makes a key and asks to be enrolled, and the registrar of the demonstration enrols
-everybody who asks. In a real network, a registrar looks at each request.
+A visitor joins with one click: the page generates a key and requests enrolment, and the demo's registrar approves every
+request. In a real network, a registrar reviews each one.
 """
 
 from __future__ import annotations
@@ -41,13 +41,13 @@ from comity.nodes.provisioning.rehearsal_network import Network, document_statem
 
 ENROL_EVERY_S: Final = 0.3
 VISITOR_KEY_MS: Final = 7 * 86_400_000
-VISITOR: Final = "/visitor-"  # in the names that the page gives them
+VISITOR: Final = "/visitor-"  # as they appear in the names that the page generates
 ROLES: Final = (("customs.officer", "officer"), ("customs.registrar", "registrar"), ("carrier", "carrier"))
 
 
 @dataclass(frozen=True, slots=True)
 class UpOptions:
-    """`keep`: the folder of a network that is to be taken up again. `bridge`: trucks speak VDA 5050."""
+    """Options of `comity up`. `keep` is the directory of a network to resume; with `bridge`, trucks use VDA 5050."""
 
     keep: Path | None = None
     pace: Pace = field(default_factory=Pace)
@@ -57,12 +57,12 @@ class UpOptions:
 
 @dataclass(frozen=True, slots=True)
 class Demonstration:
-    """A network that runs, with everybody enrolled and a registrar who enrols whoever asks."""
+    """A running demo network with all participants enrolled, and a registrar that approves every request."""
 
     scenario: Scenario
     running: RunningNetwork
     keys: dict[str, PrivateKey]
-    clients: dict[str, AsyncClient]  # an officer's of each authority, by its name
+    clients: dict[str, AsyncClient]  # an officer's client for each authority
     traffic: Traffic  # not running yet
 
     def console(self, authority: str) -> str:
@@ -73,7 +73,7 @@ class Demonstration:
 async def demonstration(
     root: Path, pace: Pace, changed: Callable[[Counts], None] = lambda _: None, *, bridged: bool = False
 ) -> AsyncIterator[Demonstration]:
-    """Start it, from what is in the folder if there is any; leaving it leaves no process behind. Raises CheckFailed."""
+    """Start the network, resuming any that is in the folder, and stop it afterwards. Raises CheckFailed."""
     scenario = load_scenario(shipped_scenario())
     network = _network(root, scenario)
     keys = _keys(root, network, scenario)
@@ -113,7 +113,7 @@ async def demonstration(
             traffic.speaking = ending.enter_context(
                 bridge(root / "bridge", trucks, gateway=url, authority=home, log=network.origin)
             ).trucks
-        # A folder that an earlier release has kept has gateways that do not copy by themselves.
+        # In a folder from an earlier release, the gateways do not copy attachments by themselves.
         copying = any(document_statements(network))
         helpers = [
             asyncio.create_task(_enrol_visitors(running.url(name), network.origin, name, keys, traffic))
@@ -129,9 +129,9 @@ async def demonstration(
 
 
 async def stay_up(options: UpOptions, say: Callable[[str], None], stop: asyncio.Event) -> None:
-    """Start, say where the consoles are, let trucks cross until `stop` is set, and end everything that was started.
+    """Start the network, print the consoles' URLs, run traffic until `stop` is set, and shut down.
 
-    Raises CheckFailed where it cannot be started.
+    Raises CheckFailed if it cannot start.
     """
     root = options.keep.resolve() if options.keep is not None else Path(tempfile.mkdtemp(prefix="comity-up-"))
     try:
@@ -158,7 +158,7 @@ async def stay_up(options: UpOptions, say: Callable[[str], None], stop: asyncio.
 
 
 def _teller(say: Callable[[str], None]) -> Callable[[Counts], None]:
-    """One line whenever something waits for an officer, or has gone wrong."""
+    """Print a line whenever a case waits for an officer, or something fails."""
     told = Counts()
 
     def tell(counts: Counts) -> None:
@@ -185,7 +185,7 @@ def _network(root: Path, scenario: Scenario) -> Network:
 
 
 def _keys(root: Path, network: Network, scenario: Scenario) -> dict[str, PrivateKey]:
-    """The keys of everybody who signs here, made at the first start."""
+    """Load every signer's key, generating the keys on the first start."""
     folder = root / "people"
     folder.mkdir(exist_ok=True, mode=0o700)
     keys = {}
@@ -203,7 +203,7 @@ def _keys(root: Path, network: Network, scenario: Scenario) -> dict[str, Private
 
 
 async def _enrol(scenario: Scenario, keys: dict[str, PrivateKey], traffic: Traffic) -> None:
-    """Everybody of the scenario; who is there from the last time stays."""
+    """Enrol the scenario's participants, skipping those that an earlier run enrolled."""
 
     async def one(participant: Any) -> None:
         authority = scenario.authority(participant.authority)
@@ -229,12 +229,12 @@ async def _start_documents(network: Network, traffic: Traffic) -> None:
 
 
 async def _enrol_visitors(url: str, origin: str, authority: str, keys: dict[str, PrivateKey], traffic: Traffic) -> None:
-    """The demonstration's registrar: enrols whoever asks, unseen."""
+    """Act as the demo's registrar: approve every enrolment request without review."""
     registrar = f"{authority}/registrar"
     async with httpx.AsyncClient(base_url=url, timeout=5.0, mounts=httpx_mounts(url)) as http:
 
         async def ask(path: str) -> dict[str, Any]:
-            """Nothing, where the gateway does not answer now."""
+            """Return the pending enrolment requests, or none if the gateway is unreachable."""
             token = sign_token(
                 keys[registrar],
                 issuer=registrar,
@@ -250,7 +250,7 @@ async def _enrol_visitors(url: str, origin: str, authority: str, keys: dict[str,
             found: dict[str, Any] = reply.json() if reply.status_code == 200 else {}
             return found
 
-        # Whoever came before a pause is there again with the key of then.
+        # A returning visitor is already enrolled with this key.
         path = "/v1/participants"
         while path:
             page = await ask(path)
@@ -266,13 +266,13 @@ async def _enrol_visitors(url: str, origin: str, authority: str, keys: dict[str,
                     "roles": asked["roles"],
                     "valid_until_ms": int(time.time() * 1000) + VISITOR_KEY_MS,
                 }
-                with contextlib.suppress(ClientError):  # the visitor asks again, or sees why not
+                with contextlib.suppress(ClientError):  # the visitor retries, or sees the reason
                     await traffic.say(registrar, authority, "registry.enrol", asked["participant"], payload)
                     traffic.welcome(authority, asked["participant"], asked["roles"])
 
 
 def run_up(options: UpOptions) -> int:
-    """Until Ctrl-C. 0 if it ended as it was told to, 3 if it could not be started."""
+    """Run `comity up` until Ctrl-C. Return 0 after a clean stop, or 3 if it could not start."""
     console = Console(soft_wrap=True, highlight=False, markup=False)
 
     async def run() -> None:

@@ -1,14 +1,12 @@
-"""Writes the stories that a scenario tells step by step, for cases outside the usual course.
+"""Builds custom stories: those that a scenario lists step by step, because they differ from the standard flow.
 
-Such a step names an event and everything that differs from the usual: who signs it, what its payload contains, and the
-outcome if it is rejected. The rest is filled in: the readings are those of the present seals, the masses those of the
-crossing, a position is the truck's last one. Four words stand for several steps: `depart` (plan, load, seal, start),
-`border` (truck and gate report), `hand_over` (offer, accept), `finish` (arrive, unload, clear each declaration).
-`batch` signs the track that the truck kept while it drove.
+A custom step names an event and whatever is not the default: the signer, payload fields, and the expected outcome if it
+is rejected. The rest is filled in from the current seals, the crossing's masses and the truck's last position. Four
+shorthands expand to several steps: `depart` (plan, load, seal, start), `border` (truck and gate report), `hand_over`
+(offer, accept), `finish` (arrive, unload, clear each declaration). `batch` signs the track that the truck has recorded.
 
-Promises: for an impossible step, `StepFault` says which step it is and what is expected.
-
-Does not: know what the contracts will reject because of the state.
+An invalid step raises an error with its number and what was expected. Rejections that depend on the ledger's state are
+not predicted.
 """
 
 from __future__ import annotations
@@ -40,7 +38,7 @@ WORDS: Final = {
     "hand_over": ("offer", "accept"),
     "finish": ("arrive", "unload", "clear"),
 }
-# Who signs an event unless the step says otherwise.
+# The default signer of each event.
 USUAL: Final = {
     "declaration.lodge": "declarant",
     "declaration.request_amendment": "declarant",
@@ -88,10 +86,10 @@ USUAL: Final = {
     "governance.withdraw": "home registrar",
     "governance": "partner registrar",
 }
-# Events of a declaration of which the reason is all that is usually said.
+# Declaration events whose default payload is only a reason.
 REASONED: Final = ("reopen", "name_carrier", "correct_number")
 BATCH: Final = "batch"
-# The reasons that are given where a scenario has none.
+# The default reasons.
 USUAL_REASONS: Final = (
     ON_PAPER := "Decided on the documents",
     AT_POST := "Decided at the post",
@@ -102,7 +100,7 @@ INSTRUMENTS: Final = ("gate", "weighbridge", "scanner")
 
 
 class StepFault(Exception):
-    """A told step that cannot be written: `number` counts from 0."""
+    """A custom step is invalid. `number` is its index, from 0."""
 
     def __init__(self, number: int, message: str) -> None:
         super().__init__(f"step {number + 1}: {message}")
@@ -111,7 +109,7 @@ class StepFault(Exception):
 
 
 class _Teller:
-    """What all told stories have in common: turning one told step into a step."""
+    """Base class that converts a scenario's custom steps into script steps."""
 
     def __init__(self, scenario: Scenario, home: Authority, subject: str, contract: str) -> None:
         self.scenario = scenario
@@ -169,8 +167,7 @@ class _Teller:
                 self.took(kind, payload, authority)
 
     def _spelled(self, payload: Mapping[str, Any]) -> dict[str, Any]:
-        """What a file writes as text and a statement carries as bytes: a hash by the name of what it is of, a key by
-        a name of its own."""
+        """Convert the scenario's text values to a statement's bytes: a label becomes a hash or a key."""
         spelled: dict[str, Any] = {}
         for name, value in payload.items():
             if isinstance(value, Mapping):
@@ -191,7 +188,7 @@ class _Teller:
         return self._keys.setdefault(name, PrivateKey.generate(EDDSA))
 
     def actor(self, by: str) -> tuple[str, Authority]:
-        """Who signs, and on whose ground: `partner officer`, `gate`, or the id of a participant."""
+        """Resolve `by` (`partner officer`, `gate` or a participant id) to the signer and the authority where it is."""
         side, _, role = by.rpartition(" ")
         authority = {"": self.ground(), "home": self.home, "partner": self.partner}.get(side)
         if authority is not None and role in ("officer", "system", "registrar"):
@@ -201,7 +198,7 @@ class _Teller:
             raise ValueError(f"by: expected a participant of this scenario or a word for one, got {by!r}")
         return by, self.scenario.authority(participant.authority)
 
-    # What each kind of story says for itself.
+    # Hooks for each kind of story.
 
     def contract_of(self, event: str) -> str:
         return self.contract
@@ -228,11 +225,11 @@ class _Teller:
         raise ValueError("batch: expected in the steps of a crossing alone")
 
     def stands(self, kind: str, payload: Payload) -> Position | None:
-        """Where the device is, if the statement says so."""
+        """Return the device's position, if the statement includes one."""
         return None
 
     def names_proposal(self, kind: str) -> bool:
-        """Whether the statement names the one that proposed what it is about."""
+        """Return whether the statement refers to the proposing statement."""
         return False
 
 
@@ -281,7 +278,7 @@ class _ToldDeclaration(_Teller):
 
 
 def recognition_of(scenario: Scenario, version: int, reason: str) -> dict[str, Any]:
-    """What every decision about a recognition says."""
+    """Return the fields that every recognition decision has."""
     basis = scenario.legal_basis
     cited = {"agreement": basis.agreement, "article": basis.article, "effective": basis.effective.isoformat()}
     return {"version": version, "reason": reason, "legal_basis": cited}
@@ -300,7 +297,7 @@ class _ToldCrossing(_Teller):
         self._crossing = crossing
         self._posts = {self.home.name: departs, self.partner.name: arrives}
         self._truck = crossing.truck
-        self._seals: dict[str, str] = {}  # number to what it was last read as
+        self._seals: dict[str, str] = {}  # seal number -> last reading
         self._mass_g = crossing.mass_g
         self._over = self._vehicle_changed = False
         self._decisions: dict[str, str] = {}
@@ -411,7 +408,7 @@ class _ToldCrossing(_Teller):
         }
 
     def took(self, kind: str, payload: Payload, authority: Authority) -> None:
-        """Keep in mind what the next steps' usual payloads follow from."""
+        """Update the state from which later default payloads are derived."""
         if not kind.startswith("escort."):
             return
         given: Any = payload

@@ -1,7 +1,7 @@
-"""Makes more or fewer crossings than the scenario has. Each copy has new and valid identifiers.
+"""Scales a scenario to more or fewer crossings.
 
-Promises: with fewer crossings, the special cases (a broken seal, a wrong mass) and both directions stay as long as
-there is room. With more, each copy has its own truck, seals, containers and declarations, so nothing is in two places.
+When reducing, it keeps the special cases (a broken seal, a wrong mass) and both directions as long as possible. When
+growing, each copy gets its own truck, seals, containers and declarations, with new, valid identifiers.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from comity.nodes.demo.authoring.scenario import Crossing, Declaration, Scenario
 
 
 def with_crossings(scenario: Scenario, crossings: int) -> Scenario:
-    """The scenario with that many crossings (at least one)."""
+    """Return the scenario scaled to this number of crossings (at least one)."""
     if crossings < 1:
         raise ValueError(f"expected at least one crossing, got {crossings}")
     if crossings <= len(scenario.crossings):
@@ -29,7 +29,7 @@ def with_crossings(scenario: Scenario, crossings: int) -> Scenario:
 
 
 def _by_weight(scenario: Scenario) -> list[str]:
-    """The movements in the order in which they are worth keeping: one of each branch and direction first."""
+    """Order the movements by priority for keeping: first one of each special case and direction."""
     shown: set[str] = set()
     first: list[str] = []
     rest: list[str] = []
@@ -50,7 +50,7 @@ def _branches(crossing: Crossing) -> set[str]:
 
 
 class _Copier:
-    """Copies crossings in turn. Knows every identifier in use."""
+    """Copies crossings in turn, giving each copy unused identifiers."""
 
     def __init__(self, scenario: Scenario) -> None:
         self._scenario = scenario
@@ -68,7 +68,7 @@ class _Copier:
         self._next: dict[str, int] = {}
 
     def grown_to(self, crossings: int) -> Scenario:
-        # A story told step by step names its seals and vehicles one by one: no copy of it could be another.
+        # A custom story names its seals and vehicles explicitly, so it cannot be copied.
         originals = [item for item in self._scenario.crossings if not item.steps]
         grown = list(self._scenario.crossings)
         missing = crossings - len(grown)
@@ -84,7 +84,7 @@ class _Copier:
         )
 
     def _fresh(self, family: str, spell: Callable[[int], str], first: int = 2) -> str:
-        """The first text of the family that is not in use yet."""
+        """Return the first unused identifier of a family."""
         number = self._next.get(family, first)
         while (text := spell(number)) in self._used:
             number += 1
@@ -141,14 +141,14 @@ class _Copier:
         return self._fresh(f"container {owner}", lambda step: _with_check_digit(f"{owner}{(serial + step) % 10**6:06}"))
 
     def _mrn(self, mrn: str) -> str:
-        # Year, country and the first three characters stay; nine digits count; the 17th keeps the form it had.
+        # Keep the year, the country and three characters; count in the next nine digits; keep the form of the 17th.
         head, form = mrn[:7], mrn[16]
         return self._fresh(f"mrn {head}{form}", lambda step: _with_check_digit(f"{head}{step:09}{form}"))
 
     def _truck(self, truck: str) -> str:
         original = self._trucks[truck]
         identity = self._participant(truck)
-        # A plate cannot be counted up (each country has its own pattern), a fleet's own numbers can.
+        # Plates follow national patterns and cannot be incremented; fleet numbers can.
         vehicle = self._fresh("vehicle", lambda step: f"fleet/COPY-{step:05}")
         self._trucks[identity] = replace(original, id=identity, vehicle=vehicle)
         return identity

@@ -1,8 +1,7 @@
-"""A scenario: the corridor, its participants, the declarations and the crossings, as a user writes them in TOML.
+"""The data model of a TOML scenario: the corridor, its participants, declarations and crossings.
 
-Promises: what `load_scenario` returns refers only to things that exist in it, carries only identifiers that
-are well formed with true check digits, and names nothing twice. What the contracts would refuse because of the *state*
-of the ledger is not looked for here; the run finds that out. The format is described in docs/demo.md.
+A loaded scenario has no dangling references or duplicates, and its identifiers have valid forms and check digits.
+Rejections that depend on the ledger's state show only during the run. docs/demo.md describes the format.
 """
 
 from __future__ import annotations
@@ -43,7 +42,7 @@ class Position:
 
 @dataclass(frozen=True, slots=True)
 class Post:
-    """A border post. `place` is a UN/LOCODE, or where there is none a local post with its position."""
+    """A border post. `place` is a UN/LOCODE or, if it has none, a local code with coordinates."""
 
     name: str
     authority: str
@@ -53,7 +52,7 @@ class Post:
 
 @dataclass(frozen=True, slots=True)
 class Participant:
-    """Whoever signs. `registrar` side: the authority that enrols the key."""
+    """A participant who signs statements, with the authority that enrols its key."""
 
     id: str
     authority: str
@@ -77,13 +76,13 @@ class Truck:
 
     @property
     def driverless(self) -> bool:
-        """It has a number of its fleet in the place of a plate."""
+        """Whether the truck is driverless, and so has a fleet number instead of a plate."""
         return self.vehicle.startswith("fleet/")
 
 
 @dataclass(frozen=True, slots=True)
 class Seal:
-    """A physical seal, or (with `device`, the participant id of its key) an electronic one."""
+    """A mechanical seal, or an electronic one whose participant id is `device`."""
 
     number: str
     seal_class: str
@@ -101,23 +100,23 @@ class Goods:
 
 @dataclass(frozen=True, slots=True)
 class Told:
-    """One step of a story that the file tells itself: an event, so many positions, or waiting for a state."""
+    """One custom step of a scenario: an event, a number of positions, or a wait for a state."""
 
     do: str = ""
     by: str = ""
     payload: dict[str, Any] = field(default_factory=dict)
-    refused: str = "accepted"  # the outcome it must meet
+    refused: str = "accepted"  # the expected rejection
     say: str = ""
     drive: int = 0
     wait: str = ""
-    clock_s: int = 0  # by how much the device's clock is ahead of the time when it signs
-    again: bool = False  # the same bytes are sent once more when they are final
-    about: str = ""  # another subject than that of the story, as a certificate for its goods
+    clock_s: int = 0  # how far the device's clock is ahead when it signs
+    again: bool = False  # resend the same bytes once they are final
+    about: str = ""  # a subject other than the story's, such as a certificate for its goods
 
 
 @dataclass(frozen=True, slots=True)
 class Registration:
-    """What a registrar does about one participant after its enrolment."""
+    """The registrar's changes to one participant after enrolment."""
 
     participant: str
     steps: tuple[Told, ...]
@@ -126,7 +125,7 @@ class Registration:
 
 @dataclass(frozen=True, slots=True)
 class Proposal:
-    """What one side's registrar proposes to the other, and what becomes of it."""
+    """A governance proposal by one side's registrar, and the steps that follow it."""
 
     id: str
     authority: str
@@ -164,16 +163,16 @@ class Declaration:
     control: str
     decision: str
     reason: str
-    steps: tuple[Told, ...] = ()  # told step by step, if any
+    steps: tuple[Told, ...] = ()  # custom steps, if any
     ends: str = ""
     recognition: str = ""
-    title: str = ""  # what happens, in a few words
+    title: str = ""  # a short description
     national: NationalFiles | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class SealBroken:
-    """The electronic seal opens after so many positions; an officer puts on the replacement."""
+    """An incident: the electronic seal opens after a number of positions, and an officer replaces it."""
 
     seal: str
     after_positions: int
@@ -182,7 +181,7 @@ class SealBroken:
 
 @dataclass(frozen=True, slots=True)
 class MassDifference:
-    """What the destination's weighbridge shows, and what the officers of both sides then decide."""
+    """An incident: the destination weighs a different mass, and both sides' officers decide the dispute."""
 
     measured_g: int
     resolution: str
@@ -201,7 +200,7 @@ class Route:
 
 @dataclass(frozen=True, slots=True)
 class Crossing:
-    """One pass of one truck, from plan to discharge."""
+    """One truck's crossing, from plan to discharge."""
 
     mrn: str
     truck: str
@@ -215,10 +214,10 @@ class Crossing:
     positions_after_border: int
     seal_broken: SealBroken | None
     mass_difference: MassDifference | None
-    steps: tuple[Told, ...] = ()  # told step by step, if any
+    steps: tuple[Told, ...] = ()  # custom steps, if any
     ends: str = ""
     custody: str = "home"
-    title: str = ""  # what happens, in a few words
+    title: str = ""  # a short description
 
 
 @dataclass(frozen=True, slots=True)
@@ -230,7 +229,7 @@ class LegalBasis:
 
 @dataclass(frozen=True, slots=True)
 class Outage:
-    """Whose validators are killed, when so many percent of the crossing statements are final, and for how long."""
+    """A planned outage: whose validators are killed, at what percentage of final statements, and for how long."""
 
     authority: str
     at_percent: int
@@ -263,13 +262,13 @@ class Scenario:
     registrations: tuple[Registration, ...] = ()
     proposals: tuple[Proposal, ...] = ()
     every_row: bool = False  # the run must use every row of every table
-    contracts: tuple[str, ...] = ()  # `escort:2`: in this version, not in the newest
+    contracts: tuple[str, ...] = ()  # such as `escort:2`, to use that version instead of the newest
 
     def authority(self, name: str) -> Authority:
         return next(authority for authority in self.authorities if authority.name == name)
 
     def partner(self, name: str) -> Authority:
-        """The other authority."""
+        """Return the other authority."""
         return next(authority for authority in self.authorities if authority.name != name)
 
     def terminal(self, post: str, instrument: str) -> Terminal:
@@ -283,5 +282,5 @@ class Scenario:
 
 
 def shipped_scenario(name: str = SHIPPED[0]) -> Path:
-    """A file that is installed with the program."""
+    """Return the path of a scenario that is installed with the program."""
     return Path(str(files("comity.nodes.demo") / "scenarios" / f"{name}.toml"))

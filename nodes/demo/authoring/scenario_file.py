@@ -50,7 +50,7 @@ SEAL_CLASSES: Final = ("I", "S", "H")
 DECISIONS: Final = ("release", "refuse", "reject")
 CONTROLS: Final = ("none", "documentary", "physical", "scan")
 RESOLUTIONS: Final = ("handed_over", "returned")
-# What a told story can end in; empty where the file tells none.
+# The allowed end states of a custom story; empty if there are no custom steps.
 STATUSES: Final = (
     "", "lodged", "registered", "accepted", "under_control", "released", "cleared", "rejected", "refused",
     "invalidated",
@@ -80,7 +80,7 @@ def load_scenario(path: Path) -> Scenario:
 
 
 class _Reader:
-    """Reads one document; what later tables refer to is collected while the earlier ones are read."""
+    """Reads one scenario document, collecting the names that later tables refer to."""
 
     def __init__(self, document: Document) -> None:
         self._root = document.root
@@ -153,10 +153,10 @@ class _Reader:
             contracts=contracts,
         )
 
-    # -- words that several tables use ---------------------------------------------------------------------------
+    # -- values that several tables use
 
     def _once(self, table: Table, key: str, kind: str, value: str) -> str:
-        """The value, and a fault if the scenario names it as this kind of thing for the second time."""
+        """Return the value, recording an error if it is a duplicate of this kind."""
         seen = self._seen.setdefault(kind, set())
         if value in seen:
             table.fault(key, f"{kind} {value!r} is in the scenario twice")
@@ -391,9 +391,9 @@ class _Reader:
         table.end()
 
     def _numbers(self, table: Table, home: str, decision: str, *, told: bool) -> dict[str, str]:
-        """The national numbers by authority: the home's own always, the partner's where it is to recognise.
+        """Read the national numbers by authority: the home's, and the partner's if it will recognise the declaration.
 
-        A story of its own may need neither.
+        A custom story may need neither.
         """
         numbers = {}
         for name, authority in self._authorities.items():
@@ -456,11 +456,11 @@ class _Reader:
         route_name = self._known(table, "route", "route", self._routes)
         route = self._routes.get(route_name)
         authority = self._posts[route.departure].authority if route and route.departure in self._posts else ""
-        told = 1 if "steps" in table else None  # a story of its own says where it drives
+        told = 1 if "steps" in table else None  # a custom story defines its own route
         declarations = table.texts("declarations", at_least=0 if told else 1)
         for ucr in declarations:
             self._check_declared(table, ucr, authority)
-            if not told:  # told step by step, several trucks can take one declaration
+            if not told:  # in custom stories, several trucks can share a declaration
                 self._once(table, "declarations", "declaration on the road", ucr)
         crossing = Crossing(
             mrn=mrn,

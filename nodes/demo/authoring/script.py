@@ -1,7 +1,6 @@
-"""Turns a scenario into steps: who signs what, in which order, at which gateway. It sends nothing.
+"""Converts a scenario into a script: who signs what, in which order, at which gateway. It sends nothing.
 
-`nodes.demo.authoring.custom_stories` writes stories that the scenario tells step by step; this module writes those with
-the usual course.
+This module builds the standard flows; `nodes.demo.authoring.custom_stories` builds those listed step by step.
 """
 
 from __future__ import annotations
@@ -33,7 +32,7 @@ class Script:
     proposals: tuple[Story, ...] = field(default=())
 
     def stories(self) -> Iterator[Story]:
-        """In the order in which their kinds are played."""
+        """All stories of a run, grouped by kind in playing order."""
         yield from (*self.proposals, *self.registrations, *self.declarations, *self.refusals, *self.crossings)
 
     def steps(self) -> Iterator[Step]:
@@ -42,7 +41,7 @@ class Script:
 
 
 def write_script(scenario: Scenario) -> Script:
-    """Raises StepFault for a told step that cannot be written; `told_faults` finds all of them, with their places."""
+    """Build the script of a scenario. Raises at the first invalid custom step."""
     script = Script(
         declarations=tuple(_declaration(scenario, item) for item in scenario.declarations.values()),
         crossings=tuple(
@@ -59,7 +58,7 @@ def write_script(scenario: Scenario) -> Script:
 
 
 def told_faults(scenario: Scenario) -> Iterator[tuple[str, str]]:
-    """Told steps that cannot be written: the field of the scenario file, and what is wrong with it."""
+    """Return every invalid custom step, as its field in the scenario file and an error message."""
     stories: list[tuple[str, Callable[[], object]]] = [
         (f"registrations[{number}]", partial(told_registration, scenario, item))
         for number, item in enumerate(scenario.registrations)
@@ -138,7 +137,7 @@ def _lodging(declaration: Declaration, partner: Authority) -> Payload:
 
 
 def _refusals(scenario: Scenario) -> Iterator[Story]:
-    """A crossing planned on a declaration that was refused: the contracts must turn it away."""
+    """Build a crossing planned on a refused declaration, which the contracts must reject."""
     used = {crossing.mrn for crossing in scenario.crossings}
     for declaration in scenario.declarations.values():
         if declaration.decision == "release" or declaration.steps:
@@ -166,7 +165,7 @@ def _home(scenario: Scenario, crossing: Crossing) -> Authority:
 
 
 class _Crossing:
-    """Writes the story of one crossing."""
+    """Builds the story of one crossing."""
 
     def __init__(self, scenario: Scenario, crossing: Crossing, number: int) -> None:
         self._scenario = scenario
@@ -201,7 +200,7 @@ class _Crossing:
         return self._scenario.terminal(post, instrument).id
 
     def plan(self, mrn: str, declarations: list[str], containers: list[str]) -> Step:
-        """The plan, or with other declarations than the crossing's one that must be turned away."""
+        """Build the plan step. With other declarations than the crossing's, the plan is expected to be rejected."""
         turned_away = declarations != list(self._crossing.declarations)
         truck = self._scenario.trucks[self._crossing.truck]
         payload: Payload = {
@@ -281,7 +280,7 @@ class _Crossing:
             (crossing.truck, {}, border),
             (self._terminal(at.name, "gate"), {"photo_sha256": photo(crossing.mrn, "border")}, None),
         ]
-        # Truck and gate both report, in whichever order: every other crossing the gate is first.
+        # Truck and gate both report, in either order: the gate is first in every second crossing.
         for actor, payload, fix in reports if self._number % 2 == 0 else reversed(reports):
             self._say(actor, self._home, "reach_border", f"at the border, {at.title} side", payload, fix=fix)
 
@@ -289,7 +288,7 @@ class _Crossing:
         return [{"id": seal.number, "state": "intact"} for seal in self._seals]
 
     def _hand_over(self) -> bool:
-        """Offer and answer. Whether the truck goes on."""
+        """Add the handover offer and its response. Return whether the truck continues."""
         crossing, home, partner = self._crossing, self._home, self._partner
         offer: Payload = {
             "seals": self._readings(),
@@ -305,7 +304,7 @@ class _Crossing:
             self._say(weighbridge, partner, "accept", f"handed over to {partner.name}", answer)
             return True
         where = "disputed: mass differs"
-        # The simple answer is not open to the terminal: the contract weighs for itself.
+        # The terminal cannot simply accept: the contract compares the masses itself.
         self._say(weighbridge, partner, "accept", "offered", answer, outcome="mass_out_of_tolerance")
         self._say(weighbridge, partner, "accept_with_differences", where, answer, remark="mass differs, disputed")
         decision: Payload = {"decision": difference.resolution, "reason": "Weighed again by both sides"}

@@ -1,9 +1,8 @@
-"""The parts of a script: steps with one statement each, and stories made of steps.
+"""The parts of a script: steps of one statement each, and stories, which are sequences of steps about one subject.
 
-A step that is `driving` happens on the road, whether or not anybody answers. All other steps are physical events (a
-gate opens, a seal is read), and happen only when every earlier step of their story is final. A step that waits signs
-nothing; it lasts until the record has the state that it names. A step with a `batch` signs the track that the truck has
-kept, by its hash.
+A `driving` step happens on the road, whether or not a gateway responds. All other steps are physical events (a gate
+opens, a seal is read), and happen only when every earlier step of their story is final. A waiting step signs nothing
+and lasts until the record reaches the named state. A `batch` step signs the hash of the truck's recorded track.
 """
 
 from __future__ import annotations
@@ -28,7 +27,7 @@ Payload = Mapping[str, Value]
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """One statement to come. `fix` is where the device stands; its clock is read when it signs."""
+    """One planned statement. `fix` is the device's position; its clock is read at signing."""
 
     actor: str
     authority: str
@@ -42,13 +41,13 @@ class Step:
     remark: str = ""
     wait: str = ""
     batch: bool = False
-    clock_s: int = 0  # by how much the device's clock is ahead
-    again: bool = False  # sent once more when it is final, and answered as known
-    names_proposal: bool = False  # it names the statement that proposed what it is about
-    names_decision: bool = False  # it names the decision before it, which it takes back
+    clock_s: int = 0  # how far the device's clock is ahead
+    again: bool = False  # resent once it is final, and expected to be reported as a duplicate
+    names_proposal: bool = False  # it refers to the proposing statement
+    names_decision: bool = False  # it refers to the previous decision, which it reverts
 
     def payload_at(self, time_ms: int) -> dict[str, Value]:
-        """The payload as signed at a time of the device's clock."""
+        """Return the payload as signed at the given device time."""
         payload = dict(self.payload)
         if self.fix is not None:
             payload["fix"] = {
@@ -62,17 +61,17 @@ class Step:
         return payload
 
     def decides(self) -> bool:
-        """Whether it is taken and is no mere report."""
+        """Whether the step is expected to be accepted and is more than a report."""
         told = ("escort.position", "escort.control", "escort.seen")
         return self.outcome == ACCEPTED and not self.wait and self.kind not in told
 
     def check(self) -> None:
-        """Raises PayloadError for what the contracts would refuse whatever the state."""
+        """Raise PayloadError if the contracts would reject the payload in any state."""
         if self.wait:
             return
         validate_subject(self.kind, self.subject)
         if self.batch:
-            return  # what the truck will have kept
+            return  # stands in for the track that the truck will record
         named: dict[str, Value] = {"proposal": bytes(32)} if self.names_proposal else {}
         named |= {"statement": bytes(32)} if self.names_decision else {}
         validate_payload(self.kind, self.payload_at(0) | named)
@@ -80,7 +79,7 @@ class Step:
 
 @dataclass(frozen=True, slots=True)
 class Story:
-    """The steps about one declaration or one crossing, and the state of its record when all are done."""
+    """The steps about one declaration or crossing, and the expected final state of its record."""
 
     subject: str
     steps: tuple[Step, ...]
@@ -89,17 +88,17 @@ class Story:
     recognition: str = ""
 
     def count(self, kind: str) -> int:
-        """How many statements of a kind are taken."""
+        """Count the statements of a kind that are expected to be accepted."""
         return sum(step.kind == kind and step.outcome == ACCEPTED for step in self.steps)
 
     @property
     def keeps_track(self) -> bool:
-        """Whether the truck keeps what it reports on the way, to sign it as a batch."""
+        """Whether the truck records its positions, to sign them as a batch."""
         return any(step.batch for step in self.steps)
 
     @property
     def wrong_clocks(self) -> int:
-        """How many statements are taken from a clock that is wrong."""
+        """Count the accepted statements that are signed with a wrong clock."""
         return sum(step.clock_s != 0 and step.outcome == ACCEPTED for step in self.steps)
 
     @property
@@ -108,7 +107,7 @@ class Story:
 
 
 def photo(*of: str) -> bytes:
-    """Stands for the hash of a photograph: the pictures themselves stay with the authority that took them."""
+    """Return a placeholder for a photo's hash. Real photos stay with the authority that took them."""
     return sha256(("photograph " + " ".join(of)).encode()).digest()
 
 
@@ -122,11 +121,11 @@ def new_seal(seal: Seal) -> Value:
 
 
 def along(points: tuple[Position, ...], count: int) -> list[Position]:
-    """So many positions spread evenly over a polyline (by segment), in whole micro-degrees."""
+    """Return positions spread evenly over a polyline's segments, in whole microdegrees."""
     legs = list(pairwise(points))
     spread = []
     for number in range(1, count + 1):
-        # Position number k of n stands at k * legs / (n + 1) legs from the beginning.
+        # Position k of n lies k * legs / (n + 1) legs from the start.
         leg, rest = divmod(number * len(legs), count + 1)
         begin, end = legs[min(leg, len(legs) - 1)]
         spread.append(

@@ -30,7 +30,7 @@ class Fault:
 
 
 class ScenarioError(Exception):
-    """The scenario cannot be run; `faults` says everything that is wrong with it."""
+    """The scenario is invalid; `faults` lists every error."""
 
     def __init__(self, path: Path, faults: list[Fault]) -> None:
         self.path = path
@@ -42,7 +42,7 @@ class ScenarioError(Exception):
 
 
 class Document:
-    """One file being read, and what was found wrong with it so far."""
+    """A TOML file being read, with the errors found so far."""
 
     def __init__(self, path: Path, text: str | bytes) -> None:
         self.path = path
@@ -57,13 +57,13 @@ class Document:
         self.faults.append(Fault(self._text.line_of(field), field, message))
 
     def end(self) -> None:
-        """Raises ScenarioError if anything was wrong."""
+        """Raise ScenarioError if any error was recorded."""
         if self.faults:
             raise ScenarioError(self.path, sorted(self.faults, key=lambda fault: (fault.line, fault.field)))
 
 
 def read_document(path: Path) -> Document:
-    """Raises ScenarioError when the file cannot be read or is not TOML."""
+    """Parse a TOML file. Raises ScenarioError if it is unreadable or not TOML."""
     try:
         with path.open("rb") as file:
             data = file.read(MAX_SCENARIO_BYTES + 1)
@@ -75,9 +75,9 @@ def read_document(path: Path) -> Document:
 
 
 class Table:
-    """One table of the file. Takes its keys out one by one; `end` complains about those that nobody asked for.
+    """Reads the keys of one TOML table. `end` reports the keys that were never read.
 
-    What cannot be read is a fault in the document and gives an empty value, so that the reading goes on.
+    An invalid value is recorded as an error and replaced with an empty one, so that reading continues.
     """
 
     def __init__(self, document: Document, where: str, values: Mapping[str, Any]) -> None:
@@ -139,11 +139,11 @@ class Table:
         return value is True
 
     def mapping(self, key: str) -> dict[str, Any]:
-        """The table of that name as it stands, or an empty one: whoever uses it checks what is in it."""
+        """Return the named table unchecked, or an empty one. The caller validates it."""
         return self._plain(key, dict(self._take(key, dict, "a table", {}))) if key in self._left else {}
 
     def mappings(self, key: str) -> list[dict[str, Any]]:
-        """A list of tables as they stand: whoever uses them checks what is in them."""
+        """Return a list of tables unchecked. The caller validates them."""
         values = self._take(key, list, "a list of tables", [])
         if not all(isinstance(value, dict) for value in values):
             self.fault(key, f"expected a list of tables, got {values!r}")
@@ -151,7 +151,7 @@ class Table:
         return [self._plain(f"{key}[{number}]", dict(value)) for number, value in enumerate(values)]
 
     def _plain(self, key: str, value: Any) -> Any:
-        """What a payload may have: texts, whole numbers, truths, and a date as its text; anything else is a fault."""
+        """Convert a value for a payload: text, integers, booleans, and dates as text. Anything else is an error."""
         if isinstance(value, dict):
             return {name: self._plain(f"{key}.{name}", member) for name, member in value.items()}
         if isinstance(value, list):
@@ -163,7 +163,7 @@ class Table:
         return value
 
     def day(self, key: str) -> date:
-        """A date, with quotation marks around it or without. With a time it would be another one elsewhere."""
+        """Read a date, quoted or not. A time is refused, because the date would then depend on the time zone."""
         expected = "a date without a time, such as 2025-07-01"
         value = self._take(key, object, expected, date(1970, 1, 1))
         if isinstance(value, str):
@@ -188,7 +188,7 @@ class Table:
         return tuple(values)
 
     def table(self, key: str) -> Table | None:
-        """The table of that name, or None when it is not there."""
+        """Return the named table, or None if it is absent."""
         if key not in self._left:
             return None
         return Table(self._document, self.field(key), self._take(key, dict, "a table", {}))
@@ -208,16 +208,16 @@ class Table:
         return [Table(self._document, f"{self.field(key)}[{number}]", value) for number, value in enumerate(values)]
 
     def entries(self) -> dict[str, Any]:
-        """All that is left, for tables whose keys are names."""
+        """Return all unread entries, for tables whose keys are names."""
         left, self._left = self._left, {}
         return left
 
     def checked(self, key: str, value: str, check: Callable[[str], object]) -> str:
-        """The value, and a fault if the check raises."""
+        """Return the value, recording an error if `check` raises."""
         if value:
             try:
                 check(value)
-            except Exception as error:  # every identifier has its own error; each says what is wrong with it
+            except Exception as error:  # each identifier type raises its own descriptive error
                 self.fault(key, str(error))
         return value
 

@@ -26,7 +26,7 @@ TWO_JOBS_FROM_ENTRIES: Final = 20_000
 
 
 def run_offline(run: Run, network: Network) -> None:
-    """All steps that need nothing but files. Raises StepFailed at the first that does not hold."""
+    """Run the steps that need only files. Raises StepFailed at the first failure."""
     _verify_proofs(run, network)
     verify_papers(run, network)
     verify_disclosure(run)
@@ -47,25 +47,25 @@ def _verify_proofs(run: Run, network: Network) -> None:
         for authority in network.authorities:
             policy = str(run.places.policy(authority.name))
             ended = run_comity("verify", *map(str, files), "--policy", policy, "--json")
-            require(ended.status == 0, f"comity verify ended with status {ended.status}: {ended.said()}")
+            require(ended.status == 0, f"comity verify exited with status {ended.status}: {ended.said()}")
             proofs = ended.report()["proofs"]
-            require(all(proof["holds"] for proof in proofs), "a proof does not hold")
+            require(all(proof["holds"] for proof in proofs), "a proof is invalid")
             for proof, found in zip(run.report["proofs"], proofs, strict=True):
                 proof["entry"], proof["tree_size"] = found["index"], found["tree_size"]
                 proof.setdefault("holds_for", []).append(authority.name)
         _check_forgery_fails(run, network)
-        step.detail = f"{len(files)} proofs hold for {' and '.join(item.name for item in network.authorities)}"
+        step.detail = f"{len(files)} proofs are valid for {' and '.join(item.name for item in network.authorities)}"
 
 
 def _check_forgery_fails(run: Run, network: Network) -> None:
-    """The proof of one statement must not verify another."""
+    """Check that one statement's proof does not verify another statement."""
     files = sorted(run.places.proofs.glob("*.tlog-proof"))
     if len(files) < 2:
         return
     first, last = files[0], files[-1]
     policy = str(run.places.policy(network.authorities[0].name))
     ended = run_comity("verify", str(first), "--statement", str(last.with_suffix(".cose")), "--policy", policy)
-    require(ended.status == 1, f"the proof of {first.name} was taken for {last.name}: status {ended.status}")
+    require(ended.status == 1, f"the proof of {first.name} was accepted for {last.name}: status {ended.status}")
 
 
 def _audit(run: Run, network: Network) -> None:
@@ -75,11 +75,11 @@ def _audit(run: Run, network: Network) -> None:
         # Below this a second process costs more than it saves.
         jobs = "1" if size < TWO_JOBS_FROM_ENTRIES else "2"
         ended = run_comity("audit", str(run.places.archive), "--policy", policy, "--jobs", jobs, "--json")
-        require(ended.status == 0, f"comity audit ended with status {ended.status}: {ended.said()}")
+        require(ended.status == 0, f"comity audit exited with status {ended.status}: {ended.said()}")
         found = ended.report()
         run.report["audit"] = found
         run.report["archive"] = {"directory": "archive", "size": size}
-        step.detail = f"all {size} entries hold"
+        step.detail = f"all {size} entries are valid"
         step.summary = f"Audit: all {size} entries of the archive are valid"
 
 
@@ -92,7 +92,7 @@ def _count(run: Run) -> None:
             signed=[identity for identity, item in deliveries.items() if item.turned_away is None],
             turned_away=[identity for identity, item in deliveries.items() if item.turned_away is not None],
         )
-        step.detail = f"{count} statements: none lost, none doubled, none foreign"
+        step.detail = f"{count} statements: none lost, duplicated or unexpected"
         run.report["statements"] = {
             "signed": len(deliveries),
             "on_the_log": count,
@@ -125,7 +125,7 @@ def _tamper(run: Run, network: Network) -> None:
         flip = flip_one_byte(run.places.archive, copy, among)
         policy = str(run.places.policy(network.authorities[0].name))
         ended = run_comity("audit", str(copy), "--policy", policy, "--jobs", "1", "--json")
-        require(ended.status == 1, f"the audit of a tampered archive ended with status {ended.status}: {ended.said()}")
+        require(ended.status == 1, f"the audit of a tampered archive exited with status {ended.status}: {ended.said()}")
         faults: list[dict[str, Any]] = ended.report()["faults"]
         named = [fault for fault in faults if fault.get("entry") == flip.entry]
         require(bool(named), f"the audit found {len(faults)} faults, none of them at entry {flip.entry}")

@@ -1,6 +1,6 @@
-"""Checks an archive with every server stopped: each statement is there once, and a changed byte is found.
+"""Checks an archive with every server stopped: each statement appears once, and a changed byte is detected.
 
-The proof and the audit are checked as a user does it: by the `comity` command in a separate process.
+Proofs and the audit are checked as a user would: with the `comity` command in a separate process.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ BIT: Final = 0x01
 
 @dataclass(frozen=True, slots=True)
 class Ended:
-    """A finished command."""
+    """The exit status and output of a finished command."""
 
     arguments: tuple[str, ...]
     status: int
@@ -37,7 +37,7 @@ class Ended:
     errors: str
 
     def report(self) -> dict[str, Any]:
-        """What it printed as JSON. Raises CheckFailed if that is none."""
+        """Parse the output as a JSON object. Raises CheckFailed if it is not one."""
         try:
             value = json.loads(self.output)
         except json.JSONDecodeError as error:
@@ -51,7 +51,7 @@ class Ended:
 
 
 def run_comity(*arguments: str) -> Ended:
-    """Run `comity` with these arguments to its end."""
+    """Run `comity` with these arguments and wait for it to exit."""
     try:
         done = subprocess.run(
             comity_command(*arguments),
@@ -71,12 +71,12 @@ def run_comity(*arguments: str) -> Ended:
 
 
 def archive_size(archive: Path) -> int:
-    """How many entries its checkpoint covers."""
+    """Return the number of entries that the archive's checkpoint covers."""
     return parse_checkpoint(parse_note((archive / "checkpoint").read_bytes()).text).size
 
 
 def _bundles(archive: Path) -> Iterable[tuple[int, Path, list[bytes]]]:
-    """Each entry bundle: the index of its first entry, its file, its entries."""
+    """Yield each entry bundle's first index, path and entries."""
     size = archive_size(archive)
     for number in range(-(-size // merkle.TILE_WIDTH)):
         width = tiles.tile_width(tiles.ENTRIES, number, size)
@@ -85,13 +85,13 @@ def _bundles(archive: Path) -> Iterable[tuple[int, Path, list[bytes]]]:
 
 
 def archive_entries(archive: Path) -> Iterator[Genesis | Statement | BlockRecord]:
-    """Every entry of the archive, in order."""
+    """Yield every entry of the archive, in order."""
     for _, _, entries in _bundles(archive):
         yield from map(parse_entry, entries)
 
 
 def archive_statements(archive: Path) -> list[tuple[int, Statement]]:
-    """Every statement of the archive with its index."""
+    """Yield every statement of the archive with its index."""
     found = []
     for first, _, entries in _bundles(archive):
         for offset, raw in enumerate(entries):
@@ -102,9 +102,9 @@ def archive_statements(archive: Path) -> list[tuple[int, Statement]]:
 
 
 def check_exactly_once(archive: Path, signed: Iterable[bytes], turned_away: Iterable[bytes] = ()) -> int:
-    """Every id that was signed stands in the archive exactly once, none that was turned away, and nobody else's.
+    """Check that the archive has each accepted statement exactly once, and no others.
 
-    Returns how many statements there are. Raises CheckFailed.
+    Returns the number of statements. Raises CheckFailed.
     """
     counted = Counter(statement.id for _, statement in archive_statements(archive))
     expected = set(signed)
@@ -112,7 +112,7 @@ def check_exactly_once(archive: Path, signed: Iterable[bytes], turned_away: Iter
     lost = [statement_id.hex() for statement_id in sorted(expected - counted.keys())]
     foreign = [statement_id.hex() for statement_id in sorted(counted.keys() - expected)]
     refused = [statement_id.hex() for statement_id in sorted(set(turned_away) & counted.keys())]
-    require(not refused, f"turned away and yet on the log: {', '.join(refused[:3])}")
+    require(not refused, f"rejected statements are on the log: {', '.join(refused[:3])}")
     require(not doubled, f"{len(doubled)} statements are there twice: {', '.join(doubled[:3])}")
     require(not lost, f"{len(lost)} of {len(expected)} signed statements are lost: {', '.join(lost[:3])}")
     require(not foreign, f"{len(foreign)} statements that nobody here signed: {', '.join(foreign[:3])}")
@@ -121,7 +121,7 @@ def check_exactly_once(archive: Path, signed: Iterable[bytes], turned_away: Iter
 
 @dataclass(frozen=True, slots=True)
 class Flip:
-    """Where a byte was changed."""
+    """The location of a deliberately changed byte."""
 
     entry: int
     file: str
@@ -130,7 +130,7 @@ class Flip:
 
 
 def flip_one_byte(archive: Path, copy: Path, among: Sequence[str]) -> Flip:
-    """Copy the archive and change one bit in the middle of a statement, the middle one of those with these ids."""
+    """Copy the archive and flip one bit in the middle one of the statements with these ids."""
     shutil.copytree(archive, copy)
     wanted = set(among)
     chosen = [index for index, statement in archive_statements(copy) if statement.id_hex in wanted]

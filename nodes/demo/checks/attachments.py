@@ -28,7 +28,7 @@ T = TypeVar("T")
 
 
 def batches(run: Run, stage: Stage) -> Iterator[tuple[str, Delivery]]:
-    """The movement and the statement of each batch that was signed and taken."""
+    """Return the movement and statement of each accepted batch."""
     for story in run.script.crossings:
         for step, delivery in stage.played[story.subject]:
             if step.batch and delivery.final:
@@ -47,7 +47,7 @@ async def when_copied(fetch: Callable[[], Awaitable[T]]) -> T:
 
 
 async def mirror_and_check(run: Run, network: Network, running: RunningNetwork, stage: Stage) -> None:
-    """Each authority copies what was left at the other's gateway; then both have every batch, byte for byte."""
+    """Check that both gateways have an identical copy of every batch."""
     with run.steps.step("telemetry", "Tracks signed by hash are copied by each authority, and checked") as step:
         found = list(batches(run, stage))
         run.places.telemetry.mkdir()
@@ -69,11 +69,11 @@ async def mirror_and_check(run: Run, network: Network, running: RunningNetwork, 
 
 
 def verify_batches(run: Run) -> None:
-    """Offline: each batch is the one that was signed and is on the ledger, and with one bit flipped it is not."""
+    """Check offline that a batch matches its statement on the ledger, and fails with one bit flipped."""
     files = sorted(run.places.telemetry.glob("*.telemetry"))
     if not files:
         return
-    with run.steps.step("tracks", "A track holds offline against its statement, and no other does") as step:
+    with run.steps.step("tracks", "A track verifies offline against its statement, and an altered one fails") as step:
         file = files[0]
         statement, proof = str(file.with_suffix(".cose")), str(file.with_suffix(".tlog-proof"))
         for authority in run.scenario.authorities:
@@ -89,6 +89,6 @@ def verify_batches(run: Run) -> None:
         forged = run.places.work / "forged.telemetry"
         forged.write_bytes(bytes(raw))
         ended = run_comity("telemetry", "verify", str(forged), "--statement", statement)
-        require(ended.status == 1, f"a track with a bit flipped was taken: status {ended.status}")
+        require(ended.status == 1, f"a track with a flipped bit was accepted: status {ended.status}")
         step.detail = f"{found['fixes']} fixes of {found['device']} on {found['movement']}"
         run.report["telemetry"] = {"files": [f"telemetry/{each.name}" for each in files]}

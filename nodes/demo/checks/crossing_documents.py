@@ -25,7 +25,7 @@ from comity.nodes.demo.steps import CheckFailed, require
 from comity.nodes.provisioning.rehearsal_network import Network
 
 POLL_S: Final = 0.05
-# Far beyond what it takes until the first truck sets out, on a machine with ten times too much to do as well.
+# Generous, so that the first truck departs in time even on a heavily loaded machine.
 ON_THE_ROAD_WITHIN_S: Final = 60.0
 PASS: Final = ".pass"
 CERTIFICATE: Final = ".crossing"
@@ -34,10 +34,8 @@ PRINTED_BY: Final = ("reportlab", "segno", "ttf_opensans", "fontTools")
 
 
 async def show_a_pass(run: Run, running: RunningNetwork, stage: Stage) -> None:
-    """The first truck on the road gets its pass, and the other side's gate verifies it with its policy file."""
-    with run.steps.step(
-        "pass", "A truck on the road shows its pass, and a gate believes it by its policy alone"
-    ) as step:
+    """Fetch the first travelling truck's pass, and verify it as the other side's gate would."""
+    with run.steps.step("pass", "A truck on the road shows its pass, and a gate verifies it offline") as step:
         asked, other = run.scenario.authorities[0].name, run.scenario.authorities[1].name
         mrn, raw = await _first_pass(running.readers[asked], stage)
         run.places.papers.mkdir()
@@ -56,7 +54,7 @@ async def show_a_pass(run: Run, running: RunningNetwork, stage: Stage) -> None:
             "gate": other,
         }
         step.detail = (
-            f"{mrn}: {len(raw)} bytes from {asked}, believed at the gate of {other}; for another vehicle refused"
+            f"{mrn}: {len(raw)} bytes from {asked}, accepted at the gate of {other}; refused for another vehicle"
         )
 
 
@@ -68,14 +66,14 @@ async def _first_pass(client: AsyncClient, stage: Stage) -> tuple[str, bytes]:
             if any(doing.kind == "escort.start" and sent.final for doing, sent in stage.played.get(story.subject, ())):
                 try:
                     return story.subject, await client.crossing_pass(story.subject)
-                except ClientError as error:  # held, say, or over already: the next truck's
+                except ClientError as error:  # held or already finished: try the next truck
                     said = str(error)
         await asyncio.sleep(POLL_S)
     raise CheckFailed(f"no pass within {ON_THE_ROAD_WITHIN_S:.0f} s: {said}")
 
 
 def _at_the_gate(run: Run, authority: str, raw: bytes) -> Verification:
-    """What a gate terminal does that has no network: the file, the policy, and its clock."""
+    """Verify a pass as an offline gate does, with only the file, the policy and a clock."""
     return verify_file(raw, PASS, Context(run.places.policy(authority).read_bytes(), int(time.time())))
 
 
@@ -84,7 +82,7 @@ def _failed(found: Verification) -> str:
 
 
 async def fetch_papers(run: Run, running: RunningNetwork, stage: Stage) -> None:
-    """A certificate of a crossing, and its handover as a statement with a receipt of each authority."""
+    """Fetch a crossing's certificate, and its handover statement with both authorities' receipts."""
     with run.steps.step(
         "papers", "A crossing certificate and a statement with both sides' receipts are fetched"
     ) as step:
@@ -111,20 +109,20 @@ def _handover(stage: Stage) -> tuple[str, Delivery]:
 
 
 def verify_papers(run: Run, network: Network) -> None:
-    """With every server switched off, as whoever is handed the files does it."""
+    """Verify the certificate and receipts as their recipient would, with every server stopped."""
     with run.steps.step("certified", "Certificate and receipts verify offline, for each side's own policy") as step:
         files = sorted([*run.places.papers.glob(f"*{CERTIFICATE}"), *run.places.papers.glob(f"*{TRANSPARENT}")])
         home, other = network.authorities[:2]
         policy = str(run.places.policy(other.name))
         ended = run_comity("verify", *map(str, files), "--policy", policy, "--json")
-        require(ended.status == 0, f"comity verify ended with status {ended.status}: {ended.said()}")
+        require(ended.status == 0, f"comity verify exited with status {ended.status}: {ended.said()}")
         kinds = sorted({each["kind"] for each in ended.report()["proofs"]})
         require(kinds == ["crossing", "transparent-statement"], f"expected a certificate and receipts, got {kinds}")
-        # What that command calls, by the other side's policy: a second process would cost more than it shows.
+        # Use the library for the other side's policy: a second process would add time and no coverage.
         context = Context(run.places.policy(home.name).read_bytes(), int(time.time()))
         for each in files:
             found = verify_file(each.read_bytes(), each.name, context)
-            require(found.holds, f"{each.name} does not hold for {home.name}: {_failed(found)}")
+            require(found.holds, f"{each.name} is invalid under the policy of {home.name}: {_failed(found)}")
         for national in (each for each in run.report.get("national", ()) if "certificate" in each):
             facts = verify_file((run.places.root / national["certificate"]).read_bytes(), CERTIFICATE, context).facts
             named = [each["ucr"] for each in facts["declarations"]]
@@ -144,11 +142,11 @@ def verify_papers(run: Run, network: Network) -> None:
 
 
 def _print(run: Run, certificate: Path, policy: str) -> Path | None:
-    """None where the extra `certificate` is not installed."""
+    """Print the certificate as a PDF. Return None if the extra `certificate` is not installed."""
     if any(find_spec(name) is None for name in PRINTED_BY):
         return None
     out = certificate.with_suffix(".pdf")
     ended = run_comity("crossing", "pdf", str(certificate), "--policy", policy, "--out", str(out))
-    require(ended.status == 0, f"comity crossing pdf ended with status {ended.status}: {ended.said()}")
-    require(out.read_bytes().startswith(b"%PDF-"), "what was printed is no PDF")
+    require(ended.status == 0, f"comity crossing pdf exited with status {ended.status}: {ended.said()}")
+    require(out.read_bytes().startswith(b"%PDF-"), "the printed certificate is not a PDF")
     return out

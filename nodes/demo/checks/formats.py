@@ -1,4 +1,4 @@
-"""Uses other formats of the field in a run: a declaration arrives as WCO XML; EPCIS and WCO documents are written.
+"""Checks the standard formats in a run: imports a declaration from WCO XML, and exports EPCIS and WCO documents.
 
 It runs the commands that an operator runs: `comity import` signs and submits, and `comity export --format` writes
 documents from the archive, with every server stopped.
@@ -20,13 +20,13 @@ from comity.nodes.demo.delivery import Delivery, Receipt
 from comity.nodes.demo.network import RunningNetwork
 from comity.nodes.demo.steps import require
 
-# A declaration of our own in WCO Data Model 3.6, of goods that leave Kazakhstan. Lodged is as far as it goes.
+# A sample export from Kazakhstan in WCO Data Model 3.6. The run only lodges it.
 SHIPPED_COUNTRY: Final = "KZ"
 SHIPPED_DOCUMENT: Final = files("comity.nodes.demo") / "scenarios" / "wheat.xml"
 
 
 async def import_declaration(run: Run, running: RunningNetwork) -> None:
-    """A declarant's XML becomes a statement that is signed, submitted and final, where there is such a declarant."""
+    """Import, sign and submit the sample XML declaration, if the scenario has its declarant."""
     homes = {each.name for each in run.scenario.authorities if each.country == SHIPPED_COUNTRY}
     declarants = (each for each in run.scenario.participants.values() if "declarant" in each.roles)
     declarant = next((each for each in declarants if each.authority in homes), None)
@@ -49,7 +49,7 @@ def _import(run: Run, running: RunningNetwork, declarant: str, home: str) -> Non
         "import", str(document), "--home", home, "--partner", run.scenario.partner(home).name, "--out", str(folder),
         "--key", str(key), "--as", declarant, "--open", "--submit", running.url(home), "--json",
     )  # fmt: skip
-    require(ended.status == 0, f"comity import ended with status {ended.status}: {ended.said()}")
+    require(ended.status == 0, f"comity import exited with status {ended.status}: {ended.said()}")
     (found,) = ended.report()["documents"]
     require(found["state"] == "final", f"{found['subject']}: expected it final, got {found['state']}")
     statement = parse_statement(next(folder.glob("*.cose")).read_bytes())
@@ -61,7 +61,7 @@ def _import(run: Run, running: RunningNetwork, declarant: str, home: str) -> Non
 
 
 def export_formats(run: Run) -> None:
-    """Offline, from the archive: a crossing as EPCIS events, and what was decided of its declaration as WCO XML."""
+    """Export a crossing as EPCIS events, and its declaration's decisions as WCO XML, from the archive."""
     with run.steps.step("formats", "A crossing is written as EPCIS, its declaration's decisions as WCO XML") as step:
         story = max(run.script.crossings, key=lambda each: len(run.timelines[each.subject]))
         crossing = next(each for each in run.scenario.crossings if each.mrn == story.subject)
@@ -73,7 +73,7 @@ def export_formats(run: Run) -> None:
         events: list[Any] = json.loads(epcis.read_bytes())["epcisBody"]["eventList"]
         entries = {event["comity:entry"] for event in events}
         expected = {mark.index for mark in run.timelines[crossing.mrn] if mark.kind.startswith("escort.")}
-        require(entries == expected, f"{crossing.mrn}: EPCIS tells entries {sorted(entries)}, not {sorted(expected)}")
+        require(entries == expected, f"{crossing.mrn}: EPCIS covers entries {sorted(entries)}, not {sorted(expected)}")
         run.report["formats"] = {"epcis": f"formats/{epcis.name}", "wco": f"formats/{wco.name}"}
         step.detail = f"{len(events)} events of {len(entries)} statements on {crossing.mrn}"
 
@@ -83,4 +83,4 @@ def _export(run: Run, out: Path, name: str, *subject: str) -> None:
     ended = run_comity(
         "export", str(run.places.archive), "--policy", policy, "--format", name, *subject, "--out", str(out)
     )
-    require(ended.status == 0, f"comity export --format {name} ended with status {ended.status}: {ended.said()}")
+    require(ended.status == 0, f"comity export --format {name} exited with status {ended.status}: {ended.said()}")

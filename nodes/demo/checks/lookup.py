@@ -15,14 +15,15 @@ from comity.nodes.demo.steps import CheckFailed, counted, require
 
 
 async def find_from_everything(run: Run, running: RunningNetwork) -> None:
-    """Each movement from each of its identifiers, at each side; and on the command line."""
+    """Check that each identifier of a movement finds it, at both gateways and on the command line."""
     with run.steps.step("find", "Every crossing is found from each of its identifiers, on both sides") as step:
         count = 0
         for story in run.script.crossings:
             key = f"escort/{story.subject}"
             for authority, client in running.readers.items():
                 found = [each async for each in client.find(story.subject, kind="mrn")]
-                own = next(each for each in found if each["key"] == key)  # beside what else names it, as a certificate
+                # other records, such as a certificate, may match too
+                own = next(each for each in found if each["key"] == key)
                 asked = list(_identifiers(own["identifiers"]))
                 answers = await asyncio.gather(*(_keys(client, kind, text) for kind, text in asked))
                 for (kind, text), keys in zip(asked, answers, strict=True):
@@ -32,7 +33,7 @@ async def find_from_everything(run: Run, running: RunningNetwork) -> None:
 
 
 async def _keys(client: AsyncClient, kind: str, text: str) -> set[str]:
-    """What an identifier leads to; the kind as which the gateway reads it must be among those it guesses."""
+    """Look up an identifier, and check that the gateway guesses its kind."""
     named = {each["key"] async for each in client.find(text, kind=kind)}
     guessed = {each["key"] async for each in client.find(text)}
     require(named <= guessed, f"{kind} {text} is not recognised by its form")
@@ -42,7 +43,7 @@ async def _keys(client: AsyncClient, kind: str, text: str) -> set[str]:
 def _identifiers(known: dict[str, Any]) -> Iterable[tuple[str, str]]:
     yield "mrn", known["mrn"]
     yield "vehicle", known["vehicle"]
-    if known["truck"]:  # one with a driver may have no computer
+    if known["truck"]:  # a truck with a driver may have no device
         yield "truck", known["truck"]
     yield from (("container", text) for text in known["containers"])
     yield from (("seal", text) for text in known["seals"])
@@ -52,7 +53,7 @@ def _identifiers(known: dict[str, Any]) -> Iterable[tuple[str, str]]:
 
 
 async def compare_dwell_times(run: Run, running: RunningNetwork) -> None:
-    """Both gateways give the same bytes, and an auditor comes to them from the archive alone."""
+    """Check that both gateways and the archive give byte-identical dwell times."""
     with run.steps.step("dwell", "Both sides and the archive give the same dwell times") as step:
         size = archive_size(run.places.archive)
         shown = {
@@ -66,7 +67,7 @@ async def compare_dwell_times(run: Run, running: RunningNetwork) -> None:
             run_comity, "dwell", str(run.places.archive), "--policy", policy, "--size", str(size), "--json"
         )
         if ended.status != 0:
-            raise CheckFailed(f"comity dwell ended with status {ended.status}: {ended.said()}")
+            raise CheckFailed(f"comity dwell exited with status {ended.status}: {ended.said()}")
         require(ended.output.encode() == shown[home] + b"\n", "the archive gives other dwell times than the gateways")
         figures = ended.report()["figures"]
         require(bool(figures), "nothing was measured at the border")

@@ -38,7 +38,7 @@ from comity.nodes.demo.timeline import mark
 from comity.nodes.provisioning.rehearsal_network import Network, contracts_of, init_network
 
 ASKED_AT_ONCE: Final = 8
-# What is proved of each crossing, and kept: that the other side took the goods over, and how it ended.
+# The events whose proofs are saved for each crossing: the handover and the end.
 PROVED_KINDS: Final = {
     "escort.accept": "handover",
     "escort.resolve": "handover",
@@ -48,7 +48,7 @@ PROVED_KINDS: Final = {
 
 
 async def run_online(run: Run) -> Network:
-    """All steps that need the network, and the network's own end. Leaves no process behind."""
+    """Start the network, run every step that needs it, and stop all its processes."""
     network = _make_network(run)
     run.places.logs.mkdir()
     async with RunningNetwork(network, run.places.logs, run.board, run.display.refresh) as running:
@@ -122,7 +122,7 @@ async def _start(run: Run, running: RunningNetwork) -> None:
 
 @asynccontextmanager
 async def _devices(run: Run, running: RunningNetwork, reporting: Mapping[str, ReportingTruck]) -> AsyncIterator[Stage]:
-    """A device for every other participant, in front of the gateway of the side on which it stands."""
+    """Create each remaining participant's device, connected to the gateway of the side where it is."""
     over_http: dict[str, PostOffice] = {name: HttpOffice(client) for name, client in running.submitters.items()}
     outboxes = run.places.work / "outboxes"
     devices: dict[str, Device | ReportingTruck] = dict(reporting)
@@ -146,9 +146,9 @@ async def _devices(run: Run, running: RunningNetwork, reporting: Mapping[str, Re
         try:
 
             async def state_of(authority: str, mrn: str) -> str:
-                with contextlib.suppress(ClientError):  # while the other side is away, say, it is asked again
+                with contextlib.suppress(ClientError):  # for example during an outage; the caller retries
                     return str((await running.readers[authority].movement(mrn))["record"]["state"])
-                return "unknown: nobody answers"
+                return "unknown: no gateway responds"
 
             yield Stage(run.scenario, run.script, devices, run.records, run.board, run.display.refresh, state_of)
         finally:
@@ -159,7 +159,7 @@ async def _devices(run: Run, running: RunningNetwork, reporting: Mapping[str, Re
 async def _leave_attachment(
     run: Run, running: RunningNetwork, participant: str, authority: str, media_type: str, data: bytes
 ) -> bool:
-    """In the participant's own name: a gateway takes what a statement of the sender's refers to."""
+    """Upload as the participant: a gateway accepts only files that the sender's statements refer to."""
     signer = TokenSigner(
         run.keys[participant], participant=participant, origin=run.scenario.origin, authority=authority
     )
@@ -189,7 +189,7 @@ async def _declare(run: Run, running: RunningNetwork, stage: Stage) -> None:
         step.summary = f"Declarations: {step.detail}"
     if run.script.proposals:
         with run.steps.step(
-            "governance", "One side proposes, the other approves, rejects, or withdraws with it"
+            "governance", "One side makes proposals, which are approved, rejected or withdrawn"
         ) as step:
             await stage.play_proposals()
             stories = run.script.proposals
@@ -207,7 +207,7 @@ async def _declare(run: Run, running: RunningNetwork, stage: Stage) -> None:
             stories = run.script.registrations
             step.detail = f"{sum(story.accepted for story in stories)} statements about {len(stories)} participants"
     if run.script.refusals:
-        with run.steps.step("turn_away", "A crossing on a refused declaration is turned away") as step:
+        with run.steps.step("turn_away", "A crossing on a refused declaration is rejected") as step:
             await stage.play_refusals()
             step.detail = ", ".join(sorted({story.steps[0].outcome for story in run.script.refusals}))
 
@@ -234,7 +234,7 @@ async def _cross(run: Run, running: RunningNetwork, stage: Stage) -> None:
             run.report["outage"] = seen.as_report()
             step.detail = f"final again {seen.back_at_s - seen.restarted_at_s:.1f} s after the restart"
             step.summary = f"Outage: {away} was killed and recovered; the trucks kept signing"
-        with run.steps.step("discharge", "Every truck comes to its end, and everything is final") as step:
+        with run.steps.step("discharge", "Every truck completes its crossing, and everything is final") as step:
             await crossings
             running.processes.check_running()
             require(run.records.failure is None, f"a device failed: {run.records.failure}")
@@ -251,7 +251,7 @@ async def _cross(run: Run, running: RunningNetwork, stage: Stage) -> None:
 
 
 async def _unless_failed(crossings: asyncio.Task[None], doing: Coroutine[Any, Any, Any]) -> Any:
-    """The result of `doing`; but if the crossings fail first, why they did."""
+    """Return the result of `doing`, or raise the crossings' error if they fail first."""
     task = asyncio.create_task(doing)
     try:
         await asyncio.wait([task, crossings], return_when=asyncio.FIRST_COMPLETED)
@@ -264,7 +264,7 @@ async def _unless_failed(crossings: asyncio.Task[None], doing: Coroutine[Any, An
 
 
 async def _check_records(run: Run, running: RunningNetwork, stage: Stage) -> None:
-    with run.steps.step("records", "Both sides' gateways tell the same end of every story") as step:
+    with run.steps.step("records", "Both sides' gateways report the same final state of every record") as step:
         run.report["declarations"] = [await _declaration(run, running, story) for story in run.script.declarations]
         run.report["trucks"] = [await _movement(run, running, stage, story) for story in run.script.crossings]
         for crossing, found in zip(run.scenario.crossings, run.report["trucks"], strict=True):
@@ -280,7 +280,7 @@ async def _check_records(run: Run, running: RunningNetwork, stage: Stage) -> Non
 
 async def _declaration(run: Run, running: RunningNetwork, story: Story) -> dict[str, Any]:
     declaration = run.scenario.declarations[story.subject]
-    # By the end of a crossing; what its own story says of it is in the state that the story ends in.
+    # Only for standard crossings; a custom story states its own final state.
     cleared = any(
         step.kind == "declaration.clear" and step.subject == story.subject and step.outcome == ACCEPTED
         for crossing in run.script.crossings
@@ -289,7 +289,7 @@ async def _declaration(run: Run, running: RunningNetwork, story: Story) -> dict[
     expected = "cleared" if cleared else story.final_state
     records = [(await client.declaration(story.subject))["record"] for client in running.readers.values()]
     for record in records:
-        require(record == records[0], f"{story.subject}: the two sides tell different records")
+        require(record == records[0], f"{story.subject}: the two sides report different records")
         require(record["status"] == expected, f"{story.subject}: expected {expected}, got {record['status']}")
     return {
         "ucr": story.subject,
@@ -307,7 +307,7 @@ async def _movement(run: Run, running: RunningNetwork, stage: Stage, story: Stor
     crossing = next(item for item in run.scenario.crossings if item.mrn == story.subject)
     records = [(await client.movement(story.subject))["record"] for client in running.readers.values()]
     for record in records:
-        require(record == records[0], f"{story.subject}: the two sides tell different records")
+        require(record == records[0], f"{story.subject}: the two sides report different records")
         got = (record["state"], record["custody"]["authority"])
         require(got == (story.final_state, story.custody), f"{story.subject}: expected {story.final_state}, got {got}")
     record = records[0]
@@ -373,7 +373,7 @@ async def _save_proofs(run: Run, running: RunningNetwork, stage: Stage) -> None:
                 (run.places.proofs / f"{story.subject}-{name}.tlog-proof").write_bytes(proof)
                 (run.places.proofs / f"{story.subject}-{name}.cose").write_bytes(delivery.statement.raw)
                 count += 1
-        require(count > 0, "no crossing came to an end that could be proved")
+        require(count > 0, "no crossing reached a final state that could be proved")
         step.detail = f"{counted(count, 'proof')} of {counted(len(run.script.crossings), 'crossing')}"
 
 
@@ -394,7 +394,7 @@ async def _export(run: Run, network: Network, running: RunningNetwork) -> None:
             str(run.places.policy(home.name)),
         )
         if ended.status != 0:
-            raise CheckFailed(f"comity export ended with status {ended.status}: {ended.said()}")
+            raise CheckFailed(f"comity export exited with status {ended.status}: {ended.said()}")
         step.detail = "tiles, checkpoint and policy"
 
 
@@ -402,7 +402,7 @@ def _stop(run: Run, running: RunningNetwork) -> None:
     with run.steps.step("stop", "All processes stop") as step:
         statuses = running.processes.stop()
         bad = {name: status for name, status in statuses.items() if status != 0}
-        require(not bad, f"did not end in order: {bad}")
+        require(not bad, f"did not exit cleanly: {bad}")
         pids, ports = running.processes.check_gone()
         step.detail = f"{pids} process ids gone, {ports} ports closed"
         step.summary = "Both sides have the same records; archive exported, all servers stopped"

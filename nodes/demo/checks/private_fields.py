@@ -35,7 +35,7 @@ SHOWN_FIELD: Final = "consignee"
 
 @dataclass(slots=True)
 class PrivateFields:
-    """The authorities' keys, in files of the run, and what declarants keep."""
+    """The run's envelope key files, and the openings that the declarants keep."""
 
     directory: Path
     keys: dict[str, EnvelopePrivateKey] = field(default_factory=dict)
@@ -45,8 +45,9 @@ class PrivateFields:
 
 
 async def publish_envelope_keys(run: Run, stage: Stage, network: Network | None = None) -> PrivateFields:
-    """Each registrar publishes its authority's envelope key. With `network`, that is the key which its gateways have,
-    and the registrar also enrols their copiers.
+    """Have each registrar publish its authority's envelope key.
+
+    With `network`, use the key that its gateways have, and also enrol the participants that copy files for them.
     """
     with run.steps.step("envelope_keys", "Each authority publishes the key that envelopes are sealed to") as step:
         made = PrivateFields(run.places.work)
@@ -67,7 +68,7 @@ async def publish_envelope_keys(run: Run, stage: Stage, network: Network | None 
 
 
 async def conceal_declarations(run: Run, running: RunningNetwork, stage: Stage) -> None:
-    """The declarants seal the names of their declarations, and leave the envelopes at their gateways."""
+    """Seal the names in each declaration, and upload the envelopes to the declarants' gateways."""
     with run.steps.step("seal", "Declarants commit to names, and seal them to both authorities") as step:
         stories = [
             await asyncio.to_thread(_concealed, run, running, story) if _lodges(story) else story
@@ -98,7 +99,7 @@ def _concealed(run: Run, running: RunningNetwork, story: Story) -> Story:
 
 
 def _still_concealed(doing: Step, lodged: Mapping[str, Any]) -> Step:
-    """A content that customs writes, with the names as the declarant has committed to them."""
+    """Give a content written by customs the declarant's commitments to the names."""
     written = cast(Mapping[str, Any], doing.payload["content"])
     content = {name: value for name, value in written.items() if name not in PRIVATE_FIELDS}
     content |= {name: lodged[name] for name in ("commitments", "envelope_sha256") if name in lodged}
@@ -134,7 +135,7 @@ def _concealed_step(run: Run, running: RunningNetwork, doing: Step) -> Step:
 
 
 async def open_and_disclose(run: Run, running: RunningNetwork, stage: Stage, made: PrivateFields) -> None:
-    """The partner fetches an envelope from the home gateway and opens it; one field of it goes into a disclosure."""
+    """Have the partner open an envelope, and create a disclosure of one field."""
     with run.steps.step("disclose", "The partner opens an envelope, and one field of it is disclosed") as step:
         subject, home = next(
             (story.subject, delivery.authority)
@@ -167,7 +168,7 @@ def _open_and_disclose(
         "envelope", "open", str(envelope_file), "--key", str(made.key_file(partner)), "--statement",
         str(statement_file), "--openings", str(openings), "--json",
     )  # fmt: skip
-    require(opened.status == 0, f"comity envelope open ended with status {opened.status}: {opened.said()}")
+    require(opened.status == 0, f"comity envelope open exited with status {opened.status}: {opened.said()}")
     told = run.scenario.declarations[subject]
     fields = opened.report()["fields"]
     require(fields == {"consignee": told.consignee, "consignor": told.consignor}, f"opened other fields: {fields}")
@@ -175,7 +176,7 @@ def _open_and_disclose(
         "disclosure", "new", "--statement", str(statement_file), "--proof", str(proof_file), "--openings",
         str(openings), "--field", SHOWN_FIELD, "--out", str(disclosure_file),
     )  # fmt: skip
-    require(disclosed.status == 0, f"comity disclosure new ended with status {disclosed.status}: {disclosed.said()}")
+    require(disclosed.status == 0, f"comity disclosure new exited with status {disclosed.status}: {disclosed.said()}")
     run.report["disclosure"] = {
         "file": f"disclosure/{disclosure_file.name}",
         "subject": subject,
@@ -184,14 +185,14 @@ def _open_and_disclose(
 
 
 def verify_disclosure(run: Run) -> None:
-    """Offline: the disclosed field holds for each side's policy, and no other value of it does."""
-    with run.steps.step("disclosed", "The disclosed field holds offline, and no other value in its place") as step:
+    """Check offline that the disclosure is valid under both policies, and invalid with another value."""
+    with run.steps.step("disclosed", "The disclosed field verifies offline, and an altered value fails") as step:
         expected = run.report["disclosure"]
         file = run.places.root / expected["file"]
         for authority in run.scenario.authorities:
             policy = str(run.places.policy(authority.name))
             ended = run_comity("disclosure", "verify", str(file), "--policy", policy, "--json")
-            require(ended.status == 0, f"comity disclosure verify ended with status {ended.status}: {ended.said()}")
+            require(ended.status == 0, f"comity disclosure verify exited with status {ended.status}: {ended.said()}")
             require(ended.report()["fields"] == expected["fields"], "another field was disclosed")
         genuine = parse_disclosure(file.read_bytes())
         (opening,) = genuine.openings
@@ -199,5 +200,5 @@ def verify_disclosure(run: Run) -> None:
         forged = run.places.work / "forged.disclosure"
         forged.write_bytes(Disclosure(genuine.statement, genuine.proof, (other,)).encode())
         ended = run_comity("disclosure", "verify", str(forged), "--policy", policy)
-        require(ended.status == 1, f"another value was taken for the one committed to: status {ended.status}")
+        require(ended.status == 1, f"an altered value was accepted for the commitment: status {ended.status}")
         step.detail = f"{SHOWN_FIELD} of {expected['subject']}: {expected['fields'][SHOWN_FIELD]}"

@@ -61,7 +61,7 @@ def test_lost_doubled_foreign_and_refused_statements_are_told_apart(tmp_path: Pa
         check_exactly_once(archive, [*ids, _statement(999).id])
     with pytest.raises(CheckFailed, match=f"1 statements that nobody here signed: {ids[5].hex()}"):
         check_exactly_once(archive, [identity for identity in ids if identity != ids[5]])
-    with pytest.raises(CheckFailed, match=f"turned away and yet on the log: {ids[7].hex()}"):
+    with pytest.raises(CheckFailed, match=f"rejected statements are on the log: {ids[7].hex()}"):
         check_exactly_once(archive, ids, turned_away=[ids[7]])
     doubled = _archive(tmp_path / "doubled", [STATEMENTS[0].raw, STATEMENTS[1].raw, STATEMENTS[0].raw])
     with pytest.raises(CheckFailed, match=f"1 statements are there twice: {ids[0].hex()}"):
