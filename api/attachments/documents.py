@@ -31,8 +31,8 @@ from comity.api.attachments.envelope import (
     MAX_RECIPIENTS,
     MAX_SUBJECT_CHARS,
     SEAL_BYTES,
-    Box,
     EnvelopePrivateKey,
+    RecipientBox,
     find_box,
     parse_boxes,
     seal_boxes,
@@ -99,7 +99,7 @@ class DocumentHeader:
 
     subject: str
     key_commitment: bytes
-    boxes: tuple[Box, ...]
+    boxes: tuple[RecipientBox, ...]
     sealed_description: bytes
     body_start: int
 

@@ -57,7 +57,7 @@ MAX_ENVELOPE_BYTES = MAX_RECIPIENTS * (MAX_BOX_BYTES + KID_BYTES + MAX_NAME_CHAR
 
 
 @dataclass(frozen=True, slots=True)
-class Box:
+class RecipientBox:
     """One encrypted copy of the plaintext, for the authority that owns the key `kid`."""
 
     authority: str
@@ -68,7 +68,7 @@ class Box:
 @dataclass(frozen=True, slots=True)
 class Envelope:
     subject: str
-    boxes: tuple[Box, ...]
+    boxes: tuple[RecipientBox, ...]
 
     def encode(self) -> bytes:
         return encode((FORMAT, self.subject, tuple((box.authority, box.kid, box.sealed) for box in self.boxes)))
@@ -88,7 +88,7 @@ def seal_envelope(subject: str, openings: Sequence[Opening], keys: Mapping[str, 
     return Envelope(subject, seal_boxes(sodium_pad(plaintext, PADDING_BYTES), keys))
 
 
-def seal_boxes(plaintext: bytes, keys: Mapping[str, bytes]) -> tuple[Box, ...]:
+def seal_boxes(plaintext: bytes, keys: Mapping[str, bytes]) -> tuple[RecipientBox, ...]:
     """Encrypt `plaintext` once for each recipient's X25519 key, in the order of their names."""
     boxes = []
     for authority in sorted(keys):
@@ -96,7 +96,7 @@ def seal_boxes(plaintext: bytes, keys: Mapping[str, bytes]) -> tuple[Box, ...]:
         if len(public) != X25519_KEY_BYTES:
             raise Misuse(f"key of {authority}: expected {X25519_KEY_BYTES} bytes, got {len(public)}")
         try:
-            boxes.append(Box(authority, envelope_kid(public), SealedBox(PublicKey(public)).encrypt(plaintext)))
+            boxes.append(RecipientBox(authority, envelope_kid(public), SealedBox(PublicKey(public)).encrypt(plaintext)))
         except (CryptoError, RuntimeError) as error:  # a small-order point: anybody could decrypt the box
             raise Misuse(f"key of {authority} cannot be used for encryption: {error}") from error
     return tuple(boxes)
@@ -113,11 +113,11 @@ def parse_envelope(raw: bytes) -> Envelope:
     return Envelope(subject, parse_boxes(rows, "bad_envelope", MAX_RECIPIENTS, MAX_BOX_BYTES))
 
 
-def parse_boxes(rows: object, code: str, max_boxes: int, max_box_bytes: int) -> tuple[Box, ...]:
+def parse_boxes(rows: object, code: str, max_boxes: int, max_box_bytes: int) -> tuple[RecipientBox, ...]:
     """Parse `[[recipient, kid, box], ...]`. Raises Malformed under `code`."""
     if not isinstance(rows, list) or not 1 <= len(rows) <= max_boxes:
         raise Malformed(code, f"expected 1 to {max_boxes} boxes")
-    boxes: list[Box] = []
+    boxes: list[RecipientBox] = []
     for row in rows:
         if not isinstance(row, list) or len(row) != 3:
             raise Malformed(code, "expected [authority, kid, box]")
@@ -130,11 +130,13 @@ def parse_boxes(rows: object, code: str, max_boxes: int, max_box_bytes: int) -> 
             raise Malformed(code, f"box: expected {SEAL_BYTES + 1} to {max_box_bytes} bytes")
         if boxes and authority <= boxes[-1].authority:
             raise Malformed(code, "expected boxes in the order of the authorities' names, none twice")
-        boxes.append(Box(authority, kid, sealed))
+        boxes.append(RecipientBox(authority, kid, sealed))
     return tuple(boxes)
 
 
-def find_box(boxes: Sequence[Box], keys: Iterable[EnvelopePrivateKey]) -> tuple[Box, EnvelopePrivateKey]:
+def find_box(
+    boxes: Sequence[RecipientBox], keys: Iterable[EnvelopePrivateKey]
+) -> tuple[RecipientBox, EnvelopePrivateKey]:
     """Return a box that is sealed to one of `keys`, and that key. Raises Untrue if there is none."""
     by_kid = {key.kid: key for key in keys}
     for box in boxes:

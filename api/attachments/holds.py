@@ -25,7 +25,7 @@ _MEMBERS: Final = {PLACE: {"authority", "reason"}, LIFT: {"authority", "reason",
 
 
 @dataclass(frozen=True, slots=True)
-class Hold:
+class HoldStatement:
     """A statement that places a legal hold or, if `lifts` is not None, lifts the holds with those ids."""
 
     statement: Statement
@@ -65,10 +65,10 @@ def sign_lift(
     return sign_off_ledger(key, LIFT, payload, iss=iss, subject=subject, now_s=now_s, genesis_sha256=genesis_sha256)
 
 
-def parse_hold(raw: bytes) -> Hold:
+def parse_hold(raw: bytes) -> HoldStatement:
     """Parse a statement that places or lifts a legal hold, without verifying its signature. Raises Malformed."""
     statement, authority, reason = parse_off_ledger(raw, "bad_hold", _MEMBERS)
     if statement.kind == PLACE:
-        return Hold(statement, authority, reason, None)
+        return HoldStatement(statement, authority, reason, None)
     lifts = hashes_in(statement, "holds", "bad_hold", at_least=1, at_most=MAX_HOLDS)
-    return Hold(statement, authority, reason, lifts)
+    return HoldStatement(statement, authority, reason, lifts)

@@ -20,7 +20,7 @@ MAX_PHOTO_BYTES = 4 * 1024 * 1024
 
 
 @dataclass(frozen=True, slots=True)
-class Kind:
+class AttachmentKind:
     """A kind of attachment, with its media type, size limit and format check."""
 
     name: str
@@ -30,14 +30,14 @@ class Kind:
     roles: frozenset[str]  # the roles that may upload it
 
 
-TELEMETRY = Kind(
+TELEMETRY = AttachmentKind(
     "telemetry",
     "application/comity.telemetry.v1+cbor",
     MAX_TELEMETRY_BYTES,
     parse_telemetry,
     frozenset({"truck", "eseal", "terminal", "customs.officer", "customs.system"}),
 )
-ENVELOPE = Kind(
+ENVELOPE = AttachmentKind(
     "envelope",
     "application/comity.envelope.v1+cbor",
     MAX_ENVELOPE_BYTES,
@@ -52,21 +52,21 @@ def check_photo(data: bytes) -> None:
         raise Malformed("bad_photo", "expected a JPEG picture")
 
 
-PHOTO = Kind(
+PHOTO = AttachmentKind(
     "photo",
     "image/jpeg",
     MAX_PHOTO_BYTES,
     check_photo,
     frozenset({"terminal", "truck", "customs.officer", "customs.system"}),
 )
-GOODS = Kind(
+GOODS = AttachmentKind(
     "goods",
     "application/comity.goods.v1+cbor",
     MAX_GOODS_LIST_BYTES,
     parse_goods_list,
     frozenset({"declarant", "customs.officer", "customs.system"}),
 )
-DOCUMENT = Kind(
+DOCUMENT = AttachmentKind(
     "document",
     "application/comity.document.v1",
     MAX_SEALED_DOCUMENT_BYTES,
@@ -77,7 +77,7 @@ KINDS = {kind.name: kind for kind in (TELEMETRY, ENVELOPE, PHOTO, GOODS, DOCUMEN
 KIND_OF_MEDIA_TYPE = {kind.media_type: kind for kind in KINDS.values()}
 
 
-def kind_of(media_type: str) -> Kind:
+def kind_of(media_type: str) -> AttachmentKind:
     """Return the attachment kind for a media type. Raises Misuse for an unknown one."""
     kind = KIND_OF_MEDIA_TYPE.get(media_type)
     if kind is None:
@@ -85,6 +85,6 @@ def kind_of(media_type: str) -> Kind:
     return kind
 
 
-def references_of(kind: str, payload: object) -> dict[bytes, Kind]:
+def references_of(kind: str, payload: object) -> dict[bytes, AttachmentKind]:
     """Return the files that a statement names by hash, each with its kind."""
     return {sha256: KINDS[name] for sha256, name in attachment_references(kind, payload).items()}

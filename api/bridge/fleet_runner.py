@@ -19,7 +19,7 @@ from comity.api.bridge.fleet import Fleet, InboxSigner
 from comity.api.bridge.truck import Journey
 from comity.api.client.exchange import ClientError
 from comity.api.client.http import AsyncClient
-from comity.api.client.onboard import NOBODY_THERE, OnboardDevice
+from comity.api.client.onboard import ROUND_ENDING_ERRORS, OnboardDevice
 from comity.contracts.escort.record import SENT_BACK
 from comity.contracts.escort.v1_2.late_reports import UNDER_WAY
 from comity.contracts.kernel.outcome import Outcome
@@ -93,7 +93,7 @@ class OutboxSender:
             pause_s = min(PAUSE_MAX_S, self._pause_s.get(name, PAUSE_FIRST_S / 2) * 2)
             self._pause_s[name] = pause_s
             self._next_s[name] = now_s + pause_s * random.uniform(0.5, 1.0)
-            if sent is not None and isinstance(sent.last_error, NOBODY_THERE):
+            if sent is not None and isinstance(sent.last_error, ROUND_ENDING_ERRORS):
                 self._all_wait_until_s = now_s + PAUSE_FIRST_S
         else:
             self._pause_s.pop(name, None)
@@ -196,7 +196,7 @@ class Bridge:
             except (ClientError, KeyUnavailable) as error:
                 self._unassigned.add(name)  # its reports wait for the next attempt
                 self._fleet.counts.unusable("put off", f"cannot find out a truck's movement: {error}")
-                if isinstance(error, NOBODY_THERE):
+                if isinstance(error, ROUND_ENDING_ERRORS):
                     return
             except _STORAGE_ERRORS:
                 self._unassigned.add(name)

@@ -43,7 +43,7 @@ from comity.api.bridge.presence import Passage, VehicleTracker
 from comity.api.bridge.readings import DeviceReading
 from comity.api.client.exchange import ClientError, Overloaded, RejectedStatement, Unavailable, Unreachable
 from comity.api.client.http import AsyncClient
-from comity.api.client.onboard import Refusal, Sent
+from comity.api.client.onboard import Refusal, SendResult
 from comity.contracts.documents.file_verifier import Context
 from comity.contracts.documents.proof_verifiers import check_pass, check_status_proof
 from comity.contracts.escort import record as e
@@ -90,7 +90,7 @@ class Signer(Protocol):
     def waiting(self) -> int: ...
     def sign(self, kind: str, subject: str, payload: Mapping[str, Any], /) -> object: ...
     def waits(self, kind: str, subject: str, /) -> bool: ...
-    async def send_async(self, link: AsyncClient, /) -> Sent: ...
+    async def send_async(self, link: AsyncClient, /) -> SendResult: ...
 
 
 class Lane:

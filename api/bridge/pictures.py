@@ -14,7 +14,7 @@ from typing import Final
 from comity.api.attachments.kinds import PHOTO
 from comity.api.client.exchange import ClientError, ProblemError
 from comity.api.client.http import AsyncClient
-from comity.api.client.onboard import NOBODY_THERE
+from comity.api.client.onboard import ROUND_ENDING_ERRORS
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file, sync
 from comity.ledger.keys.token import KeyUnavailable
 
@@ -72,6 +72,6 @@ class PhotoStore:
 
     def _back_off(self, error: Exception) -> None:
         self._after_ms = self._clock_ms() + RETRY_DELAY_MS
-        if not isinstance(error, NOBODY_THERE) and str(error) != self._last_error:
+        if not isinstance(error, ROUND_ENDING_ERRORS) and str(error) != self._last_error:
             self._last_error = str(error)
             self._log(f"cannot upload photos yet: {error}")

@@ -81,7 +81,9 @@ def certificate_of_archive(
     def read_tile(level: int, index: int, width: int) -> bytes:
         return _read(directory / tile_path(level, index, tile_width(level, index, size)), TILE_WIDTH * HASH_BYTES)
 
-    return verified(policy, make_certificate(mrn, note, size, entries, read_tile, None, selection.abridgement))
+    return require_valid_certificate(
+        policy, make_certificate(mrn, note, size, entries, read_tile, None, selection.abridgement)
+    )
 
 
 def _archive_entries(directory: Path, size: int, done: Callable[[int], object]) -> Iterator[bytes]:
@@ -117,7 +119,7 @@ def _feed(selector: StatementSelector, entries: Iterable[bytes], subjects: Colle
             in_block.append(selected)
 
 
-def verified(policy: bytes, certificate: bytes) -> bytes:
+def require_valid_certificate(policy: bytes, certificate: bytes) -> bytes:
     """Verify a certificate and return it. Raises Untrue with the first check that fails."""
     for check in check_certificate(policy, certificate).checks:
         if check.verdict is not Verdict.HOLDS:

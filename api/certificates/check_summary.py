@@ -5,7 +5,7 @@ The texts come from the verification page (`api/verify/words.js`). The English o
 
 from __future__ import annotations
 
-from comity.api.certificates.translations import say, utc, word
+from comity.api.certificates.translations import translate, utc, word
 from comity.contracts.documents.certificate_check import CertificateReport
 from comity.ledger.errors import Misuse
 from comity.ledger.time_format import time_text
@@ -22,14 +22,14 @@ def signers(report: CertificateReport, language: str = "en") -> str:
     """Return the checkpoint's cosigners and their signing times as text."""
     times = report.quorum.timestamps if report.quorum is not None else {}
     return _LIST_SEPARATORS.get(language, ", ").join(
-        say(language, "check.signer", name=name, time=_time(at_s, language))
+        translate(language, "check.signer", name=name, time=_time(at_s, language))
         if at_s
-        else say(language, "check.signer.undated", name=name)
+        else translate(language, "check.signer.undated", name=name)
         for name, at_s in times.items()
     )
 
 
-def checked(report: CertificateReport, policy: Policy, language: str = "en") -> list[tuple[str, str]]:
+def check_findings(report: CertificateReport, policy: Policy, language: str = "en") -> list[tuple[str, str]]:
     """Return the name and finding of each check of a valid certificate."""
     if language == "en":
         return [(check.name, check.detail) for check in report.checks]
@@ -41,16 +41,16 @@ def checked(report: CertificateReport, policy: Policy, language: str = "en") -> 
     is_replaced = not any(log.key.public_key in {each.log_key for each in genesis.authorities} for log in policy.logs)
     names = _LIST_SEPARATORS.get(language, ", ").join(f"{each.name} ({each.country})" for each in genesis.authorities)
     found = {
-        "policy": say(
+        "policy": translate(
             language, "check.policy", logs=len(policy.logs), witnesses=len(policy.witnesses), quorum=policy.quorum
         ),
-        "certificate": say(language, "check.certificate", mrn=certificate.mrn, count=len(certificate.statements)),
-        "log": say(language, "check.size", origin=checkpoint.origin, size=size),
-        "quorum": say(language, "check.cosigned", quorum=quorum.quorum, names=signers(report, language)),
-        "inclusion": say(language, "check.entries", count=len(certificate.entries), size=size),
-        "genesis": say(language, "check.genesis.replaced" if is_replaced else "check.genesis", names=names),
-        "blocks": say(language, "check.blocks", count=len(certificate.block_records)),
-        "story": say(
+        "certificate": translate(language, "check.certificate", mrn=certificate.mrn, count=len(certificate.statements)),
+        "log": translate(language, "check.size", origin=checkpoint.origin, size=size),
+        "quorum": translate(language, "check.cosigned", quorum=quorum.quorum, names=signers(report, language)),
+        "inclusion": translate(language, "check.entries", count=len(certificate.entries), size=size),
+        "genesis": translate(language, "check.genesis.replaced" if is_replaced else "check.genesis", names=names),
+        "blocks": translate(language, "check.blocks", count=len(certificate.block_records)),
+        "story": translate(
             language,
             "check.story",
             state=word(language, "movement.state", story.state),
@@ -58,11 +58,13 @@ def checked(report: CertificateReport, policy: Policy, language: str = "en") -> 
             liable=custody.liable,
         ),
         "record": report.record is not None
-        and say(language, "check.record", state=word(language, "movement.state", report.record.state), index=size - 1),
+        and translate(
+            language, "check.record", state=word(language, "movement.state", report.record.state), index=size - 1
+        ),
     }
     if report.replayed_until is not None:
-        found["story"] = say(language, "check.story.partial", index=report.replayed_until, story=found["story"])
-    return [(say(language, f"check.name.{check.name}"), str(found[check.name])) for check in report.checks]
+        found["story"] = translate(language, "check.story.partial", index=report.replayed_until, story=found["story"])
+    return [(translate(language, f"check.name.{check.name}"), str(found[check.name])) for check in report.checks]
 
 
 def omissions(report: CertificateReport, language: str = "en") -> list[str]:
@@ -70,12 +72,12 @@ def omissions(report: CertificateReport, language: str = "en") -> list[str]:
     if language == "en" or report.abridgement is None:
         return list(report.omissions)
     kinds = _LIST_SEPARATORS.get(language, ", ").join(
-        say(language, "check.omitted", count=count, kind=word(language, "event", kind), subject=subject)
+        translate(language, "check.omitted", count=count, kind=word(language, "event", kind), subject=subject)
         for subject, kind, count in report.abridgement.omitted
     )
-    lines = [say(language, "check.not.omitted", kinds=kinds or say(language, "check.none"))]
+    lines = [translate(language, "check.not.omitted", kinds=kinds or translate(language, "check.none"))]
     if report.replayed_until is not None:
-        lines.append(say(language, "check.not.replayed", index=report.replayed_until))
+        lines.append(translate(language, "check.not.replayed", index=report.replayed_until))
     return lines
 
 
@@ -83,12 +85,12 @@ def not_checked(report: CertificateReport, language: str = "en") -> list[str]:
     """Return `CertificateReport.not_checked` in the given language."""
     without = report.story.not_told() if report.story is not None else ()
     lines = omissions(report, language)
-    lines += [say(language, f"check.not.{name}") for name in ("signatures", "after", "attached")]
+    lines += [translate(language, f"check.not.{name}") for name in ("signatures", "after", "attached")]
     if report.record is None:
-        lines.append(say(language, "check.not.last"))
-    lines.append(say(language, "check.not.record"))
+        lines.append(translate(language, "check.not.last"))
+    lines.append(translate(language, "check.not.record"))
     if without:
-        lines.append(say(language, "check.not.declarations", names=", ".join(without)))
+        lines.append(translate(language, "check.not.declarations", names=", ".join(without)))
     if report.quorum is not None and report.quorum.may_be_backdated:
-        lines.append(say(language, "check.not.backdated"))
+        lines.append(translate(language, "check.not.backdated"))
     return lines

@@ -36,7 +36,7 @@ def _source() -> tuple[Any, dict[int, str]]:
     return font, dict(font.getBestCmap())
 
 
-def font_of(characters: Iterable[str]) -> bytes:
+def build_font_subset(characters: Iterable[str]) -> bytes:
     """Build a TrueType font with up to `MAX_CHARACTERS` of these characters, skipping those that the source lacks."""
     source, names = _source()
     glyph_set = source.getGlyphSet()

@@ -12,12 +12,12 @@ from reportlab.lib.pagesizes import A4
 from reportlab.lib.units import mm
 from reportlab.platypus import Flowable
 
-from comity.api.certificates.translations import duration, in_each, say, utc
-from comity.api.certificates.typography import FAINT, FONT, INK, text_in
+from comity.api.certificates.translations import duration, join_translations, translate, utc
+from comity.api.certificates.typography import FAINT, FONT, INK, make_paragraph
 from comity.contracts.documents.crossing_history import Story
 
 # One colour per authority. Each bar is also labelled, so it is readable without colour.
-SIDES = (HexColor("#1f6f8b"), HexColor("#b5532a"), HexColor("#5b6b2f"), HexColor("#6a4a8c"))
+AUTHORITY_COLORS = (HexColor("#1f6f8b"), HexColor("#b5532a"), HexColor("#5b6b2f"), HexColor("#6a4a8c"))
 MARGIN, GAP = 16 * mm, 5 * mm
 FOOT = 18 * mm
 WIDTH, HEIGHT = A4[0] - 2 * MARGIN, A4[1] - MARGIN - FOOT
@@ -43,12 +43,16 @@ class CustodyBar(Flowable):  # type: ignore[misc]  # reportlab has no types
         least = min(self.LEAST, WIDTH / len(passages))
         room = WIDTH - least * len(passages)
         self._widths = [least + room * span / sum(self._spans) for span in self._spans]
-        self._colors = [colors.get(each.authority, SIDES[0]) for each in passages]
+        self._colors = [colors.get(each.authority, AUTHORITY_COLORS[0]) for each in passages]
         # Names can be long, so the bar is as high as the longest label needs.
         self._words = [
             [
-                text_in(each.authority, 8.5, bold=True, color=white),
-                text_in(in_each(languages, partial(say, key="paper.liable", name=each.liable)), 7, color=white),
+                make_paragraph(each.authority, 8.5, bold=True, color=white),
+                make_paragraph(
+                    join_translations(languages, partial(translate, key="paper.liable", name=each.liable)),
+                    7,
+                    color=white,
+                ),
             ]
             for each in passages
         ]
@@ -72,7 +76,9 @@ class CustodyBar(Flowable):  # type: ignore[misc]  # reportlab has no types
             for line in lines:
                 y -= line.height
                 line.drawOn(canvas, x + self.INSET, y)
-            took = text_in(in_each(self._languages, partial(duration, span)), 7, color=FAINT, align=TA_RIGHT)
+            took = make_paragraph(
+                join_translations(self._languages, partial(duration, span)), 7, color=FAINT, align=TA_RIGHT
+            )
             took.wrap(width - self.INSET, HEIGHT)
             took.drawOn(canvas, x, top + 0.4 * mm)
             canvas.setFont(FONT, 7)
@@ -82,7 +88,7 @@ class CustodyBar(Flowable):  # type: ignore[misc]  # reportlab has no types
         canvas.drawRightString(self.width, 1.2 * mm, utc(self._ends))
 
 
-class Code(Flowable):  # type: ignore[misc]
+class QrCode(Flowable):  # type: ignore[misc]
     """A QR code, drawn as squares."""
 
     def __init__(self, text: str) -> None:

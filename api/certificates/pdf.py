@@ -34,15 +34,25 @@ from reportlab.platypus import (
     Table,
 )
 
-from comity.api.certificates.check_summary import checked, not_checked, signers
-from comity.api.certificates.graphics import FOOT, GAP, HEIGHT, MARGIN, QR_SIZE, SIDES, WIDTH, Code, CustodyBar
+from comity.api.certificates.check_summary import check_findings, not_checked, signers
+from comity.api.certificates.graphics import (
+    AUTHORITY_COLORS,
+    FOOT,
+    GAP,
+    HEIGHT,
+    MARGIN,
+    QR_SIZE,
+    WIDTH,
+    CustodyBar,
+    QrCode,
+)
 from comity.api.certificates.translations import (
     LANGUAGES,
     WORDS,
     event_details,
     event_title,
-    in_each,
     incident,
+    join_translations,
     labelled,
     legal_basis,
     local,
@@ -50,8 +60,8 @@ from comity.api.certificates.translations import (
     money,
     offset,
     place,
-    say,
     state_words,
+    translate,
     utc,
     word,
 )
@@ -62,10 +72,10 @@ from comity.api.certificates.typography import (
     FONT,
     INK,
     RULE,
+    escape_markup,
+    make_paragraph,
     register_fonts,
-    safe,
     style_of,
-    text_in,
 )
 from comity.api.certificates.typography import BOLD as BOLD  # released here
 from comity.contracts.declaration.commitments import Opening, check_opening
@@ -85,7 +95,7 @@ GOOD, BAD = HexColor("#2c7a4b"), HexColor("#b3261e")
 # The title in the other languages of both sides.
 TITLES = tuple(WORDS["paper.certificate"][1:])
 # The English label for a value that is committed to but not disclosed.
-COMMITTED = say("en", "paper.committed")
+COMMITTED = translate("en", "paper.committed")
 # Key prefixes of the document's own texts, whose characters the Chinese font subset must include.
 _OWN_WORDS = (
     *("paper.", "event.", "incident", "field.", "value.", "unit.", "role.", "receiver", "seal", "post."),
@@ -102,7 +112,7 @@ class _UnsplitRowTable(Table):  # type: ignore[misc]
         return parts
 
 
-def code_text(certificate: Certificate, raw: bytes, report: CertificateReport) -> str:
+def qr_code_text(certificate: Certificate, raw: bytes, report: CertificateReport) -> str:
     """Return the text of the QR code: the certificate file's hash and its checkpoint."""
     checkpoint = report.checkpoint
     if checkpoint is None:
@@ -196,19 +206,21 @@ class _Document:
         self._story = story
         self._shown = shown
         self._authorities = {each.name: each.country for each in certificate.genesis.authorities}
-        self._colors = {name: SIDES[n % len(SIDES)] for n, name in enumerate(self._ordered_authorities())}
+        self._colors = {
+            name: AUTHORITY_COLORS[n % len(AUTHORITY_COLORS)] for n, name in enumerate(self._ordered_authorities())
+        }
         self._digest = sha256(raw).hexdigest()
 
     def _in_all_languages(self, said: Callable[[str], str]) -> str:
-        return in_each(self._languages, said)
+        return join_translations(self._languages, said)
 
     def _t(self, key: str, **values: object) -> str:
         """Translate `key` into the document's languages, with values that need no translation."""
-        return self._in_all_languages(lambda language: say(language, key, **values))
+        return self._in_all_languages(lambda language: translate(language, key, **values))
 
     def _lines(self, said: Callable[[str], str], size: float, **style: Any) -> list[Paragraph]:
         """Return one paragraph for each language."""
-        return [text_in(each, size, **style) for each in dict.fromkeys(map(said, self._languages))]
+        return [make_paragraph(each, size, **style) for each in dict.fromkeys(map(said, self._languages))]
 
     def _mass(self, mass_g: int) -> str:
         return self._in_all_languages(lambda language: mass(mass_g, language))
@@ -247,7 +259,7 @@ class _Document:
             (self._t("paper.page", n=document.page), 9.7 * mm, TA_RIGHT),
             (self._t("paper.alone"), 6.7 * mm, 0),
         ):
-            line = text_in(text, 6.5, color=FAINT, align=align)
+            line = make_paragraph(text, 6.5, color=FAINT, align=align)
             line.wrap(WIDTH, FOOT)
             line.drawOn(canvas, MARGIN, height)
         canvas.restoreState()
@@ -261,18 +273,20 @@ class _Document:
         state_text = self._in_all_languages(lambda language: state_words(self._report, language)).upper()
         if self._report.record is None and self._report.replayed_until is not None:
             state_text = self._t("paper.state_unknown")
-        state = Paragraph(safe(state_text), style_of(11, bold=True, color=self._state_color()))
+        state = Paragraph(escape_markup(state_text), style_of(11, bold=True, color=self._state_color()))
         left = [
-            text_in(title, 20 if len(self._languages) == 1 else 14, bold=True),
-            text_in("  ·  ".join(each for each in WORDS["paper.certificate"] if each not in title), 8.5, color=FAINT),
+            make_paragraph(title, 20 if len(self._languages) == 1 else 14, bold=True),
+            make_paragraph(
+                "  ·  ".join(each for each in WORDS["paper.certificate"] if each not in title), 8.5, color=FAINT
+            ),
             Spacer(0, 3 * mm),
-            text_in(story.mrn, 15, bold=True),
+            make_paragraph(story.mrn, 15, bold=True),
             state,
             Spacer(0, 2 * mm),
-            *self._lines(lambda language: say(language, "paper.ledger", names=names), 8.5),
+            *self._lines(lambda language: translate(language, "paper.ledger", names=names), 8.5),
         ]
-        code = Code(code_text(self._certificate, self._raw, self._report))
-        caption = self._lines(partial(say, key="paper.code"), 6, color=FAINT, align=TA_RIGHT)
+        code = QrCode(qr_code_text(self._certificate, self._raw, self._report))
+        caption = self._lines(partial(translate, key="paper.code"), 6, color=FAINT, align=TA_RIGHT)
         head = _UnsplitRowTable([[left, [code, *caption]]], colWidths=[WIDTH - QR_SIZE - 2 * mm, QR_SIZE + 2 * mm])
         head.setStyle([("VALIGN", (0, 0), (-1, -1), "TOP"), *_NO_PADDING])
         return [head, Spacer(0, GAP), *self._abridged(), self._summary(), Spacer(0, GAP)]
@@ -282,9 +296,11 @@ class _Document:
         abridgement, until = self._report.abridgement, self._report.replayed_until
         if abridgement is None:
             return []
-        notice = self._lines(partial(say, key="paper.abridged", count=abridgement.count()), 9, bold=True, color=BAD)
+        notice = self._lines(
+            partial(translate, key="paper.abridged", count=abridgement.count()), 9, bold=True, color=BAD
+        )
         if until is not None:
-            notice += self._lines(partial(say, key="paper.partial", index=until), 9, bold=True, color=BAD)
+            notice += self._lines(partial(translate, key="paper.partial", index=until), 9, bold=True, color=BAD)
         return [*notice, Spacer(0, GAP)]
 
     def _state_color(self) -> Color:
@@ -308,7 +324,13 @@ class _Document:
         if story.discharged is not None:
             rows.append((t("movement.state.discharged"), f"{utc(story.discharged.block_time_ms)} UTC", "", ""))
         cells = [
-            [text_in(a, 7.5, color=FAINT), text_in(b), text_in(c, 7.5, color=FAINT), text_in(d)] for a, b, c, d in rows
+            [
+                make_paragraph(a, 7.5, color=FAINT),
+                make_paragraph(b),
+                make_paragraph(c, 7.5, color=FAINT),
+                make_paragraph(d),
+            ]
+            for a, b, c, d in rows
         ]
         table = _UnsplitRowTable(cells, colWidths=[25 * mm, WIDTH / 2 - 25 * mm, 25 * mm, WIDTH / 2 - 25 * mm])
         table.setStyle([("BACKGROUND", (0, 0), (-1, -1), BAND), ("VALIGN", (0, 0), (-1, -1), "TOP"), *_CELL_PADDING])
@@ -320,7 +342,7 @@ class _Document:
 
         def said(language: str) -> str:
             weighed = labelled(language, event_title(told, language), mass(mass_g, language))
-            tare = f" ({say(language, 'paper.tare', mass=mass(tare_g, language))})" if tare_g else ""
+            tare = f" ({translate(language, 'paper.tare', mass=mass(tare_g, language))})" if tare_g else ""
             return weighed + tare
 
         return self._in_all_languages(said)
@@ -333,7 +355,7 @@ class _Document:
     def _passages(self, language: str) -> str:
         return "; ".join(
             f"{each.authority}, {each.liable}, "
-            + say(language, "paper.since", index=each.since.index, event=event_title(each.since, language))
+            + translate(language, "paper.since", index=each.since.index, event=event_title(each.since, language))
             for each in self._story.custody
         )
 
@@ -347,7 +369,7 @@ class _Document:
             missing = ", ".join(self._story.not_told())
             parts += [
                 _title(self._t("field.declarations")),
-                text_in(f"{missing}: {self._t('paper.not_part')}"),
+                make_paragraph(f"{missing}: {self._t('paper.not_part')}"),
                 Spacer(0, GAP),
             ]
         return parts
@@ -373,8 +395,10 @@ class _Document:
         version = str(declaration.version)
         state_text = [
             self._in_all_languages(lambda each: word(each, "declaration.state", declaration.status)),
-            self._in_all_languages(lambda each: say(each, "paper.recognition", state=say(each, recognition))),
-            self._in_all_languages(lambda each: labelled(each, say(each, "field.version"), version)),
+            self._in_all_languages(
+                lambda each: translate(each, "paper.recognition", state=translate(each, recognition))
+            ),
+            self._in_all_languages(lambda each: labelled(each, translate(each, "field.version"), version)),
         ]
         parted = self._story.parted.get(declaration.ucr)
         way = t("paper.way", origin=content["origin"], destination=content["destination"])
@@ -429,14 +453,14 @@ class _Document:
         return "; ".join(lines)
 
     def _net(self, mass_g: int) -> str:
-        return self._in_all_languages(lambda language: say(language, "paper.net", mass=mass(mass_g, language)))
+        return self._in_all_languages(lambda language: translate(language, "paper.net", mass=mass(mass_g, language)))
 
     def _timeline(self) -> list[Flowable]:
         countries = [self._authorities[name] for name in self._ordered_authorities()]
         countries = [country for country in dict.fromkeys(countries) if offset(country)]
         sides = [f"{country}, {offset(country)}" for country in countries]
         head = [self._t("paper.utc"), *sides, *(self._t(f"paper.{name}") for name in ("what", "by", "entry"))]
-        rows: list[list[Any]] = [[text_in(text, 7, bold=True, color=FAINT) for text in head]]
+        rows: list[list[Any]] = [[make_paragraph(text, 7, bold=True, color=FAINT) for text in head]]
         rows += [self._timeline_row(told, countries) for told in self._story.told]
         time, who, entry = 33 * mm, 34 * mm, 12 * mm
         beside = 19 * mm * len(countries)
@@ -452,26 +476,33 @@ class _Document:
             if color is not None:
                 style.append(("LINEBEFORE", (0, number), (0, number), 2, color))
         table.setStyle(style)
-        note = self._lines(partial(say, key="paper.line"), 7, color=FAINT)
+        note = self._lines(partial(translate, key="paper.line"), 7, color=FAINT)
         return [_BREAK_BEFORE_HEADING, _title(self._t("paper.told")), table, *note, Spacer(0, GAP)]
 
     def _timeline_row(self, told: Told, countries: Sequence[str]) -> list[Any]:
         parts = zip(*(event_details(told, language) for language in self._languages), strict=True)
         detail = "; ".join(said for part in parts if (said := " / ".join(dict.fromkeys(part))))
-        what: list[Any] = [text_in(self._in_all_languages(partial(event_title, told)), 8, bold=True)]
+        what: list[Any] = [make_paragraph(self._in_all_languages(partial(event_title, told)), 8, bold=True)]
         if detail:
-            what.append(text_in(detail, 7.5, color=FAINT))
+            what.append(make_paragraph(detail, 7.5, color=FAINT))
         times = [
-            text_in(local(told.block_time_ms, country, self._languages[0]), 7.5, color=FAINT) for country in countries
+            make_paragraph(local(told.block_time_ms, country, self._languages[0]), 7.5, color=FAINT)
+            for country in countries
         ]
-        entry = text_in(str(told.index), 7.5, color=FAINT, align=TA_RIGHT)
-        return [text_in(utc(told.block_time_ms), 8), *times, what, text_in(told.statement.iss, 7.5), entry]
+        entry = make_paragraph(str(told.index), 7.5, color=FAINT, align=TA_RIGHT)
+        return [
+            make_paragraph(utc(told.block_time_ms), 8),
+            *times,
+            what,
+            make_paragraph(told.statement.iss, 7.5),
+            entry,
+        ]
 
     def _seals(self) -> list[Flowable]:
         if not self._story.seals:
             return []
         head = [self._t("seal"), *(self._t(f"paper.{name}") for name in ("closes", "put_on", "read", "now"))]
-        rows: list[list[Any]] = [[text_in(text, 7, bold=True, color=FAINT) for text in head]]
+        rows: list[list[Any]] = [[make_paragraph(text, 7, bold=True, color=FAINT) for text in head]]
         rows += [self._seal(seal) for seal in self._story.seals.values()]
         widths = [32 * mm, 27 * mm, 34 * mm, WIDTH - 123 * mm, 30 * mm]
         table = _UnsplitRowTable(rows, colWidths=widths, repeatRows=1)
@@ -492,14 +523,14 @@ class _Document:
             return state if ended is None else labelled(language, state, event_title(ended, language))
 
         sort = self._in_all_languages(
-            lambda language: labelled(language, say(language, "field.class"), seal.seal_class)
+            lambda language: labelled(language, translate(language, "field.class"), seal.seal_class)
         )
         return [
-            text_in(f"{seal.id}, {sort}{electronic}", 8),
-            text_in(seal.container or t("paper.hold"), 8),
-            text_in(f"{utc(seal.put_on.block_time_ms)}, {seal.put_on.statement.iss}", 7.5),
-            text_in(readings or t("paper.not_read"), 7.5),
-            text_in(self._in_all_languages(now), 8, color=color),
+            make_paragraph(f"{seal.id}, {sort}{electronic}", 8),
+            make_paragraph(seal.container or t("paper.hold"), 8),
+            make_paragraph(f"{utc(seal.put_on.block_time_ms)}, {seal.put_on.statement.iss}", 7.5),
+            make_paragraph(readings or t("paper.not_read"), 7.5),
+            make_paragraph(self._in_all_languages(now), 8, color=color),
         ]
 
     def _reading(self, told: Told, state: str) -> str:
@@ -510,7 +541,7 @@ class _Document:
     def _incidents(self) -> list[Flowable]:
         title = _title(self._t("incident"))
         if not self._story.incidents:
-            return [title, text_in(self._t("paper.no_incident")), Spacer(0, GAP)]
+            return [title, make_paragraph(self._t("paper.no_incident")), Spacer(0, GAP)]
         rows = [(utc(told.block_time_ms), self._incident(told)) for told in self._story.incidents]
         return [KeepTogether([title, _pairs(rows, 32 * mm)]), Spacer(0, GAP)]
 
@@ -519,8 +550,8 @@ class _Document:
 
         def followed(language: str) -> str:
             state = word(language, "movement.state", consequence)
-            return say(
-                language, "paper.consequence", state=say(language, "paper.same") if consequence == SAME else state
+            return translate(
+                language, "paper.consequence", state=translate(language, "paper.same") if consequence == SAME else state
             )
 
         reported = self._t("paper.reported", name=told.statement.iss)
@@ -531,7 +562,7 @@ class _Document:
     def _checked(self) -> list[Flowable]:
         report = self._report
         parts: list[Flowable] = [_BREAK_BEFORE_HEADING, _title(self._t("paper.checked"))]
-        told = zip(*(checked(report, self._policy, language) for language in self._languages), strict=True)
+        told = zip(*(check_findings(report, self._policy, language) for language in self._languages), strict=True)
         rows = []
         for number, each in enumerate(told, 1):
             names, found = zip(*each, strict=True)
@@ -548,11 +579,13 @@ class _Document:
             parts += [Spacer(0, 2 * mm), _title(self._t("paper.checkpoint")), _pairs(rows, 26 * mm, 7.5)]
         parts += [Spacer(0, 2 * mm), _title(self._t("paper.not_checked"))]
         parts += [
-            text_in(f"– {line}", 7.5, color=FAINT) for each in self._languages for line in not_checked(report, each)
+            make_paragraph(f"– {line}", 7.5, color=FAINT)
+            for each in self._languages
+            for line in not_checked(report, each)
         ]
         parts += [
             Spacer(0, 2 * mm),
-            text_in(
+            make_paragraph(
                 f"{self._t('paper.verify')} comity verify {self._story.mrn}.crossing --policy POLICY", 8, bold=True
             ),
         ]
@@ -574,12 +607,12 @@ _SHOWN_FIELDS = {"consignor", "consignee"}
 def _title(text: str) -> Paragraph:
     style = style_of(10.5, bold=True)
     style.spaceAfter = 1.5 * mm
-    return Paragraph(safe(text), style)
+    return Paragraph(escape_markup(text), style)
 
 
 def _pairs(rows: Sequence[tuple[str, str]], first: float = 26 * mm, size: float = 8) -> Table:
     table = _UnsplitRowTable(
-        [[text_in(name, 7.5, color=FAINT), text_in(value, size)] for name, value in rows],
+        [[make_paragraph(name, 7.5, color=FAINT), make_paragraph(value, size)] for name, value in rows],
         colWidths=[first, WIDTH - first],
     )
     table.setStyle([("LINEBELOW", (0, 0), (-1, -1), 0.4, RULE), ("VALIGN", (0, 0), (-1, -1), "TOP"), *_CELL_PADDING])

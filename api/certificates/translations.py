@@ -40,12 +40,12 @@ _THOUSANDS = {"en": ",", "zh": ""}
 _DAY_FIRST = ("ru", "kk")
 
 
-def say(language: str, key: str, **values: object) -> str:
+def translate(language: str, key: str, **values: object) -> str:
     """Translate a key of `words.js`, and fill in its placeholders."""
     return WORDS[key][LANGUAGES.index(language)].format_map(values)
 
 
-def in_each(languages: Sequence[str], said: Callable[[str], str]) -> str:
+def join_translations(languages: Sequence[str], said: Callable[[str], str]) -> str:
     """Join a text's translations with slashes, omitting duplicates."""
     return " / ".join(dict.fromkeys(said(language) for language in languages))
 
@@ -53,7 +53,7 @@ def in_each(languages: Sequence[str], said: Callable[[str], str]) -> str:
 def word(language: str, prefix: str, name: str) -> str:
     """Translate a contract term, falling back to its own name."""
     key = f"{prefix}.{name}"
-    return say(language, key) if key in WORDS else name.replace("_", " ")
+    return translate(language, key) if key in WORDS else name.replace("_", " ")
 
 
 def labelled(language: str, label: str, text: str) -> str:
@@ -85,7 +85,9 @@ def _moment(at_ms: int) -> datetime:
 def mass(mass_g: int, language: str = "en") -> str:
     """Format a mass in kilograms with gram precision, as both customs services' forms do."""
     kilograms, grams = divmod(mass_g, _GRAMS_A_KILOGRAM)
-    return say(language, "unit.kg", n=_number(kilograms, f"{grams:03}".rstrip("0"), language)).replace(" ", "\u00a0")
+    return translate(language, "unit.kg", n=_number(kilograms, f"{grams:03}".rstrip("0"), language)).replace(
+        " ", "\u00a0"
+    )
 
 
 def money(value: Mapping[str, Any], language: str = "en") -> str:
@@ -106,19 +108,21 @@ def duration(took_ms: int, language: str = "en") -> str:
     minutes = took_ms // 60_000
     days, hours, minutes = minutes // 1440, minutes % 1440 // 60, minutes % 60
     parts = ((days, "unit.d"), (hours, "unit.h"), (minutes, "unit.min"))
-    return " ".join(say(language, unit, n=count) for count, unit in parts if count) or say(language, "paper.short")
+    return " ".join(translate(language, unit, n=count) for count, unit in parts if count) or translate(
+        language, "paper.short"
+    )
 
 
 def place(text: str, language: str = "en") -> str:
     """Format a border post as its translated name and its code."""
     code = text.partition("@")[0]
-    return f"{say(language, f'post.{_POSTS[code]}')} ({code})" if code in _POSTS else text
+    return f"{translate(language, f'post.{_POSTS[code]}')} ({code})" if code in _POSTS else text
 
 
 def event_title(told: Told, language: str = "en") -> str:
     title = word(language, "event", told.statement.kind)
     as_declared = told.event == "unload" and told.payload["as_declared"]
-    return f"{title}, {say(language, 'paper.as_declared')}" if as_declared else title
+    return f"{title}, {translate(language, 'paper.as_declared')}" if as_declared else title
 
 
 def event_detail(told: Told, language: str = "en") -> str:
@@ -130,7 +134,7 @@ def event_details(told: Told, language: str = "en") -> list[str]:
     """Return the details of a timeline event. The list has the same length in every language."""
     parts = payload_details(told.payload, language)
     if told.lapsed:
-        parts.insert(0, say(language, "paper.lapsed", state=word(language, "movement.state", told.lapsed)))
+        parts.insert(0, translate(language, "paper.lapsed", state=word(language, "movement.state", told.lapsed)))
     return parts
 
 
@@ -142,14 +146,14 @@ def payload_details(payload: Mapping[str, Any], language: str = "en") -> list[st
 def _seals(payload: Mapping[str, Any], language: str) -> str:
     seals = payload["seals"]
     if not seals:
-        return say(language, "paper.no_seals")
+        return translate(language, "paper.no_seals")
     if any("class" in seal for seal in seals):
         shown = ", ".join(f"{seal['id']} ({seal['class']})" for seal in seals)
-        return labelled(language, say(language, "field.seals"), shown)
+        return labelled(language, translate(language, "field.seals"), shown)
     bad = [f"{seal['id']} {word(language, 'seal.state', seal['state'])}" for seal in seals if seal["state"] != "intact"]
     if bad:
-        return labelled(language, say(language, "field.seals"), ", ".join(bad))
-    return say(language, "paper.intact", n=len(seals))
+        return labelled(language, translate(language, "field.seals"), ", ".join(bad))
+    return translate(language, "paper.intact", n=len(seals))
 
 
 def incident(payload: Mapping[str, Any], language: str = "en") -> str:
@@ -171,20 +175,20 @@ def _value(name: str) -> Callable[[Mapping[str, Any], str], str]:
 
 
 def _field(name: str) -> Callable[[Mapping[str, Any], str], str]:
-    return lambda payload, language: labelled(language, say(language, f"field.{name}"), str(payload[name]))
+    return lambda payload, language: labelled(language, translate(language, f"field.{name}"), str(payload[name]))
 
 
 def _listed(name: str) -> Callable[[Mapping[str, Any], str], str]:
-    return lambda payload, language: labelled(language, say(language, f"field.{name}"), ", ".join(payload[name]))
+    return lambda payload, language: labelled(language, translate(language, f"field.{name}"), ", ".join(payload[name]))
 
 
 def _onward(payload: Mapping[str, Any], language: str) -> str:
     onward = payload["onward"]
-    return labelled(language, say(language, "field.onward"), f"{onward['country']}, {onward['number']}")
+    return labelled(language, translate(language, "field.onward"), f"{onward['country']}, {onward['number']}")
 
 
 def legal_basis(basis: Mapping[str, Any], language: str = "en") -> str:
-    return say(language, "paper.article", agreement=basis["agreement"], article=basis["article"])
+    return translate(language, "paper.article", agreement=basis["agreement"], article=basis["article"])
 
 
 _DETAILS: tuple[tuple[str, Callable[[Mapping[str, Any], str], str]], ...] = (
@@ -201,13 +205,13 @@ _DETAILS: tuple[tuple[str, Callable[[Mapping[str, Any], str], str]], ...] = (
     ("taken_off", _listed("taken_off")),
     # Only for an unloading: the plan's declarations have their own sections.
     ("declarations", lambda payload, each: _listed("declarations")(payload, each) if "as_declared" in payload else ""),
-    ("empty", lambda payload, language: say(language, "field.empty") if payload["empty"] else ""),
+    ("empty", lambda payload, language: translate(language, "field.empty") if payload["empty"] else ""),
     ("not_done", _field("not_done")),
     ("onward", _onward),
     (
         "in_place_of",
         lambda payload, language: labelled(
-            language, say(language, "field.in_place_of"), word(language, "value", payload["in_place_of"])
+            language, translate(language, "field.in_place_of"), word(language, "value", payload["in_place_of"])
         ),
     ),
     ("found", _texts("found")),

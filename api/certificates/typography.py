@@ -41,7 +41,7 @@ def register_fonts(characters: Iterable[str]) -> str:
         if name not in pdfmetrics.getRegisteredFontNames():
             file = "OpenSans-Regular.ttf" if name == FONT else "OpenSans-SemiBold.ttf"
             pdfmetrics.registerFont(TTFont(name, str(folder / file)))
-    font = chinese_font.font_of(characters)
+    font = chinese_font.build_font_subset(characters)
     name = f"Chinese-{sha256(font).hexdigest()[:16]}"
     if name not in pdfmetrics.getRegisteredFontNames():
         pdfmetrics.registerFont(TTFont(name, BytesIO(font)))
@@ -63,7 +63,7 @@ def style_of(
     )
 
 
-def safe(text: str) -> str:
+def escape_markup(text: str) -> str:
     """Convert external text to markup: escape it, select the Chinese font, and print missing glyphs as code points."""
     known = pdfmetrics.getFont(FONT).face.charToGlyph
     chinese = pdfmetrics.getFont(CHINESE.get()).face.charToGlyph
@@ -96,8 +96,8 @@ class _HangingPunctuationParagraph(Paragraph):  # type: ignore[misc]
         return broken
 
 
-def text_in(text: str, size: float = 8.5, **style: Any) -> Paragraph:
-    return _HangingPunctuationParagraph(safe(text), style_of(size, chinese=_is_chinese(text), **style))
+def make_paragraph(text: str, size: float = 8.5, **style: Any) -> Paragraph:
+    return _HangingPunctuationParagraph(escape_markup(text), style_of(size, chinese=_is_chinese(text), **style))
 
 
 def _is_chinese(text: str) -> bool:

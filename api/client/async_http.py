@@ -31,7 +31,7 @@ from comity.api.client.exchange import (
     Unreachable,
 )
 from comity.api.client.httpx_transport import no_reply_of, reply_of, request_timeout, stream_timeout, too_large
-from comity.api.client.request_driver import Driver, TokenSigner
+from comity.api.client.request_driver import RequestDriver, TokenSigner
 from comity.api.runtime.proxies import httpx_mounts
 
 T = TypeVar("T")
@@ -54,7 +54,7 @@ class AsyncClient:
         connections_max: int = 100,
         rng: random.Random | None = None,
     ) -> None:
-        self._driver = Driver(signer, retry or Retry(), rng)
+        self._driver = RequestDriver(signer, retry or Retry(), rng)
         limits = httpx.Limits(max_connections=connections_max, max_keepalive_connections=connections_max)
         self._http = httpx.AsyncClient(
             base_url=base_url,
@@ -123,7 +123,7 @@ class AsyncClient:
 
     async def _pages(self, page: Callable[[str | None], Conversation[Page]]) -> AsyncIterator[dict[str, Any]]:
         """Yield every item of a paginated list. `page` fetches the page that starts at a cursor."""
-        pages = exchange.Pages(self._driver.retry.attempts)
+        pages = exchange.Paginator(self._driver.retry.attempts)
         while not pages.is_over:
             try:
                 found = await self._run(page(pages.cursor))

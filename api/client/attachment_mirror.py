@@ -19,7 +19,7 @@ from dataclasses import dataclass, field
 from itertools import chain
 from typing import Any, Protocol
 
-from comity.api.attachments.kinds import PHOTO, Kind, references_of
+from comity.api.attachments.kinds import PHOTO, AttachmentKind, references_of
 from comity.api.client.exchange import NotAuthenticated, NotFound, ProblemError, may_pass
 from comity.ledger.errors import Malformed
 from comity.ledger.merkle import TILE_WIDTH
@@ -28,13 +28,13 @@ from comity.ledger.tlog.tiles import decode_entry_bundle, entries_path
 
 # Entries with missing attachments: how many of the newest are tracked, and how many are retried in one run.
 WAITING_MAX = 10_000
-WAITING_AT_ONCE = 200
+RETRIES_PER_RUN = 200
 # A photo arrives soon after its statement or never, so it is only retried within this many newest entries.
 PHOTO_MAX_ENTRIES = 10_000
 INTERNAL = 500
 
 
-class Source(Protocol):
+class AttachmentSource(Protocol):
     """The client methods needed to read attachments. `api.client.http.Client` implements them."""
 
     def status(self) -> dict[str, Any]: ...
@@ -42,13 +42,13 @@ class Source(Protocol):
     def attachment(self, sha256: str, *, statement_id: str | None = None) -> bytes: ...
 
 
-class Destination(Protocol):
+class AttachmentDestination(Protocol):
     def has_attachment(self, sha256: str) -> bool: ...
     def put_attachment(self, media_type: str, data: bytes, *, statement_id: str | None = None) -> bool: ...
 
 
 @dataclass(slots=True)
-class Mirrored:
+class MirrorResult:
     """The result of a mirror run. The next run starts at index `next` and retries the entries in `waiting`."""
 
     next: int
@@ -68,7 +68,7 @@ class Mirrored:
         return not self.full and not self.missing and not self.refused and (not self.waiting or self.unsent > 0)
 
 
-def statements_of(source: Source, first: int, size: int) -> Iterator[tuple[int, Statement]]:
+def statements_of(source: AttachmentSource, first: int, size: int) -> Iterator[tuple[int, Statement]]:
     """Yield the final statements with their indexes, from `first` up to `size`."""
     for bundle in range(first // TILE_WIDTH, -(-size // TILE_WIDTH)):
         start = bundle * TILE_WIDTH
@@ -82,17 +82,19 @@ def statements_of(source: Source, first: int, size: int) -> Iterator[tuple[int, 
                 continue  # the genesis or a block record
 
 
-def mirror(source: Source, destination: Destination, first: int = 0, waiting: Sequence[int] = ()) -> Mirrored:
+def mirror(
+    source: AttachmentSource, destination: AttachmentDestination, first: int = 0, waiting: Sequence[int] = ()
+) -> MirrorResult:
     """Copy the files that the destination lacks, for every final statement from index `first` onwards.
 
     `waiting` lists earlier entries whose attachments were missing. These may arrive late (a device was offline) or
     never (a device was lost, or an envelope was deleted).
     """
     size = int(source.status()["final_size"])
-    again = [index for index in waiting[:WAITING_AT_ONCE] if index < size]
+    again = [index for index in waiting[:RETRIES_PER_RUN] if index < size]
     # A gateway that has just started may report a smaller log than before.
-    beyond = [index for index in waiting[:WAITING_AT_ONCE] if index >= size]
-    done = Mirrored(next=max(first, size), waiting=[*waiting[WAITING_AT_ONCE:], *beyond])
+    beyond = [index for index in waiting[:RETRIES_PER_RUN] if index >= size]
+    done = MirrorResult(next=max(first, size), waiting=[*waiting[RETRIES_PER_RUN:], *beyond])
     untried = set(again)
     for index, statement in chain(_statements_at(source, again, size), statements_of(source, first, size)):
         lacking, unsent = done.missing + done.refused, done.unsent
@@ -111,7 +113,7 @@ def mirror(source: Source, destination: Destination, first: int = 0, waiting: Se
     return done
 
 
-def _statements_at(source: Source, indexes: Sequence[int], size: int) -> Iterator[tuple[int, Statement]]:
+def _statements_at(source: AttachmentSource, indexes: Sequence[int], size: int) -> Iterator[tuple[int, Statement]]:
     """Yield the statements at these indexes in ascending order, fetching each bundle once."""
     wanted = set(indexes)
     for bundle in sorted({index // TILE_WIDTH for index in indexes}):
@@ -126,7 +128,7 @@ def _is_fatal(error: ProblemError) -> bool:
     return isinstance(error, NotAuthenticated) or (may_pass(error) and error.status != INTERNAL)
 
 
-def _was_deleted(destination: Destination, name: str, subject: str) -> bool:
+def _was_deleted(destination: AttachmentDestination, name: str, subject: str) -> bool:
     """Return whether the destination reports the file as deleted. Older releases cannot report that."""
     about = getattr(destination, "attachments_about", None)
     if about is None:
@@ -140,7 +142,12 @@ def _was_deleted(destination: Destination, name: str, subject: str) -> bool:
 
 
 def _copy(
-    source: Source, destination: Destination, name: str, kind: Kind, statement: Statement, done: Mirrored
+    source: AttachmentSource,
+    destination: AttachmentDestination,
+    name: str,
+    kind: AttachmentKind,
+    statement: Statement,
+    done: MirrorResult,
 ) -> None:
     if destination.has_attachment(name):
         done.there += 1

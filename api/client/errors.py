@@ -8,7 +8,7 @@ from typing import Any
 from comity.api.problems import code_of
 
 # The type of a problem that did not come from a gateway, for example from a proxy.
-FOREIGN = "about:blank"
+NON_GATEWAY_PROBLEM_TYPE = "about:blank"
 
 
 class ClientError(Exception):
@@ -95,7 +95,7 @@ class Unavailable(ProblemError):
         return tuple(map(str, named)) if isinstance(named, list | tuple) else ()
 
 
-class GatewayAway(Unavailable):
+class GatewayDown(Unavailable):
     """A proxy responded, but the gateway behind it is down."""
 
 
@@ -131,11 +131,11 @@ def error_of(document: Mapping[str, Any], retry_after_s: float | None = None) ->
 
     An otherwise unknown problem with status 500 or above is a server failure, not a refusal: `Unavailable`.
     """
-    code = code_of(str(document.get("type") or FOREIGN))
+    code = code_of(str(document.get("type") or NON_GATEWAY_PROBLEM_TYPE))
     status = _number(document.get("status"))
     cls = RejectedStatement if "outcome_code" in document else _BY_CODE.get(code)
-    if cls is None and status in _PROXY_STATUSES and code == FOREIGN:
-        cls = GatewayAway
+    if cls is None and status in _PROXY_STATUSES and code == NON_GATEWAY_PROBLEM_TYPE:
+        cls = GatewayDown
     if cls is None:
         cls = _BY_STATUS.get(status, Unavailable if status >= 500 else ProblemError)
     return cls(code, document, retry_after_s)

@@ -18,9 +18,9 @@ from typing import Any, TypeAlias, TypeVar
 from urllib.parse import quote, urlencode
 
 from comity.api.client.errors import (
-    FOREIGN,
+    NON_GATEWAY_PROBLEM_TYPE,
     ClientError,
-    GatewayAway,
+    GatewayDown,
     MalformedStatement,
     NotAuthenticated,
     NotFinal,
@@ -39,8 +39,8 @@ from comity.api.client.responses import (
     Event,
     Receipt,
     StatementRecord,
-    about_statement,
-    bytes_of_hash,
+    check_problem_subject,
+    check_sha256,
     event_of,
     json_object,
     member,
@@ -55,7 +55,7 @@ __all__ = [
     "Conversation",
     "Event",
     "EventParser",
-    "GatewayAway",
+    "GatewayDown",
     "MalformedStatement",
     "NoReply",
     "NotAuthenticated",
@@ -199,7 +199,7 @@ def problem_of(reply: Reply) -> ProblemError:
             return error_of(document | {"status": reply.status}, retry_after_s)
     return error_of(
         {
-            "type": FOREIGN,
+            "type": NON_GATEWAY_PROBLEM_TYPE,
             "title": f"http status {reply.status} (from a proxy before the gateway?)",
             "status": reply.status,
         },
@@ -254,7 +254,7 @@ def submit(raw: bytes, wait: str, timeout_ms: int | None, retry: Retry, rng: ran
     try:
         reply = yield from exchange(request, retry, rng)
     except ProblemError as error:
-        about_statement(error.document, raw)
+        check_problem_subject(error.document, raw)
         raise
     return receipt_of(json_of(reply), raw)
 
@@ -313,7 +313,7 @@ def _sequence(
 def _result(document: Mapping[str, Any], raw: bytes) -> Receipt | ProblemError:
     if "problem" not in document:
         return receipt_of(document, raw)
-    about_statement(document, raw)
+    check_problem_subject(document, raw)
     problem = member(document, "problem", dict)
     after_ms = problem.get("retry_after_ms")
     return error_of(problem, after_ms / 1000 if isinstance(after_ms, int) else None)
@@ -375,7 +375,9 @@ def record(path: str, key: str, retry: Retry, rng: random.Random) -> Conversatio
     return record_of(json_of(reply), key)
 
 
-def queried(path: str, query: Mapping[str, object], retry: Retry, rng: random.Random) -> Conversation[dict[str, Any]]:
+def fetch_query(
+    path: str, query: Mapping[str, object], retry: Retry, rng: random.Random
+) -> Conversation[dict[str, Any]]:
     """Fetch a JSON object with an authenticated query."""
     reply = yield from exchange(get(path, authenticated=True, query=query), retry, rng)
     return json_of(reply)
@@ -389,7 +391,7 @@ def page_of(path: str, items: str, query: Mapping[str, object], retry: Retry, rn
     return member(page, items, list), following if isinstance(following, str) else None
 
 
-class Pages:
+class Paginator:
     """Tracks the cursor of a paginated list, and drops items that were already returned.
 
     A cursor is valid only at the gateway that issued it, until that gateway restarts. After a restart, or behind a load
@@ -438,7 +440,7 @@ def octets(path: str, retry: Retry, rng: random.Random, *, authenticated: bool) 
     return reply.content
 
 
-def file_about(
+def fetch_checked_file(
     path: str, about: str, hold: Callable[[bytes, str], bytes], retry: Retry, rng: random.Random
 ) -> Conversation[bytes]:
     """Fetch a verifiable file, and check with `hold` that it is about the requested subject."""
@@ -462,7 +464,7 @@ def attachment(sha256: str, statement_id: str | None, retry: Retry, rng: random.
     """Download an attachment. Raises UntrueAnswer if its hash differs."""
     query = f"?{urlencode({'statement': statement_id})}" if statement_id else ""
     reply = yield from exchange(get(f"/v1/attachments/{sha256}{query}", authenticated=True), retry, rng)
-    return bytes_of_hash(reply.content, sha256, "attachment")
+    return check_sha256(reply.content, sha256, "attachment")
 
 
 def has_attachment(sha256: str, retry: Retry, rng: random.Random) -> Conversation[bool]:
@@ -476,7 +478,7 @@ def has_attachment(sha256: str, retry: Retry, rng: random.Random) -> Conversatio
 
 def attachments_about(subject: str, retry: Retry, rng: random.Random) -> Conversation[list[dict[str, Any]]]:
     """List the stored and deleted attachments about a subject."""
-    document = yield from queried("/v1/attachments", {"about": subject}, retry, rng)
+    document = yield from fetch_query("/v1/attachments", {"about": subject}, retry, rng)
     return member(document, "attachments", list)
 
 

@@ -24,7 +24,7 @@ from comity.api.client._ledger_discovery import LedgerDiscovery
 from comity.api.client.exchange import ClientError, Event, ProblemError, Receipt, Unreachable, UntrueAnswer, error_of
 from comity.api.client.http import TokenSigner
 from comity.api.client.request_driver import token_for
-from comity.api.client.responses import held_statement
+from comity.api.client.responses import parse_statement_with_id
 from comity.api.problems import PROBLEMS, type_of
 from comity.api.proto import gateway_pb2 as wire
 from comity.api.proto import gateway_pb2_grpc as service
@@ -415,7 +415,7 @@ def _error(status: wire.StatementStatus) -> ProblemError:
 
 def _event(event: wire.Event, subject: str) -> Event:
     """Build an event from the signed bytes, and check its id and subject."""
-    statement = held_statement(event.statement, event.id.hex())
+    statement = parse_statement_with_id(event.statement, event.id.hex())
     if subject and statement.sub != subject:
         raise UntrueAnswer(f"event: expected one about {subject}, got one about {statement.sub}")
     return Event(

@@ -33,7 +33,7 @@ from comity.api.client.exchange import (
     Conversation,
     Event,
     EventParser,
-    GatewayAway,
+    GatewayDown,
     MalformedStatement,
     NoReply,
     NotAuthenticated,
@@ -65,7 +65,7 @@ from comity.api.client.httpx_transport import (
     stream_timeout,
     too_large,
 )
-from comity.api.client.request_driver import Driver, TokenSigner
+from comity.api.client.request_driver import RequestDriver, TokenSigner
 from comity.api.runtime.proxies import httpx_mounts
 
 __all__ = [
@@ -76,7 +76,7 @@ __all__ = [
     "Client",
     "ClientError",
     "Event",
-    "GatewayAway",
+    "GatewayDown",
     "MalformedStatement",
     "NotAuthenticated",
     "NotCopied",
@@ -130,7 +130,7 @@ class Client:
         sleep: Callable[[float], None] = time.sleep,
         rng: random.Random | None = None,
     ) -> None:
-        self._driver = Driver(signer, retry or Retry(), rng)
+        self._driver = RequestDriver(signer, retry or Retry(), rng)
         self._http = httpx.Client(
             base_url=base_url,
             timeout=request_timeout(),
@@ -192,7 +192,7 @@ class Client:
 
     def _pages(self, page: Callable[[str | None], Conversation[Page]]) -> Iterator[dict[str, Any]]:
         """Yield every item of a paginated list. `page` fetches the page that starts at a cursor."""
-        pages = exchange.Pages(self._driver.retry.attempts)
+        pages = exchange.Paginator(self._driver.retry.attempts)
         while not pages.is_over:
             try:
                 found = self._run(page(pages.cursor))

@@ -9,15 +9,15 @@ exactly one batch. A batch is deleted only after a gateway has acknowledged it.
 
 A payload that no contract could accept is not signed: PayloadError names the field. A statement fails permanently only
 if a contract rejects it, or it is malformed or fails verification. After anything else (no response, 429, 5xx, a
-refused token, a key that is not valid yet) it is retried. `Sent.refusals` lists permanent failures with the reason;
-`<name>.refused` stores them with their signed bytes, one JSON object per line.
+refused token, a key that is not valid yet) it is retried. `SendResult.refusals` lists permanent failures with the
+reason; `<name>.refused` stores them with their signed bytes, one JSON object per line.
 
 With a policy file, the device deletes a statement only after verifying its proof. Without one, it trusts the gateway
 about finality.
 
 Statements are bound to the ledger that `genesis_sha256` or a trust file names. Without either, the device queries the
 first gateway that it reaches and saves the result; until then it signs unbound. At a gateway of another ledger it keeps
-everything, and `Sent.last_error` gives the reason.
+everything, and `SendResult.last_error` gives the reason.
 
 Nothing runs in the background. Call `send` (or await `send_async`) whenever there may be a connection. It tries each
 item once, and stops if the gateway is unreachable.
@@ -40,7 +40,7 @@ from comity.api.client._ledger_discovery import LedgerDiscovery
 from comity.api.client._ledger_pin import LedgerPin
 from comity.api.client.exchange import (
     ClientError,
-    GatewayAway,
+    GatewayDown,
     MalformedStatement,
     NotAuthenticated,
     Overloaded,
@@ -77,7 +77,7 @@ _DEFINITE_CODES = frozenset(
 _NOT_YET_CODES = frozenset({"issuer_unknown", "key_unknown", "key_not_yet_valid", "key_suspended"})
 _OTHER_LEDGER = "bound_to_other_ledger"
 # These errors end a round: the next attempt would take as long and fail in the same way.
-NOBODY_THERE = (Unreachable, Overloaded, GatewayAway)
+ROUND_ENDING_ERRORS = (Unreachable, Overloaded, GatewayDown)
 
 
 class Receipt(Protocol):
@@ -85,14 +85,14 @@ class Receipt(Protocol):
     def final(self) -> bool: ...
 
 
-class Link(Protocol):
+class GatewayLink(Protocol):
     """The client methods that a device needs. `api.client.http.Client` implements them."""
 
     def submit(self, raw: bytes, *, wait: str = "committed") -> Receipt: ...
     def put_attachment(self, media_type: str, data: bytes) -> bool: ...
 
 
-class AsyncLink(Protocol):
+class AsyncGatewayLink(Protocol):
     """The asyncio client methods that a device needs. `api.client.http.AsyncClient` implements them.
 
     With a policy, either kind of client also needs `proof(statement_id)`. If it has `trying_once()`, the device uses
@@ -104,8 +104,8 @@ class AsyncLink(Protocol):
 
 
 # One call on a client. The generator that yields it receives the result, or the ClientError that was raised.
-Errand = Callable[[Any], Any]
-Errands = Generator[Errand, Any, bool]
+LinkCall = Callable[[Any], Any]
+LinkCalls = Generator[LinkCall, Any, bool]
 
 
 @dataclass(frozen=True, slots=True)
@@ -118,7 +118,7 @@ class Refusal:
 
 
 @dataclass(slots=True)
-class Sent:
+class SendResult:
     """The result of one round of sending. `last_error` explains pending items; `refusals` lists permanent failures.
 
     `committed` counts statements that are on the log but not final yet. They are resent in the next round.
@@ -145,7 +145,7 @@ class OnboardDevice:
     - `policy`: either authority's policy or trust file. With it, the device verifies finality itself.
     - `genesis_sha256`: the ledger to sign for. Not needed if `policy` is a trust file.
 
-    Raises `OutboxTaken` if another process uses the outbox, and `OutboxDamaged` if its files are corrupt.
+    Raises `OutboxLocked` if another process uses the outbox, and `OutboxDamaged` if its files are corrupt.
     """
 
     def __init__(
@@ -355,47 +355,47 @@ class OnboardDevice:
 
     # ---- sending
 
-    def send(self, link: Link) -> Sent:
+    def send(self, link: GatewayLink) -> SendResult:
         """Try once to send everything pending through `link`, a `Client`: statements in order, then batches.
 
         Returns the counts `final`, `committed`, `refused`, `batches` and `waiting`, the permanent failures in
         `refusals`, and the `last_error`. Client errors are reported there, not raised. An unreachable gateway costs one
         connection attempt.
         """
-        sent = Sent()
+        sent = SendResult()
         _run_blocking(self._round(sent), _trying_once(link))
         sent.waiting = self.waiting
         return sent
 
-    async def send_async(self, link: AsyncLink) -> Sent:
+    async def send_async(self, link: AsyncGatewayLink) -> SendResult:
         """Do the same as `send`, through an `AsyncClient`."""
-        sent = Sent()
+        sent = SendResult()
         await _run(self._round(sent), _trying_once(link))
         sent.waiting = self.waiting
         return sent
 
-    async def send_about_async(self, subject: str, link: AsyncLink) -> Sent:
+    async def send_about_async(self, subject: str, link: AsyncGatewayLink) -> SendResult:
         """Send only the pending statements about `subject`, so that other subjects cannot delay them."""
-        sent = Sent()
+        sent = SendResult()
         await _run(self._send_subject(subject, sent), _trying_once(link))
         sent.waiting = self.waiting
         return sent
 
-    async def send_batches_async(self, link: AsyncLink) -> Sent:
+    async def send_batches_async(self, link: AsyncGatewayLink) -> SendResult:
         """Send only the pending batches."""
-        sent = Sent()
+        sent = SendResult()
         await _run(self._send_batches(sent), _trying_once(link))
         sent.waiting = self.waiting
         return sent
 
-    async def learn_ledger_async(self, link: AsyncLink) -> None:
+    async def learn_ledger_async(self, link: AsyncGatewayLink) -> None:
         """Ask a gateway for its ledger, unless that is known. `send` and `send_async` do so too."""
         await _run(self._learn_ledger(), _trying_once(link))
 
-    def _round(self, sent: Sent) -> Errands:
+    def _round(self, sent: SendResult) -> LinkCalls:
         return (yield from self._send_all(sent)) and (yield from self._learn_ledger())
 
-    def _learn_ledger(self) -> Errands:
+    def _learn_ledger(self) -> LinkCalls:
         if self.genesis_sha256 is None and self._discovery.is_due():
             try:
                 status = yield lambda link: link.status() if hasattr(link, "status") else _no_status()
@@ -408,7 +408,7 @@ class OnboardDevice:
                 self._ledger.learn(self._discovery.genesis_sha256)
         return True
 
-    def _send_all(self, sent: Sent) -> Errands:
+    def _send_all(self, sent: SendResult) -> LinkCalls:
         """Send everything pending, until the gateway is unreachable.
 
         The next round starts after the subject that failed, so a statement that always breaks the connection blocks no
@@ -422,20 +422,23 @@ class OnboardDevice:
                 yield from self._send_batches(sent)
             elif not isinstance(sent.last_error, Unavailable):  # otherwise each would fail in the same way
                 yield from self._send_subject(part, sent)
-            if self._ended_with is None and isinstance(sent.last_error, (*NOBODY_THERE, Unavailable)):
+            if self._ended_with is None and isinstance(sent.last_error, (*ROUND_ENDING_ERRORS, Unavailable)):
                 self._ended_with = part
             # The gateway of another ledger must not get the batches either.
-            if isinstance(sent.last_error, NOBODY_THERE) or getattr(sent.last_error, "code", "") == _OTHER_LEDGER:
+            if (
+                isinstance(sent.last_error, ROUND_ENDING_ERRORS)
+                or getattr(sent.last_error, "code", "") == _OTHER_LEDGER
+            ):
                 return False
         return True
 
-    def _send_subject(self, subject: str, sent: Sent) -> Errands:
+    def _send_subject(self, subject: str, sent: SendResult) -> LinkCalls:
         while (statement := self._outbox.oldest(subject)) is not None:
             if not (yield from self._statement(statement, sent)):
                 return False
         return True
 
-    def _statement(self, statement: Statement, sent: Sent) -> Errands:
+    def _statement(self, statement: Statement, sent: SendResult) -> LinkCalls:
         """Send one statement, and return whether the next one about its subject may follow."""
         try:
             # After one wait for finality has timed out, wait only for commitment.
@@ -470,13 +473,13 @@ class OnboardDevice:
         own = self.genesis_sha256
         return own is not None and not is_bound_elsewhere(statement.cti, statement.sub, own)
 
-    def _send_batches(self, sent: Sent) -> Errands:
+    def _send_batches(self, sent: SendResult) -> LinkCalls:
         for path in self._batch_paths():
-            if not (yield from self._batch(path, sent)) and isinstance(sent.last_error, NOBODY_THERE):
+            if not (yield from self._batch(path, sent)) and isinstance(sent.last_error, ROUND_ENDING_ERRORS):
                 return False
         return True
 
-    def _batch(self, path: Path, sent: Sent) -> Errands:
+    def _batch(self, path: Path, sent: SendResult) -> LinkCalls:
         data = path.read_bytes()
         try:
             yield lambda link: link.put_attachment(TELEMETRY.media_type, data)
@@ -530,7 +533,7 @@ def _require_proven(proof: bytes, statement: Statement, policy: Policy) -> None:
         raise UntrueAnswer(f"the gateway reports the statement as final, but its proof is invalid: {error}") from error
 
 
-def _run_blocking(errands: Errands, link: Link) -> None:
+def _run_blocking(errands: LinkCalls, link: GatewayLink) -> None:
     """Run the calls on a blocking client, one after another."""
     answer: Any = None
     error: ClientError | None = None
@@ -546,7 +549,7 @@ def _run_blocking(errands: Errands, link: Link) -> None:
             error = raised
 
 
-async def _run(errands: Errands, link: AsyncLink) -> None:
+async def _run(errands: LinkCalls, link: AsyncGatewayLink) -> None:
     """Run the calls on an asyncio client, one after another."""
     answer: Any = None
     error: ClientError | None = None

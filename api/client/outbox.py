@@ -34,7 +34,7 @@ class OutboxDamaged(Exception):
     """The outbox files are corrupt, so nothing may be sent from them."""
 
 
-class OutboxTaken(Exception):
+class OutboxLocked(Exception):
     """Another process has locked the outbox."""
 
 
@@ -82,7 +82,7 @@ class Outbox:
             lock_exclusively(self._lock)
         except OSError as error:
             self._lock.close()
-            raise OutboxTaken(f"{signed_path}: another process signs and sends as {name}") from error
+            raise OutboxLocked(f"{signed_path}: another process signs and sends as {name}") from error
         try:
             self._load(signed_path, final_path)
             if signed_path.exists() and signed_path.stat().st_size > COMPACT_BYTES:
@@ -198,7 +198,7 @@ class Outbox:
         self._lock.close()
 
 
-def signed_in(path: Path) -> Iterator[Statement]:
+def read_signed_statements(path: Path) -> Iterator[Statement]:
     """Yield every statement in a `.signed` file, final or not, without locking it. Raises Malformed."""
     data = path.read_bytes()
     start = 0

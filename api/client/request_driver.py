@@ -31,7 +31,7 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import check_genesis_sha256
 
 TOKEN_LIFETIME_S = 240
-TOKEN_RENEWED_BEFORE_END_S = 60
+TOKEN_RENEWAL_MARGIN_S = 60
 
 
 class TokenSigner:
@@ -70,7 +70,7 @@ class TokenSigner:
         now_s = self._clock()
         ledger = self.genesis_sha256 or genesis_sha256
         # If the clock was set back, the cached token may not be valid yet.
-        is_fresh = self._expires_s - TOKEN_LIFETIME_S <= now_s < self._expires_s - TOKEN_RENEWED_BEFORE_END_S
+        is_fresh = self._expires_s - TOKEN_LIFETIME_S <= now_s < self._expires_s - TOKEN_RENEWAL_MARGIN_S
         if not is_fresh or ledger != self._bound_to:
             self._token = sign_token(
                 self._key,
@@ -91,7 +91,7 @@ def token_for(signer: TokenSigner, genesis_sha256: bytes | None) -> str:
     return signer.token(genesis_sha256) if type(signer).token is TokenSigner.token else signer.token()
 
 
-class Driver:
+class RequestDriver:
     """Builds the conversations and request headers of an HTTP client. It performs no I/O."""
 
     def __init__(
@@ -106,13 +106,13 @@ class Driver:
         self._signer = signer
         self._rng = rng or random.Random()
 
-    def trying_once(self) -> Driver:
+    def trying_once(self) -> RequestDriver:
         """Return a copy that never retries."""
-        return Driver(self._signer, Retry(attempts=1), self._rng, self.discovery)
+        return RequestDriver(self._signer, Retry(attempts=1), self._rng, self.discovery)
 
-    def speaking_for(self, signer: TokenSigner) -> Driver:
+    def speaking_for(self, signer: TokenSigner) -> RequestDriver:
         """Return a copy that authenticates as another participant."""
-        return Driver(signer, self.retry, self._rng, self.discovery)
+        return RequestDriver(signer, self.retry, self._rng, self.discovery)
 
     def needs_ledger(self, request: Request) -> bool:
         """Return whether to ask the gateway for its ledger first, so that the request's token can be bound to it."""
@@ -178,7 +178,7 @@ class Driver:
     ) -> Conversation[dict[str, Any]]:
         days = {"from": first or None, "to": last or None, "utc_offset_min": utc_offset_min or None}
         query = {"post": post or None, **days, "size": size}
-        return exchange.queried("/v1/statistics/dwell", query, self.retry, self._rng)
+        return exchange.fetch_query("/v1/statistics/dwell", query, self.retry, self._rng)
 
     def octets(self, path: str, *, authenticated: bool) -> Conversation[bytes]:
         return exchange.octets(path, self.retry, self._rng, authenticated=authenticated)
@@ -186,32 +186,32 @@ class Driver:
     # Files that verify offline. The caller verifies them; we only check that they match the request.
 
     def _file(self, path: str, about: str, hold: Callable[[bytes, str], bytes]) -> Conversation[bytes]:
-        return exchange.file_about(path, about, hold, self.retry, self._rng)
+        return exchange.fetch_checked_file(path, about, hold, self.retry, self._rng)
 
     def certificate(self, mrn: str, declarations: bool) -> Conversation[bytes]:
         query = "" if declarations else "?declarations=false"
         path = f"/v1/movements/{exchange.segment(mrn)}/certificate{query}"
-        return self._file(path, mrn, client_answers.certificate_about)
+        return self._file(path, mrn, client_answers.check_certificate_subject)
 
     def crossing_pass(self, mrn: str) -> Conversation[bytes]:
-        return self._file(f"/v1/movements/{exchange.segment(mrn)}/pass", mrn, client_answers.pass_about)
+        return self._file(f"/v1/movements/{exchange.segment(mrn)}/pass", mrn, client_answers.check_pass_subject)
 
     def receipt(self, statement_id: str, authority: str) -> Conversation[bytes]:
         path = exchange.receipt_path(statement_id, authority)
         if authority:  # a bare receipt does not name its statement, so there is nothing to compare
             return self.octets(path, authenticated=True)
-        return self._file(path, statement_id, client_answers.transparent_about)
+        return self._file(path, statement_id, client_answers.check_transparent_statement_id)
 
     def status_proof(self, collection: str, name: str) -> Conversation[bytes]:
         path = exchange.status_proof_path(collection, name)
         contract = {"declarations": "declaration", "movements": "escort", "participants": "registry"}.get(
             collection, collection
         )
-        return self._file(path, f"{contract}/{name}", client_answers.status_proof_about)
+        return self._file(path, f"{contract}/{name}", client_answers.check_status_proof_subject)
 
     def evidence_bundle(self, evidence_id: str) -> Conversation[bytes]:
         path = f"/v1/evidence/{exchange.segment(evidence_id)}"
-        return self._file(path, evidence_id, lambda data, name: client_answers.bytes_of_hash(data, name, "evidence"))
+        return self._file(path, evidence_id, lambda data, name: client_answers.check_sha256(data, name, "evidence"))
 
     def put_attachment(self, media_type: str, data: bytes, statement_id: str | None = None) -> Conversation[bool]:
         digest = hashlib.sha256(data).hexdigest()

@@ -144,7 +144,7 @@ def receipt_of(document: Mapping[str, Any], raw: bytes) -> Receipt:
     return receipt
 
 
-def about_statement(document: Mapping[str, Any], raw: bytes) -> None:
+def check_problem_subject(document: Mapping[str, Any], raw: bytes) -> None:
     """Raise UntrueAnswer if a problem document names another statement than the one that was sent."""
     if document.get("id") is not None:
         _require_equal("problem: id of the statement that was sent", leaf_hash(raw).hex(), document["id"])
@@ -156,14 +156,14 @@ def _statement_in(document: Mapping[str, Any]) -> Statement:
         raw = base64.b64decode(member(document, "statement", str), validate=True)
     except (binascii.Error, ValueError) as error:
         raise UnexpectedAnswer("statement is not base64") from error
-    statement = held_statement(raw, member(document, "id", str))
+    statement = parse_statement_with_id(raw, member(document, "id", str))
     for name, signed in (("kind", statement.kind), ("iss", statement.iss), ("sub", statement.sub)):
         if name in document:
             _require_equal(f"{name} of statement {statement.id_hex[:16]}…, by its signed bytes", signed, document[name])
     return statement
 
 
-def held_statement(raw: bytes, statement_id: str) -> Statement:
+def parse_statement_with_id(raw: bytes, statement_id: str) -> Statement:
     """Parse a statement, and check that it has the expected id."""
     try:
         statement = parse_statement(raw)
@@ -223,7 +223,7 @@ def _require_subject(what: str, expected: str, read: Callable[[], str]) -> None:
     _require_equal(f"{what} that was asked for", expected, got)
 
 
-def status_proof_about(data: bytes, key: str) -> bytes:
+def check_status_proof_subject(data: bytes, key: str) -> bytes:
     """Return a status proof, unverified, after checking that it is for the record `key`."""
     from comity.ledger.state.status_proof import parse_status_proof
 
@@ -231,7 +231,7 @@ def status_proof_about(data: bytes, key: str) -> bytes:
     return data
 
 
-def pass_about(data: bytes, mrn: str) -> bytes:
+def check_pass_subject(data: bytes, mrn: str) -> bytes:
     """Return a crossing pass, unverified, after checking that it is for the movement `mrn`."""
     from comity.contracts.documents.crossing_pass import parse_pass
 
@@ -239,7 +239,7 @@ def pass_about(data: bytes, mrn: str) -> bytes:
     return data
 
 
-def certificate_about(data: bytes, mrn: str) -> bytes:
+def check_certificate_subject(data: bytes, mrn: str) -> bytes:
     """Return a crossing certificate, unverified, after checking that it is for the movement `mrn`."""
     from comity.contracts.documents.certificate import parse_certificate
 
@@ -247,7 +247,7 @@ def certificate_about(data: bytes, mrn: str) -> bytes:
     return data
 
 
-def transparent_about(data: bytes, statement_id: str) -> bytes:
+def check_transparent_statement_id(data: bytes, statement_id: str) -> bytes:
     """Return a statement with receipts, unverified, after checking its id."""
     from comity.ledger.tlog.receipt import parse_transparent
 
@@ -255,7 +255,7 @@ def transparent_about(data: bytes, statement_id: str) -> bytes:
     return data
 
 
-def bytes_of_hash(data: bytes, sha256: str, what: str) -> bytes:
+def check_sha256(data: bytes, sha256: str, what: str) -> bytes:
     """Return `data` after checking that it has the expected SHA-256."""
     _require_equal(f"{what}: hash of the bytes", sha256, hashlib.sha256(data).hexdigest())
     return data

@@ -20,7 +20,7 @@ from comity.ledger.errors import Misuse
 class Upload:
     """A file to send to the gateway before the statement."""
 
-    kind: kinds.Kind
+    kind: kinds.AttachmentKind
     data: bytes
 
 

@@ -23,7 +23,7 @@ def _always(_arguments: dict[str, Any]) -> bool:
 _CONTRACT_OF_COLLECTION = {"declarations": "declaration", "movements": "escort", "participants": "registry"}
 
 
-@adapts("comity.api.client.request_driver:Driver.record")
+@adapts("comity.api.client.request_driver:RequestDriver.record")
 def _driver_record(current: _Current, self: Any, collection: str, name: str) -> Any:
     return current(self, collection, _CONTRACT_OF_COLLECTION.get(collection, collection.rpartition("/")[2]), name)
 

@@ -177,7 +177,7 @@ MODULES: Final[dict[str, str]] = {
     "nodes.demo.offices": "nodes.demo.gateway_links",
     "nodes.demo.offline": "nodes.demo.checks.archive",
     "nodes.demo.online": "nodes.demo.checks.online",
-    "nodes.demo.outage": "nodes.demo.outage_scene",
+    "nodes.demo.outage": "nodes.demo.authority_outage",
     "nodes.demo.papers": "nodes.demo.checks.crossing_documents",
     "nodes.demo.private": "nodes.demo.checks.private_fields",
     "nodes.demo.reading": "nodes.demo.authoring.toml_reader",
@@ -209,6 +209,15 @@ MODULES: Final[dict[str, str]] = {
 
 # Current module -> released name -> current name, as `name` in the same module or as `module:name`.
 NAMES: Final[dict[str, dict[str, str]]] = {
+    "api.attachments.envelope": {
+        "Box": "RecipientBox",
+    },
+    "api.attachments.holds": {
+        "Hold": "HoldStatement",
+    },
+    "api.attachments.kinds": {
+        "Kind": "AttachmentKind",
+    },
     "api.bridge.alerts": {
         "ANSWER_S": "RESPONSE_TIMEOUT_S",
         "Calling": "LaneAlerter",
@@ -344,6 +353,76 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "Lines": "TcpLineSource",
         "OpcUa": "OpcUaSource",
         "mass_in": "compat._removed:mass_in",
+    },
+    "api.certificates.builder": {
+        "verified": "require_valid_certificate",
+    },
+    "api.certificates.check_summary": {
+        "checked": "check_findings",
+    },
+    "api.certificates.chinese_font": {
+        "font_of": "build_font_subset",
+    },
+    "api.certificates.graphics": {
+        "Code": "QrCode",
+        "SIDES": "AUTHORITY_COLORS",
+    },
+    "api.certificates.pdf": {
+        "SIDES": "AUTHORITY_COLORS",
+        "code_text": "qr_code_text",
+        "safe": "escape_markup",
+    },
+    "api.certificates.translations": {
+        "in_each": "join_translations",
+        "say": "translate",
+    },
+    "api.certificates.typography": {
+        "safe": "escape_markup",
+        "text_in": "make_paragraph",
+    },
+    "api.client.attachment_mirror": {
+        "Destination": "AttachmentDestination",
+        "Mirrored": "MirrorResult",
+        "Source": "AttachmentSource",
+        "WAITING_AT_ONCE": "RETRIES_PER_RUN",
+    },
+    "api.client.errors": {
+        "FOREIGN": "NON_GATEWAY_PROBLEM_TYPE",
+        "GatewayAway": "GatewayDown",
+    },
+    "api.client.exchange": {
+        "GatewayAway": "GatewayDown",
+        "Pages": "Paginator",
+        "file_about": "fetch_checked_file",
+        "queried": "fetch_query",
+    },
+    "api.client.http": {
+        "GatewayAway": "GatewayDown",
+    },
+    "api.client.onboard": {
+        "AsyncLink": "AsyncGatewayLink",
+        "Errand": "LinkCall",
+        "Errands": "LinkCalls",
+        "Link": "GatewayLink",
+        "NOBODY_THERE": "ROUND_ENDING_ERRORS",
+        "Sent": "SendResult",
+    },
+    "api.client.outbox": {
+        "OutboxTaken": "OutboxLocked",
+        "signed_in": "read_signed_statements",
+    },
+    "api.client.request_driver": {
+        "Driver": "RequestDriver",
+        "TOKEN_RENEWED_BEFORE_END_S": "TOKEN_RENEWAL_MARGIN_S",
+    },
+    "api.client.responses": {
+        "about_statement": "check_problem_subject",
+        "bytes_of_hash": "check_sha256",
+        "certificate_about": "check_certificate_subject",
+        "held_statement": "parse_statement_with_id",
+        "pass_about": "check_pass_subject",
+        "status_proof_about": "check_status_proof_subject",
+        "transparent_about": "check_transparent_statement_id",
     },
     "api.epcis.crossing": {
         "Crossing": "MovementTracker",
@@ -1121,6 +1200,120 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     },
     "nodes.data_files": {
         "Files": "DataFiles",
+    },
+    "nodes.demo.authoring.custom_stories": {
+        "REASONED": "REASON_ONLY_EVENTS",
+        "StepFault": "InvalidStep",
+        "USUAL": "DEFAULT_SIGNERS",
+        "USUAL_REASONS": "DEFAULT_REASONS",
+        "WORDS": "SHORTHANDS",
+        "told_crossing": "custom_crossing_story",
+        "told_declaration": "custom_declaration_story",
+        "told_proposal": "custom_proposal_story",
+        "told_registration": "custom_registration_story",
+    },
+    "nodes.demo.authoring.scenario": {
+        "Pace": "ScenarioTiming",
+        "Told": "CustomStep",
+    },
+    "nodes.demo.authoring.script": {
+        "told_faults": "custom_step_errors",
+    },
+    "nodes.demo.authoring.story": {
+        "Step": "ScriptStep",
+        "along": "positions_along",
+    },
+    "nodes.demo.authoring.toml_reader": {
+        "Document": "TomlDocument",
+        "Fault": "FieldError",
+        "Table": "TableReader",
+    },
+    "nodes.demo.authority_outage": {
+        "BACK_WITHIN_S": "RECOVERY_TIMEOUT_S",
+        "OutageSeen": "OutageObservations",
+        "bring_back": "end_outage",
+        "take_away": "start_outage",
+        "until_due": "wait_for_outage_start",
+    },
+    "nodes.demo.bridged_trucks": {
+        "LOOK_S": "POLL_S",
+        "PATIENCE_S": "START_TIMEOUT_S",
+        "SpeakingTrucks": "TruckStatePublisher",
+    },
+    "nodes.demo.checks.archive": {
+        "Ended": "CommandResult",
+        "Flip": "FlippedByte",
+    },
+    "nodes.demo.checks.crossing_documents": {
+        "fetch_papers": "fetch_crossing_documents",
+        "verify_papers": "verify_crossing_documents",
+    },
+    "nodes.demo.checks.lookup": {
+        "find_from_everything": "check_lookups",
+    },
+    "nodes.demo.checks.online": {
+        "ASKED_AT_ONCE": "PARALLEL_REQUESTS",
+    },
+    "nodes.demo.context": {
+        "Places": "RunDirectories",
+        "Run": "DemoRun",
+    },
+    "nodes.demo.dashboard": {
+        "Board": "Dashboard",
+    },
+    "nodes.demo.delivery": {
+        "NotNow": "TemporaryFailure",
+        "PostOffice": "StatementSender",
+        "TurnedAway": "PermanentFailure",
+    },
+    "nodes.demo.devices": {
+        "PutOff": "DeliveryDeferred",
+        "Records": "DeliveryLog",
+    },
+    "nodes.demo.gateway_links": {
+        "ASK_AGAIN_S": "RETRY_AFTER_S",
+        "GrpcOffice": "GrpcSender",
+        "HttpOffice": "HttpSender",
+    },
+    "nodes.demo.pictures": {
+        "leave": "upload_photo",
+    },
+    "nodes.demo.position_reporters": {
+        "LOOK_S": "POLL_S",
+    },
+    "nodes.demo.run": {
+        "EXIT_DOES_NOT_HOLD": "EXIT_FAILED",
+        "EXIT_HOLDS": "EXIT_PASSED",
+    },
+    "nodes.demo.script_player": {
+        "Stage": "ScriptPlayer",
+        "WAITED_FOR_S": "STATE_TIMEOUT_S",
+    },
+    "nodes.demo.steps": {
+        "Steps": "StepRecorder",
+        "counted": "format_count",
+    },
+    "nodes.demo.timeline": {
+        "Mark": "TimelineEntry",
+        "mark": "timeline_entry",
+    },
+    "nodes.demo.traffic": {
+        "Counts": "TrafficCounts",
+        "EVERY": "INCIDENT_CYCLE_TRIPS",
+        "LOOK_S": "POLL_S",
+        "Pace": "TrafficTiming",
+        "SEND_AGAIN_S": "RETRY_S",
+        "TOLERATED_NOT": "DISPUTED_MASS_SHARE",
+        "Traffic": "TrafficGenerator",
+    },
+    "nodes.demo.transition_coverage": {
+        "OUT_OF_REACH": "UNREACHABLE_TRANSITIONS",
+        "RowTaken": "Transition",
+        "RowsTaken": "TransitionCoverage",
+        "every_row": "reachable_transitions",
+    },
+    "nodes.demo.up": {
+        "Demonstration": "DemoNetwork",
     },
     "nodes.docgen.metrics_reference": {
         "OF_THE_LIBRARY": "STANDARD_METRIC_PREFIXES",

@@ -9,9 +9,9 @@ REQUEST_TOO_LARGE = 413
 
 def is_proxy_error(error: Any) -> bool:
     """Return whether a proxy, not the gateway, sent the error. Status 413 (too large) counts as a real refusal."""
-    from comity.api.client.errors import FOREIGN
+    from comity.api.client.errors import NON_GATEWAY_PROBLEM_TYPE
 
-    return bool(error.code == FOREIGN and error.status != REQUEST_TOO_LARGE)
+    return bool(error.code == NON_GATEWAY_PROBLEM_TYPE and error.status != REQUEST_TOO_LARGE)
 
 
 def is_retryable(error: Exception) -> bool:

@@ -34,7 +34,7 @@ def up(keep: Path | None, trucks: int, patience: int, bridge: bool, quiet: bool)
     this demonstration does that; in a real network a registrar decides.
     """
     require_extras("up")
-    from comity.nodes.demo.traffic import Pace
+    from comity.nodes.demo.traffic import TrafficTiming
     from comity.nodes.demo.up import UpOptions, run_up
 
-    raise SystemExit(run_up(UpOptions(keep, Pace(trucks=trucks, patience_s=float(patience)), quiet, bridge)))
+    raise SystemExit(run_up(UpOptions(keep, TrafficTiming(trucks=trucks, patience_s=float(patience)), quiet, bridge)))

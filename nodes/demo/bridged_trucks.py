@@ -23,7 +23,7 @@ from comity.api.bridge.synthetic import SyntheticVehicle
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.atomic_files import PRIVATE_FILE_MODE, replace_file
 from comity.nodes.demo.broker import mosquitto_program
-from comity.nodes.demo.delivery import NotNow
+from comity.nodes.demo.delivery import TemporaryFailure
 from comity.nodes.demo.processes import NodeProcess, NodeProcesses, Port, comity_command, is_listening
 from comity.nodes.demo.steps import CheckFailed, require
 
@@ -34,8 +34,8 @@ BATCH_S: Final = 5
 # The bridge's minimum interval, so that no reported position is dropped.
 FIX_EVERY_MS: Final = 100
 BRIDGE: Final = "bridge"
-PATIENCE_S: Final = 60.0
-LOOK_S: Final = 0.05
+START_TIMEOUT_S: Final = 60.0
+POLL_S: Final = 0.05
 # How the bridge's log marks a temporary failure and a permanent one.
 _RETRY_PREFIX: Final = "not sent yet: "
 _REFUSED: Final = "was refused permanently"
@@ -43,7 +43,7 @@ _REFUSED: Final = "was refused permanently"
 POINTS: Final = (ReferencePoint(0, 0, 46.68, 82.70), ReferencePoint(1000, 0, 46.68, 82.713109))
 
 
-class SpeakingTrucks:
+class TruckStatePublisher:
     """Publishes the demo trucks' VDA 5050 state messages to the MQTT broker."""
 
     def __init__(self, port: int) -> None:
@@ -76,7 +76,7 @@ class RunningBridge:
     """A running `comity bridge fleet` and its broker. `authorities` are the names to look for in its error messages."""
 
     def __init__(
-        self, folder: Path, processes: NodeProcesses, trucks: SpeakingTrucks, authorities: Collection[str]
+        self, folder: Path, processes: NodeProcesses, trucks: TruckStatePublisher, authorities: Collection[str]
     ) -> None:
         self.trucks = trucks
         self._folder = folder
@@ -94,7 +94,7 @@ class RunningBridge:
         """Return the path of the outbox file with everything signed for a truck."""
         return self._folder / "outboxes" / f"{truck.replace('/', '~')}.signed"
 
-    def put_off(self) -> list[NotNow]:
+    def put_off(self) -> list[TemporaryFailure]:
         """Return the temporary failures logged since the last call. Raises CheckFailed for a permanent one."""
         self._processes.check_running()
         unread = self._processes[BRIDGE].log.read_bytes()[self._read_bytes :]
@@ -104,7 +104,7 @@ class RunningBridge:
         for line in complete_lines.decode(errors="replace").splitlines():
             require(_REFUSED not in line, line)
             if line.startswith(_RETRY_PREFIX):
-                found.append(NotNow(line, 0.0, [name for name in self._authorities if name in line]))
+                found.append(TemporaryFailure(line, 0.0, [name for name in self._authorities if name in line]))
         return found
 
     def lose_power(self) -> None:
@@ -154,7 +154,7 @@ def bridge(
         _wait(lambda: is_listening(Port("127.0.0.1", port)), running)
         running.start([BRIDGE])
         _wait(lambda: "connected" in running[BRIDGE].log_tail(), running)
-        trucks = SpeakingTrucks(port)
+        trucks = TruckStatePublisher(port)
         try:
             yield RunningBridge(folder, running, trucks, authorities)
         finally:
@@ -163,11 +163,11 @@ def bridge(
 
 
 def _wait(condition: Callable[[], bool], running: NodeProcesses) -> None:
-    until_s = time.monotonic() + PATIENCE_S
+    until_s = time.monotonic() + START_TIMEOUT_S
     while not condition():
         running.check_running(name for name, process in running.processes.items() if process.pids)
         require(time.monotonic() < until_s, f"the bridge does not start: {running[BRIDGE].log_tail()}")
-        time.sleep(LOOK_S)
+        time.sleep(POLL_S)
 
 
 def _free_port() -> int:

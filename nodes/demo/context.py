@@ -10,16 +10,16 @@ from typing import Any
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.demo.authoring.scenario import Scenario
 from comity.nodes.demo.authoring.script import Script
-from comity.nodes.demo.dashboard import Board
-from comity.nodes.demo.devices import Records
+from comity.nodes.demo.authority_outage import OutageObservations
+from comity.nodes.demo.dashboard import Dashboard
+from comity.nodes.demo.devices import DeliveryLog
 from comity.nodes.demo.display import Display
-from comity.nodes.demo.outage_scene import OutageSeen
-from comity.nodes.demo.steps import Steps
-from comity.nodes.demo.timeline import Mark
+from comity.nodes.demo.steps import StepRecorder
+from comity.nodes.demo.timeline import TimelineEntry
 
 
 @dataclass(frozen=True, slots=True)
-class Places:
+class RunDirectories:
     """The directories of a run. `--out` keeps `root`; `work` contains private keys and outboxes and is always
     removed.
     """
@@ -68,19 +68,19 @@ class Places:
 
 
 @dataclass(slots=True)
-class Run:
+class DemoRun:
     """The state of one demo run. The steps fill in `report`. If `bridged`, driverless trucks report over VDA 5050."""
 
     scenario: Scenario
     script: Script
-    places: Places
-    board: Board
+    places: RunDirectories
+    board: Dashboard
     display: Display
-    steps: Steps
+    steps: StepRecorder
     rng: random.Random
-    records: Records = field(default_factory=Records)
+    records: DeliveryLog = field(default_factory=DeliveryLog)
     keys: dict[str, PrivateKey] = field(default_factory=dict)
-    timelines: dict[str, list[Mark]] = field(default_factory=dict)
-    outage: OutageSeen | None = None
+    timelines: dict[str, list[TimelineEntry]] = field(default_factory=dict)
+    outage: OutageObservations | None = None
     report: dict[str, Any] = field(default_factory=dict)
     bridged: bool = False

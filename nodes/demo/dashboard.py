@@ -34,7 +34,7 @@ class AuthorityLine:
 
 
 @dataclass(slots=True)
-class Board:
+class Dashboard:
     title: str = ""
     trucks: dict[str, TruckLine] = field(default_factory=dict)
     authorities: dict[str, AuthorityLine] = field(default_factory=dict)

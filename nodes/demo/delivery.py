@@ -24,7 +24,7 @@ class Receipt:
         return True
 
 
-class NotNow(Exception):
+class TemporaryFailure(Exception):
     """The statement cannot become final now; resend the same bytes later."""
 
     def __init__(self, reason: str, retry_after_s: float, missing_authorities: Sequence[str] = ()) -> None:
@@ -34,7 +34,7 @@ class NotNow(Exception):
         self.missing_authorities = tuple(missing_authorities)
 
 
-class TurnedAway(Exception):
+class PermanentFailure(Exception):
     """The statement was rejected or refused permanently."""
 
     def __init__(self, outcome: str, detail: str) -> None:
@@ -42,7 +42,7 @@ class TurnedAway(Exception):
         self.outcome = outcome
 
 
-class PostOffice(Protocol):
+class StatementSender(Protocol):
     """Submits a statement through one side's gateway and waits until it is final."""
 
     async def deliver(self, statement: Statement, leaving: Callable[[], None]) -> Receipt:
@@ -62,9 +62,9 @@ class Delivery:
     first_sent_at_s: float | None = None
     final_at_s: float | None = None
     attempts: int = 0
-    put_off: list[NotNow] = field(default_factory=list)
+    put_off: list[TemporaryFailure] = field(default_factory=list)
     receipt: Receipt | None = None
-    turned_away: TurnedAway | None = None
+    turned_away: PermanentFailure | None = None
 
     def leaving(self) -> None:
         """Record an attempt to send the statement."""

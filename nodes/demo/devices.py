@@ -17,12 +17,12 @@ from pathlib import Path
 from typing import Final
 
 from comity.api.client.exchange import ClientError, RejectedStatement
-from comity.api.client.onboard import OnboardDevice, Sent
+from comity.api.client.onboard import OnboardDevice, SendResult
 from comity.contracts.telemetry import Fix
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.cbor import Encodable
 from comity.ledger.statement import Statement, parse_statement
-from comity.nodes.demo.delivery import Delivery, NotNow, PostOffice, Receipt, TurnedAway
+from comity.nodes.demo.delivery import Delivery, PermanentFailure, Receipt, StatementSender, TemporaryFailure
 
 RETRY_FIRST_S: Final = 0.25
 RETRY_MAX_S: Final = 3.0
@@ -32,7 +32,7 @@ BATCHES: Final = "batches"  # the key of the batch sender among the senders of s
 LeaveAttachment = Callable[[str, str, bytes], Awaitable[bool]]
 
 
-class Records:
+class DeliveryLog:
     """The delivery records of every statement that the run signed, by id, in signing order."""
 
     def __init__(self) -> None:
@@ -46,10 +46,10 @@ class Records:
         return len(self.deliveries)
 
 
-class PutOff(ClientError):
+class DeliveryDeferred(ClientError):
     """A temporary failure: resend the same bytes later."""
 
-    def __init__(self, reason: NotNow) -> None:
+    def __init__(self, reason: TemporaryFailure) -> None:
         super().__init__(str(reason))
         self.reason = reason
 
@@ -78,9 +78,9 @@ class Device:
         participant: str,
         key: PrivateKey,
         authority: str,
-        offices: Mapping[str, PostOffice],
+        offices: Mapping[str, StatementSender],
         directory: Path,
-        records: Records,
+        records: DeliveryLog,
         rng: random.Random,
         leave_attachment: LeaveAttachment | None = None,
         genesis_sha256: bytes | None = None,
@@ -160,7 +160,7 @@ class Device:
         while True:
             try:
                 return await self._offices[self.authority].deliver(delivery.statement, delivery.leaving)
-            except NotNow as put_off:
+            except TemporaryFailure as put_off:
                 await asyncio.sleep(min(RETRY_MAX_S, put_off.retry_after_s + RETRY_FIRST_S))
 
     async def until_idle(self) -> None:
@@ -220,7 +220,7 @@ class Device:
     async def _send_batches(self) -> None:
         pause_s = RETRY_FIRST_S
         while self._onboard.batches_waiting:
-            sent: Sent = await self._onboard.send_batches_async(self._link)
+            sent: SendResult = await self._onboard.send_batches_async(self._link)
             if sent.last_error is not None:
                 pause_s = await self._pause(sent.last_error, pause_s)
 
@@ -230,7 +230,7 @@ class Device:
         Jitter is added to the gateway's requested delay, so that devices that were cut off together do not return
         together.
         """
-        asked_s = error.reason.retry_after_s if isinstance(error, PutOff) else pause_s
+        asked_s = error.reason.retry_after_s if isinstance(error, DeliveryDeferred) else pause_s
         await asyncio.sleep(min(RETRY_MAX_S, asked_s) + self._rng.uniform(0.0, pause_s))
         return min(RETRY_MAX_S, pause_s * 2)
 
@@ -243,10 +243,10 @@ class Device:
         self._records.resent += delivery.attempts > 0
         try:
             delivery.receipt = await self._offices[self.authority].deliver(statement, delivery.leaving)
-        except NotNow as put_off:
+        except TemporaryFailure as put_off:
             delivery.put_off.append(put_off)
-            raise PutOff(put_off) from put_off
-        except TurnedAway as no:
+            raise DeliveryDeferred(put_off) from put_off
+        except PermanentFailure as no:
             delivery.turned_away = no
             self._answer(delivery)
             raise RejectedStatement("rejected", {"outcome": no.outcome, "detail": str(no)}) from no

@@ -11,7 +11,7 @@ from rich.table import Table
 from rich.text import Text
 
 from comity.nodes.demo._summary import StageLines
-from comity.nodes.demo.dashboard import Board
+from comity.nodes.demo.dashboard import Dashboard
 from comity.nodes.demo.steps import Step
 
 LIVE_REFRESHES_PER_S = 4
@@ -56,7 +56,7 @@ def step_line(step: Step) -> str:
 class PlainDisplay:
     """A display for pipes and log files: one line per step, and one every two seconds while trucks drive."""
 
-    def __init__(self, board: Board, console: Console) -> None:
+    def __init__(self, board: Dashboard, console: Console) -> None:
         self._board = board
         self._console = console
         self._last_line_s = 0.0
@@ -97,7 +97,7 @@ class PlainDisplay:
 class _StageDisplay(PlainDisplay):
     """A display for pipes and log files without `--verbose`: one line per stage or failed step."""
 
-    def __init__(self, board: Board, console: Console) -> None:
+    def __init__(self, board: Dashboard, console: Console) -> None:
         super().__init__(board, console)
         self._stages = StageLines()
 
@@ -114,7 +114,7 @@ class LiveDisplay:
     end.
     """
 
-    def __init__(self, board: Board, console: Console, verbose: bool = True) -> None:
+    def __init__(self, board: Dashboard, console: Console, verbose: bool = True) -> None:
         self._board = board
         self._verbose = verbose
         self._steps: list[Step] = []
@@ -206,7 +206,7 @@ class LiveDisplay:
         return table
 
 
-def choose_display(board: Board, console: Console, silent: bool, verbose: bool = True) -> Display:
+def choose_display(board: Dashboard, console: Console, silent: bool, verbose: bool = True) -> Display:
     if silent:
         return SilentDisplay()
     if console.is_terminal:

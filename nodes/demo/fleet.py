@@ -10,11 +10,11 @@ from typing import TYPE_CHECKING, Final
 
 from comity.api.client.http import ClientError
 from comity.ledger.statement import Statement
-from comity.nodes.demo.context import Run
+from comity.nodes.demo.context import DemoRun
 from comity.nodes.demo.delivery import Receipt
 from comity.nodes.demo.network import RunningNetwork
 from comity.nodes.demo.position_reporters import ReceiptOf, ReportingTruck
-from comity.nodes.demo.steps import counted, require
+from comity.nodes.demo.steps import format_count, require
 
 if TYPE_CHECKING:
     from comity.nodes.demo.bridged_trucks import RunningBridge
@@ -29,7 +29,7 @@ class BridgedFleet:
     trucks: Mapping[str, ReportingTruck] = field(default_factory=dict)
     bridge: RunningBridge | None = None
 
-    async def check(self, run: Run) -> None:
+    async def check(self, run: DemoRun) -> None:
         """Stop the bridge, and compare what it signed with what the trucks reported."""
         if self.bridge is None:
             return
@@ -51,13 +51,13 @@ class BridgedFleet:
             }
             killed = f"; it was killed {self.bridge.killed} times" if self.bridge.killed > 1 else "; it was killed once"
             step.detail = (
-                f"{counted(places_in_all, 'place')} of {counted(len(self.trucks), 'truck')} in "
-                f"{counted(kinds.total(), 'statement')}, and none by the trucks{killed if self.bridge.killed else ''}"
+                f"{format_count(places_in_all, 'place')} of {format_count(len(self.trucks), 'truck')} in "
+                f"{format_count(kinds.total(), 'statement')}, and none by the trucks{killed if self.bridge.killed else ''}"
             )
 
 
 @asynccontextmanager
-async def bridged_fleet(run: Run, running: RunningNetwork) -> AsyncIterator[BridgedFleet]:
+async def bridged_fleet(run: DemoRun, running: RunningNetwork) -> AsyncIterator[BridgedFleet]:
     """With `--bridge`, run a broker and a bridge for the driverless trucks, and stop both afterwards."""
     if not run.bridged:
         yield BridgedFleet()
@@ -79,7 +79,7 @@ async def bridged_fleet(run: Run, running: RunningNetwork) -> AsyncIterator[Brid
     with ExitStack() as ending:
         with run.steps.step("fleet", "An MQTT broker and the fleet's bridge start") as step:
             started = ending.enter_context(parts)
-            step.detail = f"{counted(len(trucks), 'truck')} without a driver will speak VDA 5050"
+            step.detail = f"{format_count(len(trucks), 'truck')} without a driver will speak VDA 5050"
         ask = _receipts(running, home)
         yield BridgedFleet({name: ReportingTruck(name, home, started, ask, run.records) for name in trucks}, started)
 

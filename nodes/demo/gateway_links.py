@@ -21,14 +21,14 @@ from comity.api.client.http import (
     Unreachable,
 )
 from comity.ledger.statement import Statement
-from comity.nodes.demo.delivery import NotNow, Receipt, TurnedAway
+from comity.nodes.demo.delivery import PermanentFailure, Receipt, TemporaryFailure
 
 FINAL_TIMEOUT_MS: Final = 10_000
-ASK_AGAIN_S: Final = 0.5
+RETRY_AFTER_S: Final = 0.5
 SENT_AT_ONCE_MAX: Final = 16
 
 
-class HttpOffice:
+class HttpSender:
     """Delivers statements with `POST /v1/statements?wait=final`. `client` must not retry."""
 
     def __init__(self, client: AsyncClient) -> None:
@@ -43,11 +43,11 @@ class HttpOffice:
             except ClientError as error:
                 raise _meaning_of(error) from error
         if not receipt.final:
-            raise NotNow("committed, and not final in time", ASK_AGAIN_S, receipt.missing_authorities)
+            raise TemporaryFailure("committed, and not final in time", RETRY_AFTER_S, receipt.missing_authorities)
         return Receipt(receipt.index, receipt.height, receipt.block_time_ms, receipt.duplicate)
 
 
-class GrpcOffice:
+class GrpcSender:
     """Delivers one device's statements over its own gRPC stream."""
 
     def __init__(self, client: DeviceClient) -> None:
@@ -59,20 +59,20 @@ class GrpcOffice:
             submission = await self._client.submit(statement.raw)
             receipt = await asyncio.wait_for(submission.final(), FINAL_TIMEOUT_MS / 1000)
         except TimeoutError as error:
-            raise NotNow("no answer on the stream yet", ASK_AGAIN_S) from error
+            raise TemporaryFailure("no answer on the stream yet", RETRY_AFTER_S) from error
         except ClientError as error:
             raise _meaning_of(error) from error
         return Receipt(receipt.index, receipt.height, receipt.block_time_ms, receipt.duplicate)
 
 
-def _meaning_of(error: ClientError) -> NotNow | TurnedAway | ClientError:
+def _meaning_of(error: ClientError) -> TemporaryFailure | PermanentFailure | ClientError:
     """Classify a client error as a temporary or permanent failure. Unexpected errors are left unchanged."""
     if isinstance(error, RejectedStatement):
-        return TurnedAway(error.outcome, error.detail)
+        return PermanentFailure(error.outcome, error.detail)
     if isinstance(error, Unavailable):
-        return NotNow(str(error), error.retry_after_s or ASK_AGAIN_S, error.missing_authorities)
+        return TemporaryFailure(str(error), error.retry_after_s or RETRY_AFTER_S, error.missing_authorities)
     if isinstance(error, Overloaded) or (isinstance(error, ProblemError) and error.status >= 500):
-        return NotNow(str(error), error.retry_after_s or ASK_AGAIN_S)
+        return TemporaryFailure(str(error), error.retry_after_s or RETRY_AFTER_S)
     if isinstance(error, Unreachable):
-        return NotNow(str(error), ASK_AGAIN_S)
+        return TemporaryFailure(str(error), RETRY_AFTER_S)
     return error

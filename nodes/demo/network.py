@@ -16,7 +16,7 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.tlog.checkpoint import parse_checkpoint
 from comity.ledger.tlog.note import parse_note
 from comity.nodes.config import Address
-from comity.nodes.demo.dashboard import AuthorityLine, Board
+from comity.nodes.demo.dashboard import AuthorityLine, Dashboard
 from comity.nodes.demo.gateway_links import SENT_AT_ONCE_MAX
 from comity.nodes.demo.processes import NodeProcess, NodeProcesses, Port, comity_command
 from comity.nodes.demo.steps import CheckFailed
@@ -31,7 +31,7 @@ MONITOR_EVERY_S: Final = 0.5
 class RunningNetwork:
     """Validators and gateways on loopback. Use it as an async context manager; leaving it stops every process."""
 
-    def __init__(self, network: Network, logs: Path, board: Board, refresh: Callable[[], None]) -> None:
+    def __init__(self, network: Network, logs: Path, board: Dashboard, refresh: Callable[[], None]) -> None:
         self.network = network
         self._board = board
         self._refresh = refresh

@@ -28,7 +28,7 @@ def hash_of(photo: bytes) -> bytes:
     return sha256(photo).digest()
 
 
-async def leave(client: AsyncClient, photo: bytes, statement_id: str) -> None:
+async def upload_photo(client: AsyncClient, photo: bytes, statement_id: str) -> None:
     """Upload a photo for the statement that refers to it. A failed upload does not stop the truck."""
     with contextlib.suppress(ClientError):
         await client.put_attachment(PHOTO.media_type, photo, statement_id=statement_id)

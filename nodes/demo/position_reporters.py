@@ -14,15 +14,15 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final, Protocol
 
-from comity.api.client.outbox import signed_in
+from comity.api.client.outbox import read_signed_statements
 from comity.ledger.errors import Malformed
 from comity.ledger.statement import Statement
 from comity.nodes.demo.authoring.scenario import Position
-from comity.nodes.demo.authoring.story import Step
-from comity.nodes.demo.delivery import Delivery, NotNow, Receipt
-from comity.nodes.demo.devices import Records
+from comity.nodes.demo.authoring.story import ScriptStep
+from comity.nodes.demo.delivery import Delivery, Receipt, TemporaryFailure
+from comity.nodes.demo.devices import DeliveryLog
 
-LOOK_S: Final = 0.2
+POLL_S: Final = 0.2
 TRACK: Final = "escort.position"
 BORDER: Final = "escort.reach_border"
 # Fetches a final statement's receipt; None if it is not final yet or the gateway is unreachable.
@@ -36,7 +36,7 @@ class FleetBridge(Protocol):
         self, truck: str, movement: str, latitude_udeg: int, longitude_udeg: int, *, at_border: bool = False
     ) -> None: ...
     def outbox_of(self, truck: str) -> Path: ...
-    def put_off(self) -> Iterable[NotNow]: ...
+    def put_off(self) -> Iterable[TemporaryFailure]: ...
     def lose_power(self) -> None: ...
 
 
@@ -49,7 +49,7 @@ class ReportingTruck:
     fixes: Final = 0
 
     def __init__(
-        self, participant: str, authority: str, bridge: FleetBridge, receipt_of: ReceiptOf, records: Records
+        self, participant: str, authority: str, bridge: FleetBridge, receipt_of: ReceiptOf, records: DeliveryLog
     ) -> None:
         self.participant = participant
         self.authority = authority
@@ -90,12 +90,12 @@ class ReportingTruck:
             reached = {each.statement.sub for each in self._signed.values() if each.final and _is_border(each)}
             if self.signed_places >= places and reached >= borders:
                 return
-            await asyncio.sleep(LOOK_S)
+            await asyncio.sleep(POLL_S)
 
     async def look(self) -> None:
         """Read the bridge's new statements, and check which are final."""
         with suppress(FileNotFoundError, Malformed):  # no file yet, or a partly written statement
-            for statement in signed_in(self._bridge.outbox_of(self.participant)):
+            for statement in read_signed_statements(self._bridge.outbox_of(self.participant)):
                 if statement.id not in self._signed:
                     delivery = Delivery(statement, self.authority, time.monotonic())
                     self._signed[statement.id] = self._records.deliveries[statement.id] = delivery
@@ -119,13 +119,13 @@ class ReportingTruck:
         """Kill and restart the bridge. Return how many pending statements are on its disk."""
         waiting = {each.statement.id for each in self._signed.values() if not each.final}
         self._bridge.lose_power()
-        return len(waiting & {each.id for each in signed_in(self._bridge.outbox_of(self.participant))})
+        return len(waiting & {each.id for each in read_signed_statements(self._bridge.outbox_of(self.participant))})
 
     def close(self) -> None:
         """Do nothing: this truck has no open files."""
 
 
-def signed_for(step: Step, delivery: Delivery) -> Step:
+def signed_for(step: ScriptStep, delivery: Delivery) -> ScriptStep:
     """Return the step as the bridge signed it, with many positions in one track."""
     statement = delivery.statement
     return replace(step, kind=statement.kind, driving=False, batch=statement.kind == TRACK)

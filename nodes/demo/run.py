@@ -25,29 +25,29 @@ from rich.console import Console
 from comity.ledger.atomic_files import PRIVATE_FOLDER_MODE
 from comity.nodes.demo._summary import next_steps, result_line
 from comity.nodes.demo.authoring.scaling import with_crossings
-from comity.nodes.demo.authoring.scenario import SHIPPED, Pace, Scenario, shipped_scenario
+from comity.nodes.demo.authoring.scenario import SHIPPED, Scenario, ScenarioTiming, shipped_scenario
 from comity.nodes.demo.authoring.scenario_file import load_scenario
 from comity.nodes.demo.authoring.script import write_script
 from comity.nodes.demo.authoring.toml_reader import ScenarioError
 from comity.nodes.demo.broker import mosquitto_program
 from comity.nodes.demo.checks.after_shutdown import run_offline
 from comity.nodes.demo.checks.online import run_online
-from comity.nodes.demo.context import Places, Run
-from comity.nodes.demo.dashboard import Board
+from comity.nodes.demo.context import DemoRun, RunDirectories
+from comity.nodes.demo.dashboard import Dashboard
 from comity.nodes.demo.delivery import Delivery, latency
 from comity.nodes.demo.display import choose_display
-from comity.nodes.demo.steps import StepFailed, Steps, counted
+from comity.nodes.demo.steps import StepFailed, StepRecorder, format_count
 from comity.nodes.demo.timeline import timeline_table
 from comity.nodes.provisioning.rehearsal_network import Network
 from comity.nodes.terminal import unfiltered
 
-EXIT_HOLDS: Final = 0
-EXIT_DOES_NOT_HOLD: Final = 1
+EXIT_PASSED: Final = 0
+EXIT_FAILED: Final = 1
 EXIT_MISUSE: Final = 2
 EXIT_INTERRUPTED: Final = 130
 
 SHORT_TRUCKS: Final = 4
-SHORT_PACE: Final = Pace(departure_interval_ms=300, position_interval_ms=250)
+SHORT_PACE: Final = ScenarioTiming(departure_interval_ms=300, position_interval_ms=250)
 SHORT_OUTAGE_S: Final = 4
 TRUCKS_MAX: Final = 2000
 TIMELINES_SHOWN: Final = 12
@@ -87,13 +87,13 @@ def run_demo(options: DemoOptions) -> int:
     console = Console(file=unfiltered(sys.stdout), soft_wrap=True, highlight=False)
     if not console.is_terminal:
         console.width = PIPE_WIDTH_COLUMNS  # not a terminal: do not truncate timelines
-    places = Places(root, Path(tempfile.mkdtemp(prefix="comity-demo-work-")))
-    status = EXIT_DOES_NOT_HOLD
+    places = RunDirectories(root, Path(tempfile.mkdtemp(prefix="comity-demo-work-")))
+    status = EXIT_FAILED
     try:
         status = _run_to_the_end(options, scenario, places, console, complaints)
     finally:
         shutil.rmtree(places.work, ignore_errors=True)
-        if temporary and status == EXIT_HOLDS:
+        if temporary and status == EXIT_PASSED:
             shutil.rmtree(root, ignore_errors=True)
         elif temporary:
             complaints.print(f"the files so far were kept in {root}")
@@ -145,17 +145,21 @@ def _root(options: DemoOptions) -> tuple[Path, bool]:
 
 
 def _run_to_the_end(
-    options: DemoOptions, scenario: Scenario, places: Places, console: Console, complaints: Console
+    options: DemoOptions, scenario: Scenario, places: RunDirectories, console: Console, complaints: Console
 ) -> int:
     """Run every step, then write the report, even after a failure."""
     begin_s = time.monotonic()
-    count = f"{counted(len(scenario.declarations), 'declaration')}, {counted(len(scenario.crossings), 'truck')}"
-    board = Board(title=f"{scenario.title}: {count}")
+    count = (
+        f"{format_count(len(scenario.declarations), 'declaration')}, {format_count(len(scenario.crossings), 'truck')}"
+    )
+    board = Dashboard(title=f"{scenario.title}: {count}")
     display = choose_display(board, console, silent=options.json, verbose=options.verbose)
     seed = options.seed if options.seed is not None else random.SystemRandom().getrandbits(32)
-    run = Run(scenario, write_script(scenario), places, board, display, Steps(display.step), random.Random(seed))
+    run = DemoRun(
+        scenario, write_script(scenario), places, board, display, StepRecorder(display.step), random.Random(seed)
+    )
     run.bridged = options.bridge
-    status, why = EXIT_DOES_NOT_HOLD, ""
+    status, why = EXIT_FAILED, ""
     try:
         # On SIGTERM, stop the child processes as on Ctrl-C.
         signal.signal(signal.SIGTERM, signal.default_int_handler)
@@ -163,7 +167,7 @@ def _run_to_the_end(
             network = asyncio.run(_online_until_told_to_end(run))
             signal.signal(signal.SIGTERM, signal.default_int_handler)  # closing the loop removed its handler
             run_offline(run, network)
-        status = EXIT_HOLDS if run.steps.held else EXIT_DOES_NOT_HOLD
+        status = EXIT_PASSED if run.steps.held else EXIT_FAILED
     except StepFailed as error:
         why = f"step {error.step.name} failed: {error.step.detail}"
     except (KeyboardInterrupt, asyncio.CancelledError):
@@ -188,18 +192,18 @@ def _run_to_the_end(
     return status
 
 
-async def _online_until_told_to_end(run: Run) -> Network:
+async def _online_until_told_to_end(run: DemoRun) -> Network:
     task = asyncio.current_task()
     if task is not None:
         asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, task.cancel)
     return await run_online(run)
 
 
-def _document(run: Run, seed: int, status: int, why: str, seconds: float) -> dict[str, Any]:
+def _document(run: DemoRun, seed: int, status: int, why: str, seconds: float) -> dict[str, Any]:
     """Build the JSON report. Each time's unit is the suffix of its key."""
     scenario = run.scenario
     return {
-        "ok": status == EXIT_HOLDS,
+        "ok": status == EXIT_PASSED,
         "error": why or None,
         "seconds": round(seconds, 3),
         "scenario": {
@@ -217,7 +221,7 @@ def _document(run: Run, seed: int, status: int, why: str, seconds: float) -> dic
     }
 
 
-def _latency(run: Run) -> dict[str, Any]:
+def _latency(run: DemoRun) -> dict[str, Any]:
     """Compute the latency to finality, also without the outage, whose length would dominate it."""
     final = [item for item in run.records.deliveries.values() if item.final]
     outage = run.outage
@@ -230,7 +234,7 @@ def _latency(run: Run) -> dict[str, Any]:
     }
 
 
-def _print_details(console: Console, run: Run, document: dict[str, Any]) -> None:
+def _print_details(console: Console, run: DemoRun, document: dict[str, Any]) -> None:
     authorities = [authority.name for authority in run.scenario.authorities]
     if lines := document.get("shift"):
         console.print()

@@ -15,10 +15,10 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.cbor import Value
 from comity.nodes.demo.authoring.scenario import Scenario
 from comity.nodes.demo.authoring.script import Script
-from comity.nodes.demo.authoring.story import ACCEPTED, SPEED_MM_S, Step, Story
-from comity.nodes.demo.dashboard import Board, TruckLine
-from comity.nodes.demo.delivery import Delivery, TurnedAway
-from comity.nodes.demo.devices import Device, Records
+from comity.nodes.demo.authoring.story import ACCEPTED, SPEED_MM_S, ScriptStep, Story
+from comity.nodes.demo.dashboard import Dashboard, TruckLine
+from comity.nodes.demo.delivery import Delivery, PermanentFailure
+from comity.nodes.demo.devices import DeliveryLog, Device
 from comity.nodes.demo.position_reporters import TRACK, ReportingTruck, signed_for
 from comity.nodes.demo.steps import CheckFailed, require
 
@@ -27,13 +27,13 @@ STILL_HERE_MAX: Final = 100
 # The interval between those reports. A bridged truck has its own.
 STILL_HERE_S: Final = Device.still_here_s
 # The longest deadline that a story may wait for, plus a margin.
-WAITED_FOR_S: Final = 180.0
+STATE_TIMEOUT_S: Final = 180.0
 STATE_POLL_S: Final = 0.5
 
 COSE_ALGORITHMS: Final = {"EdDSA": -8, "ES256": -7}
 
 
-class Stage:
+class ScriptPlayer:
     """Plays a scenario's stories on its devices."""
 
     def __init__(
@@ -41,8 +41,8 @@ class Stage:
         scenario: Scenario,
         script: Script,
         devices: Mapping[str, Device | ReportingTruck],
-        records: Records,
-        board: Board,
+        records: DeliveryLog,
+        board: Dashboard,
         refresh: Callable[[], None],
         state_of: Callable[[str, str], Awaitable[str]] | None = None,
     ) -> None:
@@ -56,7 +56,7 @@ class Stage:
         self._board = board
         self._refresh = refresh
         self._state_of = state_of
-        self.played: dict[str, list[tuple[Step, Delivery]]] = {}
+        self.played: dict[str, list[tuple[ScriptStep, Delivery]]] = {}
 
     def trucks_driving(self, such: Callable[[str], bool] = lambda truck: True) -> int:
         """Count the trucks on the road that still have positions to report, optionally only those that match."""
@@ -126,7 +126,7 @@ class Stage:
         await asyncio.sleep(after_s)
         played = self.played.setdefault(story.subject, [])
         line = self._board.trucks.get(story.subject)
-        driving: Step | None = None
+        driving: ScriptStep | None = None
         for step in story.steps:
             if driving is not None and not step.driving:
                 await self._until_heard(driving, story, line)
@@ -158,14 +158,14 @@ class Stage:
             line.done, line.driving = True, False
             self._show(line, played)
 
-    async def _until_state(self, step: Step) -> None:
+    async def _until_state(self, step: ScriptStep) -> None:
         """Wait until the movement reaches the step's state. Raises CheckFailed on timeout."""
         if self._state_of is None:
             raise CheckFailed(f"{step.subject} waits until {step.wait}, and nobody can be asked for its state")
-        give_up_s = time.monotonic() + WAITED_FOR_S
+        give_up_s = time.monotonic() + STATE_TIMEOUT_S
         while (state := await self._state_of(step.authority, step.subject)) != step.wait:
             in_time = time.monotonic() < give_up_s
-            require(in_time, f"{step.subject}: still {state} after {WAITED_FOR_S:.0f} s, expected {step.wait}")
+            require(in_time, f"{step.subject}: still {state} after {STATE_TIMEOUT_S:.0f} s, expected {step.wait}")
             await asyncio.sleep(STATE_POLL_S)
 
     def _planned(self, story: Story) -> int:
@@ -176,7 +176,7 @@ class Stage:
     def _only_reports(self, participant: str) -> bool:
         return isinstance(self.devices.get(participant), ReportingTruck)
 
-    def _say(self, step: Step, story: Story) -> Delivery | None:
+    def _say(self, step: ScriptStep, story: Story) -> Delivery | None:
         """Sign a step. Return None for a bridged truck, which only reports it."""
         device = self.devices[step.actor]
         if not isinstance(device, ReportingTruck):
@@ -185,7 +185,7 @@ class Stage:
             device.report(step.subject, step.fix, at_border=not step.driving)
         return None
 
-    def _sign(self, device: Device, step: Step, story: Story) -> Delivery:
+    def _sign(self, device: Device, step: ScriptStep, story: Story) -> Delivery:
         device.authority = step.authority
         if step.driving and story.keeps_track and step.fix is not None:
             device.record(step.subject, step.fix.latitude_udeg, step.fix.longitude_udeg, SPEED_MM_S)
@@ -207,11 +207,11 @@ class Stage:
         self.played[story.subject].append((step, delivery))
         return delivery
 
-    async def _until_answered(self, step: Step, delivery: Delivery) -> None:
+    async def _until_answered(self, step: ScriptStep, delivery: Delivery) -> None:
         """Wait for the outcome that the script expects. Raises CheckFailed for any other."""
         try:
             await self.device(step.actor).until_final(delivery)
-        except TurnedAway as no:
+        except PermanentFailure as no:
             if no.outcome != step.outcome:
                 raise CheckFailed(f"{step.kind} of {step.subject}: expected {step.outcome}, got {no}") from no
             return
@@ -226,7 +226,7 @@ class Stage:
                 f"{step.kind} of {step.subject}: the resent statement was not reported as a duplicate",
             )
 
-    async def _until_heard(self, step: Step, story: Story, line: TruckLine | None) -> None:
+    async def _until_heard(self, step: ScriptStep, story: Story, line: TruckLine | None) -> None:
         """Wait until all of the truck's reports are final, repeating its position meanwhile."""
         truck = self.devices[step.actor]
         for _ in range(STILL_HERE_MAX):
@@ -246,7 +246,7 @@ class Stage:
             if line is not None:
                 line.planned += sum(each.statement.kind == TRACK for each in signed)
 
-    def _show(self, line: TruckLine | None, played: Iterable[tuple[Step, Delivery]]) -> None:
+    def _show(self, line: TruckLine | None, played: Iterable[tuple[ScriptStep, Delivery]]) -> None:
         if line is not None:
             deliveries = [delivery for _, delivery in played]
             line.final = sum(delivery.final for delivery in deliveries)

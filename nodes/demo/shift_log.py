@@ -7,10 +7,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, cast
 
 from comity.api.certificates.translations import EVENTS, payload_details
-from comity.nodes.demo.authoring.custom_stories import USUAL_REASONS
+from comity.nodes.demo.authoring.custom_stories import DEFAULT_REASONS
 from comity.nodes.demo.authoring.scenario import Scenario
 from comity.nodes.demo.authoring.script import Script
-from comity.nodes.demo.authoring.story import Step, Story
+from comity.nodes.demo.authoring.story import ScriptStep, Story
 from comity.nodes.demo.delivery import Delivery
 from comity.nodes.demo.transition_coverage import DEADLINE_EVENT
 
@@ -29,7 +29,7 @@ _OTHERS = {
     "phytosanitary.refuse": "Plant health certificate refused",
     "phytosanitary.use_up": "Plant health certificate used up",
 }
-Played = Mapping[str, Sequence[tuple[Step, Delivery]]]
+Played = Mapping[str, Sequence[tuple[ScriptStep, Delivery]]]
 
 
 def shift_log(scenario: Scenario, script: Script, played: Played, movements: Sequence[Any]) -> Iterator[str]:
@@ -61,7 +61,7 @@ def _title(scenario: Scenario, story: Story) -> str:
     return titles.get(story.subject, "")
 
 
-def _happened(story: Story, played: Sequence[tuple[Step, Delivery]]) -> Iterator[str]:
+def _happened(story: Story, played: Sequence[tuple[ScriptStep, Delivery]]) -> Iterator[str]:
     """Format a story's statements, interleaved with the deadlines that expired."""
     for step in story.steps:
         if step.wait:
@@ -69,18 +69,18 @@ def _happened(story: Story, played: Sequence[tuple[Step, Delivery]]) -> Iterator
         yield from (_line(pair) for pair in played if pair[0] is step and _told(pair))
 
 
-def _told(pair: tuple[Step, Delivery]) -> bool:
+def _told(pair: tuple[ScriptStep, Delivery]) -> bool:
     step, delivery = pair
     return delivery.answered and (step.kind not in _LEFT_OUT or bool(step.remark))
 
 
-def _line(pair: tuple[Step, Delivery]) -> str:
+def _line(pair: tuple[ScriptStep, Delivery]) -> str:
     step, delivery = pair
     statement, receipt, no = delivery.statement, delivery.receipt, delivery.turned_away
     time_ms = statement.iat_s * 1000 if receipt is None else receipt.block_time_ms
     payload = {name: value for name, value in cast(Any, statement.payload).items() if name != "legal_basis"}
     parts = [*payload_details(payload), step.remark]
-    said = "; ".join(part for part in parts if part and part not in USUAL_REASONS)
+    said = "; ".join(part for part in parts if part and part not in DEFAULT_REASONS)
     if no is not None:
         said = f"REFUSED, {no.outcome.replace('_', ' ')}" + (f" ({said})" if said else "")
     about = "" if statement.sub == step.subject else f" {statement.sub}"

@@ -44,7 +44,7 @@ class Step:
         }
 
 
-class Steps:
+class StepRecorder:
     """Records the steps of a run and notifies the display."""
 
     def __init__(self, changed: Callable[[Step], None], clock: Callable[[], float] = time.monotonic) -> None:
@@ -84,6 +84,6 @@ def require(holds: bool, otherwise: str) -> None:
         raise CheckFailed(otherwise)
 
 
-def counted(number: int, word: str) -> str:
+def format_count(number: int, word: str) -> str:
     """Format a count with its noun: `1 truck`, `2 trucks`."""
     return f"{number} {word}" if number == 1 else f"{number} {word}s"

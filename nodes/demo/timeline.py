@@ -16,7 +16,7 @@ from comity.nodes.demo.delivery import Delivery
 
 
 @dataclass(frozen=True, slots=True)
-class Mark:
+class TimelineEntry:
     """One statement in a truck's timeline."""
 
     index: int
@@ -48,10 +48,10 @@ class Mark:
         }
 
 
-def mark(delivery: Delivery, record: StatementRecord, remark: str) -> Mark:
+def timeline_entry(delivery: Delivery, record: StatementRecord, remark: str) -> TimelineEntry:
     statement = delivery.statement
     sent_s, final_s = delivery.first_sent_at_s, delivery.final_at_s
-    return Mark(
+    return TimelineEntry(
         index=record.index,
         kind=statement.kind,
         actor=statement.iss,
@@ -67,7 +67,7 @@ def mark(delivery: Delivery, record: StatementRecord, remark: str) -> Mark:
     )
 
 
-def timeline_table(title: str, marks: Sequence[Mark], authorities: Sequence[str]) -> Table:
+def timeline_table(title: str, marks: Sequence[TimelineEntry], authorities: Sequence[str]) -> Table:
     """Render a timeline as a table, with times of day in UTC."""
     table = Table(title=title, title_justify="left", box=None, padding=(0, 1))
     headings = ["entry", "event", "signed by", "device", "block", *authorities, "final after"]

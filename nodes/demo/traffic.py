@@ -25,20 +25,22 @@ from comity.ledger.cbor import Value
 from comity.ledger.statement import sign_statement
 from comity.nodes.demo.authoring.custom_stories import recognition_of
 from comity.nodes.demo.authoring.scenario import Authority, Declaration, Post, Route, Scenario, Seal, Truck
-from comity.nodes.demo.authoring.story import MINUTE_S, along, new_seal
-from comity.nodes.demo.pictures import hash_of, leave, picture
+from comity.nodes.demo.authoring.story import MINUTE_S, new_seal, positions_along
+from comity.nodes.demo.pictures import hash_of, picture, upload_photo
 
 if TYPE_CHECKING:
-    from comity.nodes.demo.bridged_trucks import SpeakingTrucks
+    from comity.nodes.demo.bridged_trucks import TruckStatePublisher
 
-SEND_AGAIN_S: Final = 1.0
-LOOK_S: Final = 1.0
+RETRY_S: Final = 1.0
+POLL_S: Final = 1.0
 SOON_S: Final = 30.0
 POSITIONS: Final = 8
-EVERY: Final = 6  # in this many trips, one has a broken seal, one a mass difference, and one a pending declaration
+INCIDENT_CYCLE_TRIPS: Final = (
+    6  # in this many trips, one has a broken seal, one a mass difference, and one a pending declaration
+)
 WAITING_MAX: Final = 3
 BROKEN, DIFFERS, WAITS = 1, 3, 5
-TOLERATED_NOT: Final = 0.97  # of the mass; more than any tolerance allows
+DISPUTED_MASS_SHARE: Final = 0.97  # of the mass; more than any tolerance allows
 UNDER_WAY: Final = (
     "planned",
     "loaded",
@@ -54,7 +56,7 @@ UNDER_WAY: Final = (
 
 
 @dataclass(frozen=True, slots=True)
-class Pace:
+class TrafficTiming:
     """The timing of the traffic. `patience_s` is how long visitors have before the simulated officers decide."""
 
     trucks: int = 8
@@ -63,7 +65,7 @@ class Pace:
 
 
 @dataclass(slots=True)
-class Counts:
+class TrafficCounts:
     """Running totals of the traffic."""
 
     planned: int = 0
@@ -76,7 +78,7 @@ class TripEnded(Exception):
     """A visitor's decision ended the trip early."""
 
 
-class Traffic:
+class TrafficGenerator:
     """Generates trips until `run` is cancelled. `keys` has every signer's key; `clients` has one client per
     authority.
     """
@@ -86,15 +88,15 @@ class Traffic:
         scenario: Scenario,
         keys: Mapping[str, PrivateKey],
         clients: Mapping[str, AsyncClient],
-        pace: Pace,
-        changed: Callable[[Counts], None] = lambda _: None,
-        speaking: SpeakingTrucks | None = None,
+        pace: TrafficTiming,
+        changed: Callable[[TrafficCounts], None] = lambda _: None,
+        speaking: TruckStatePublisher | None = None,
         genesis_sha256: bytes | None = None,
     ) -> None:
         """Set up the traffic. With `speaking`, trucks report to their fleet's bridge instead of signing."""
         self.scenario = scenario
         self.speaking = speaking
-        self.counts = Counts()
+        self.counts = TrafficCounts()
         self.genesis_sha256 = genesis_sha256
         self._keys = keys
         self._clients = clients
@@ -135,7 +137,7 @@ class Traffic:
                 truck = await self._free.get()
                 self._number += 1
                 # Limit the cases that wait for visitors, so that some trucks keep moving.
-                turn = (self._number - self._first) % EVERY if self.counts.waiting < WAITING_MAX else 0
+                turn = (self._number - self._first) % INCIDENT_CYCLE_TRIPS if self.counts.waiting < WAITING_MAX else 0
                 carrier = self._carriers.get(self.scenario.participants[truck.id].authority, truck.carrier)
                 trips.create_task(self._follow(Trip(self, truck, self._number, turn, carrier), planned=False))
                 await asyncio.sleep(self._pace.step_s * 2)
@@ -172,7 +174,7 @@ class Traffic:
         """Submit a statement with a photo, and upload the photo to the gateway."""
         photo = picture(name, f"{subject} {kind} {self._number}")
         statement_id = await self.say(who, ground, kind, subject, {**payload, "photo_sha256": hash_of(photo)})
-        await leave(self._clients[ground], photo, statement_id)
+        await upload_photo(self._clients[ground], photo, statement_id)
 
     async def say(self, who: str, ground: str, kind: str, subject: str, payload: Mapping[str, Any]) -> str:
         """Sign a statement, resend it until it is final, and return its id. Raises RejectedStatement."""
@@ -192,7 +194,7 @@ class Traffic:
                 await self._clients[ground].submit(statement.raw, wait="final")
                 return statement.id_hex
             except (Unavailable, Overloaded, Unreachable):
-                await asyncio.sleep(SEND_AGAIN_S)
+                await asyncio.sleep(RETRY_S)
 
     async def record(self, ground: str, collection: str, subject: str) -> dict[str, Any]:
         """Fetch a record from an authority's own gateway."""
@@ -202,7 +204,7 @@ class Traffic:
                 found = await (client.movement(subject) if collection == "movements" else client.declaration(subject))
                 record: dict[str, Any] = found["record"]
                 return record
-            await asyncio.sleep(SEND_AGAIN_S)
+            await asyncio.sleep(RETRY_S)
 
     @contextlib.contextmanager
     def waiting(self) -> Any:
@@ -216,7 +218,7 @@ class Traffic:
             self._changed(self.counts)
 
     @property
-    def pace(self) -> Pace:
+    def pace(self) -> TrafficTiming:
         return self._pace
 
 
@@ -224,7 +226,7 @@ class Traffic:
 class Trip:
     """One truck's trip from declaration to discharge. `turn` selects the incident on the way."""
 
-    traffic: Traffic
+    traffic: TrafficGenerator
     truck: Truck
     number: int
     turn: int
@@ -397,7 +399,7 @@ class Trip:
         await asyncio.sleep(self.traffic.pace.step_s)
 
     async def _to_the_border(self) -> None:
-        for number, point in enumerate(along(self.route.points, POSITIONS)[: POSITIONS // 2]):
+        for number, point in enumerate(positions_along(self.route.points, POSITIONS)[: POSITIONS // 2]):
             await self.drive(self.home, point)
             if self.turn == BROKEN and number == 1:
                 self.turn = 0  # once
@@ -415,17 +417,17 @@ class Trip:
         if reported["gate_ms"] is None:
             await self.camera(self.leaves, "gate", "reach_border", {}, "gate")
 
-    async def _report_border_arrival(self, speaking: SpeakingTrucks) -> None:
+    async def _report_border_arrival(self, speaking: TruckStatePublisher) -> None:
         """Report the border until the ledger records it; the movement may be stopped meanwhile."""
-        point = along(self.route.points, POSITIONS)[POSITIONS // 2]
+        point = positions_along(self.route.points, POSITIONS)[POSITIONS // 2]
         record = await self._record()
         while record["state"] == "started" and record["at_border"]["truck_ms"] is None:
             speaking.say(self.truck.id, self.mrn, point.latitude_udeg, point.longitude_udeg, at_border=True)
-            await asyncio.sleep(LOOK_S)
+            await asyncio.sleep(POLL_S)
             record = await self._record()
 
     async def _to_the_destination(self) -> None:
-        for point in along(self.route.points, POSITIONS)[POSITIONS // 2 :]:
+        for point in positions_along(self.route.points, POSITIONS)[POSITIONS // 2 :]:
             await self.drive(self.partner, point)
         await self.terminal(self.enters, "gate", "arrive", {})
 
@@ -456,7 +458,7 @@ class Trip:
         if self.turn != DIFFERS:
             await self.terminal(self.enters, "weighbridge", "accept", answer)
             return
-        answer["mass_g"] = int(self.mass_g * TOLERATED_NOT)
+        answer["mass_g"] = int(self.mass_g * DISPUTED_MASS_SHARE)
         await self.camera(self.enters, "weighbridge", "accept_with_differences", answer, "gate")
 
     async def _settle(self) -> None:
@@ -505,7 +507,7 @@ class Trip:
             record = await self.traffic.record(side.name, collection, self._subject(collection))
             if state_of(record) != before or time.monotonic() >= until_s:
                 return record
-            await asyncio.sleep(LOOK_S)
+            await asyncio.sleep(POLL_S)
 
     def _subject(self, collection: str) -> str:
         return self.mrn if collection == "movements" else self.ucr

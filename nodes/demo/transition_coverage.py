@@ -25,7 +25,7 @@ COUNTED: Final = ("registry", "declaration", "escort", "governance")
 
 
 @dataclass(frozen=True, slots=True, order=True)
-class RowTaken:
+class Transition:
     """One row of a contract's transition table, with the state that it led to."""
 
     contract: str
@@ -38,27 +38,27 @@ class RowTaken:
 
 
 # Rows that a short run with two authorities cannot cover, with the reasons.
-OUT_OF_REACH: Final = {
-    RowTaken("governance", ABSENT, "propose", "approved"): "there is another authority, which has not approved yet",
-    RowTaken("governance", "open", "approve", "open"): "there is no third authority whose approval is missing",
-    RowTaken("governance", "open", DEADLINE_EVENT, "lapsed"): "the shortest time to lapse is an hour",
+UNREACHABLE_TRANSITIONS: Final = {
+    Transition("governance", ABSENT, "propose", "approved"): "there is another authority, which has not approved yet",
+    Transition("governance", "open", "approve", "open"): "there is no third authority whose approval is missing",
+    Transition("governance", "open", DEADLINE_EVENT, "lapsed"): "the shortest time to lapse is an hour",
 }
 
 
-def every_row(versions: Mapping[str, int] | None = None) -> set[RowTaken]:
+def reachable_transitions(versions: Mapping[str, int] | None = None) -> set[Transition]:
     """Return all rows that a run can cover, in the newest contract versions unless others are named."""
     known = {**default_versions(), **(versions or {})}
-    return {row for name in COUNTED for row in _rows_of(CONTRACTS[name, known[name]])} - OUT_OF_REACH.keys()
+    return {row for name in COUNTED for row in _rows_of(CONTRACTS[name, known[name]])} - UNREACHABLE_TRANSITIONS.keys()
 
 
-def _rows_of(contract: Contract) -> Iterator[RowTaken]:
+def _rows_of(contract: Contract) -> Iterator[Transition]:
     for machine in contract.machines:
         for (state, event), row in machine.transitions.items():
             for to in row.to:
-                yield RowTaken(contract.name, state, event, to)
+                yield Transition(contract.name, state, event, to)
     if contract.deadlines is not None:
         for state, rule in contract.deadlines.rules.items():
-            yield RowTaken(contract.name, state, DEADLINE_EVENT, rule.to)
+            yield Transition(contract.name, state, DEADLINE_EVENT, rule.to)
 
 
 def _machine_of(contract: Contract, event: str) -> Machine:
@@ -70,16 +70,16 @@ def _believe(statement: Statement, key: PublicKey) -> None:
 
 
 @dataclass(slots=True)
-class RowsTaken:
+class TransitionCoverage:
     """Replays statements and records the transitions that they cover. `get` reads the resulting state."""
 
     state: dict[str, bytes]
-    taken: set[RowTaken] = field(default_factory=set)
+    taken: set[Transition] = field(default_factory=set)
     codes: set[str] = field(default_factory=set)  # of incidents
     versions: Mapping[str, int] = field(default_factory=default_versions)  # of the contracts that the run began with
 
     @classmethod
-    def from_genesis(cls, genesis: Genesis) -> RowsTaken:
+    def from_genesis(cls, genesis: Genesis) -> TransitionCoverage:
         return cls(dict(genesis_state(genesis)), versions={**default_versions(), **genesis.contracts})
 
     def _counted(self, name: str) -> Contract:
@@ -111,7 +111,7 @@ class RowsTaken:
         self._write(execution.changes)
         for subject, state in before.items():
             to = contract.record.load(WorkingSet(self), subject).state
-            self.taken.add(RowTaken(contract.name, state, DEADLINE_EVENT, to))
+            self.taken.add(Transition(contract.name, state, DEADLINE_EVENT, to))
 
     def take(self, statement: Statement, time_ms: int, height: int) -> str:
         """Execute one statement and return its outcome's name."""
@@ -127,7 +127,7 @@ class RowsTaken:
             state_of = _machine_of(contract, event).state_of
             came = ABSENT if before is None else str(state_of(before, payload))
             went = str(state_of(contract.record.load(WorkingSet(self), statement.sub), payload))
-            self.taken.add(RowTaken(name, came, event, went))
+            self.taken.add(Transition(name, came, event, went))
             if statement.kind == "escort.incident":
                 self.codes.add(str(payload["code"]))
         return outcome.fact
@@ -144,11 +144,11 @@ class RowsTaken:
                     self.take(statement, entry.time_ms, entry.height)
                 block = []
 
-    def missing(self) -> list[RowTaken]:
-        return sorted(every_row(self.versions) - self.taken)
+    def missing(self) -> list[Transition]:
+        return sorted(reachable_transitions(self.versions) - self.taken)
 
     def as_report(self) -> dict[str, Any]:
-        rows = every_row(self.versions)
+        rows = reachable_transitions(self.versions)
         contracts = {}
         for name in COUNTED:
             of = {row for row in rows if row.contract == name}
@@ -163,7 +163,7 @@ class RowsTaken:
             "used": sorted(self.codes),
             "not_used": sorted(set(codes) - self.codes),
         }
-        out_of_reach = {str(row): why for row, why in OUT_OF_REACH.items()}
+        out_of_reach = {str(row): why for row, why in UNREACHABLE_TRANSITIONS.items()}
         return {"contracts": contracts, "incidents": incidents, "out_of_reach": out_of_reach}
 
 

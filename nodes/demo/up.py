@@ -30,12 +30,12 @@ from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.keys.loader import private_key
 from comity.nodes.demo.authoring.scenario import Scenario, shipped_scenario
 from comity.nodes.demo.authoring.scenario_file import load_scenario
-from comity.nodes.demo.dashboard import Board
+from comity.nodes.demo.dashboard import Dashboard
 from comity.nodes.demo.network import RunningNetwork
 from comity.nodes.demo.pictures import copy_from
 from comity.nodes.demo.script_player import COSE_ALGORITHMS
 from comity.nodes.demo.steps import CheckFailed
-from comity.nodes.demo.traffic import Counts, Pace, Traffic
+from comity.nodes.demo.traffic import TrafficCounts, TrafficGenerator, TrafficTiming
 from comity.nodes.provisioning.node_folders import write_new
 from comity.nodes.provisioning.rehearsal_network import Network, document_statements, init_network, load_network
 
@@ -50,20 +50,20 @@ class UpOptions:
     """Options of `comity up`. `keep` is the directory of a network to resume; with `bridge`, trucks use VDA 5050."""
 
     keep: Path | None = None
-    pace: Pace = field(default_factory=Pace)
+    pace: TrafficTiming = field(default_factory=TrafficTiming)
     quiet: bool = False
     bridge: bool = False
 
 
 @dataclass(frozen=True, slots=True)
-class Demonstration:
+class DemoNetwork:
     """A running demo network with all participants enrolled, and a registrar that approves every request."""
 
     scenario: Scenario
     running: RunningNetwork
     keys: dict[str, PrivateKey]
     clients: dict[str, AsyncClient]  # an officer's client for each authority
-    traffic: Traffic  # not running yet
+    traffic: TrafficGenerator  # not running yet
 
     def console(self, authority: str) -> str:
         return f"{self.running.url(authority)}/console/"
@@ -71,15 +71,15 @@ class Demonstration:
 
 @asynccontextmanager
 async def demonstration(
-    root: Path, pace: Pace, changed: Callable[[Counts], None] = lambda _: None, *, bridged: bool = False
-) -> AsyncIterator[Demonstration]:
+    root: Path, pace: TrafficTiming, changed: Callable[[TrafficCounts], None] = lambda _: None, *, bridged: bool = False
+) -> AsyncIterator[DemoNetwork]:
     """Start the network, resuming any that is in the folder, and stop it afterwards. Raises CheckFailed."""
     scenario = load_scenario(shipped_scenario())
     network = _network(root, scenario)
     keys = _keys(root, network, scenario)
     (root / "logs").mkdir(exist_ok=True)
     async with AsyncExitStack() as ending:
-        board = Board(title="comity up")
+        board = Dashboard(title="comity up")
         running = await ending.enter_async_context(RunningNetwork(network, root / "logs", board, lambda: None))
         running.processes.start()
         await running.until_ready(running.processes.processes)
@@ -101,7 +101,7 @@ async def demonstration(
             ]
             copies.append(both)
         ledger = genesis_sha256_of(network.genesis.read_bytes())
-        traffic = Traffic(scenario, keys, clients, pace, changed, genesis_sha256=ledger)
+        traffic = TrafficGenerator(scenario, keys, clients, pace, changed, genesis_sha256=ledger)
         await _enrol(scenario, keys, traffic)
         await _start_documents(network, traffic)
         if bridged:
@@ -121,7 +121,7 @@ async def demonstration(
         ]
         helpers += [asyncio.create_task(copy_from(other, own)) for other, own in copies if not copying]
         try:
-            yield Demonstration(scenario, running, keys, clients, traffic)
+            yield DemoNetwork(scenario, running, keys, clients, traffic)
         finally:
             for task in helpers:
                 task.cancel()
@@ -157,11 +157,11 @@ async def stay_up(options: UpOptions, say: Callable[[str], None], stop: asyncio.
             shutil.rmtree(root, ignore_errors=True)
 
 
-def _teller(say: Callable[[str], None]) -> Callable[[Counts], None]:
+def _teller(say: Callable[[str], None]) -> Callable[[TrafficCounts], None]:
     """Print a line whenever a case waits for an officer, or something fails."""
-    told = Counts()
+    told = TrafficCounts()
 
-    def tell(counts: Counts) -> None:
+    def tell(counts: TrafficCounts) -> None:
         if counts.waiting != told.waiting:
             say(f"{time.strftime('%H:%M:%S')}  waiting for an officer: {counts.waiting}; crossed: {counts.crossed}")
         if counts.trouble and counts.trouble != told.trouble:
@@ -202,7 +202,7 @@ def _keys(root: Path, network: Network, scenario: Scenario) -> dict[str, Private
     return keys
 
 
-async def _enrol(scenario: Scenario, keys: dict[str, PrivateKey], traffic: Traffic) -> None:
+async def _enrol(scenario: Scenario, keys: dict[str, PrivateKey], traffic: TrafficGenerator) -> None:
     """Enrol the scenario's participants, skipping those that an earlier run enrolled."""
 
     async def one(participant: Any) -> None:
@@ -218,7 +218,7 @@ async def _enrol(scenario: Scenario, keys: dict[str, PrivateKey], traffic: Traff
     await asyncio.gather(*(one(each) for each in scenario.participants.values() if each.id not in registrars))
 
 
-async def _start_documents(network: Network, traffic: Traffic) -> None:
+async def _start_documents(network: Network, traffic: TrafficGenerator) -> None:
     """Publish the envelope keys and enrol the gateways' copiers, unless an earlier run has done so."""
     for authority, kind, subject, payload in document_statements(network):
         try:
@@ -228,7 +228,9 @@ async def _start_documents(network: Network, traffic: Traffic) -> None:
                 raise
 
 
-async def _enrol_visitors(url: str, origin: str, authority: str, keys: dict[str, PrivateKey], traffic: Traffic) -> None:
+async def _enrol_visitors(
+    url: str, origin: str, authority: str, keys: dict[str, PrivateKey], traffic: TrafficGenerator
+) -> None:
     """Act as the demo's registrar: approve every enrolment request without review."""
     registrar = f"{authority}/registrar"
     async with httpx.AsyncClient(base_url=url, timeout=5.0, mounts=httpx_mounts(url)) as http:

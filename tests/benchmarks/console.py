@@ -25,8 +25,8 @@ from typing import Any, cast
 import psutil
 
 from comity.api.client.http import ProblemError
-from comity.nodes.demo.authoring.story import along
-from comity.nodes.demo.traffic import POSITIONS, Traffic, Trip
+from comity.nodes.demo.authoring.story import positions_along
+from comity.nodes.demo.traffic import POSITIONS, TrafficGenerator, Trip
 from tests.browser.corridor import CN, KZ, Corridor, come_in, go
 from tests.browser.driving import Page, browsing
 
@@ -62,7 +62,7 @@ class _Kept:
         self.raws.append(raw)
 
 
-class _Written(Traffic):
+class _Written(TrafficGenerator):
     """Signs what the traffic signs, and leaves no photo."""
 
     async def photographed(
@@ -71,7 +71,7 @@ class _Written(Traffic):
         await self.say(who, ground, kind, subject, {**payload, "photo_sha256": bytes(32)})
 
 
-async def _set_out(traffic: Traffic, trips: list[Trip]) -> None:
+async def _set_out(traffic: TrafficGenerator, trips: list[Trip]) -> None:
     """On the road: the first statement of every truck in as few requests as possible, then the second of each, ..."""
     stories = []
     for trip in trips:
@@ -93,7 +93,7 @@ async def _drive(trips: list[Trip], events_a_second: float) -> None:
     began_s = time.monotonic()
     for number, trip in enumerate(cycle(trips)):
         await asyncio.sleep(max(0.0, began_s + number / events_a_second - time.monotonic()))
-        point = along(trip.route.points, POSITIONS)[number // len(trips) % (POSITIONS // 2)]
+        point = positions_along(trip.route.points, POSITIONS)[number // len(trips) % (POSITIONS // 2)]
         task = asyncio.create_task(trip.drive(trip.home, point))
         sent.add(task)
         task.add_done_callback(sent.discard)

@@ -27,8 +27,8 @@ import httpx
 
 from comity.ledger.algorithms import PrivateKey
 from comity.nodes.demo.processes import comity_command
-from comity.nodes.demo.traffic import Pace, Trip
-from comity.nodes.demo.up import Demonstration, demonstration
+from comity.nodes.demo.traffic import TrafficTiming, Trip
+from comity.nodes.demo.up import DemoNetwork, demonstration
 from tests.api.bridge.fleets import free_port
 from tests.benchmarks.machine import describe_commit, describe_machine, percentiles
 
@@ -89,7 +89,7 @@ class Lane:
         return took_s
 
 
-async def set_out(started: Demonstration, count: int) -> list[Vehicle]:
+async def set_out(started: DemoNetwork, count: int) -> list[Vehicle]:
     """Trucks that stand before the gate, as they and customs have signed it."""
     truck = next(iter(started.scenario.trucks.values()))
     first = int(time.time()) % 1_000_000 * 100
@@ -116,7 +116,7 @@ def new_key(folder: Path) -> PrivateKey:
 
 
 @contextlib.asynccontextmanager
-async def lane(started: Demonstration, folder: Path, name: str) -> AsyncIterator[Lane]:
+async def lane(started: DemoNetwork, folder: Path, name: str) -> AsyncIterator[Lane]:
     """`comity bridge lane`, enrolled for the post from which the trucks leave."""
     home, key = started.scenario.authorities[0], new_key(folder)
     who = f"kz/terminal/{name}"
@@ -180,7 +180,7 @@ async def measure(vehicles: int, offline: int, folder: Path) -> dict[str, Any]:
         return {"vehicles": len(times_s), **{name: round(each, 2) for name, each in percentiles(times_s).items()}}
 
     found: dict[str, Any] = {}
-    async with demonstration(folder / "network", Pace(step_s=0)) as started:
+    async with demonstration(folder / "network", TrafficTiming(step_s=0)) as started:
         say(f"{2 * vehicles + 2 * offline} trucks set out")
         ready = await set_out(started, 2 * vehicles + 2 * offline)
         async with lane(started, folder / "one", "one") as one, lane(started, folder / "two", "two") as two:

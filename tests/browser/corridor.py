@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from comity.ledger.algorithms import ES256, PrivateKey
-from comity.nodes.demo.traffic import DIFFERS, Pace, Trip
-from comity.nodes.demo.up import Demonstration, demonstration
+from comity.nodes.demo.traffic import DIFFERS, TrafficTiming, Trip
+from comity.nodes.demo.up import DemoNetwork, demonstration
 from tests.browser.driving import PATIENCE_S, Browser, Page
 
 KZ, CN = "kz-kgd", "cn-gacc"
@@ -28,8 +28,8 @@ class Corridor:
         self._thread.start()
         folder.mkdir(exist_ok=True)
         self.folder = folder
-        self._context = demonstration(folder, Pace(step_s=0.05, patience_s=3600))
-        self.running: Demonstration = self.do(self._context.__aenter__())
+        self._context = demonstration(folder, TrafficTiming(step_s=0.05, patience_s=3600))
+        self.running: DemoNetwork = self.do(self._context.__aenter__())
         self._waiting: list[Future[None]] = []
         self._number = self.running.traffic._number
 

@@ -13,8 +13,8 @@ from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import Statement, sign_statement
 from comity.ledger.tlog.entry import BlockRecord
 from comity.nodes.demo.authoring.scenario import Scenario
-from comity.nodes.demo.authoring.story import ACCEPTED, Step, Story
-from comity.nodes.demo.transition_coverage import RowsTaken
+from comity.nodes.demo.authoring.story import ACCEPTED, ScriptStep, Story
+from comity.nodes.demo.transition_coverage import TransitionCoverage
 from tests.nodes.memory_ledger import make_genesis, make_keys
 
 STEP_MS = 1_000
@@ -26,7 +26,7 @@ class Playing:
     def __init__(self, scenario: Scenario) -> None:
         self.keys: dict[str, PrivateKey] = make_keys(scenario)
         genesis = make_genesis(scenario, self.keys)
-        self.rows = RowsTaken.from_genesis(genesis)
+        self.rows = TransitionCoverage.from_genesis(genesis)
         self.now_ms = genesis.time_ms
         self.height = 0
         self.genesis = genesis
@@ -78,7 +78,7 @@ class Playing:
             outcome = self.say(step.kind, step.actor, step.subject, self.payload_of(step), step.clock_s)
             assert outcome == step.outcome, (step.kind, step.subject, step.where)
 
-    def payload_of(self, step: Step) -> dict[str, Any]:
+    def payload_of(self, step: ScriptStep) -> dict[str, Any]:
         if step.batch:
             batch = batch_payload(encode_telemetry(self.track))
             self.track = []

@@ -16,10 +16,10 @@ from comity.ledger.tlog.entry import Genesis, GenesisAuthority, GenesisValidator
 from comity.ledger.tlog.note import NoteSigner
 from comity.nodes.demo.authoring.scenario import Scenario
 from comity.nodes.demo.authoring.script import write_script
-from comity.nodes.demo.dashboard import Board
-from comity.nodes.demo.delivery import NotNow, Receipt, TurnedAway
-from comity.nodes.demo.devices import Device, Records
-from comity.nodes.demo.script_player import COSE_ALGORITHMS, Stage
+from comity.nodes.demo.dashboard import Dashboard
+from comity.nodes.demo.delivery import PermanentFailure, Receipt, TemporaryFailure
+from comity.nodes.demo.devices import DeliveryLog, Device
+from comity.nodes.demo.script_player import COSE_ALGORITHMS, ScriptPlayer
 from comity.nodes.provisioning.rehearsal_network import contracts_of
 
 
@@ -80,14 +80,14 @@ class MemoryLedger:
     def take(self, raw: bytes) -> Receipt:
         statement = parse_statement(raw)
         if self.missing:
-            raise NotNow(f"waiting for {self.missing[0]}", 0.01, self.missing)
+            raise TemporaryFailure(f"waiting for {self.missing[0]}", 0.01, self.missing)
         known = next((index for index, other in enumerate(self.accepted) if other.id == statement.id), None)
         if known is not None:
             return Receipt(known, known, 0, duplicate=True)
         execution = BlockExecution(self, time.time_ns() // 1_000_000, len(self.accepted) + 1)
         outcome = execution.execute(statement, verify_statement)
         if not outcome.accepted:
-            raise TurnedAway(outcome.fact, execution.detail or "")
+            raise PermanentFailure(outcome.fact, execution.detail or "")
         for key, value in execution.changes.items():
             if value is None:
                 self.state.pop(key, None)
@@ -108,15 +108,15 @@ class Door:
         await asyncio.sleep(0)
         receipt = self._ledger.take(statement.raw)
         if self._ledger.lose_answers.randrange(100) < self._ledger.lost_answers_percent:
-            raise NotNow("the answer was lost", 0.0)
+            raise TemporaryFailure("the answer was lost", 0.0)
         return receipt
 
 
-def make_stage(scenario: Scenario, outboxes: Path) -> tuple[Stage, MemoryLedger, dict[str, PrivateKey]]:
+def make_stage(scenario: Scenario, outboxes: Path) -> tuple[ScriptPlayer, MemoryLedger, dict[str, PrivateKey]]:
     """The devices of a scenario in front of a fresh ledger."""
     keys = make_keys(scenario)
     ledger = MemoryLedger(make_genesis(scenario, keys))
-    records = Records()
+    records = DeliveryLog()
     doors = {authority.name: Door(ledger) for authority in scenario.authorities}
 
     async def leave(authority: str, media_type: str, data: bytes) -> bool:
@@ -135,4 +135,4 @@ def make_stage(scenario: Scenario, outboxes: Path) -> tuple[Stage, MemoryLedger,
         )
         for participant in scenario.participants.values()
     }
-    return Stage(scenario, write_script(scenario), devices, records, Board(), lambda: None), ledger, keys
+    return ScriptPlayer(scenario, write_script(scenario), devices, records, Dashboard(), lambda: None), ledger, keys

@@ -25,7 +25,7 @@ from comity.nodes.demo.authoring.script import Script, write_script
 from comity.nodes.demo.authoring.story import ACCEPTED
 from comity.nodes.demo.authoring.toml_reader import ScenarioError
 from comity.nodes.demo.processes import comity_command
-from comity.nodes.demo.transition_coverage import COUNTED, RowsTaken, every_row
+from comity.nodes.demo.transition_coverage import COUNTED, TransitionCoverage, reachable_transitions
 from tests.nodes.everything_support import STEP_MS, Playing
 
 
@@ -62,15 +62,17 @@ def test_the_report_counts_what_was_used_and_names_what_was_not(played: tuple[Sc
     for name in COUNTED:
         found = report["contracts"][name]
         assert (found["used"], found["not_used"]) == (found["rows"], [])
-    assert sum(found["rows"] for found in report["contracts"].values()) == len(every_row(played[2].genesis.contracts))
-    empty = RowsTaken({}).as_report()
+    assert sum(found["rows"] for found in report["contracts"].values()) == len(
+        reachable_transitions(played[2].genesis.contracts)
+    )
+    empty = TransitionCoverage({}).as_report()
     assert empty["contracts"]["escort"]["used"] == 0
     assert "escort: offered --(time passes)--> at_border" in empty["contracts"]["escort"]["not_used"]
 
 
 def test_a_log_that_is_followed_afterwards_tells_the_same_rows(played: tuple[Scenario, Script, Playing]) -> None:
     playing = played[2]
-    again = RowsTaken.from_genesis(playing.genesis)
+    again = TransitionCoverage.from_genesis(playing.genesis)
     again.follow(playing.log)
     assert again.taken == playing.rows.taken
     assert again.state == playing.rows.state

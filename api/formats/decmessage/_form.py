@@ -58,7 +58,7 @@ QUANTITIES = {
     "statutory": ("FirstQty", "FirstUnit"),
     "supplementary": ("SecondQty", "SecondUnit"),
 }
-# The prefix of the elements `...Mark`, `...Rate` and `...Curr` for each field of `Valuation`.
+# The prefix of the elements `...TimelineEntry`, `...Rate` and `...Curr` for each field of `Valuation`.
 CHARGES = {"freight": "Fee", "insurance": "Insur", "other_charges": "Other"}
 PERCENT, PER_TONNE, TOTAL = "1", "2", "3"
 PACKING_GROUPS = {"1": "I", "2": "II", "3": "III"}

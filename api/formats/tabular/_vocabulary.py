@@ -149,7 +149,7 @@ def column_of(labels: tuple[str, ...]) -> tuple[str, int] | None:
         if rule.unless and re.search(rule.unless, whole):
             continue
         exact = any(re.fullmatch(rule.exactly, phrase) for phrase in phrases)
-        # `Total` above `net` and `gross` is not the value, and `Goods` above `Code` is not the description.
+        # `Total` above `net` and `gross` is not the value, and `Goods` above `QrCode` is not the description.
         if exact and rule.column in ("value", "description") and len(labels) > 1:
             exact = all(not _phrases(each) or (column_of((each,)) or ("",))[0] == rule.column for each in labels)
         if exact or (rule.contains and re.search(rule.contains, whole)):

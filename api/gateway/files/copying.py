@@ -26,7 +26,7 @@ from pathlib import Path
 
 import structlog
 
-from comity.api.attachments.kinds import KINDS, Kind, references_of
+from comity.api.attachments.kinds import KINDS, AttachmentKind, references_of
 from comity.api.client.async_http import AsyncClient
 from comity.api.client.errors import ClientError, NotFound, ProblemError, UnexpectedAnswer
 from comity.api.client.exchange import Retry
@@ -168,7 +168,7 @@ class AttachmentCopier:
             for source in self._sources:
                 await source.client.close()
 
-    async def request(self, sha256: bytes, kind: Kind, subject: str) -> None:
+    async def request(self, sha256: bytes, kind: AttachmentKind, subject: str) -> None:
         """Fetch a file next, because a reader is waiting for it. A final statement about `subject` names it."""
         with suppress(OSError):  # the reader is told to ask again anyway
             await asyncio.to_thread(self._queue.request, WantedFile(sha256, kind.name, subject, "", _now_ms()))

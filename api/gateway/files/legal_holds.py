@@ -16,7 +16,7 @@ from collections.abc import AsyncIterator, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from comity.api.attachments.holds import MAX_HOLDS, Hold, parse_hold
+from comity.api.attachments.holds import MAX_HOLDS, HoldStatement, parse_hold
 from comity.api.attachments.kinds import TELEMETRY, references_of
 from comity.api.gateway._binding import LedgerBinding
 from comity.api.gateway.access import RECORDS_PER_QUERY, AccessControl, Principal
@@ -100,7 +100,7 @@ class LegalHolds(SignedRequests):
                 await self._check(hold)
             return await self.keep(statement, hold.lifts is not None)
 
-    async def _check(self, hold: Hold) -> None:
+    async def _check(self, hold: HoldStatement) -> None:
         subject = hold.statement.sub
         standing = {parse_hold(each.signed).statement.id for each in await self.standing(subject)}
         if hold.lifts is not None:

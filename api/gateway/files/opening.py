@@ -30,7 +30,7 @@ from comity.api.attachments.documents import (
     parse_document_header,
 )
 from comity.api.attachments.envelope import find_box, open_envelope, parse_envelope
-from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, Kind
+from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, AttachmentKind
 from comity.api.attachments.sealing import unseal_content, unseal_figures
 from comity.api.gateway.access import AccessControl, Principal
 from comity.api.gateway.config import GatewayConfig
@@ -89,7 +89,7 @@ class ListedFile:
     """A file of a declaration, and the statement that named it. `current` is false for those of other versions."""
 
     sha256: bytes
-    kind: Kind
+    kind: AttachmentKind
     statement: Statement
     current: bool
     state: str = "available"
@@ -276,7 +276,7 @@ class SealedDataOpener:
 
     # ---- opening
 
-    async def _read(self, sha256: bytes, kind: Kind, ucr: str) -> bytes:
+    async def _read(self, sha256: bytes, kind: AttachmentKind, ucr: str) -> bytes:
         store = self._attachments.store
         data = await asyncio.to_thread(store.get, sha256)
         if data is not None:

@@ -22,8 +22,8 @@ from contextlib import AbstractContextManager, contextmanager, suppress
 from typing import Any
 
 from comity.api.attachments.documents import DECLARANT, parse_document_header
-from comity.api.attachments.envelope import Box, parse_envelope
-from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, TELEMETRY, Kind, references_of
+from comity.api.attachments.envelope import RecipientBox, parse_envelope
+from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, TELEMETRY, AttachmentKind, references_of
 from comity.api.gateway._queries import fetch_skew_hard_s, fetch_visible_statement
 from comity.api.gateway.access import AccessControl, Principal
 from comity.api.gateway.files._references import FileReferences, require_store
@@ -110,7 +110,7 @@ class AttachmentService:
             )
 
     async def put(
-        self, principal: Principal, sha256: bytes, kind: Kind, data: bytes, statement_id: bytes | None = None
+        self, principal: Principal, sha256: bytes, kind: AttachmentKind, data: bytes, statement_id: bytes | None = None
     ) -> bool:
         """Store an attachment. Return False if it was already present. For a copy, `statement_id` names its
         statement.
@@ -142,7 +142,7 @@ class AttachmentService:
         except OSError as error:
             raise Problem("attachments_full", f"disk error at the gateway: {error.strerror or error}") from error
 
-    def admit(self, principal: Principal, kind: Kind) -> None:
+    def admit(self, principal: Principal, kind: AttachmentKind) -> None:
         """Raise a Problem if the caller may not upload this kind of file. Call this before reading the body."""
         if not principal.roles & kind.roles:
             raise Problem("not_yours_to_send", f"{kind.name}: expected one of {', '.join(sorted(kind.roles))}")
@@ -160,7 +160,7 @@ class AttachmentService:
         """Reserve memory for a file until it has been sent. Raises Problem("overloaded")."""
         return _slot(self._downloading, principal, _DOWNLOADS_MAX, _DOWNLOADS_PER_PARTICIPANT_MAX, "sent")
 
-    async def _check_document_recipients(self, sealed_to: tuple[Box, ...]) -> None:
+    async def _check_document_recipients(self, sealed_to: tuple[RecipientBox, ...]) -> None:
         allowed = {DECLARANT, *await self.envelope_keys()}
         for box in sealed_to:
             if box.authority not in allowed:
@@ -168,7 +168,7 @@ class AttachmentService:
                 raise Problem("bad_attachment", detail)
         await self._check_recipients(sealed_to)
 
-    async def _check_recipients(self, sealed_to: tuple[Box, ...]) -> None:
+    async def _check_recipients(self, sealed_to: tuple[RecipientBox, ...]) -> None:
         """Raise a Problem unless the file is sealed to every authority's current or recently replaced key.
 
         A statement may be up to `iat_skew_hard_s` old when it is accepted, so a replaced key remains acceptable for
@@ -238,7 +238,7 @@ class AttachmentService:
                 raise await self.not_copied(sha256, kind, statement.sub)
         raise Problem("not_found")
 
-    async def not_copied(self, sha256: bytes, kind: Kind, subject: str) -> Problem:
+    async def not_copied(self, sha256: bytes, kind: AttachmentKind, subject: str) -> Problem:
         """Return the answer for a reader who is entitled to a file that has not arrived, and fetch that file next."""
         detail = f"{kind.name} {sha256.hex()} has not been copied to this gateway yet"
         if self._copier is None:
@@ -247,7 +247,7 @@ class AttachmentService:
             await self._copier.request(sha256, kind, subject)
         return Problem("attachment_not_copied", detail, retry_after_ms=_NOT_COPIED_RETRY_MS)
 
-    async def _pending_kind(self, principal: Principal, sha256: bytes, statement: Statement) -> Kind | None:
+    async def _pending_kind(self, principal: Principal, sha256: bytes, statement: Statement) -> AttachmentKind | None:
         """Return the kind of an absent file if the caller could read it once it is here, and it may still come."""
         kind = references_of(statement.kind, statement.payload).get(sha256)
         if kind is None or await asyncio.to_thread(self.store.is_deleted, sha256):
@@ -343,7 +343,7 @@ class AttachmentService:
                 return True
         return False
 
-    async def _referred(self, subject: str) -> AsyncIterator[tuple[bytes, Kind]]:
+    async def _referred(self, subject: str) -> AsyncIterator[tuple[bytes, AttachmentKind]]:
         """Yield the hash and kind of each file that the final statements about a subject refer to."""
         async for _, statement in self.statements_about(subject):
             for sha256, kind in references_of(statement.kind, statement.payload).items():

@@ -30,7 +30,7 @@ import structlog
 
 from comity.api.attachments.documents import parse_document_header
 from comity.api.attachments.envelope import parse_envelope
-from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, HASH_BYTES, KINDS, TELEMETRY, Kind
+from comity.api.attachments.kinds import DOCUMENT, ENVELOPE, GOODS, HASH_BYTES, KINDS, TELEMETRY, AttachmentKind
 from comity.api.gateway.config import AttachmentLimits
 from comity.api.gateway.files.attachment_index import AttachmentIndex, IndexedFile
 from comity.contracts.declaration.goods_list import parse_goods_list
@@ -56,7 +56,7 @@ class AttachmentInfo:
     """The metadata of a stored attachment."""
 
     sha256: bytes
-    kind: Kind
+    kind: AttachmentKind
     by: str
     stored_s: int
     size_bytes: int
@@ -197,7 +197,14 @@ class AttachmentStore:
         return self.subjects(sha256) | ({entry.by} if entry is not None else frozenset())
 
     def put(
-        self, sha256: bytes, kind: Kind, by: str, data: bytes, about: str | None = None, *, is_copy: bool = False
+        self,
+        sha256: bytes,
+        kind: AttachmentKind,
+        by: str,
+        data: bytes,
+        about: str | None = None,
+        *,
+        is_copy: bool = False,
     ) -> bool:
         """Store a file durably. Return False if it was already stored.
 
@@ -313,7 +320,7 @@ class AttachmentStore:
             log.info("attachments_over", deleted=len(expired))
         return len(expired)
 
-    def _retention_s(self, kind: Kind) -> int:
+    def _retention_s(self, kind: AttachmentKind) -> int:
         days = self._limits.telemetry_days if kind is TELEMETRY else self._limits.envelope_days
         return days * DAY_S
 
@@ -378,14 +385,14 @@ class AttachmentStore:
 
 
 # The kinds of file that name their own subject, and how to read it.
-_SUBJECTS: dict[Kind, Callable[[bytes], str]] = {
+_SUBJECTS: dict[AttachmentKind, Callable[[bytes], str]] = {
     ENVELOPE: lambda data: parse_envelope(data).subject,
     GOODS: lambda data: parse_goods_list(data).subject,
     DOCUMENT: lambda data: parse_document_header(data).subject,
 }
 
 
-def subject_in(kind: Kind, data: bytes) -> str | None:
+def subject_in(kind: AttachmentKind, data: bytes) -> str | None:
     """Return the subject that a file names itself; None for kinds that name none. Raises Malformed."""
     return _SUBJECTS[kind](data) if kind in _SUBJECTS else None
 

@@ -265,7 +265,7 @@ def reserve_low_descriptors() -> Iterator[None]:
 @contextmanager
 def _devices(config: FleetConfig) -> Iterator[dict[str, OnboardDevice]]:
     from comity.api.client.onboard import OnboardDevice
-    from comity.api.client.outbox import OutboxDamaged, OutboxTaken
+    from comity.api.client.outbox import OutboxDamaged, OutboxLocked
     from comity.nodes.cli.bridges.check import load_bridge_key
     from comity.nodes.cli.offline import read_policy
 
@@ -278,7 +278,7 @@ def _devices(config: FleetConfig) -> Iterator[dict[str, OnboardDevice]]:
                     name, load_bridge_key(place), config.data, clock_s=time.time, policy=policy
                 )
         yield devices
-    except (OutboxTaken, OutboxDamaged) as error:
+    except (OutboxLocked, OutboxDamaged) as error:
         stop(str(error), EXIT_UNAVAILABLE)
     finally:
         for device in devices.values():

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from comity.api.bridge.lane import Signer
     from comity.api.bridge.readings import DeviceReading
     from comity.api.client.http import AsyncClient
-    from comity.api.client.onboard import Sent
+    from comity.api.client.onboard import SendResult
 
 
 class BridgeOutput(Protocol):
@@ -53,10 +53,10 @@ class _DryRunSigner:
     def waits(self, kind: str, subject: str) -> bool:
         return False
 
-    async def send_async(self, link: AsyncClient) -> Sent:
-        from comity.api.client.onboard import Sent
+    async def send_async(self, link: AsyncClient) -> SendResult:
+        from comity.api.client.onboard import SendResult
 
-        return Sent()  # nothing was signed, so nothing is queued
+        return SendResult()  # nothing was signed, so nothing is queued
 
 
 class _DryRunBarrier:
@@ -70,7 +70,7 @@ class _DryRunBarrier:
 async def run_lane(config: LaneConfig, told: asyncio.Event, said: BridgeOutput, *, dry_run: bool) -> None:
     """Run a lane until the event `told` is set. With `dry_run`, nothing is signed, sent, opened or left on disk."""
     from comity.api.client.onboard import OnboardDevice
-    from comity.api.client.outbox import OutboxDamaged, OutboxTaken
+    from comity.api.client.outbox import OutboxDamaged, OutboxLocked
 
     if dry_run:
         with TemporaryDirectory() as folder:
@@ -83,7 +83,7 @@ async def run_lane(config: LaneConfig, told: asyncio.Event, said: BridgeOutput, 
             device = OnboardDevice(
                 config.participant, load_bridge_key(config.key), config.data, clock_s=time.time, genesis_sha256=ledger
             )
-        except (OSError, OutboxTaken, OutboxDamaged) as error:
+        except (OSError, OutboxLocked, OutboxDamaged) as error:
             stop(str(error), EXIT_UNAVAILABLE)
         stack.callback(device.close)
         await _run(config, device, config.barrier, config.data, told, said)

@@ -91,13 +91,13 @@ def _from_archive(archive: Path, policy: bytes, mrn: str, declarations: bool) ->
 def _from_gateway(
     gateway: str, policy: bytes, mrn: str, declarations: bool, participant_id: str | None, key: KeyPlace | None
 ) -> bytes:
-    from comity.api.certificates.builder import verified
+    from comity.api.certificates.builder import require_valid_certificate
     from comity.contracts.documents.certificate import parse_certificate
 
     with open_client(gateway, participant_id, key) as client:
         raw = client.certificate(mrn, declarations=declarations)
     try:
-        verified(policy, raw)
+        require_valid_certificate(policy, raw)
     except LedgerError as error:
         stop(f"{gateway}: {error}", EXIT_FAILED)
     if parse_certificate(raw).mrn != mrn:

@@ -6,10 +6,10 @@ import os
 from pathlib import Path
 
 from comity.nodes.demo.authoring.scenario import NationalFiles, shipped_scenario
-from comity.nodes.demo.authoring.toml_reader import Table
+from comity.nodes.demo.authoring.toml_reader import TableReader
 
 
-def read_national_files(declaration: Table, folder: Path, *, is_released: bool) -> NationalFiles | None:
+def read_national_files(declaration: TableReader, folder: Path, *, is_released: bool) -> NationalFiles | None:
     """Return None if the declaration has no such table. `folder` is that of the scenario file."""
     table = declaration.table("national")
     if table is None:

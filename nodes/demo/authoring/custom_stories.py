@@ -23,23 +23,32 @@ from comity.ledger.algorithms import EDDSA, PrivateKey
 from comity.nodes.demo.authoring.scenario import (
     Authority,
     Crossing,
+    CustomStep,
     Declaration,
     Position,
     Proposal,
     Registration,
     Scenario,
-    Told,
 )
-from comity.nodes.demo.authoring.story import ACCEPTED, MINUTE_S, Payload, Step, Story, along, new_seal, photo
+from comity.nodes.demo.authoring.story import (
+    ACCEPTED,
+    MINUTE_S,
+    Payload,
+    ScriptStep,
+    Story,
+    new_seal,
+    photo,
+    positions_along,
+)
 
-WORDS: Final = {
+SHORTHANDS: Final = {
     "depart": ("plan", "load", "seal", "start"),
     "border": ("reach_border truck", "reach_border gate"),
     "hand_over": ("offer", "accept"),
     "finish": ("arrive", "unload", "clear"),
 }
 # The default signer of each event.
-USUAL: Final = {
+DEFAULT_SIGNERS: Final = {
     "declaration.lodge": "declarant",
     "declaration.request_amendment": "declarant",
     "declaration.request_invalidation": "declarant",
@@ -87,10 +96,10 @@ USUAL: Final = {
     "governance": "partner registrar",
 }
 # Declaration events whose default payload is only a reason.
-REASONED: Final = ("reopen", "name_carrier", "correct_number")
+REASON_ONLY_EVENTS: Final = ("reopen", "name_carrier", "correct_number")
 BATCH: Final = "batch"
 # The default reasons.
-USUAL_REASONS: Final = (
+DEFAULT_REASONS: Final = (
     ON_PAPER := "Decided on the documents",
     AT_POST := "Decided at the post",
     BY_REGISTRAR := "Said by the registrar",
@@ -99,7 +108,7 @@ USUAL_REASONS: Final = (
 INSTRUMENTS: Final = ("gate", "weighbridge", "scanner")
 
 
-class StepFault(Exception):
+class InvalidStep(Exception):
     """A custom step is invalid. `number` is its index, from 0."""
 
     def __init__(self, number: int, message: str) -> None:
@@ -116,46 +125,46 @@ class _Teller:
         self.home, self.partner = home, scenario.partner(home.name)
         self.subject = subject
         self.contract = contract
-        self.steps: list[Step] = []
+        self.steps: list[ScriptStep] = []
         self._keys: dict[str, PrivateKey] = {}
 
-    def tell(self, told: Sequence[Told]) -> None:
+    def tell(self, told: Sequence[CustomStep]) -> None:
         for number, item in enumerate(told):
             try:
                 self._tell(item)
             except (PayloadError, ValueError) as error:
-                raise StepFault(number, str(error)) from error
+                raise InvalidStep(number, str(error)) from error
 
-    def _tell(self, told: Told) -> None:
+    def _tell(self, told: CustomStep) -> None:
         if told.wait:
             where = told.say or f"waits until {told.wait}"
-            self.steps.append(Step("", self.ground().name, "", self.subject, {}, where, wait=told.wait))
+            self.steps.append(ScriptStep("", self.ground().name, "", self.subject, {}, where, wait=told.wait))
             return
         for _ in range(told.drive):
             self.drive()
-        if told.do in WORDS and (told.payload or told.by or told.refused != ACCEPTED):
+        if told.do in SHORTHANDS and (told.payload or told.by or told.refused != ACCEPTED):
             raise ValueError(f"{told.do} stands for several steps: expected it alone")
         if told.do == BATCH:
             self.batch(told)
             return
-        for word in WORDS.get(told.do, (told.do,) if told.do else ()):
+        for word in SHORTHANDS.get(told.do, (told.do,) if told.do else ()):
             event, _, by = word.partition(" ")
             self._say(told, event, told.by or by)
 
-    def _say(self, told: Told, event: str, by: str) -> None:
+    def _say(self, told: CustomStep, event: str, by: str) -> None:
         kind = event if "." in event else f"{self.contract_of(event)}.{event}"
         if kind not in SCHEMAS:
             raise ValueError(
-                f"expected an event that a contract knows, or one of {', '.join((*WORDS, BATCH))}, got {event!r}"
+                f"expected an event that a contract knows, or one of {', '.join((*SHORTHANDS, BATCH))}, got {event!r}"
             )
         contract = kind.partition(".")[0]
-        by = by or USUAL.get(kind) or USUAL[contract]
+        by = by or DEFAULT_SIGNERS.get(kind) or DEFAULT_SIGNERS[contract]
         actor, authority = self.actor(by)
         for subject in (told.about,) if told.about else self.subjects(kind):
             spelled = self._spelled(told.payload)
             usual = {**self.usual(kind, subject, spelled), **spelled}
             payload = {name: value for name, value in usual.items() if value != ""}
-            step = Step(
+            step = ScriptStep(
                 actor, authority.name, kind, subject, payload, told.say or self.where(event), outcome=told.refused,
                 remark=told.say if told.refused == ACCEPTED else "", clock_s=told.clock_s, again=told.again,
                 fix=self.stands(kind, payload), names_proposal=self.names_proposal(kind),
@@ -221,7 +230,7 @@ class _Teller:
     def drive(self) -> None:
         raise ValueError("drive: expected in the steps of a crossing alone")
 
-    def batch(self, told: Told) -> None:
+    def batch(self, told: CustomStep) -> None:
         raise ValueError("batch: expected in the steps of a crossing alone")
 
     def stands(self, kind: str, payload: Payload) -> Position | None:
@@ -268,7 +277,7 @@ class _ToldDeclaration(_Teller):
             "request_amendment": {"content": self._lodging["content"], **reason},
             "correct": {"content": self._lodging["content"], **reason},
         }
-        reasoned = event.endswith(("invalidation", "invalidate")) or event in REASONED
+        reasoned = event.endswith(("invalidation", "invalidate")) or event in REASON_ONLY_EVENTS
         return payloads.get(event, reason if reasoned else {})
 
     def took(self, kind: str, payload: Payload, authority: Authority) -> None:
@@ -284,7 +293,9 @@ def recognition_of(scenario: Scenario, version: int, reason: str) -> dict[str, A
     return {"version": version, "reason": reason, "legal_basis": cited}
 
 
-def told_declaration(scenario: Scenario, declaration: Declaration, lodging: Callable[[Authority], Payload]) -> Story:
+def custom_declaration_story(
+    scenario: Scenario, declaration: Declaration, lodging: Callable[[Authority], Payload]
+) -> Story:
     teller = _ToldDeclaration(scenario, declaration, lodging)
     teller.tell(declaration.steps)
     return Story(declaration.ucr, tuple(teller.steps), declaration.ends, recognition=declaration.recognition)
@@ -302,7 +313,9 @@ class _ToldCrossing(_Teller):
         self._over = self._vehicle_changed = False
         self._decisions: dict[str, str] = {}
         self._here = scenario.routes[crossing.route].points[0]
-        self._points = iter(along(scenario.routes[crossing.route].points, max(1, sum(s.drive for s in crossing.steps))))
+        self._points = iter(
+            positions_along(scenario.routes[crossing.route].points, max(1, sum(s.drive for s in crossing.steps)))
+        )
 
     def contract_of(self, event: str) -> str:
         return "declaration" if event == "clear" else "escort"
@@ -320,14 +333,16 @@ class _ToldCrossing(_Teller):
     def drive(self) -> None:
         where = f"on the road at {self._posts[self.ground().name].title}"
         point = self._here = next(self._points)
-        step = Step(self._truck, self.ground().name, "escort.position", self.subject, {}, where, point, driving=True)
+        step = ScriptStep(
+            self._truck, self.ground().name, "escort.position", self.subject, {}, where, point, driving=True
+        )
         self.steps.append(step)
 
-    def batch(self, told: Told) -> None:
+    def batch(self, told: CustomStep) -> None:
         actor, authority = self.actor(told.by or "truck")
         where = told.say or f"its track signed at {self._posts[self.ground().name].title}"
         self.steps.append(
-            Step(actor, authority.name, "escort.position", self.subject, {}, where, remark=told.say, batch=True)
+            ScriptStep(actor, authority.name, "escort.position", self.subject, {}, where, remark=told.say, batch=True)
         )
 
     def stands(self, kind: str, payload: Payload) -> Position | None:
@@ -442,7 +457,7 @@ class _ToldCrossing(_Teller):
         self._over = (self._over or event == "accept" or agreed) and event != "take_back"
 
 
-def told_crossing(scenario: Scenario, crossing: Crossing) -> Story:
+def custom_crossing_story(scenario: Scenario, crossing: Crossing) -> Story:
     teller = _ToldCrossing(scenario, crossing)
     teller.tell(crossing.steps)
     home, partner = teller.home.name, teller.partner.name
@@ -462,7 +477,7 @@ class _ToldRegistration(_Teller):
         return {} if event in ("rotate", "enrol") else {"reason": BY_REGISTRAR}
 
 
-def told_registration(scenario: Scenario, registration: Registration) -> Story:
+def custom_registration_story(scenario: Scenario, registration: Registration) -> Story:
     teller = _ToldRegistration(scenario, registration)
     teller.tell(registration.steps)
     return Story(registration.participant, tuple(teller.steps), "enrolled")
@@ -483,7 +498,7 @@ class _ToldProposal(_Teller):
         return kind.startswith("governance.") and kind != "governance.propose"
 
 
-def told_proposal(scenario: Scenario, proposal: Proposal) -> Story:
+def custom_proposal_story(scenario: Scenario, proposal: Proposal) -> Story:
     teller = _ToldProposal(scenario, proposal)
     teller.tell(proposal.steps)
     return Story(proposal.id, tuple(teller.steps), proposal.ends)

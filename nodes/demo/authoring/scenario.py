@@ -99,7 +99,7 @@ class Goods:
 
 
 @dataclass(frozen=True, slots=True)
-class Told:
+class CustomStep:
     """One custom step of a scenario: an event, a number of positions, or a wait for a state."""
 
     do: str = ""
@@ -119,7 +119,7 @@ class Registration:
     """The registrar's changes to one participant after enrolment."""
 
     participant: str
-    steps: tuple[Told, ...]
+    steps: tuple[CustomStep, ...]
     title: str = ""
 
 
@@ -132,7 +132,7 @@ class Proposal:
     title: str
     changes: tuple[dict[str, Any], ...]
     ends: str
-    steps: tuple[Told, ...]
+    steps: tuple[CustomStep, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -163,7 +163,7 @@ class Declaration:
     control: str
     decision: str
     reason: str
-    steps: tuple[Told, ...] = ()  # custom steps, if any
+    steps: tuple[CustomStep, ...] = ()  # custom steps, if any
     ends: str = ""
     recognition: str = ""
     title: str = ""  # a short description
@@ -214,7 +214,7 @@ class Crossing:
     positions_after_border: int
     seal_broken: SealBroken | None
     mass_difference: MassDifference | None
-    steps: tuple[Told, ...] = ()  # custom steps, if any
+    steps: tuple[CustomStep, ...] = ()  # custom steps, if any
     ends: str = ""
     custody: str = "home"
     title: str = ""  # a short description
@@ -237,7 +237,7 @@ class Outage:
 
 
 @dataclass(frozen=True, slots=True)
-class Pace:
+class ScenarioTiming:
     departure_interval_ms: int
     position_interval_ms: int
 
@@ -257,7 +257,7 @@ class Scenario:
     declarations: dict[str, Declaration]
     crossings: tuple[Crossing, ...]
     outage: Outage
-    pace: Pace
+    pace: ScenarioTiming
     parameters: dict[str, int | str] = field(default_factory=dict)
     registrations: tuple[Registration, ...] = ()
     proposals: tuple[Proposal, ...] = ()

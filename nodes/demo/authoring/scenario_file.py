@@ -17,12 +17,12 @@ from comity.nodes.demo.authoring._national_files import read_national_files
 from comity.nodes.demo.authoring.scenario import (
     Authority,
     Crossing,
+    CustomStep,
     Declaration,
     Goods,
     LegalBasis,
     MassDifference,
     Outage,
-    Pace,
     Participant,
     Position,
     Post,
@@ -30,14 +30,14 @@ from comity.nodes.demo.authoring.scenario import (
     Registration,
     Route,
     Scenario,
+    ScenarioTiming,
     Seal,
     SealBroken,
     Terminal,
-    Told,
     Truck,
 )
-from comity.nodes.demo.authoring.script import told_faults
-from comity.nodes.demo.authoring.toml_reader import Document, Table, read_document
+from comity.nodes.demo.authoring.script import custom_step_errors
+from comity.nodes.demo.authoring.toml_reader import TableReader, TomlDocument, read_document
 
 PASSES_MAX: Final = 2000
 POSITIONS_MAX: Final = 200
@@ -73,7 +73,7 @@ def load_scenario(path: Path) -> Scenario:
     document = read_document(path)
     scenario = _Reader(document).scenario()
     document.end()
-    for field, message in told_faults(scenario):
+    for field, message in custom_step_errors(scenario):
         document.fault(field, message)
     document.end()
     return scenario
@@ -82,7 +82,7 @@ def load_scenario(path: Path) -> Scenario:
 class _Reader:
     """Reads one scenario document, collecting the names that later tables refer to."""
 
-    def __init__(self, document: Document) -> None:
+    def __init__(self, document: TomlDocument) -> None:
         self._root = document.root
         self._folder = document.path.parent
         self._authorities: dict[str, Authority] = {}
@@ -155,7 +155,7 @@ class _Reader:
 
     # -- values that several tables use
 
-    def _once(self, table: Table, key: str, kind: str, value: str) -> str:
+    def _once(self, table: TableReader, key: str, kind: str, value: str) -> str:
         """Return the value, recording an error if it is a duplicate of this kind."""
         seen = self._seen.setdefault(kind, set())
         if value in seen:
@@ -164,18 +164,18 @@ class _Reader:
             seen.add(value)
         return value
 
-    def _known(self, table: Table, key: str, what: str, names: Iterable[str]) -> str:
+    def _known(self, table: TableReader, key: str, what: str, names: Iterable[str]) -> str:
         value = table.text(key)
         if value and value not in names:
             table.fault(key, f"there is no {what} {value!r} in this scenario")
         return value
 
-    def _participant_id(self, table: Table, key: str = "id") -> str:
+    def _participant_id(self, table: TableReader, key: str = "id") -> str:
         value = table.text(key)
         table.checked(key, value, identifiers.parse_participant_id)
         return self._once(table, key, "participant", value)
 
-    def _in_role(self, table: Table, key: str, role: str) -> str:
+    def _in_role(self, table: TableReader, key: str, role: str) -> str:
         value = self._known(table, key, "participant", self._participants)
         participant = self._participants.get(value)
         if participant is not None and role not in participant.roles:
@@ -184,10 +184,10 @@ class _Reader:
             )
         return value
 
-    def _told(self, table: Table) -> tuple[Told, ...]:
+    def _told(self, table: TableReader) -> tuple[CustomStep, ...]:
         steps = []
         for item in table.tables("steps"):
-            told = Told(
+            told = CustomStep(
                 do=item.text("do", ""),
                 by=item.text("by", ""),
                 payload=item.mapping("with"),
@@ -207,7 +207,7 @@ class _Reader:
             steps.append(told)
         return tuple(steps)
 
-    def _registration(self, table: Table) -> Registration:
+    def _registration(self, table: TableReader) -> Registration:
         registration = Registration(
             self._known(table, "participant", "participant", self._participants),
             self._told(table),
@@ -216,7 +216,7 @@ class _Reader:
         table.end()
         return registration
 
-    def _proposal(self, table: Table) -> Proposal:
+    def _proposal(self, table: TableReader) -> Proposal:
         name = table.text("id")
         table.checked("id", name, parse_proposal_id)
         proposal = Proposal(
@@ -231,7 +231,7 @@ class _Reader:
         return proposal
 
     @staticmethod
-    def _position(table: Table) -> Position:
+    def _position(table: TableReader) -> Position:
         return Position(
             table.number("latitude_udeg", -90_000_000, 90_000_000),
             table.number("longitude_udeg", -180_000_000, 180_000_000),
@@ -239,12 +239,12 @@ class _Reader:
 
     # -- the tables ------------------------------------------------------------------------------------------------
 
-    def _legal_basis(self, table: Table) -> LegalBasis:
+    def _legal_basis(self, table: TableReader) -> LegalBasis:
         basis = LegalBasis(table.text("agreement"), table.text("article"), table.day("effective"))
         table.end()
         return basis
 
-    def _parameters(self, table: Table | None) -> dict[str, int | str]:
+    def _parameters(self, table: TableReader | None) -> dict[str, int | str]:
         parameters: dict[str, int | str] = {}
         if table is None:
             return parameters
@@ -256,7 +256,7 @@ class _Reader:
             parameters[name] = value
         return parameters
 
-    def _read_authorities(self, root: Table) -> None:
+    def _read_authorities(self, root: TableReader) -> None:
         tables = root.tables("authorities", at_least=2)
         if len(tables) > 2:
             root.fault("authorities", f"expected exactly two, got {len(tables)}")
@@ -276,7 +276,7 @@ class _Reader:
                 )
             table.end()
 
-    def _read_post(self, table: Table) -> None:
+    def _read_post(self, table: TableReader) -> None:
         name = self._once(table, "name", "post", table.text("name"))
         post = Post(
             name,
@@ -287,7 +287,7 @@ class _Reader:
         self._posts[name] = post
         table.end()
 
-    def _read_participant(self, table: Table) -> None:
+    def _read_participant(self, table: TableReader) -> None:
         participant = Participant(
             self._participant_id(table),
             self._known(table, "authority", "authority", self._authorities),
@@ -300,7 +300,7 @@ class _Reader:
         self._participants[participant.id] = participant
         table.end()
 
-    def _read_terminal(self, table: Table) -> None:
+    def _read_terminal(self, table: TableReader) -> None:
         terminal = Terminal(
             self._participant_id(table),
             self._known(table, "post", "post", self._posts),
@@ -314,7 +314,7 @@ class _Reader:
         self._terminals[terminal.id] = terminal
         table.end()
 
-    def _read_truck(self, table: Table) -> None:
+    def _read_truck(self, table: TableReader) -> None:
         identity = self._participant_id(table)
         authority = self._known(table, "authority", "authority", self._authorities)
         vehicle = table.checked("vehicle", table.text("vehicle"), identifiers.parse_vehicle)
@@ -331,7 +331,7 @@ class _Reader:
         self._trucks[identity] = truck
         table.end()
 
-    def _read_route(self, table: Table) -> None:
+    def _read_route(self, table: TableReader) -> None:
         name = self._once(table, "name", "route", table.text("name"))
         departure = self._known(table, "departure", "post", self._posts)
         destination = self._known(table, "destination", "post", self._posts)
@@ -358,7 +358,7 @@ class _Reader:
         self._routes[name] = route
         table.end()
 
-    def _read_declaration(self, table: Table) -> None:
+    def _read_declaration(self, table: TableReader) -> None:
         ucr = self._once(table, "ucr", "UCR", table.checked("ucr", table.text("ucr"), identifiers.parse_ucr))
         home = self._known(table, "home", "authority", self._authorities)
         decision = table.choice("decision", DECISIONS, "release")
@@ -390,7 +390,7 @@ class _Reader:
         self._declarations[ucr] = declaration
         table.end()
 
-    def _numbers(self, table: Table, home: str, decision: str, *, told: bool) -> dict[str, str]:
+    def _numbers(self, table: TableReader, home: str, decision: str, *, told: bool) -> dict[str, str]:
         """Read the national numbers by authority: the home's, and the partner's if it will recognise the declaration.
 
         A custom story may need neither.
@@ -416,13 +416,13 @@ class _Reader:
         table.end()
         return numbers
 
-    def _containers(self, table: Table) -> tuple[str, ...]:
+    def _containers(self, table: TableReader) -> tuple[str, ...]:
         values = table.texts("containers")
         for value in values:
             table.checked("containers", value, identifiers.parse_container)
         return values
 
-    def _goods(self, table: Table) -> Goods:
+    def _goods(self, table: TableReader) -> Goods:
         goods = Goods(
             table.checked("hs", table.text("hs"), identifiers.parse_hs),
             table.text("description"),
@@ -432,7 +432,7 @@ class _Reader:
         table.end()
         return goods
 
-    def _seals(self, tables: list[Table], authority: str) -> tuple[Seal, ...]:
+    def _seals(self, tables: list[TableReader], authority: str) -> tuple[Seal, ...]:
         seals = []
         for table in tables:
             number, seal_class = table.text("number"), table.choice("class", SEAL_CLASSES)
@@ -449,7 +449,7 @@ class _Reader:
             table.end()
         return tuple(seals)
 
-    def _crossing(self, table: Table) -> Crossing:
+    def _crossing(self, table: TableReader) -> Crossing:
         mrn = self._once(table, "mrn", "MRN", table.checked("mrn", table.text("mrn"), identifiers.parse_mrn))
         truck = self._known(table, "truck", "truck", self._trucks)
         self._once(table, "truck", "truck on the road", truck)
@@ -494,7 +494,7 @@ class _Reader:
         table.end()
         return replace(crossing, seal_broken=broken, mass_difference=difference)
 
-    def _check_declared(self, table: Table, ucr: str, authority: str) -> None:
+    def _check_declared(self, table: TableReader, ucr: str, authority: str) -> None:
         declaration = self._declarations.get(ucr)
         if declaration is None:
             table.fault("declarations", f"there is no declaration {ucr!r} in this scenario")
@@ -503,7 +503,7 @@ class _Reader:
         elif authority and declaration.home != authority:
             table.fault("declarations", f"expected a declaration of {authority}, got {ucr!r} of {declaration.home}")
 
-    def _seal_broken(self, table: Table | None, crossing: Crossing, authority: str) -> SealBroken | None:
+    def _seal_broken(self, table: TableReader | None, crossing: Crossing, authority: str) -> SealBroken | None:
         if table is None:
             return None
         electronic = [seal.number for seal in crossing.seals if seal.device is not None]
@@ -515,7 +515,7 @@ class _Reader:
         table.end()
         return broken
 
-    def _mass_difference(self, table: Table | None) -> MassDifference | None:
+    def _mass_difference(self, table: TableReader | None) -> MassDifference | None:
         if table is None:
             return None
         difference = MassDifference(
@@ -524,7 +524,7 @@ class _Reader:
         table.end()
         return difference
 
-    def _outage(self, table: Table) -> Outage:
+    def _outage(self, table: TableReader) -> Outage:
         outage = Outage(
             self._known(table, "authority", "authority", self._authorities),
             table.number("at_percent", 1, 80, 50),
@@ -533,10 +533,10 @@ class _Reader:
         table.end()
         return outage
 
-    def _pace(self, table: Table | None) -> Pace:
+    def _pace(self, table: TableReader | None) -> ScenarioTiming:
         if table is None:
-            return Pace(departure_interval_ms=500, position_interval_ms=300)
-        pace = Pace(
+            return ScenarioTiming(departure_interval_ms=500, position_interval_ms=300)
+        pace = ScenarioTiming(
             table.number("departure_interval_ms", 0, 600_000),
             table.number("position_interval_ms", 0, 600_000),
         )

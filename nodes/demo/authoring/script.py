@@ -12,15 +12,24 @@ from functools import partial
 from comity.contracts.kernel.identifiers import iso6346_check_digit
 from comity.ledger.cbor import Value
 from comity.nodes.demo.authoring.custom_stories import (
-    StepFault,
+    InvalidStep,
+    custom_crossing_story,
+    custom_declaration_story,
+    custom_proposal_story,
+    custom_registration_story,
     recognition_of,
-    told_crossing,
-    told_declaration,
-    told_proposal,
-    told_registration,
 )
 from comity.nodes.demo.authoring.scenario import Authority, Crossing, Declaration, Position, Scenario
-from comity.nodes.demo.authoring.story import ACCEPTED, MINUTE_S, Payload, Step, Story, along, new_seal, photo
+from comity.nodes.demo.authoring.story import (
+    ACCEPTED,
+    MINUTE_S,
+    Payload,
+    ScriptStep,
+    Story,
+    new_seal,
+    photo,
+    positions_along,
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,7 +44,7 @@ class Script:
         """All stories of a run, grouped by kind in playing order."""
         yield from (*self.proposals, *self.registrations, *self.declarations, *self.refusals, *self.crossings)
 
-    def steps(self) -> Iterator[Step]:
+    def steps(self) -> Iterator[ScriptStep]:
         for story in self.stories():
             yield from story.steps
 
@@ -45,26 +54,26 @@ def write_script(scenario: Scenario) -> Script:
     script = Script(
         declarations=tuple(_declaration(scenario, item) for item in scenario.declarations.values()),
         crossings=tuple(
-            told_crossing(scenario, item) if item.steps else _Crossing(scenario, item, number).story()
+            custom_crossing_story(scenario, item) if item.steps else _Crossing(scenario, item, number).story()
             for number, item in enumerate(scenario.crossings)
         ),
         refusals=tuple(_refusals(scenario)),
-        registrations=tuple(told_registration(scenario, item) for item in scenario.registrations),
-        proposals=tuple(told_proposal(scenario, item) for item in scenario.proposals),
+        registrations=tuple(custom_registration_story(scenario, item) for item in scenario.registrations),
+        proposals=tuple(custom_proposal_story(scenario, item) for item in scenario.proposals),
     )
     for step in script.steps():
         step.check()
     return script
 
 
-def told_faults(scenario: Scenario) -> Iterator[tuple[str, str]]:
+def custom_step_errors(scenario: Scenario) -> Iterator[tuple[str, str]]:
     """Return every invalid custom step, as its field in the scenario file and an error message."""
     stories: list[tuple[str, Callable[[], object]]] = [
-        (f"registrations[{number}]", partial(told_registration, scenario, item))
+        (f"registrations[{number}]", partial(custom_registration_story, scenario, item))
         for number, item in enumerate(scenario.registrations)
     ]
     stories += [
-        (f"proposals[{number}]", partial(told_proposal, scenario, item))
+        (f"proposals[{number}]", partial(custom_proposal_story, scenario, item))
         for number, item in enumerate(scenario.proposals)
     ]
     stories += [
@@ -73,25 +82,25 @@ def told_faults(scenario: Scenario) -> Iterator[tuple[str, str]]:
         if item.steps
     ]
     stories += [
-        (f"crossings[{number}]", partial(told_crossing, scenario, item))
+        (f"crossings[{number}]", partial(custom_crossing_story, scenario, item))
         for number, item in enumerate(scenario.crossings)
         if item.steps
     ]
     for place, write in stories:
         try:
             write()
-        except StepFault as fault:
+        except InvalidStep as fault:
             yield f"{place}.steps[{fault.number}]", fault.message
 
 
 def _declaration(scenario: Scenario, declaration: Declaration) -> Story:
     if declaration.steps:
-        return told_declaration(scenario, declaration, partial(_lodging, declaration))
+        return custom_declaration_story(scenario, declaration, partial(_lodging, declaration))
     home, partner = scenario.authority(declaration.home), scenario.partner(declaration.home)
-    steps: list[Step] = []
+    steps: list[ScriptStep] = []
 
     def say(actor: str, authority: Authority, event: str, payload: Payload) -> None:
-        steps.append(Step(actor, authority.name, f"declaration.{event}", declaration.ucr, payload, event))
+        steps.append(ScriptStep(actor, authority.name, f"declaration.{event}", declaration.ucr, payload, event))
 
     say(declaration.declarant, home, "lodge", _lodging(declaration, partner))
     if declaration.decision == "reject":
@@ -175,7 +184,7 @@ class _Crossing:
         self._from, self._to = scenario.departure(crossing), scenario.destination(crossing)
         self._home, self._partner = scenario.authority(self._from.authority), scenario.authority(self._to.authority)
         self._seals = list(crossing.seals)
-        self._steps: list[Step] = []
+        self._steps: list[ScriptStep] = []
 
     def _say(
         self,
@@ -193,13 +202,13 @@ class _Crossing:
     ) -> None:
         kind = event if "." in event else f"escort.{event}"
         subject = subject or self._crossing.mrn
-        step = Step(actor, authority.name, kind, subject, payload, where, fix, driving, outcome, remark)
+        step = ScriptStep(actor, authority.name, kind, subject, payload, where, fix, driving, outcome, remark)
         self._steps.append(step)
 
     def _terminal(self, post: str, instrument: str) -> str:
         return self._scenario.terminal(post, instrument).id
 
-    def plan(self, mrn: str, declarations: list[str], containers: list[str]) -> Step:
+    def plan(self, mrn: str, declarations: list[str], containers: list[str]) -> ScriptStep:
         """Build the plan step. With other declarations than the crossing's, the plan is expected to be rejected."""
         turned_away = declarations != list(self._crossing.declarations)
         truck = self._scenario.trucks[self._crossing.truck]
@@ -219,7 +228,7 @@ class _Crossing:
         }
         outcome = "declaration_not_released" if turned_away else ACCEPTED
         where = f"planned at {self._from.title}"
-        return Step(self._home.system, self._home.name, "escort.plan", mrn, payload, where, outcome=outcome)
+        return ScriptStep(self._home.system, self._home.name, "escort.plan", mrn, payload, where, outcome=outcome)
 
     def story(self) -> Story:
         self._steps = [
@@ -243,7 +252,7 @@ class _Crossing:
         self._say(self._terminal(at.name, "gate"), home, "seal", f"sealed at {at.title}", seals)
         self._say(home.system, home, "start", f"leaving {at.title}", {})
         broken = crossing.seal_broken
-        points = along(self._route.points, crossing.positions_before_border + crossing.positions_after_border)
+        points = positions_along(self._route.points, crossing.positions_before_border + crossing.positions_after_border)
         for number in range(crossing.positions_before_border):
             if broken is not None and number == broken.after_positions:
                 self._break_seal(points[number])
@@ -273,9 +282,9 @@ class _Crossing:
 
     def _reach_border(self) -> None:
         crossing, at = self._crossing, self._from
-        border = along(self._route.points, crossing.positions_before_border + crossing.positions_after_border)[
-            crossing.positions_before_border - 1
-        ]
+        border = positions_along(
+            self._route.points, crossing.positions_before_border + crossing.positions_after_border
+        )[crossing.positions_before_border - 1]
         reports = [
             (crossing.truck, {}, border),
             (self._terminal(at.name, "gate"), {"photo_sha256": photo(crossing.mrn, "border")}, None),
@@ -316,11 +325,13 @@ class _Crossing:
 
     def _arrive(self) -> None:
         crossing, partner, at = self._crossing, self._partner, self._to
-        points = along(self._route.points, crossing.positions_before_border + crossing.positions_after_border)
+        points = positions_along(self._route.points, crossing.positions_before_border + crossing.positions_after_border)
         for point in points[crossing.positions_before_border :]:
             self._drive(partner, point, f"on the road to {at.title}")
         where = f"at {at.title}, its whole track signed"
-        self._steps.append(Step(crossing.truck, partner.name, "escort.position", crossing.mrn, {}, where, batch=True))
+        self._steps.append(
+            ScriptStep(crossing.truck, partner.name, "escort.position", crossing.mrn, {}, where, batch=True)
+        )
         self._say(self._terminal(at.name, "gate"), partner, "arrive", f"arrived at {at.title}", {})
         unload: Payload = {"as_declared": True, "seals": self._readings()}
         self._say(partner.officer, partner, "unload", f"unloaded at {at.title}, discharged", unload)

@@ -26,7 +26,7 @@ Payload = Mapping[str, Value]
 
 
 @dataclass(frozen=True, slots=True)
-class Step:
+class ScriptStep:
     """One planned statement. `fix` is the device's position; its clock is read at signing."""
 
     actor: str
@@ -82,7 +82,7 @@ class Story:
     """The steps about one declaration or crossing, and the expected final state of its record."""
 
     subject: str
-    steps: tuple[Step, ...]
+    steps: tuple[ScriptStep, ...]
     final_state: str
     custody: str = ""
     recognition: str = ""
@@ -120,7 +120,7 @@ def new_seal(seal: Seal) -> Value:
     return value
 
 
-def along(points: tuple[Position, ...], count: int) -> list[Position]:
+def positions_along(points: tuple[Position, ...], count: int) -> list[Position]:
     """Return positions spread evenly over a polyline's segments, in whole microdegrees."""
     legs = list(pairwise(points))
     spread = []

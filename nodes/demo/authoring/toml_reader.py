@@ -20,7 +20,7 @@ FAULTS_SHOWN = 20
 
 
 @dataclass(frozen=True, slots=True)
-class Fault:
+class FieldError:
     line: int
     field: str
     message: str
@@ -32,7 +32,7 @@ class Fault:
 class ScenarioError(Exception):
     """The scenario is invalid; `faults` lists every error."""
 
-    def __init__(self, path: Path, faults: list[Fault]) -> None:
+    def __init__(self, path: Path, faults: list[FieldError]) -> None:
         self.path = path
         self.faults = tuple(faults)
         shown = [str(fault) for fault in faults[:FAULTS_SHOWN]]
@@ -41,20 +41,20 @@ class ScenarioError(Exception):
         super().__init__("\n".join([f"{path}: {len(faults)} fault(s)", *(f"  {line}" for line in shown)]))
 
 
-class Document:
+class TomlDocument:
     """A TOML file being read, with the errors found so far."""
 
     def __init__(self, path: Path, text: str | bytes) -> None:
         self.path = path
-        self.faults: list[Fault] = []
+        self.faults: list[FieldError] = []
         try:
             self._text = TomlText(text)
         except NotUnderstood as error:
-            raise ScenarioError(path, [Fault(error.line or 1, "(file)", error.message)]) from error
-        self.root = Table(self, "", self._text.values)
+            raise ScenarioError(path, [FieldError(error.line or 1, "(file)", error.message)]) from error
+        self.root = TableReader(self, "", self._text.values)
 
     def fault(self, field: str, message: str) -> None:
-        self.faults.append(Fault(self._text.line_of(field), field, message))
+        self.faults.append(FieldError(self._text.line_of(field), field, message))
 
     def end(self) -> None:
         """Raise ScenarioError if any error was recorded."""
@@ -62,25 +62,25 @@ class Document:
             raise ScenarioError(self.path, sorted(self.faults, key=lambda fault: (fault.line, fault.field)))
 
 
-def read_document(path: Path) -> Document:
+def read_document(path: Path) -> TomlDocument:
     """Parse a TOML file. Raises ScenarioError if it is unreadable or not TOML."""
     try:
         with path.open("rb") as file:
             data = file.read(MAX_SCENARIO_BYTES + 1)
     except OSError as error:
-        raise ScenarioError(path, [Fault(1, "(file)", f"cannot be read: {error.strerror or error}")]) from error
+        raise ScenarioError(path, [FieldError(1, "(file)", f"cannot be read: {error.strerror or error}")]) from error
     if len(data) > MAX_SCENARIO_BYTES:
-        raise ScenarioError(path, [Fault(1, "(file)", f"too large: limit {MAX_SCENARIO_BYTES} bytes")])
-    return Document(path, data)
+        raise ScenarioError(path, [FieldError(1, "(file)", f"too large: limit {MAX_SCENARIO_BYTES} bytes")])
+    return TomlDocument(path, data)
 
 
-class Table:
+class TableReader:
     """Reads the keys of one TOML table. `end` reports the keys that were never read.
 
     An invalid value is recorded as an error and replaced with an empty one, so that reading continues.
     """
 
-    def __init__(self, document: Document, where: str, values: Mapping[str, Any]) -> None:
+    def __init__(self, document: TomlDocument, where: str, values: Mapping[str, Any]) -> None:
         self.where = where
         self._document = document
         self._left = dict(values)
@@ -187,16 +187,16 @@ class Table:
             self.fault(key, "a text is there twice")
         return tuple(values)
 
-    def table(self, key: str) -> Table | None:
+    def table(self, key: str) -> TableReader | None:
         """Return the named table, or None if it is absent."""
         if key not in self._left:
             return None
-        return Table(self._document, self.field(key), self._take(key, dict, "a table", {}))
+        return TableReader(self._document, self.field(key), self._take(key, dict, "a table", {}))
 
-    def required_table(self, key: str) -> Table:
-        return Table(self._document, self.field(key), self._take(key, dict, "a table", {}))
+    def required_table(self, key: str) -> TableReader:
+        return TableReader(self._document, self.field(key), self._take(key, dict, "a table", {}))
 
-    def tables(self, key: str, at_least: int = 0) -> list[Table]:
+    def tables(self, key: str, at_least: int = 0) -> list[TableReader]:
         if at_least == 0 and key not in self._left:
             return []
         values = self._take(key, list, "a list of tables", [])
@@ -205,7 +205,9 @@ class Table:
             return []
         if len(values) < at_least:
             self.fault(key, f"expected at least {at_least}, got {len(values)}")
-        return [Table(self._document, f"{self.field(key)}[{number}]", value) for number, value in enumerate(values)]
+        return [
+            TableReader(self._document, f"{self.field(key)}[{number}]", value) for number, value in enumerate(values)
+        ]
 
     def entries(self) -> dict[str, Any]:
         """Return all unread entries, for tables whose keys are names."""

@@ -28,12 +28,12 @@ from comity.nodes.demo.authoring.scenario import Declaration, NationalFiles
 from comity.nodes.demo.authoring.script import write_script
 from comity.nodes.demo.authoring.story import Story
 from comity.nodes.demo.checks.archive import run_comity
-from comity.nodes.demo.checks.attachments import COPY_POLL_S, COPY_TIMEOUT_S, when_copied
-from comity.nodes.demo.context import Run
+from comity.nodes.demo.checks.attachments import COPY_POLL_S, COPY_TIMEOUT_S, retry_until_copied
+from comity.nodes.demo.context import DemoRun
 from comity.nodes.demo.delivery import Delivery, Receipt
 from comity.nodes.demo.network import RunningNetwork
-from comity.nodes.demo.script_player import Stage
-from comity.nodes.demo.steps import CheckFailed, counted, require
+from comity.nodes.demo.script_player import ScriptPlayer
+from comity.nodes.demo.steps import CheckFailed, format_count, require
 
 _SHORT_NAMES: Final = {"eaeu-r055": "R.055", "cn-decmessage": "DecMessage"}
 
@@ -54,7 +54,7 @@ class _Consignment:
 class NationalDeclarations:
     """The steps for the declarations of a scenario that start from national files. Without any, they do nothing."""
 
-    def __init__(self, run: Run, running: RunningNetwork, stage: Stage) -> None:
+    def __init__(self, run: DemoRun, running: RunningNetwork, stage: ScriptPlayer) -> None:
         self._run = run
         self._running = running
         self._stage = stage
@@ -85,7 +85,7 @@ class NationalDeclarations:
         with steps.step("documents", "Sealed documents are copied by the other gateway, and opened there") as step:
             await self._for_each(self._open_documents)
             count = sum(len(each.report["opened"]) for each in self._consignments)
-            step.detail = f"{counted(count, 'file')} opened and logged; refused to the carrier"
+            step.detail = f"{format_count(count, 'file')} opened and logged; refused to the carrier"
             step.summary = f"Documents: {count} travelled sealed, and the other side's officer opened them"
         with steps.step("drafts", "The other country's declaration is drafted from the ledger") as step:
             await self._for_each(self._draft)
@@ -183,7 +183,9 @@ class NationalDeclarations:
         ucr, files, partner = consignment.ucr, consignment.files, consignment.partner
         officer = self._running.readers[partner]
         hashes = [each["sha256"] for each in await officer.documents(ucr) if each["kind"] == "document"]
-        opened: list[Document] = [await when_copied(partial(officer.open_document, ucr, each)) for each in hashes]
+        opened: list[Document] = [
+            await retry_until_copied(partial(officer.open_document, ucr, each)) for each in hashes
+        ]
         sent = {path.name: path.read_bytes() for path in (files.file, files.invoice) if path is not None}
         received = {each.name: each.data for each in opened}
         require(received == sent, f"{partner} opened {sorted(received)}, which differ from the files {sorted(sent)}")
@@ -216,7 +218,9 @@ class NationalDeclarations:
         ucr, partner = consignment.ucr, self._run.scenario.authority(consignment.partner)
         name = next(each.name for each in registry.formats().values() if each.country == partner.country and each.write)
         path = consignment.folder / f"draft-{name}.xml"
-        await when_copied(partial(self._running.readers[partner.name].open_content, ucr))  # waits for the envelope
+        await retry_until_copied(
+            partial(self._running.readers[partner.name].open_content, ucr)
+        )  # waits for the envelope
         written = await self._comity(
             partner.officer, "export", "--format", name, "--declaration", ucr, "--out", path,
             "--gateway", self._running.url(partner.name), "--policy", self._run.places.policy(partner.name),

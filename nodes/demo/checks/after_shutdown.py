@@ -14,21 +14,21 @@ from comity.nodes.demo.checks.archive import (
     run_comity,
 )
 from comity.nodes.demo.checks.attachments import verify_batches
-from comity.nodes.demo.checks.crossing_documents import verify_papers
+from comity.nodes.demo.checks.crossing_documents import verify_crossing_documents
 from comity.nodes.demo.checks.formats import export_formats
 from comity.nodes.demo.checks.private_fields import verify_disclosure
-from comity.nodes.demo.context import Run
+from comity.nodes.demo.context import DemoRun
 from comity.nodes.demo.steps import require
-from comity.nodes.demo.transition_coverage import RowsTaken
+from comity.nodes.demo.transition_coverage import TransitionCoverage
 from comity.nodes.provisioning.rehearsal_network import Network
 
 TWO_JOBS_FROM_ENTRIES: Final = 20_000
 
 
-def run_offline(run: Run, network: Network) -> None:
+def run_offline(run: DemoRun, network: Network) -> None:
     """Run the steps that need only files. Raises StepFailed at the first failure."""
     _verify_proofs(run, network)
-    verify_papers(run, network)
+    verify_crossing_documents(run, network)
     verify_disclosure(run)
     verify_batches(run)
     _audit(run, network)
@@ -38,7 +38,7 @@ def run_offline(run: Run, network: Network) -> None:
     _tamper(run, network)
 
 
-def _verify_proofs(run: Run, network: Network) -> None:
+def _verify_proofs(run: DemoRun, network: Network) -> None:
     with run.steps.step("verify", "The proofs verify offline, for each side's own policy") as step:
         files = sorted(run.places.proofs.glob("*.tlog-proof"))
         run.report["proofs"] = [
@@ -57,7 +57,7 @@ def _verify_proofs(run: Run, network: Network) -> None:
         step.detail = f"{len(files)} proofs are valid for {' and '.join(item.name for item in network.authorities)}"
 
 
-def _check_forgery_fails(run: Run, network: Network) -> None:
+def _check_forgery_fails(run: DemoRun, network: Network) -> None:
     """Check that one statement's proof does not verify another statement."""
     files = sorted(run.places.proofs.glob("*.tlog-proof"))
     if len(files) < 2:
@@ -68,7 +68,7 @@ def _check_forgery_fails(run: Run, network: Network) -> None:
     require(ended.status == 1, f"the proof of {first.name} was accepted for {last.name}: status {ended.status}")
 
 
-def _audit(run: Run, network: Network) -> None:
+def _audit(run: DemoRun, network: Network) -> None:
     with run.steps.step("audit", "The archive is audited offline, every block executed again") as step:
         policy = str(run.places.policy(network.authorities[0].name))
         size = archive_size(run.places.archive)
@@ -83,7 +83,7 @@ def _audit(run: Run, network: Network) -> None:
         step.summary = f"Audit: all {size} entries of the archive are valid"
 
 
-def _count(run: Run) -> None:
+def _count(run: DemoRun) -> None:
     with run.steps.step("once", "The archive has every signed statement exactly once") as step:
         deliveries = run.records.deliveries
         known = sum(item.receipt is not None and item.receipt.duplicate for item in deliveries.values())
@@ -102,12 +102,12 @@ def _count(run: Run) -> None:
         }
 
 
-def _rows(run: Run) -> None:
+def _rows(run: DemoRun) -> None:
     with run.steps.step("rows", "Which rows of the contracts' tables the run used") as step:
         entries = archive_entries(run.places.archive)
         genesis = next(entries)
         require(isinstance(genesis, Genesis), "the archive does not begin with a genesis record")
-        rows = RowsTaken.from_genesis(genesis) if isinstance(genesis, Genesis) else RowsTaken({})
+        rows = TransitionCoverage.from_genesis(genesis) if isinstance(genesis, Genesis) else TransitionCoverage({})
         rows.follow(entries)
         found = rows.as_report()
         run.report["rows"] = found
@@ -118,7 +118,7 @@ def _rows(run: Run) -> None:
         step.detail = f"{', '.join(used)}; {len(incidents['used'])} of {incidents['codes']} kinds of incident"
 
 
-def _tamper(run: Run, network: Network) -> None:
+def _tamper(run: DemoRun, network: Network) -> None:
     with run.steps.step("tamper", "One byte of a copy is flipped, and the audit names the entry") as step:
         copy = run.places.work / "tampered"
         among = [item.id for marks in run.timelines.values() for item in marks]

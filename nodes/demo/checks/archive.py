@@ -28,7 +28,7 @@ BIT: Final = 0x01
 
 
 @dataclass(frozen=True, slots=True)
-class Ended:
+class CommandResult:
     """The exit status and output of a finished command."""
 
     arguments: tuple[str, ...]
@@ -50,7 +50,7 @@ class Ended:
         return (self.errors.strip() or self.output.strip())[-1500:]
 
 
-def run_comity(*arguments: str) -> Ended:
+def run_comity(*arguments: str) -> CommandResult:
     """Run `comity` with these arguments and wait for it to exit."""
     try:
         done = subprocess.run(
@@ -62,7 +62,7 @@ def run_comity(*arguments: str) -> Ended:
         )
     except subprocess.TimeoutExpired as error:
         raise CheckFailed(f"comity {arguments[0]} did not end within {COMMAND_TIMEOUT_S} s") from error
-    return Ended(
+    return CommandResult(
         ("comity", *arguments),
         done.returncode,
         done.stdout.decode(errors="replace"),
@@ -120,7 +120,7 @@ def check_exactly_once(archive: Path, signed: Iterable[bytes], turned_away: Iter
 
 
 @dataclass(frozen=True, slots=True)
-class Flip:
+class FlippedByte:
     """The location of a deliberately changed byte."""
 
     entry: int
@@ -129,7 +129,7 @@ class Flip:
     statement: str
 
 
-def flip_one_byte(archive: Path, copy: Path, among: Sequence[str]) -> Flip:
+def flip_one_byte(archive: Path, copy: Path, among: Sequence[str]) -> FlippedByte:
     """Copy the archive and flip one bit in the middle one of the statements with these ids."""
     shutil.copytree(archive, copy)
     wanted = set(among)
@@ -144,5 +144,5 @@ def flip_one_byte(archive: Path, copy: Path, among: Sequence[str]) -> Flip:
             data = bytearray(path.read_bytes())
             data[position] ^= BIT
             path.write_bytes(data)
-            return Flip(entry, path.relative_to(copy).as_posix(), position, merkle.leaf_hash(raw).hex())
+            return FlippedByte(entry, path.relative_to(copy).as_posix(), position, merkle.leaf_hash(raw).hex())
     raise CheckFailed(f"entry {entry} is in no bundle")

@@ -15,10 +15,10 @@ from typing import Any, TypeVar
 from comity.api.client.errors import NotCopied
 from comity.contracts.telemetry import check_batch
 from comity.nodes.demo.checks.archive import run_comity
-from comity.nodes.demo.context import Run
+from comity.nodes.demo.context import DemoRun
 from comity.nodes.demo.delivery import Delivery
 from comity.nodes.demo.network import RunningNetwork
-from comity.nodes.demo.script_player import Stage
+from comity.nodes.demo.script_player import ScriptPlayer
 from comity.nodes.demo.steps import require
 from comity.nodes.provisioning.rehearsal_network import Network
 
@@ -27,7 +27,7 @@ COPY_POLL_S = 0.2
 T = TypeVar("T")
 
 
-def batches(run: Run, stage: Stage) -> Iterator[tuple[str, Delivery]]:
+def batches(run: DemoRun, stage: ScriptPlayer) -> Iterator[tuple[str, Delivery]]:
     """Return the movement and statement of each accepted batch."""
     for story in run.script.crossings:
         for step, delivery in stage.played[story.subject]:
@@ -35,7 +35,7 @@ def batches(run: Run, stage: Stage) -> Iterator[tuple[str, Delivery]]:
                 yield story.subject, delivery
 
 
-async def when_copied(fetch: Callable[[], Awaitable[T]]) -> T:
+async def retry_until_copied(fetch: Callable[[], Awaitable[T]]) -> T:
     """Repeat a request until the gateway has copied the file that it needs."""
     deadline_s = time.monotonic() + COPY_TIMEOUT_S
     while True:
@@ -46,7 +46,7 @@ async def when_copied(fetch: Callable[[], Awaitable[T]]) -> T:
         await asyncio.sleep(COPY_POLL_S)
 
 
-async def mirror_and_check(run: Run, network: Network, running: RunningNetwork, stage: Stage) -> None:
+async def mirror_and_check(run: DemoRun, network: Network, running: RunningNetwork, stage: ScriptPlayer) -> None:
     """Check that both gateways have an identical copy of every batch."""
     with run.steps.step("telemetry", "Tracks signed by hash are copied by each authority, and checked") as step:
         found = list(batches(run, stage))
@@ -56,7 +56,9 @@ async def mirror_and_check(run: Run, network: Network, running: RunningNetwork, 
             signed: Any = delivery.statement.payload["batch"]
             named_in = delivery.statement.id_hex
             for authority, reader in running.readers.items():
-                raw = await when_copied(partial(reader.attachment, signed["sha256"].hex(), statement_id=named_in))
+                raw = await retry_until_copied(
+                    partial(reader.attachment, signed["sha256"].hex(), statement_id=named_in)
+                )
                 summary = check_batch(raw, signed)
                 require(bool(summary.fixes), f"{authority}: an empty batch of {mrn}")
             fixes += summary.fixes
@@ -68,7 +70,7 @@ async def mirror_and_check(run: Run, network: Network, running: RunningNetwork, 
         step.detail = f"{len(found)} tracks of {fixes} fixes, the same at both gateways"
 
 
-def verify_batches(run: Run) -> None:
+def verify_batches(run: DemoRun) -> None:
     """Check offline that a batch matches its statement on the ledger, and fails with one bit flipped."""
     files = sorted(run.places.telemetry.glob("*.telemetry"))
     if not files:

@@ -17,10 +17,10 @@ from typing import Final
 from comity.api.client.http import AsyncClient, ClientError
 from comity.contracts.documents.file_verifier import Context, Verification, verify_file
 from comity.nodes.demo.checks.archive import run_comity
-from comity.nodes.demo.context import Run
+from comity.nodes.demo.context import DemoRun
 from comity.nodes.demo.delivery import Delivery
 from comity.nodes.demo.network import RunningNetwork
-from comity.nodes.demo.script_player import Stage
+from comity.nodes.demo.script_player import ScriptPlayer
 from comity.nodes.demo.steps import CheckFailed, require
 from comity.nodes.provisioning.rehearsal_network import Network
 
@@ -33,7 +33,7 @@ TRANSPARENT: Final = "-receipts.cose"
 PRINTED_BY: Final = ("reportlab", "segno", "ttf_opensans", "fontTools")
 
 
-async def show_a_pass(run: Run, running: RunningNetwork, stage: Stage) -> None:
+async def show_a_pass(run: DemoRun, running: RunningNetwork, stage: ScriptPlayer) -> None:
     """Fetch the first travelling truck's pass, and verify it as the other side's gate would."""
     with run.steps.step("pass", "A truck on the road shows its pass, and a gate verifies it offline") as step:
         asked, other = run.scenario.authorities[0].name, run.scenario.authorities[1].name
@@ -58,7 +58,7 @@ async def show_a_pass(run: Run, running: RunningNetwork, stage: Stage) -> None:
         )
 
 
-async def _first_pass(client: AsyncClient, stage: Stage) -> tuple[str, bytes]:
+async def _first_pass(client: AsyncClient, stage: ScriptPlayer) -> tuple[str, bytes]:
     deadline_s = time.monotonic() + ON_THE_ROAD_WITHIN_S
     said = "no truck set out"
     while time.monotonic() < deadline_s:
@@ -72,7 +72,7 @@ async def _first_pass(client: AsyncClient, stage: Stage) -> tuple[str, bytes]:
     raise CheckFailed(f"no pass within {ON_THE_ROAD_WITHIN_S:.0f} s: {said}")
 
 
-def _at_the_gate(run: Run, authority: str, raw: bytes) -> Verification:
+def _at_the_gate(run: DemoRun, authority: str, raw: bytes) -> Verification:
     """Verify a pass as an offline gate does, with only the file, the policy and a clock."""
     return verify_file(raw, PASS, Context(run.places.policy(authority).read_bytes(), int(time.time())))
 
@@ -81,7 +81,7 @@ def _failed(found: Verification) -> str:
     return "; ".join(f"{check.name}: {check.detail}" for check in found.checks if check.verdict.value != "holds")
 
 
-async def fetch_papers(run: Run, running: RunningNetwork, stage: Stage) -> None:
+async def fetch_crossing_documents(run: DemoRun, running: RunningNetwork, stage: ScriptPlayer) -> None:
     """Fetch a crossing's certificate, and its handover statement with both authorities' receipts."""
     with run.steps.step(
         "papers", "A crossing certificate and a statement with both sides' receipts are fetched"
@@ -100,7 +100,7 @@ async def fetch_papers(run: Run, running: RunningNetwork, stage: Stage) -> None:
         step.detail = f"of {mrn}: certificate {len(certificate)} bytes, handover with receipts {len(receipts)} bytes"
 
 
-def _handover(stage: Stage) -> tuple[str, Delivery]:
+def _handover(stage: ScriptPlayer) -> tuple[str, Delivery]:
     for story in stage.script.crossings:
         for doing, sent in stage.played[story.subject]:
             if doing.kind in ("escort.accept", "escort.resolve") and sent.final:
@@ -108,7 +108,7 @@ def _handover(stage: Stage) -> tuple[str, Delivery]:
     raise CheckFailed("no crossing was handed over")
 
 
-def verify_papers(run: Run, network: Network) -> None:
+def verify_crossing_documents(run: DemoRun, network: Network) -> None:
     """Verify the certificate and receipts as their recipient would, with every server stopped."""
     with run.steps.step("certified", "Certificate and receipts verify offline, for each side's own policy") as step:
         files = sorted([*run.places.papers.glob(f"*{CERTIFICATE}"), *run.places.papers.glob(f"*{TRANSPARENT}")])
@@ -141,7 +141,7 @@ def verify_papers(run: Run, network: Network) -> None:
         step.summary = "Proofs and crossing certificates verify offline, by each side's own policy"
 
 
-def _print(run: Run, certificate: Path, policy: str) -> Path | None:
+def _print(run: DemoRun, certificate: Path, policy: str) -> Path | None:
     """Print the certificate as a PDF. Return None if the extra `certificate` is not installed."""
     if any(find_spec(name) is None for name in PRINTED_BY):
         return None

@@ -15,7 +15,7 @@ from typing import Any, Final
 
 from comity.ledger.statement import parse_statement
 from comity.nodes.demo.checks.archive import run_comity
-from comity.nodes.demo.context import Run
+from comity.nodes.demo.context import DemoRun
 from comity.nodes.demo.delivery import Delivery, Receipt
 from comity.nodes.demo.network import RunningNetwork
 from comity.nodes.demo.steps import require
@@ -25,7 +25,7 @@ SHIPPED_COUNTRY: Final = "KZ"
 SHIPPED_DOCUMENT: Final = files("comity.nodes.demo") / "scenarios" / "wheat.xml"
 
 
-async def import_declaration(run: Run, running: RunningNetwork) -> None:
+async def import_declaration(run: DemoRun, running: RunningNetwork) -> None:
     """Import, sign and submit the sample XML declaration, if the scenario has its declarant."""
     homes = {each.name for each in run.scenario.authorities if each.country == SHIPPED_COUNTRY}
     declarants = (each for each in run.scenario.participants.values() if "declarant" in each.roles)
@@ -39,7 +39,7 @@ async def import_declaration(run: Run, running: RunningNetwork) -> None:
         step.detail = f"{found['subject']}: of {sum(found['fates'].values())} values {kept} used, each accounted for"
 
 
-def _import(run: Run, running: RunningNetwork, declarant: str, home: str) -> None:
+def _import(run: DemoRun, running: RunningNetwork, declarant: str, home: str) -> None:
     key, folder = run.places.work / "declarant.key", run.places.work / "imported"
     key.write_bytes(run.keys[declarant].to_pem())
     key.chmod(0o600)
@@ -60,7 +60,7 @@ def _import(run: Run, running: RunningNetwork, declarant: str, home: str) -> Non
     run.report["import"] = {"subject": found["subject"], "fates": found["fates"], "problems": found["problems"]}
 
 
-def export_formats(run: Run) -> None:
+def export_formats(run: DemoRun) -> None:
     """Export a crossing as EPCIS events, and its declaration's decisions as WCO XML, from the archive."""
     with run.steps.step("formats", "A crossing is written as EPCIS, its declaration's decisions as WCO XML") as step:
         story = max(run.script.crossings, key=lambda each: len(run.timelines[each.subject]))
@@ -78,7 +78,7 @@ def export_formats(run: Run) -> None:
         step.detail = f"{len(events)} events of {len(entries)} statements on {crossing.mrn}"
 
 
-def _export(run: Run, out: Path, name: str, *subject: str) -> None:
+def _export(run: DemoRun, out: Path, name: str, *subject: str) -> None:
     policy = str(run.places.policy(run.scenario.authorities[0].name))
     ended = run_comity(
         "export", str(run.places.archive), "--policy", policy, "--format", name, *subject, "--out", str(out)

@@ -9,12 +9,12 @@ from typing import Any
 from comity.api.client.http import AsyncClient
 from comity.contracts.queries import dwell
 from comity.nodes.demo.checks.archive import archive_size, run_comity
-from comity.nodes.demo.context import Run
+from comity.nodes.demo.context import DemoRun
 from comity.nodes.demo.network import RunningNetwork
-from comity.nodes.demo.steps import CheckFailed, counted, require
+from comity.nodes.demo.steps import CheckFailed, format_count, require
 
 
-async def find_from_everything(run: Run, running: RunningNetwork) -> None:
+async def check_lookups(run: DemoRun, running: RunningNetwork) -> None:
     """Check that each identifier of a movement finds it, at both gateways and on the command line."""
     with run.steps.step("find", "Every crossing is found from each of its identifiers, on both sides") as step:
         count = 0
@@ -29,7 +29,7 @@ async def find_from_everything(run: Run, running: RunningNetwork) -> None:
                 for (kind, text), keys in zip(asked, answers, strict=True):
                     require(key in keys, f"{authority}: {kind} {text} does not lead to {key}, but to {sorted(keys)}")
                 count += len(asked)
-        step.detail = f"{counted(count, 'look-up')} of {counted(len(run.script.crossings), 'crossing')}"
+        step.detail = f"{format_count(count, 'look-up')} of {format_count(len(run.script.crossings), 'crossing')}"
 
 
 async def _keys(client: AsyncClient, kind: str, text: str) -> set[str]:
@@ -52,7 +52,7 @@ def _identifiers(known: dict[str, Any]) -> Iterable[tuple[str, str]]:
         yield from (("number", text) for text in declaration["numbers"].values() if text)
 
 
-async def compare_dwell_times(run: Run, running: RunningNetwork) -> None:
+async def compare_dwell_times(run: DemoRun, running: RunningNetwork) -> None:
     """Check that both gateways and the archive give byte-identical dwell times."""
     with run.steps.step("dwell", "Both sides and the archive give the same dwell times") as step:
         size = archive_size(run.places.archive)
@@ -73,4 +73,4 @@ async def compare_dwell_times(run: Run, running: RunningNetwork) -> None:
         require(bool(figures), "nothing was measured at the border")
         run.report["dwell_times"] = ended.report()
         passages = max(each["all"]["count"] for each in figures)
-        step.detail = f"{len(figures)} intervals, up to {counted(passages, 'passage')} each, the same to the byte"
+        step.detail = f"{len(figures)} intervals, up to {format_count(passages, 'passage')} each, the same to the byte"

@@ -15,29 +15,29 @@ from comity.api.client.http import AsyncClient, ClientError, Retry, TokenSigner
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.binding import genesis_sha256_of
 from comity.ledger.keys.loader import private_key
-from comity.nodes.demo.authoring.story import ACCEPTED, Step, Story
+from comity.nodes.demo.authoring.story import ACCEPTED, ScriptStep, Story
+from comity.nodes.demo.authority_outage import end_outage, start_outage, wait_for_outage_start
 from comity.nodes.demo.checks._national import NationalDeclarations
 from comity.nodes.demo.checks.archive import run_comity
 from comity.nodes.demo.checks.attachments import mirror_and_check
-from comity.nodes.demo.checks.crossing_documents import fetch_papers, show_a_pass
+from comity.nodes.demo.checks.crossing_documents import fetch_crossing_documents, show_a_pass
 from comity.nodes.demo.checks.formats import import_declaration
-from comity.nodes.demo.checks.lookup import compare_dwell_times, find_from_everything
+from comity.nodes.demo.checks.lookup import check_lookups, compare_dwell_times
 from comity.nodes.demo.checks.private_fields import conceal_declarations, open_and_disclose, publish_envelope_keys
-from comity.nodes.demo.context import Run
-from comity.nodes.demo.delivery import Delivery, PostOffice
+from comity.nodes.demo.context import DemoRun
+from comity.nodes.demo.delivery import Delivery, StatementSender
 from comity.nodes.demo.devices import Device
 from comity.nodes.demo.fleet import bridged_fleet
-from comity.nodes.demo.gateway_links import GrpcOffice, HttpOffice
+from comity.nodes.demo.gateway_links import GrpcSender, HttpSender
 from comity.nodes.demo.network import RunningNetwork
-from comity.nodes.demo.outage_scene import bring_back, take_away, until_due
 from comity.nodes.demo.position_reporters import ReportingTruck
-from comity.nodes.demo.script_player import COSE_ALGORITHMS, Stage
+from comity.nodes.demo.script_player import COSE_ALGORITHMS, ScriptPlayer
 from comity.nodes.demo.shift_log import shift_log
-from comity.nodes.demo.steps import CheckFailed, counted, require
-from comity.nodes.demo.timeline import mark
+from comity.nodes.demo.steps import CheckFailed, format_count, require
+from comity.nodes.demo.timeline import timeline_entry
 from comity.nodes.provisioning.rehearsal_network import Network, contracts_of, init_network
 
-ASKED_AT_ONCE: Final = 8
+PARALLEL_REQUESTS: Final = 8
 # The events whose proofs are saved for each crossing: the handover and the end.
 PROVED_KINDS: Final = {
     "escort.accept": "handover",
@@ -47,7 +47,7 @@ PROVED_KINDS: Final = {
 }
 
 
-async def run_online(run: Run) -> Network:
+async def run_online(run: DemoRun) -> Network:
     """Start the network, run every step that needs it, and stop all its processes."""
     network = _make_network(run)
     run.places.logs.mkdir()
@@ -67,10 +67,10 @@ async def run_online(run: Run) -> Network:
                 await _cross(run, running, stage)
                 await fleet.check(run)
                 await _check_records(run, running, stage)
-                await find_from_everything(run, running)
+                await check_lookups(run, running)
                 await _read_timelines(run, running, stage)
                 await _save_proofs(run, running, stage)
-                await fetch_papers(run, running, stage)
+                await fetch_crossing_documents(run, running, stage)
                 await open_and_disclose(run, running, stage, private)
                 await mirror_and_check(run, network, running, stage)
                 await _export(run, network, running)
@@ -81,7 +81,7 @@ async def run_online(run: Run) -> Network:
     return network
 
 
-def _make_network(run: Run) -> Network:
+def _make_network(run: DemoRun) -> Network:
     with run.steps.step("network", "Keys, certificates and genesis of two authorities") as step:
         network = init_network(
             run.places.work / "network",
@@ -113,7 +113,7 @@ def _make_network(run: Run) -> Network:
     return network
 
 
-async def _start(run: Run, running: RunningNetwork) -> None:
+async def _start(run: DemoRun, running: RunningNetwork) -> None:
     with run.steps.step("start", "Validators and gateways start as processes on loopback") as step:
         running.processes.start()
         await running.until_ready(running.processes.processes)
@@ -121,9 +121,11 @@ async def _start(run: Run, running: RunningNetwork) -> None:
 
 
 @asynccontextmanager
-async def _devices(run: Run, running: RunningNetwork, reporting: Mapping[str, ReportingTruck]) -> AsyncIterator[Stage]:
+async def _devices(
+    run: DemoRun, running: RunningNetwork, reporting: Mapping[str, ReportingTruck]
+) -> AsyncIterator[ScriptPlayer]:
     """Create each remaining participant's device, connected to the gateway of the side where it is."""
-    over_http: dict[str, PostOffice] = {name: HttpOffice(client) for name, client in running.submitters.items()}
+    over_http: dict[str, StatementSender] = {name: HttpSender(client) for name, client in running.submitters.items()}
     outboxes = run.places.work / "outboxes"
     devices: dict[str, Device | ReportingTruck] = dict(reporting)
     async with AsyncExitStack() as streams:
@@ -135,7 +137,7 @@ async def _devices(run: Run, running: RunningNetwork, reporting: Mapping[str, Re
             truck = run.scenario.trucks.get(item.id)
             if truck is not None and truck.link == "grpc":
                 offices = {
-                    name: GrpcOffice(await streams.enter_async_context(DeviceClient([running.grpc_address(name)])))
+                    name: GrpcSender(await streams.enter_async_context(DeviceClient([running.grpc_address(name)])))
                     for name in running.submitters
                 }
             key = run.keys[item.id]
@@ -150,14 +152,14 @@ async def _devices(run: Run, running: RunningNetwork, reporting: Mapping[str, Re
                     return str((await running.readers[authority].movement(mrn))["record"]["state"])
                 return "unknown: no gateway responds"
 
-            yield Stage(run.scenario, run.script, devices, run.records, run.board, run.display.refresh, state_of)
+            yield ScriptPlayer(run.scenario, run.script, devices, run.records, run.board, run.display.refresh, state_of)
         finally:
             for device in devices.values():
                 device.close()
 
 
 async def _leave_attachment(
-    run: Run, running: RunningNetwork, participant: str, authority: str, media_type: str, data: bytes
+    run: DemoRun, running: RunningNetwork, participant: str, authority: str, media_type: str, data: bytes
 ) -> bool:
     """Upload as the participant: a gateway accepts only files that the sender's statements refer to."""
     signer = TokenSigner(
@@ -170,7 +172,7 @@ async def _leave_attachment(
         await client.close()
 
 
-async def _enrol(run: Run, network: Network, running: RunningNetwork, stage: Stage) -> None:
+async def _enrol(run: DemoRun, network: Network, running: RunningNetwork, stage: ScriptPlayer) -> None:
     with run.steps.step("enrol", "Registrars enrol every participant's key") as step:
         count = await stage.enrol(run.keys)
         running.sign_readers({item.name: run.keys[f"{item.name}/officer"] for item in network.authorities})
@@ -180,7 +182,7 @@ async def _enrol(run: Run, network: Network, running: RunningNetwork, stage: Sta
         run.report["participants"] = count
 
 
-async def _declare(run: Run, running: RunningNetwork, stage: Stage) -> None:
+async def _declare(run: DemoRun, running: RunningNetwork, stage: ScriptPlayer) -> None:
     with run.steps.step("declare", "Declarations lodged, decided at home, recognised by the partner") as step:
         await stage.play_declarations()
         stories = run.script.declarations
@@ -212,17 +214,20 @@ async def _declare(run: Run, running: RunningNetwork, stage: Stage) -> None:
             step.detail = ", ".join(sorted({story.steps[0].outcome for story in run.script.refusals}))
 
 
-async def _cross(run: Run, running: RunningNetwork, stage: Stage) -> None:
+async def _cross(run: DemoRun, running: RunningNetwork, stage: ScriptPlayer) -> None:
     away = run.scenario.outage.authority
     crossings = asyncio.create_task(stage.play_crossings())
     try:
         await _unless_failed(crossings, show_a_pass(run, running, stage))
         with run.steps.step("cross", "Unmanned trucks set out from both sides") as step:
-            await _unless_failed(crossings, until_due(stage, run.scenario.outage))
-            final, driving = counted(stage.crossings_final(), "statement"), counted(stage.trucks_driving(), "truck")
+            await _unless_failed(crossings, wait_for_outage_start(stage, run.scenario.outage))
+            final, driving = (
+                format_count(stage.crossings_final(), "statement"),
+                format_count(stage.trucks_driving(), "truck"),
+            )
             step.detail = f"{final} final, {driving} on the road"
         with run.steps.step("outage", f"Both validators of {away} are killed: nothing becomes final") as step:
-            seen = await _unless_failed(crossings, take_away(running, stage, run.scenario.outage))
+            seen = await _unless_failed(crossings, start_outage(running, stage, run.scenario.outage))
             run.outage = seen
             step.detail = (
                 f"asked {seen.samples} times, always {seen.final_size} final entries; signed meanwhile: {seen.signed}, "
@@ -230,7 +235,7 @@ async def _cross(run: Run, running: RunningNetwork, stage: Stage) -> None:
                 f"{seen.came_back} on its disk"
             )
         with run.steps.step("recovery", f"{away} starts again from its own disks, and the log continues") as step:
-            await _unless_failed(crossings, bring_back(running, stage, seen))
+            await _unless_failed(crossings, end_outage(running, stage, seen))
             run.report["outage"] = seen.as_report()
             step.detail = f"final again {seen.back_at_s - seen.restarted_at_s:.1f} s after the restart"
             step.summary = f"Outage: {away} was killed and recovered; the trucks kept signing"
@@ -241,7 +246,7 @@ async def _cross(run: Run, running: RunningNetwork, stage: Stage) -> None:
             waiting = sum(device.waiting for device in stage.devices.values())
             require(waiting == 0, f"{waiting} statements are still waiting")
             step.detail = (
-                f"{counted(len(run.script.crossings), 'crossing')}; {run.records.signed} statements signed in all, "
+                f"{format_count(len(run.script.crossings), 'crossing')}; {run.records.signed} statements signed in all, "
                 f"{run.records.final} final, {run.records.resent} times sent again"
             )
             step.summary = f"Crossings: {len(run.script.crossings)} completed, {run.records.final} statements final"
@@ -263,7 +268,7 @@ async def _unless_failed(crossings: asyncio.Task[None], doing: Coroutine[Any, An
         await asyncio.gather(task, return_exceptions=True)
 
 
-async def _check_records(run: Run, running: RunningNetwork, stage: Stage) -> None:
+async def _check_records(run: DemoRun, running: RunningNetwork, stage: ScriptPlayer) -> None:
     with run.steps.step("records", "Both sides' gateways report the same final state of every record") as step:
         run.report["declarations"] = [await _declaration(run, running, story) for story in run.script.declarations]
         run.report["trucks"] = [await _movement(run, running, stage, story) for story in run.script.crossings]
@@ -275,10 +280,10 @@ async def _check_records(run: Run, running: RunningNetwork, stage: Stage) -> Non
             require(reported == incidents, f"{crossing.mrn}: expected {incidents} incidents, got {reported}")
             require(bool(found["differences"]) == differs, f"{crossing.mrn}: unexpected {found['differences']}")
         declarations, movements = len(run.script.declarations), len(run.script.crossings)
-        step.detail = f"{counted(declarations, 'declaration')}, {counted(movements, 'movement')}"
+        step.detail = f"{format_count(declarations, 'declaration')}, {format_count(movements, 'movement')}"
 
 
-async def _declaration(run: Run, running: RunningNetwork, story: Story) -> dict[str, Any]:
+async def _declaration(run: DemoRun, running: RunningNetwork, story: Story) -> dict[str, Any]:
     declaration = run.scenario.declarations[story.subject]
     # Only for standard crossings; a custom story states its own final state.
     cleared = any(
@@ -303,7 +308,7 @@ async def _declaration(run: Run, running: RunningNetwork, story: Story) -> dict[
     }
 
 
-async def _movement(run: Run, running: RunningNetwork, stage: Stage, story: Story) -> dict[str, Any]:
+async def _movement(run: DemoRun, running: RunningNetwork, stage: ScriptPlayer, story: Story) -> dict[str, Any]:
     crossing = next(item for item in run.scenario.crossings if item.mrn == story.subject)
     records = [(await client.movement(story.subject))["record"] for client in running.readers.values()]
     for record in records:
@@ -327,11 +332,11 @@ async def _movement(run: Run, running: RunningNetwork, stage: Stage, story: Stor
     }
 
 
-async def _read_timelines(run: Run, running: RunningNetwork, stage: Stage) -> None:
+async def _read_timelines(run: DemoRun, running: RunningNetwork, stage: ScriptPlayer) -> None:
     with run.steps.step("timelines", "A timeline for each truck, with both sides' times") as step:
-        places = asyncio.Semaphore(ASKED_AT_ONCE)
+        places = asyncio.Semaphore(PARALLEL_REQUESTS)
 
-        async def look_up(doing: Step, delivery: Delivery) -> None:
+        async def look_up(doing: ScriptStep, delivery: Delivery) -> None:
             async with places:
                 record = await running.readers[delivery.authority].statement(delivery.statement.id_hex)
             statement = delivery.statement
@@ -339,7 +344,7 @@ async def _read_timelines(run: Run, running: RunningNetwork, stage: Stage) -> No
             require(record.raw == statement.raw, f"entry {record.index} is not the statement that was signed")
             signers = {authority.name for authority in run.scenario.authorities}
             require(set(record.cosigned_at_s) == signers, f"entry {record.index} is cosigned by {record.cosigned_at_s}")
-            run.timelines[story.subject].append(mark(delivery, record, doing.remark))
+            run.timelines[story.subject].append(timeline_entry(delivery, record, doing.remark))
 
         count = 0
         for story in run.script.crossings:
@@ -356,7 +361,7 @@ async def _read_timelines(run: Run, running: RunningNetwork, stage: Stage) -> No
         step.detail = f"{count} statements, each cosigned by {' and '.join(a.name for a in run.scenario.authorities)}"
 
 
-async def _save_proofs(run: Run, running: RunningNetwork, stage: Stage) -> None:
+async def _save_proofs(run: DemoRun, running: RunningNetwork, stage: ScriptPlayer) -> None:
     with run.steps.step("proofs", "Proofs of handover and discharge are fetched and kept") as step:
         run.places.proofs.mkdir()
         count = 0
@@ -374,10 +379,10 @@ async def _save_proofs(run: Run, running: RunningNetwork, stage: Stage) -> None:
                 (run.places.proofs / f"{story.subject}-{name}.cose").write_bytes(delivery.statement.raw)
                 count += 1
         require(count > 0, "no crossing reached a final state that could be proved")
-        step.detail = f"{counted(count, 'proof')} of {counted(len(run.script.crossings), 'crossing')}"
+        step.detail = f"{format_count(count, 'proof')} of {format_count(len(run.script.crossings), 'crossing')}"
 
 
-async def _export(run: Run, network: Network, running: RunningNetwork) -> None:
+async def _export(run: DemoRun, network: Network, running: RunningNetwork) -> None:
     home = network.authorities[0]
     with run.steps.step("export", f"The archive is exported from the gateway of {home.name}") as step:
         ended = await asyncio.to_thread(
@@ -398,7 +403,7 @@ async def _export(run: Run, network: Network, running: RunningNetwork) -> None:
         step.detail = "tiles, checkpoint and policy"
 
 
-def _stop(run: Run, running: RunningNetwork) -> None:
+def _stop(run: DemoRun, running: RunningNetwork) -> None:
     with run.steps.step("stop", "All processes stop") as step:
         statuses = running.processes.stop()
         bad = {name: status for name, status in statuses.items() if status != 0}

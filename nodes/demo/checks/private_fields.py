@@ -19,12 +19,12 @@ from comity.api.client.http import Client, TokenSigner
 from comity.contracts.declaration.commitments import Opening
 from comity.contracts.documents.disclosure import Disclosure, parse_disclosure
 from comity.ledger.cbor import Value
-from comity.nodes.demo.authoring.story import Step, Story
+from comity.nodes.demo.authoring.story import ScriptStep, Story
 from comity.nodes.demo.checks.archive import run_comity
-from comity.nodes.demo.context import Run
+from comity.nodes.demo.context import DemoRun
 from comity.nodes.demo.network import RunningNetwork
-from comity.nodes.demo.script_player import Stage
-from comity.nodes.demo.steps import counted, require
+from comity.nodes.demo.script_player import ScriptPlayer
+from comity.nodes.demo.steps import format_count, require
 from comity.nodes.provisioning.rehearsal_network import Network, document_statements
 
 PRIVATE_FIELDS: Final = ("consignee", "consignor")
@@ -44,7 +44,7 @@ class PrivateFields:
         return self.directory / f"{authority}.envelope-key"
 
 
-async def publish_envelope_keys(run: Run, stage: Stage, network: Network | None = None) -> PrivateFields:
+async def publish_envelope_keys(run: DemoRun, stage: ScriptPlayer, network: Network | None = None) -> PrivateFields:
     """Have each registrar publish its authority's envelope key.
 
     With `network`, use the key that its gateways have, and also enrol the participants that copy files for them.
@@ -63,11 +63,11 @@ async def publish_envelope_keys(run: Run, stage: Stage, network: Network | None 
         for name, kind, subject, members in statements:
             registrar = stage.device(run.scenario.authority(name).registrar)
             await registrar.until_final(registrar.sign(kind, subject, members))
-        step.detail = f"{counted(len(made.keys), 'key')}, private parts with their authorities and gateways"
+        step.detail = f"{format_count(len(made.keys), 'key')}, private parts with their authorities and gateways"
     return made
 
 
-async def conceal_declarations(run: Run, running: RunningNetwork, stage: Stage) -> None:
+async def conceal_declarations(run: DemoRun, running: RunningNetwork, stage: ScriptPlayer) -> None:
     """Seal the names in each declaration, and upload the envelopes to the declarants' gateways."""
     with run.steps.step("seal", "Declarants commit to names, and seal them to both authorities") as step:
         stories = [
@@ -76,15 +76,15 @@ async def conceal_declarations(run: Run, running: RunningNetwork, stage: Stage) 
         ]
         run.script = stage.script = replace(run.script, declarations=tuple(stories))
         sealed = sum(map(_lodges, stories))
-        step.detail = f"{' and '.join(PRIVATE_FIELDS)} of {counted(sealed, 'declaration')}, keys proven first"
+        step.detail = f"{' and '.join(PRIVATE_FIELDS)} of {format_count(sealed, 'declaration')}, keys proven first"
 
 
 def _lodges(story: Story) -> bool:
     return any(doing.kind == LODGE for doing in story.steps)
 
 
-def _concealed(run: Run, running: RunningNetwork, story: Story) -> Story:
-    steps: list[Step] = []
+def _concealed(run: DemoRun, running: RunningNetwork, story: Story) -> Story:
+    steps: list[ScriptStep] = []
     lodged: Mapping[str, Any] = {}
     for doing in story.steps:
         if doing.kind == LODGE:
@@ -98,7 +98,7 @@ def _concealed(run: Run, running: RunningNetwork, story: Story) -> Story:
     return replace(story, steps=tuple(steps))
 
 
-def _still_concealed(doing: Step, lodged: Mapping[str, Any]) -> Step:
+def _still_concealed(doing: ScriptStep, lodged: Mapping[str, Any]) -> ScriptStep:
     """Give a content written by customs the declarant's commitments to the names."""
     written = cast(Mapping[str, Any], doing.payload["content"])
     content = {name: value for name, value in written.items() if name not in PRIVATE_FIELDS}
@@ -107,14 +107,14 @@ def _still_concealed(doing: Step, lodged: Mapping[str, Any]) -> Step:
     return replace(doing, payload=payload)
 
 
-def _client_of(run: Run, running: RunningNetwork, doing: Step) -> Client:
+def _client_of(run: DemoRun, running: RunningNetwork, doing: ScriptStep) -> Client:
     signer = TokenSigner(
         run.keys[doing.actor], participant=doing.actor, origin=run.scenario.origin, authority=doing.authority
     )
     return Client(running.url(doing.authority), signer=signer)
 
 
-def _with_sealed_document(run: Run, running: RunningNetwork, doing: Step) -> Step:
+def _with_sealed_document(run: DemoRun, running: RunningNetwork, doing: ScriptStep) -> ScriptStep:
     """Upload a document and name it in the step: a gateway refuses a statement that names a file it does not have."""
     document = Document("note.txt", "text/plain", f"A document about {doing.subject}".encode())
     with _client_of(run, running, doing) as client:
@@ -124,7 +124,7 @@ def _with_sealed_document(run: Run, running: RunningNetwork, doing: Step) -> Ste
     return replace(doing, payload={"attachments": [sealed.sha256]})
 
 
-def _concealed_step(run: Run, running: RunningNetwork, doing: Step) -> Step:
+def _concealed_step(run: DemoRun, running: RunningNetwork, doing: ScriptStep) -> ScriptStep:
     content = cast(Mapping[str, Any], doing.payload["content"])
     with _client_of(run, running, doing) as client:
         keys = proven_envelope_keys(client, run.places.policy(doing.authority).read_bytes())
@@ -134,7 +134,7 @@ def _concealed_step(run: Run, running: RunningNetwork, doing: Step) -> Step:
     return replace(doing, payload=payload)
 
 
-async def open_and_disclose(run: Run, running: RunningNetwork, stage: Stage, made: PrivateFields) -> None:
+async def open_and_disclose(run: DemoRun, running: RunningNetwork, stage: ScriptPlayer, made: PrivateFields) -> None:
     """Have the partner open an envelope, and create a disclosure of one field."""
     with run.steps.step("disclose", "The partner opens an envelope, and one field of it is disclosed") as step:
         subject, home = next(
@@ -149,7 +149,13 @@ async def open_and_disclose(run: Run, running: RunningNetwork, stage: Stage, mad
 
 
 def _open_and_disclose(
-    run: Run, running: RunningNetwork, stage: Stage, made: PrivateFields, subject: str, home: str, partner: str
+    run: DemoRun,
+    running: RunningNetwork,
+    stage: ScriptPlayer,
+    made: PrivateFields,
+    subject: str,
+    home: str,
+    partner: str,
 ) -> None:
     statement = next(d.statement for doing, d in stage.played[subject] if doing.kind == LODGE and d.final)
     folder = run.places.disclosure
@@ -184,7 +190,7 @@ def _open_and_disclose(
     }
 
 
-def verify_disclosure(run: Run) -> None:
+def verify_disclosure(run: DemoRun) -> None:
     """Check offline that the disclosure is valid under both policies, and invalid with another value."""
     with run.steps.step("disclosed", "The disclosed field verifies offline, and an altered value fails") as step:
         expected = run.report["disclosure"]

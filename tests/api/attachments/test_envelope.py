@@ -11,9 +11,9 @@ from nacl.public import PublicKey, SealedBox
 
 from comity.api.attachments.envelope import (
     PADDING_BYTES,
-    Box,
     Envelope,
     EnvelopePrivateKey,
+    RecipientBox,
     open_envelope,
     parse_envelope,
     public_key_of_pem,
@@ -43,7 +43,7 @@ def test_nobody_else_opens_it_and_the_refusal_says_whom_it_is_for() -> None:
     envelope = seal_envelope(UCR, OPENINGS, KEYS)
     with pytest.raises(Untrue, match=r"not_for_this_key: no copy is for key .* kz-kgd"):
         open_envelope(envelope, STRANGER)
-    disguised = Envelope(UCR, (Box("kz-kgd", STRANGER.kid, envelope.boxes[1].sealed),))
+    disguised = Envelope(UCR, (RecipientBox("kz-kgd", STRANGER.kid, envelope.boxes[1].sealed),))
     with pytest.raises(Untrue, match="box_does_not_open"):
         open_envelope(disguised, STRANGER)
 
@@ -115,10 +115,10 @@ def test_a_box_of_rubbish_sealed_by_a_stranger_is_refused(plaintext: bytes) -> N
 
     sealed = SealedBox(PublicKey(KZ.public)).encrypt(sodium_pad(plaintext, PADDING_BYTES))
     with pytest.raises(Untrue):
-        open_envelope(Envelope(UCR, (Box("kz-kgd", KZ.kid, sealed),)), KZ)
+        open_envelope(Envelope(UCR, (RecipientBox("kz-kgd", KZ.kid, sealed),)), KZ)
     unpadded = SealedBox(PublicKey(KZ.public)).encrypt(plaintext)
     with pytest.raises(Untrue):
-        open_envelope(Envelope(UCR, (Box("kz-kgd", KZ.kid, unpadded),)), KZ)
+        open_envelope(Envelope(UCR, (RecipientBox("kz-kgd", KZ.kid, unpadded),)), KZ)
 
 
 @pytest.mark.parametrize("point", [bytes(32), b"\1" + bytes(31)])

@@ -10,9 +10,9 @@ from typing import Any
 import pypdfium2
 import pytest
 
-from comity.api.certificates.check_summary import checked, not_checked
-from comity.api.certificates.pdf import certificate_pdf, code_text
-from comity.api.certificates.translations import EVENTS, LANGUAGES, duration, local, mass, money, say, utc
+from comity.api.certificates.check_summary import check_findings, not_checked
+from comity.api.certificates.pdf import certificate_pdf, qr_code_text
+from comity.api.certificates.translations import EVENTS, LANGUAGES, duration, local, mass, money, translate, utc
 from comity.contracts.catalogue import CONTRACTS
 from comity.contracts.declaration.commitments import commit_fields
 from comity.contracts.declaration.goods_list import fold
@@ -127,7 +127,7 @@ def test_the_page_speaks_the_language_of_its_reader_with_the_words_of_the_consol
     page = words(certificate_pdf(POLICY, certificate(), language=language)).replace(" ", "")
     keys = ("paper.certificate", "paper.custody", "event.escort.seal", "incident.01", "post.bakhty", "paper.alone")
     for key in (*keys, "seal.state.broken", "declaration.state.released", "role.carrier"):
-        assert say(language, key).replace(" ", "") in page, key
+        assert translate(language, key).replace(" ", "") in page, key
     assert mass(c.MASS, language).replace("\u00a0", "") in page
     assert "Custody" not in page
     assert "[U+" not in page.replace("[U+202E]", "").replace("[U+0627][U+E000]", "")
@@ -136,7 +136,10 @@ def test_the_page_speaks_the_language_of_its_reader_with_the_words_of_the_consol
 @pytest.mark.parametrize("language", LANGUAGES[1:])
 def test_what_was_checked_and_what_was_not_is_told_in_the_language_of_the_reader(language: str) -> None:
     report = check_certificate(POLICY, certificate())
-    told = [*checked(report, parse_policy(POLICY), language), *(("", line) for line in not_checked(report, language))]
+    told = [
+        *check_findings(report, parse_policy(POLICY), language),
+        *(("", line) for line in not_checked(report, language)),
+    ]
     # Names of a command, of the quorum in the policy, and of validators.
     named = {"comity", "verify", report.quorum.quorum, "commands"}
     assert {word for line in told for word in re.findall(r"(?<![\w./-])[a-z]{3,}(?![\w./-])", " ".join(line))} <= named
@@ -149,13 +152,13 @@ def test_in_english_the_paper_says_what_comity_verify_says() -> None:
     for raw in (certificate(), crossed("offer").certificate(ucrs=())):
         report = check_certificate(POLICY, raw)
         assert tuple(not_checked(report)) == report.not_checked
-        assert checked(report, parse_policy(POLICY)) == [(c.name, c.detail) for c in report.checks]
+        assert check_findings(report, parse_policy(POLICY)) == [(c.name, c.detail) for c in report.checks]
 
 
 def test_two_languages_stand_beside_each_other_and_what_is_the_same_in_both_stands_once() -> None:
     page = words(certificate_pdf(POLICY, certificate(), language="ru", second="zh"))
     for key in ("paper.certificate", "paper.custody", "event.escort.seal", "field.legal_basis", "paper.told"):
-        both = f"{say('ru', key)} / {say('zh', key)}"
+        both = f"{translate('ru', key)} / {translate('zh', key)}"
         assert both.replace(" ", "") in page.replace(" ", ""), key
     assert page.count("weighed again") == words(printed()).count("weighed again") == 1
     assert certificate_pdf(POLICY, certificate(), language="ru", second="ru") == certificate_pdf(
@@ -269,7 +272,7 @@ def test_the_code_names_the_file_and_the_checkpoint() -> None:
     from hashlib import sha256
 
     raw = certificate()
-    lines = code_text(parse_certificate(raw), raw, check_certificate(POLICY, raw)).split("\n")
+    lines = qr_code_text(parse_certificate(raw), raw, check_certificate(POLICY, raw)).split("\n")
     assert lines[:4] == ["comity.crossing.v1", c.MRN, sha256(raw).hexdigest(), corridor.ORIGIN]
     assert int(lines[4]) == told()[0].size
 

@@ -136,7 +136,7 @@ def test_what_is_not_there_yet_is_asked_for_again_and_nothing_else_is(source: Fa
 def test_of_much_that_never_comes_each_run_asks_for_some_and_all_get_their_turn(
     source: FakeGateway, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(attachment_mirror, "WAITING_AT_ONCE", 2)
+    monkeypatch.setattr(attachment_mirror, "RETRIES_PER_RUN", 2)
     own = FakeGateway()
     source.kept = {}
     done = mirror(source, own)

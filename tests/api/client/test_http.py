@@ -22,7 +22,7 @@ from comity.api.client import exchange
 from comity.api.client.exchange import (
     Conversation,
     EventParser,
-    GatewayAway,
+    GatewayDown,
     MalformedStatement,
     NoReply,
     NotAuthenticated,
@@ -148,7 +148,7 @@ def test_a_failure_behind_a_proxy_is_for_later_and_never_a_no(status: int) -> No
     proxy = Reply(status, {"content-type": "text/html"}, b"<h1>no gateway</h1>")
     error, _, pauses = converse(submit(Retry(attempts=2)), [proxy] * 2)
     assert isinstance(error, Unavailable)
-    assert isinstance(error, GatewayAway) == (status in (502, 503, 504))
+    assert isinstance(error, GatewayDown) == (status in (502, 503, 504))
     assert len(pauses) == 1
 
 
@@ -157,7 +157,7 @@ def test_a_proxy_that_speaks_in_problems_of_its_own_is_known_by_its_http_status(
     """RFC 9457: every member is optional, and the status in the document is advice."""
     proxy = Reply(503, PROBLEM_TYPE, json.dumps(told).encode())
     error, requests, _ = converse(submit(Retry(attempts=2)), [proxy] * 2)
-    assert isinstance(error, GatewayAway)
+    assert isinstance(error, GatewayDown)
     assert (error.status, len(requests)) == (503, 2)
 
 
@@ -216,7 +216,7 @@ async def test_a_list_that_another_gateway_goes_on_with_has_each_item_once(turns
 
 def test_what_a_look_up_finds_in_two_ways_is_given_once() -> None:
     """A truck's computer may be called by its plate: kz/123abc02 in KZ/123ABC02."""
-    pages = exchange.Pages(1)
+    pages = exchange.Paginator(1)
     one, other = {"key": "escort/1"}, {"key": "escort/2"}
     assert pages.take(([one, other], "more")) == [one, other]
     assert pages.take(([{**one, "found_by": "vehicle"}], None)) == []

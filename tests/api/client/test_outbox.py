@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from comity.api.client import outbox as module
-from comity.api.client.outbox import Outbox, OutboxDamaged, OutboxTaken
+from comity.api.client.outbox import Outbox, OutboxDamaged, OutboxLocked
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.errors import Misuse
 from comity.ledger.statement import Statement, sign_statement
@@ -140,7 +140,7 @@ def test_a_second_process_is_refused_and_takes_nothing_from_the_first(tmp_path: 
     outbox = Outbox(tmp_path, NAME)
     statement = _statement(1)
     outbox.put(statement)
-    with pytest.raises(OutboxTaken, match="another process"):
+    with pytest.raises(OutboxLocked, match="another process"):
         Outbox(tmp_path, NAME)
     outbox.done(statement.id)
     outbox.close()

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from comity.nodes.demo.broker import mosquitto_program
-from comity.nodes.demo.traffic import Pace, Trip
+from comity.nodes.demo.traffic import TrafficTiming, Trip
 from comity.nodes.demo.up import demonstration
 
 
@@ -18,7 +18,7 @@ from comity.nodes.demo.up import demonstration
 @pytest.mark.processes
 @pytest.mark.skipif(mosquitto_program() is None, reason="mosquitto is not installed: apt-get install mosquitto")
 async def test_a_truck_crosses_by_what_its_fleet_says(tmp_path: Path) -> None:
-    async with demonstration(tmp_path, Pace(step_s=0.5, patience_s=5), bridged=True) as started:
+    async with demonstration(tmp_path, TrafficTiming(step_s=0.5, patience_s=5), bridged=True) as started:
         truck = next(iter(started.scenario.trucks.values()))
         trip = Trip(started.traffic, truck, 7_000_000, 0)
         await trip.take()

@@ -17,9 +17,9 @@ from comity.api.client.responses import Receipt as GatewaysReceipt
 from comity.contracts.telemetry import check_batch
 from comity.ledger.algorithms import PrivateKey
 from comity.ledger.statement import Statement
-from comity.nodes.demo.delivery import Delivery, NotNow, Receipt, TurnedAway, latency
-from comity.nodes.demo.devices import Device, Records
-from comity.nodes.demo.gateway_links import HttpOffice, _meaning_of
+from comity.nodes.demo.delivery import Delivery, PermanentFailure, Receipt, TemporaryFailure, latency
+from comity.nodes.demo.devices import DeliveryLog, Device
+from comity.nodes.demo.gateway_links import HttpSender, _meaning_of
 from tests.api.fakes import signed_statement
 
 NAME = "kz/truck/t-001"
@@ -51,15 +51,15 @@ class NoJitter(random.Random):
         return 0.0
 
 
-def _device(tmp_path: Path, *offices: Office) -> tuple[Device, Records]:
-    records = Records()
+def _device(tmp_path: Path, *offices: Office) -> tuple[Device, DeliveryLog]:
+    records = DeliveryLog()
     sides = dict(zip(("kz-kgd", "cn-gacc"), offices, strict=False))
     device = Device(NAME, PrivateKey.generate(), "kz-kgd", sides, tmp_path, records, random.Random(0))
     return device, records
 
 
 async def test_what_is_put_off_is_sent_again_with_the_same_bytes_until_it_is_final(tmp_path: Path) -> None:
-    office = Office(NotNow("waiting for cn-gacc", 0.0, ("cn-gacc",)), NotNow("overloaded", 0.0))
+    office = Office(TemporaryFailure("waiting for cn-gacc", 0.0, ("cn-gacc",)), TemporaryFailure("overloaded", 0.0))
     device, records = _device(tmp_path, office)
     delivery = await device.until_final(device.sign("escort.position", MRN, HERE))
     assert len({statement.raw for statement in office.sent}) == 1
@@ -68,7 +68,7 @@ async def test_what_is_put_off_is_sent_again_with_the_same_bytes_until_it_is_fin
 
 
 async def test_statements_about_one_thing_never_overtake_each_other(tmp_path: Path) -> None:
-    office = Office(NotNow("not now", 0.0))
+    office = Office(TemporaryFailure("not now", 0.0))
     device, _ = _device(tmp_path, office)
     deliveries = [device.sign("escort.position", MRN, {"fix": {**FIX, "at_ms": 1 + number}}) for number in range(4)]
     await device.until_idle()
@@ -90,12 +90,12 @@ async def test_statements_about_different_things_do_not_wait_for_each_other(tmp_
 
 
 async def test_a_no_ends_the_sending_and_is_raised_to_whoever_waits_before_or_after(tmp_path: Path) -> None:
-    office = Office(TurnedAway("declaration_not_released", ""))
+    office = Office(PermanentFailure("declaration_not_released", ""))
     device, records = _device(tmp_path, office)
     delivery = device.sign("escort.arrive", MRN, {})
-    with pytest.raises(TurnedAway, match="declaration_not_released"):
+    with pytest.raises(PermanentFailure, match="declaration_not_released"):
         await device.until_final(delivery)
-    with pytest.raises(TurnedAway):
+    with pytest.raises(PermanentFailure):
         await device.until_final(delivery)
     assert len(office.sent) == 1
     assert (device.waiting, records.final) == (0, 0)
@@ -127,7 +127,7 @@ async def test_a_track_survives_a_loss_of_power_and_is_left_at_the_gateway_of_th
         left.append((authority, data))
         return True
 
-    office, records = Office(), Records()
+    office, records = Office(), DeliveryLog()
     sides = {"kz-kgd": office, "cn-gacc": office}
     device = Device(NAME, PrivateKey.generate(), "kz-kgd", sides, tmp_path, records, random.Random(0), leave)
     assert device.close_batch() is None
@@ -156,7 +156,7 @@ async def test_a_batch_that_cannot_be_left_now_is_left_later(tmp_path: Path) -> 
             raise Unreachable("no answer")
         return True
 
-    office, records = Office(), Records()
+    office, records = Office(), DeliveryLog()
     device = Device(NAME, PrivateKey.generate(), "kz-kgd", {"kz-kgd": office}, tmp_path, records, NoJitter(), leave)
     device.record(MRN, 1, 1, 0)
     device.close_batch()
@@ -223,20 +223,20 @@ def test_what_a_refusal_means_to_a_device_follows_from_its_problem() -> None:
         }
     )
     meaning = _meaning_of(rejected)
-    assert isinstance(meaning, TurnedAway)
+    assert isinstance(meaning, PermanentFailure)
     assert meaning.outcome == "declaration_not_released"
     absent = error_of(
         {"type": "urn:comity:problem:authority-unreachable", "status": 503, "missing_authorities": ["cn-gacc"]}, 3.0
     )
     meaning = _meaning_of(absent)
-    assert isinstance(meaning, NotNow)
+    assert isinstance(meaning, TemporaryFailure)
     assert (meaning.missing_authorities, meaning.retry_after_s) == (("cn-gacc",), 3.0)
     for later in (
         error_of({"type": "urn:comity:problem:overloaded", "status": 429}, 1.0),
         error_of({"type": "urn:comity:problem:internal", "status": 500}),
         Unreachable("connection refused"),
     ):
-        assert isinstance(_meaning_of(later), NotNow)
+        assert isinstance(_meaning_of(later), TemporaryFailure)
     malformed = error_of({"type": "urn:comity:problem:malformed-cbor", "status": 400})
     assert _meaning_of(malformed) is malformed
 
@@ -247,6 +247,6 @@ async def test_what_is_committed_and_not_final_is_put_off_in_the_name_of_who_is_
             return GatewaysReceipt("", "committed", 1, 1, 1, False, ("cn-gacc",))
 
     statement = signed_statement()
-    with pytest.raises(NotNow) as put_off:
-        await HttpOffice(cast(AsyncClient, Gateway())).deliver(statement, lambda: None)
+    with pytest.raises(TemporaryFailure) as put_off:
+        await HttpSender(cast(AsyncClient, Gateway())).deliver(statement, lambda: None)
     assert put_off.value.missing_authorities == ("cn-gacc",)

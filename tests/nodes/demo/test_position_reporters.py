@@ -29,9 +29,9 @@ from comity.nodes.demo import position_reporters
 from comity.nodes.demo.authoring.scaling import with_crossings
 from comity.nodes.demo.authoring.scenario import Position, shipped_scenario
 from comity.nodes.demo.authoring.scenario_file import load_scenario
-from comity.nodes.demo.delivery import NotNow, Receipt
+from comity.nodes.demo.delivery import Receipt, TemporaryFailure
 from comity.nodes.demo.position_reporters import ReportingTruck
-from comity.nodes.demo.script_player import Stage
+from comity.nodes.demo.script_player import ScriptPlayer
 from comity.nodes.demo.steps import CheckFailed
 from tests.api.bridge.fleets import MAPS
 from tests.nodes.demo.stage_support import AT_ONCE
@@ -73,13 +73,13 @@ class Bridge:
     def submit(self, raw: bytes, *, wait: str = "committed") -> Receipt:
         try:
             return self.ledger.take(raw)
-        except NotNow as error:
+        except TemporaryFailure as error:
             raise Unreachable(str(error)) from error
 
     def put_attachment(self, media_type: str, data: bytes) -> bool:
         return self.ledger.attach(data)
 
-    def put_off(self) -> Iterable[NotNow]:
+    def put_off(self) -> Iterable[TemporaryFailure]:
         return ()
 
     def lose_power(self) -> None:
@@ -94,7 +94,7 @@ class Bridge:
 
 @dataclass
 class Played:
-    stage: Stage
+    stage: ScriptPlayer
     ledger: MemoryLedger
     keys: dict[str, PrivateKey]
     trucks: dict[str, ReportingTruck]
@@ -103,7 +103,7 @@ class Played:
 @pytest.fixture
 def played(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Played]:
     """The shipped scenario with two trucks, which report to a bridge."""
-    monkeypatch.setattr(position_reporters, "LOOK_S", 0.001)
+    monkeypatch.setattr(position_reporters, "POLL_S", 0.001)
     scenario = replace(with_crossings(load_scenario(shipped_scenario()), 2), pace=AT_ONCE)
     stage, ledger, keys = make_stage(scenario, tmp_path / "own")
     names = [each.truck for each in scenario.crossings]

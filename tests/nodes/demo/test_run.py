@@ -16,7 +16,7 @@ from comity.nodes.demo import DemoOptions, run_demo
 from comity.nodes.demo import run as run_module
 from comity.nodes.demo.display import LiveDisplay, PlainDisplay, SilentDisplay, choose_display
 from comity.nodes.demo.processes import comity_command, is_alive
-from comity.nodes.demo.steps import CheckFailed, Step, StepFailed, Steps, require
+from comity.nodes.demo.steps import CheckFailed, Step, StepFailed, StepRecorder, require
 
 
 def test_a_directory_that_is_not_empty_is_never_written_to(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -93,9 +93,9 @@ def test_nothing_but_the_report_goes_to_standard_output_with_json(
 def test_the_way_of_showing_follows_from_where_it_is_shown() -> None:
     from rich.console import Console
 
-    from comity.nodes.demo.dashboard import Board
+    from comity.nodes.demo.dashboard import Dashboard
 
-    board = Board()
+    board = Dashboard()
     assert isinstance(choose_display(board, Console(force_terminal=True), silent=False), LiveDisplay)
     assert isinstance(choose_display(board, Console(force_terminal=False), silent=False), PlainDisplay)
     assert isinstance(choose_display(board, Console(force_terminal=True), silent=True), SilentDisplay)
@@ -104,7 +104,7 @@ def test_the_way_of_showing_follows_from_where_it_is_shown() -> None:
 def test_steps_are_timed_told_and_stop_at_the_first_that_fails() -> None:
     told: list[tuple[str, bool, str]] = []
     ticks = iter(range(10))
-    steps = Steps(lambda step: told.append((step.name, step.ok, step.detail)), clock=lambda: float(next(ticks)))
+    steps = StepRecorder(lambda step: told.append((step.name, step.ok, step.detail)), clock=lambda: float(next(ticks)))
 
     def second() -> None:
         with steps.step("second", "The second"):
@@ -128,9 +128,9 @@ def test_steps_are_timed_told_and_stop_at_the_first_that_fails() -> None:
 def test_live_and_plain_displays_draw_a_run_in_full(capsys: pytest.CaptureFixture[str]) -> None:
     from rich.console import Console
 
-    from comity.nodes.demo.dashboard import AuthorityLine, Board, TruckLine
+    from comity.nodes.demo.dashboard import AuthorityLine, Dashboard, TruckLine
 
-    board = Board(title="a corridor", state="waiting for cn-gacc")
+    board = Dashboard(title="a corridor", state="waiting for cn-gacc")
     for number in range(30):
         board.trucks[str(number)] = TruckLine(str(number), f"truck {number}", "eastbound", 20, waiting=number % 3)
     board.authorities["cn-gacc"] = AuthorityLine("cn-gacc", 2, 0, remark="away")

@@ -14,7 +14,7 @@ from comity.contracts.declaration.record import decode_declaration
 from comity.contracts.escort.record import decode_movement
 from comity.contracts.telemetry import check_batch
 from comity.nodes.demo.authoring.scaling import with_crossings
-from comity.nodes.demo.authoring.scenario import MassDifference, Pace, Scenario, shipped_scenario
+from comity.nodes.demo.authoring.scenario import MassDifference, Scenario, ScenarioTiming, shipped_scenario
 from comity.nodes.demo.authoring.scenario_file import load_scenario
 from comity.nodes.demo.authoring.script import Script, write_script
 from comity.nodes.demo.steps import CheckFailed
@@ -122,7 +122,7 @@ async def test_lost_answers_make_devices_send_again_and_nothing_is_doubled(shipp
 async def test_trucks_go_on_signing_while_an_authority_is_away_and_lose_nothing_with_their_power(
     shipped: Scenario, tmp_path: Path
 ) -> None:
-    scenario = replace(with_crossings(shipped, 4), pace=Pace(0, 30))
+    scenario = replace(with_crossings(shipped, 4), pace=ScenarioTiming(0, 30))
     stage, ledger, keys = make_stage(scenario, tmp_path)
     await stage.enrol(keys)
     await stage.play_declarations()

@@ -8,17 +8,17 @@ import pytest
 from rich.console import Console
 
 from comity.nodes.demo._summary import next_steps, result_line
-from comity.nodes.demo.dashboard import Board
+from comity.nodes.demo.dashboard import Dashboard
 from comity.nodes.demo.display import choose_display
-from comity.nodes.demo.steps import StepFailed, Steps, require
+from comity.nodes.demo.steps import StepFailed, StepRecorder, require
 
 
 def printed(*, terminal, verbose):
     """What stays on the screen after two stages, of which the second fails in a step without a summary."""
     console = Console(file=io.StringIO(), force_terminal=terminal, width=160)
     ticks = iter(range(100))
-    with choose_display(Board(title="A corridor"), console, silent=False, verbose=verbose) as display:
-        steps = Steps(display.step, clock=lambda: float(next(ticks)))
+    with choose_display(Dashboard(title="A corridor"), console, silent=False, verbose=verbose) as display:
+        steps = StepRecorder(display.step, clock=lambda: float(next(ticks)))
         with steps.step("keys", "Keys are made") as step:
             step.detail = "seven keys"
         with steps.step("start", "Servers start") as step:

@@ -12,16 +12,16 @@ from comity.api.client.http import AsyncClient
 from comity.nodes.demo import traffic as module
 from comity.nodes.demo.authoring.scenario import shipped_scenario
 from comity.nodes.demo.authoring.scenario_file import load_scenario
-from comity.nodes.demo.traffic import Pace, Traffic, Trip
+from comity.nodes.demo.traffic import TrafficGenerator, TrafficTiming, Trip
 
 KZ, CN = "kz-kgd", "cn-gacc"
 
 
-class _Told(Traffic):
+class _Told(TrafficGenerator):
     """Keeps who decided a dispute and which trucks set out, in the place of a network."""
 
     def __init__(self) -> None:
-        super().__init__(load_scenario(shipped_scenario()), {}, {}, Pace(step_s=0.001, patience_s=0.02))
+        super().__init__(load_scenario(shipped_scenario()), {}, {}, TrafficTiming(step_s=0.001, patience_s=0.02))
         self.decided: dict[str, str | None] = {KZ: None, CN: None}
         self.first: list[str] = []
         self.left: list[Trip] = []
@@ -52,7 +52,7 @@ class _Told(Traffic):
 
 
 async def test_a_dispute_is_left_to_the_side_that_has_a_visiting_officer(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(module, "LOOK_S", 0.001)
+    monkeypatch.setattr(module, "POLL_S", 0.001)
     traffic = _Told()
     traffic.welcome(KZ, "kz-kgd/visitor-1", ["customs.officer"])
     for number in range(8):  # which side begins is drawn by lot where nobody visits
@@ -83,5 +83,5 @@ async def test_a_movement_that_a_visitor_has_planned_stops_no_later_start() -> N
             for mrn in ("19GBCKKCQSXV2FGVA8", "26KZ000000000001J9") if state == "planned" else ():
                 yield {"mrn": mrn, "truck": truck}
 
-    traffic = Traffic(scenario, {}, {KZ: cast(AsyncClient, cast(Any, Gateway()))}, Pace())
+    traffic = TrafficGenerator(scenario, {}, {KZ: cast(AsyncClient, cast(Any, Gateway()))}, TrafficTiming())
     assert [trip.mrn for trip in await traffic._left_on_the_road()] == ["26KZ000000000001J9"]

@@ -8,7 +8,7 @@ from typing import Any, cast
 import pytest
 
 from comity.ledger.algorithms import EDDSA, PrivateKey
-from comity.nodes.demo.traffic import Traffic
+from comity.nodes.demo.traffic import TrafficGenerator
 from comity.nodes.demo.up import _enrol_visitors
 
 NOBODY = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\n{}"
@@ -31,7 +31,7 @@ async def test_a_proxy_is_not_asked_who_visits(monkeypatch: pytest.MonkeyPatch) 
     server = await asyncio.start_server(answer, "127.0.0.1", 0)
     url = f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}"
     keys = {"kz-kgd/registrar": PrivateKey.generate(EDDSA)}
-    traffic = cast(Traffic, cast(Any, None))  # nobody visits
+    traffic = cast(TrafficGenerator, cast(Any, None))  # nobody visits
     enrolling = asyncio.create_task(_enrol_visitors(url, "comity.example/x", "kz-kgd", keys, traffic))
     try:
         assert await asyncio.wait_for(asked.get(), 60) == "/v1/participants"

@@ -10,7 +10,7 @@ import httpx
 import pypdfium2
 import pytest
 
-from comity.api.certificates.builder import certificate_of_archive, verified
+from comity.api.certificates.builder import certificate_of_archive, require_valid_certificate
 from comity.api.client.http import AsyncClient, Client, TokenSigner
 from comity.api.problems import type_of
 from comity.contracts.documents.certificate import MEDIA_TYPE, parse_certificate
@@ -114,7 +114,7 @@ async def test_both_clients_fetch_it(running: Running, told: RealLedger) -> None
         with Client(running.url, signer=signer) as client:
             return client.certificate(c.MRN, declarations=False)
 
-    assert await asyncio.to_thread(blocking) == verified(POLICY, raw)
+    assert await asyncio.to_thread(blocking) == require_valid_certificate(POLICY, raw)
 
 
 async def test_a_certificate_is_printed_in_two_languages_if_it_is_valid_under_the_gateways_policy(

@@ -12,7 +12,7 @@ import pytest
 from click.testing import CliRunner
 
 from comity.api.client import attachment_mirror
-from comity.api.client.attachment_mirror import Mirrored
+from comity.api.client.attachment_mirror import MirrorResult
 from comity.api.client.exchange import NotAuthenticated, ProblemError, Unreachable
 from comity.ledger.keys.token import KeyUnavailable
 from comity.nodes.cli.files import attachments
@@ -24,7 +24,7 @@ COMMAND = ["mirror", "--from", "http://a", "--to", "http://b", "--as", "kz/offic
 class Rounds:
     """Scripts the result of each round, and records the entry at which it began."""
 
-    def __init__(self, monkeypatch: pytest.MonkeyPatch, *fates: Mirrored | Exception) -> None:
+    def __init__(self, monkeypatch: pytest.MonkeyPatch, *fates: MirrorResult | Exception) -> None:
         self.fates = list(fates)
         self.began: list[tuple[int, list[int]]] = []
         monkeypatch.setattr(attachments, "connect", self.connect)
@@ -35,7 +35,7 @@ class Rounds:
     def connect(self, url: str, *_: Any) -> Iterator[str]:
         yield url
 
-    def mirror(self, source: str, destination: str, first: int, waiting: list[int]) -> Mirrored:
+    def mirror(self, source: str, destination: str, first: int, waiting: list[int]) -> MirrorResult:
         self.began.append((first, list(waiting)))
         fate = self.fates.pop(0)
         if isinstance(fate, Exception):
@@ -46,7 +46,7 @@ class Rounds:
 def test_follow_survives_an_outage_and_resumes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "position").write_text("7\n")  # the older format of the position file
     refused = NotAuthenticated("token_untrusted", {"status": 401})
-    rounds = Rounds(monkeypatch, Mirrored(20, waiting=[9, 8]), Unreachable("no answer"), Mirrored(30), refused)
+    rounds = Rounds(monkeypatch, MirrorResult(20, waiting=[9, 8]), Unreachable("no answer"), MirrorResult(30), refused)
     result = CliRunner().invoke(
         attachments.attachment, [*COMMAND, "--follow", "--position", str(tmp_path / "position")]
     )
@@ -57,7 +57,7 @@ def test_follow_survives_an_outage_and_resumes(tmp_path: Path, monkeypatch: pyte
 
 def test_follow_waits_for_an_unavailable_hardware_token(monkeypatch: pytest.MonkeyPatch) -> None:
     away = KeyUnavailable("pkcs11:token=kz: the token is not there")
-    rounds = Rounds(monkeypatch, away, Mirrored(20), NotAuthenticated("token_untrusted", {"status": 401}))
+    rounds = Rounds(monkeypatch, away, MirrorResult(20), NotAuthenticated("token_untrusted", {"status": 401}))
     result = CliRunner().invoke(attachments.attachment, [*COMMAND, "--follow"])
     assert "the token is not there; retrying" in result.output
     assert (len(rounds.began), result.exit_code) == (3, EXIT_FAILED)
@@ -67,14 +67,14 @@ def test_a_proxys_error_is_not_treated_as_a_gateways_refusal(monkeypatch: pytest
     proxy = ProblemError("about:blank", {"status": 403})
     Rounds(monkeypatch, proxy)
     assert CliRunner().invoke(attachments.attachment, COMMAND).exit_code == EXIT_UNAVAILABLE
-    rounds = Rounds(monkeypatch, proxy, Mirrored(20), NotAuthenticated("token_untrusted", {"status": 401}))
+    rounds = Rounds(monkeypatch, proxy, MirrorResult(20), NotAuthenticated("token_untrusted", {"status": 401}))
     CliRunner().invoke(attachments.attachment, [*COMMAND, "--follow"])
     assert len(rounds.began) == 3
 
 
 def test_missing_files_are_saved_between_two_runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     command = [*COMMAND, "--position", str(tmp_path / "position")]
-    rounds = Rounds(monkeypatch, Mirrored(20, waiting=[9, 8]), Unreachable("no answer"), Mirrored(21))
+    rounds = Rounds(monkeypatch, MirrorResult(20, waiting=[9, 8]), Unreachable("no answer"), MirrorResult(21))
     statuses = [CliRunner().invoke(attachments.attachment, command).exit_code for _ in range(3)]
     assert statuses == [EXIT_FAILED, EXIT_UNAVAILABLE, EXIT_OK]
     assert rounds.began == [(0, []), (20, [9, 8]), (20, [9, 8])]

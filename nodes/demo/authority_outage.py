@@ -8,10 +8,10 @@ from dataclasses import dataclass, field
 from typing import Any, Final
 
 from comity.nodes.demo.authoring.scenario import Outage
-from comity.nodes.demo.devices import Records
+from comity.nodes.demo.devices import DeliveryLog
 from comity.nodes.demo.network import RunningNetwork
 from comity.nodes.demo.position_reporters import ReportingTruck
-from comity.nodes.demo.script_player import Stage
+from comity.nodes.demo.script_player import ScriptPlayer
 from comity.nodes.demo.steps import require
 
 POLL_S: Final = 0.05
@@ -20,13 +20,13 @@ SETTLES_WITHIN_S: Final = 5.0
 SAMPLE_EVERY_S: Final = 0.25
 # Generous, so that a response arrives in time even on a heavily loaded machine.
 NAMED_WITHIN_S: Final = 60.0
-BACK_WITHIN_S: Final = 60.0
+RECOVERY_TIMEOUT_S: Final = 60.0
 # Prefer to start with trucks on the road, but do not wait long for that.
 LATER_AT_MOST_PERCENT: Final = 15
 
 
 @dataclass(slots=True)
-class OutageSeen:
+class OutageObservations:
     """The observations made during the outage. Times are from the monotonic clock."""
 
     authority: str
@@ -58,7 +58,7 @@ class OutageSeen:
         }
 
 
-async def until_due(stage: Stage, outage: Outage) -> None:
+async def wait_for_outage_start(stage: ScriptPlayer, outage: Outage) -> None:
     """Wait until the outage should begin.
 
     That is when the configured percentage of crossing statements is final and trucks are on the road, one of them at a
@@ -73,12 +73,12 @@ async def until_due(stage: Stage, outage: Outage) -> None:
         await asyncio.sleep(POLL_S)
 
 
-async def take_away(running: RunningNetwork, stage: Stage, outage: Outage) -> OutageSeen:
+async def start_outage(running: RunningNetwork, stage: ScriptPlayer, outage: Outage) -> OutageObservations:
     """Kill the authority's validators, and check that nothing becomes final while devices keep signing.
 
     Raises CheckFailed if something does, or if no response names the missing authority.
     """
-    seen = OutageSeen(outage.authority)
+    seen = OutageObservations(outage.authority)
     records = stage.records
     other = stage.scenario.partner(outage.authority).name
     for name in running.validators_of(outage.authority):
@@ -126,20 +126,20 @@ async def _settled_size(running: RunningNetwork, authority: str) -> int:
     return size
 
 
-def _named(records: Records, seen: OutageSeen) -> int:
+def _named(records: DeliveryLog, seen: OutageObservations) -> int:
     """Count the responses that named the missing authority."""
     return sum(
         seen.authority in reason.missing_authorities for item in records.deliveries.values() for reason in item.put_off
     )
 
 
-def _unheard(stage: Stage, seen: OutageSeen) -> bool:
+def _unheard(stage: ScriptPlayer, seen: OutageObservations) -> bool:
     """Return whether devices that could learn which authority is missing are waiting, and none has learned it yet."""
     waiting = (name for name, device in stage.devices.items() if device.waiting)
     return any(_can_be_told(stage, name, seen) for name in waiting) and not _named(stage.records, seen)
 
 
-def _can_be_told(stage: Stage, device: str, away: Outage | OutageSeen) -> bool:
+def _can_be_told(stage: ScriptPlayer, device: str, away: Outage | OutageObservations) -> bool:
     """Return whether a device uses HTTP at a gateway whose validators are still running.
 
     The stopped side's gateway knows only that its validators do not respond. A gRPC stream does not expose the reason
@@ -151,7 +151,7 @@ def _can_be_told(stage: Stage, device: str, away: Outage | OutageSeen) -> bool:
     return not streams and asking.authority != away.authority
 
 
-def _lose_power(stage: Stage, seen: OutageSeen) -> None:
+def _lose_power(stage: ScriptPlayer, seen: OutageObservations) -> None:
     """Power-cycle the device with the most pending statements, and check that they survive on its disk.
 
     If a bridge signs for trucks, the bridge is power-cycled instead.
@@ -165,15 +165,17 @@ def _lose_power(stage: Stage, seen: OutageSeen) -> None:
     require(device.fixes == fixes, f"{device.participant}: expected a track of {fixes} fixes, got {device.fixes}")
 
 
-async def bring_back(running: RunningNetwork, stage: Stage, seen: OutageSeen) -> None:
+async def end_outage(running: RunningNetwork, stage: ScriptPlayer, seen: OutageObservations) -> None:
     """Restart the validators from their own disks. Raises CheckFailed unless the log resumes."""
     names = running.validators_of(seen.authority)
     other = stage.scenario.partner(seen.authority).name
     seen.restarted_at_s = time.monotonic()
     running.processes.start(names)
     await running.until_ready(names)
-    give_up_s = seen.restarted_at_s + BACK_WITHIN_S
+    give_up_s = seen.restarted_at_s + RECOVERY_TIMEOUT_S
     while (size := await running.final_size(other)) <= seen.final_size:
-        require(time.monotonic() < give_up_s, f"still {size} final entries {BACK_WITHIN_S:.0f} s after the restart")
+        require(
+            time.monotonic() < give_up_s, f"still {size} final entries {RECOVERY_TIMEOUT_S:.0f} s after the restart"
+        )
         await asyncio.sleep(POLL_S)
     seen.back_at_s = time.monotonic()

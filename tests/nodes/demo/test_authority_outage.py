@@ -10,11 +10,11 @@ import pytest
 from comity.nodes.demo.authoring.scaling import with_crossings
 from comity.nodes.demo.authoring.scenario import Scenario, shipped_scenario
 from comity.nodes.demo.authoring.scenario_file import load_scenario
-from comity.nodes.demo.delivery import NotNow
-from comity.nodes.demo.outage_scene import OutageSeen, _can_be_told, _unheard
+from comity.nodes.demo.authority_outage import OutageObservations, _can_be_told, _unheard
+from comity.nodes.demo.delivery import TemporaryFailure
 from tests.nodes.memory_ledger import make_stage
 
-AWAY = OutageSeen("cn-gacc")
+AWAY = OutageObservations("cn-gacc")
 
 
 @pytest.fixture(scope="module")
@@ -46,9 +46,9 @@ async def test_nobody_is_waited_for_who_can_never_be_told(scenario: Scenario, tm
     assert not _unheard(stage, AWAY)  # its gateway knows only that nobody answers
     device.authority = "kz-kgd"
     assert _unheard(stage, AWAY)
-    delivery.put_off.append(NotNow("no answer", 1.0))
+    delivery.put_off.append(TemporaryFailure("no answer", 1.0))
     assert _unheard(stage, AWAY)
-    delivery.put_off.append(NotNow("waiting for cn-gacc", 1.0, ("cn-gacc",)))
+    delivery.put_off.append(TemporaryFailure("waiting for cn-gacc", 1.0, ("cn-gacc",)))
     assert not _unheard(stage, AWAY)
     for each in stage.devices.values():
         each.close()
